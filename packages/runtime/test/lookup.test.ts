@@ -137,3 +137,39 @@ test('G3b: while its store fails, a node delays look-ups once and answers furthe
     assert.equal(await node.status(third), 'inactive')
   })
 })
+
+/** Runs `work` just after the restart of a node that cannot reach the other one. */
+const withRestartedNode = (work: (cluster: TestCluster, node: TestNode) => Promise<void>): Promise<void> =>
+  withCluster(2, async (cluster) => {
+    const [other, node] = [cluster.node(0), cluster.node(1)]
+    await node.register(new Agent(1))
+    // Until the members are on disk.
+    await cluster.pass(2 * cluster.settings.flushIntervalMs)
+    await node.crash()
+    cluster.network.partition([other.id], [node.id])
+    await cluster.until(node.start())
+    await work(cluster, node)
+  })
+
+test('G3c: a look-up just after a restart is answered when the first peer connects', async () => {
+  await withRestartedNode(async (cluster, node) => {
+    const startMs = node.nowMs()
+    const lookup = node.registry.entities.locate(new Agent(2).id)
+    await cluster.pass(1_000)
+    cluster.network.heal()
+    const found = await cluster.until(lookup)
+    assert.equal(found.ok ? '' : found.code, 'entity_not_found')
+    assert.ok(node.nowMs() - startMs < 2_000)
+  })
+})
+
+test('G3c: a restarted node without peers delays only its first look-ups', async () => {
+  await withRestartedNode(async (cluster, node) => {
+    for (const longestMs of [4_100, 100]) {
+      const startMs = node.nowMs()
+      const found = await cluster.until(node.registry.entities.locate(new Agent(2).id))
+      assert.equal(found.ok ? '' : found.code, 'node_not_ready')
+      assert.ok(node.nowMs() - startMs < longestMs)
+    }
+  })
+})

@@ -15,6 +15,7 @@ import {
   type Replica,
 } from '@rollcall/core'
 import { type Delta, type EntityId, type Entry, equalBytes, type NodeId } from '@rollcall/protocol'
+import { inTime } from '../engine/in-time.ts'
 import type { Fetcher } from './fetcher.ts'
 import { connectedFullNodes } from './full-nodes.ts'
 import type { SyncClient } from './sync/client.ts'
@@ -120,17 +121,11 @@ export class Comparer {
   /** Resolves with undefined if the peer does not answer in time. */
   async #answerOf<T>(peer: NodeId, answer: Promise<T>): Promise<T | undefined> {
     const { clock, log } = this.#init
-    let cancel = (): void => {}
-    const timeout = new Promise<undefined>((resolve) => {
-      cancel = clock.schedule(ANSWERS_TIMEOUT_MS, () => resolve(undefined))
-    })
     try {
-      return await Promise.race([answer, timeout])
+      return await inTime(clock, ANSWERS_TIMEOUT_MS, answer)
     } catch (error) {
       log.debug('comparison failed', { peer, error })
       return undefined
-    } finally {
-      cancel()
     }
   }
 }

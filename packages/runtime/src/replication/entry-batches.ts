@@ -4,6 +4,7 @@
  */
 import type { Clock, Mesh, RegistryState } from '@rollcall/core'
 import { type EntityId, type NodeId, tombstoneIn } from '@rollcall/protocol'
+import { inTime } from '../engine/in-time.ts'
 import { connectedFullNodes } from './full-nodes.ts'
 import type { SyncClient } from './sync/client.ts'
 
@@ -12,6 +13,8 @@ export interface EntryBatchesInit {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly sync: Pick<SyncClient, 'fetch'>
+  /** Resolves when the first peer connects after the start. */
+  readonly firstConnection: Promise<void>
   /** Maximum time for a batch. A failing store would otherwise block all clients that wait. */
   readonly answerTimeoutMs: number
 }
@@ -21,6 +24,8 @@ const WAITING_MAX = 10_000
 /** A node that needs longer to answer that it lacks all entries is overloaded, suspended or malicious. */
 const SLOW_MS = 1_000
 const AVOIDED_MS = 10_000
+/** Time after a start in which look-ups wait for the first peer. Clients give up after five seconds. */
+const CONNECTING_MS = 4_000
 
 type Resolve = (isCertain: boolean) => void
 
@@ -34,9 +39,11 @@ export class EntryBatches {
   #turn = 0
   /** Slow nodes, and the time until which only others are asked. */
   readonly #avoidedUntilMs = new Map<NodeId, number>()
+  readonly #connectingUntilMs: number
 
   constructor(init: EntryBatchesInit) {
     this.#init = init
+    this.#connectingUntilMs = init.clock.monotonicMs() + CONNECTING_MS
   }
 
   /**
@@ -56,6 +63,7 @@ export class EntryBatches {
 
   async #run(): Promise<void> {
     this.#isRunning = true
+    if (this.#isAlone) await this.#awaitFirstPeer()
     while (this.#waiting.size > 0) {
       const batch = new Map<EntityId, readonly Resolve[]>()
       for (const [id, resolves] of this.#waiting) {
@@ -64,11 +72,18 @@ export class EntryBatches {
         this.#waiting.delete(id)
       }
       const work = this.#fetchAll([...batch.keys()])
-      const certain = await this.#inTime(work)
+      const certain = await inTime(this.#init.clock, this.#init.answerTimeoutMs, work)
       for (const [id, resolves] of batch) for (const resolve of resolves) resolve(certain?.has(id) === true)
       if (certain === undefined) await this.#blockUntil(work)
     }
     this.#isRunning = false
+  }
+
+  /** A restarted node is ready before its peers reconnect. Without this wait, new agents would fail in that moment (G3c). */
+  async #awaitFirstPeer(): Promise<void> {
+    const { clock, firstConnection } = this.#init
+    const leftMs = this.#connectingUntilMs - clock.monotonicMs()
+    if (leftMs > 0) await inTime(clock, leftMs, firstConnection)
   }
 
   /** Answers all look-ups without a request until `work` ends. */
@@ -123,17 +138,5 @@ export class EntryBatches {
   #isLive(id: EntityId): boolean {
     const entry = this.#init.state.entities.get(id)?.entry
     return entry !== undefined && tombstoneIn(entry) === undefined
-  }
-
-  /** Resolves with undefined if `work` takes too long. */
-  #inTime<T>(work: Promise<T>): Promise<T | undefined> {
-    const { clock, answerTimeoutMs } = this.#init
-    return new Promise((resolve) => {
-      const cancel = clock.schedule(answerTimeoutMs, () => resolve(undefined))
-      void work.then((result) => {
-        cancel()
-        resolve(result)
-      })
-    })
   }
 }

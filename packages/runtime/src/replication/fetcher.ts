@@ -2,7 +2,7 @@
  * Fetches entries from peers: before this node reports an entity as unknown (G3b), and when gossip mentions an unknown record
  * (G3a).
  */
-import { type Clock, deltaOf, type Log, type Mesh, type RegistryInput, type RegistryState } from '@rollcall/core'
+import { deltaOf, type Log, type Mesh, type RegistryInput } from '@rollcall/core'
 import {
   type Delta,
   decodeWith,
@@ -16,9 +16,8 @@ import {
   parseJsonObject,
   readDelta,
 } from '@rollcall/protocol'
-import { EntryBatches } from './entry-batches.ts'
+import { EntryBatches, type EntryBatchesInit } from './entry-batches.ts'
 import { keysIn, type SignatureVerifier } from './signature-verifier.ts'
-import type { SyncClient } from './sync/client.ts'
 import { activeBeat } from './sync/server.ts'
 
 /** Newest heartbeat known to the home node of an entity. Gossip does not carry every heartbeat. */
@@ -34,17 +33,11 @@ const REQUEST_BYTES_MAX = 128
 const ENTRY_BYTES_MAX: number = LIMITS.recordBytesMax + 2048
 const BEAT_BYTES_MAX: number = LIMITS.healthBytesMax + 64
 
-export interface FetcherInit {
-  readonly state: RegistryState
-  readonly mesh: Mesh
-  readonly clock: Clock
+export interface FetcherInit extends EntryBatchesInit {
   readonly log: Log
   readonly signatures: SignatureVerifier
-  readonly sync: Pick<SyncClient, 'fetch'>
   readonly submit: (event: RegistryInput) => boolean
   readonly askTimeoutMs: number
-  /** Maximum time to wait until fetched entries are stored. A failing store would otherwise block the caller. */
-  readonly answerTimeoutMs: number
 }
 
 /** Maximum entities requested at one time because of gossip. The next sync brings further ones. */

@@ -79,6 +79,7 @@ export class Peers {
   readonly #beats: BeatCatchUp
   /** Monotonic time of the last sync with each peer while one of the two was full. */
   readonly #fullSyncs = new LruMap<NodeId, number>(LIMITS.membersMax)
+  #noteConnection = (): void => {}
 
   constructor(init: PeersInit) {
     this.#init = init
@@ -103,7 +104,10 @@ export class Peers {
       onBusy: (peer) => this.#retrySync(peer),
     })
     const { askTimeoutMs, answerTimeoutMs } = settings
-    this.fetcher = new Fetcher({ ...init, sync: this.#sync, askTimeoutMs, answerTimeoutMs })
+    const firstConnection = new Promise<void>((resolve) => {
+      this.#noteConnection = resolve
+    })
+    this.fetcher = new Fetcher({ ...init, sync: this.#sync, firstConnection, askTimeoutMs, answerTimeoutMs })
     this.comparer = new Comparer({ ...init, sync: this.#sync, fetcher: this.fetcher })
     this.#gaps = new GapDetector({
       clock,
@@ -149,6 +153,7 @@ export class Peers {
       },
       onRequest: (protocol, body, from) => this.#answer(protocol, body, from),
       onPeerConnected: (peer) => {
+        this.#noteConnection()
         this.#beats.connected(peer)
         this.#shareStatus()
         this.#syncOnConnect(peer)
