@@ -18,8 +18,8 @@ export const tick = (context: StepContext): void => {
   detectClockStep(context)
   // A wrong clock cannot tell which leases, silences and timestamps are due (C6).
   if (checkClock(context)) return
-  removeFuture(context)
   // Several ticks can share a step if the disk is slow.
+  context.workDone += removeFuture(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += expire(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += gossipRenewals(context, {
     beforeMs: context.monotonicMs,

@@ -28,6 +28,13 @@ export interface EntityState {
   shown: Shown
 }
 
+/** Progress of a search for data from the future (C7). */
+export interface FutureScan {
+  readonly entities: Iterator<EntityState>
+  readonly includesOperations: boolean
+  changedEntries: number
+}
+
 export class RegistryState {
   readonly self: NodeId
   readonly settings: CoreSettings
@@ -67,6 +74,7 @@ export class RegistryState {
   /** Monotonic times of the next search for beats and operations from the future (C7). */
   beatRemovalMs = Number.POSITIVE_INFINITY
   operationRemovalMs = Number.POSITIVE_INFINITY
+  futureScan: FutureScan | undefined
   /** Monotonic time at which an edge node next looks for entities to release (F3). After a start, agents reconnect first. */
   releaseMs: number
   /** Capacity used by all entries (B3). */

@@ -6,34 +6,57 @@ import { type Entry, formatOf, type Operation, timedOperation } from '@rollcall/
 import { newestOperationMs } from './kinds/index.ts'
 import { beatOfUse, initialLiveness, newestMs } from './liveness/rules.ts'
 import { putEntry } from './rows.ts'
-import type { EntityState } from './state.ts'
+import type { EntityState, FutureScan } from './state.ts'
 import type { StepContext } from './step-context.ts'
 import { deltaOf } from './unused.ts'
 
+/** Entities that take as long to check as one takes to change. */
+const CHECKS_PER_CHANGE = 64
+
 /**
- * Removes data from the future if a removal is due. Iterates over all entries, twice after a start and after each
- * backward step of the clock.
+ * Removes data from the future if a removal is due: twice after a start and after each backward step of the clock. The scan
+ * of all entities continues over many ticks, because a million take half a second. Returns the work done, at most `limit`.
  */
-export const removeFuture = (context: StepContext): void => {
-  const { state, monotonicMs } = context
-  const areOperationsDue = monotonicMs >= state.operationRemovalMs
-  if (monotonicMs < state.beatRemovalMs && !areOperationsDue) return
-  state.beatRemovalMs = Number.POSITIVE_INFINITY
-  if (areOperationsDue) state.operationRemovalMs = Number.POSITIVE_INFINITY
-  let entries = 0
-  for (const entity of [...state.entities.values()]) {
-    removeBeats(context, entity)
-    if (areOperationsDue && removeOperations(context, entity.entry)) entries++
+export const removeFuture = (context: StepContext, limit: number): number => {
+  const { state } = context
+  const scan = dueScan(context)
+  if (scan === undefined) return 0
+  for (let work = 0; work < limit; work += 1 / CHECKS_PER_CHANGE) {
+    const { done, value: entity } = scan.entities.next()
+    if (done === true) {
+      state.futureScan = undefined
+      if (scan.includesOperations) state.operationRemovalMs = Number.POSITIVE_INFINITY
+      if (scan.changedEntries > 0) context.notices.push({ type: 'future_removed', entries: scan.changedEntries })
+      return Math.floor(work)
+    }
+    if (removeBeats(context, entity)) work++
+    if (scan.includesOperations && removeOperations(context, entity.entry)) {
+      scan.changedEntries++
+      work++
+    }
   }
-  if (entries > 0) context.notices.push({ type: 'future_removed', entries })
+  return limit
 }
 
-const removeBeats = (context: StepContext, entity: EntityState): void => {
+/** Returns the scan to continue. It starts again if the clock stepped back, or if operations became due or were postponed. */
+const dueScan = ({ state, monotonicMs }: StepContext): FutureScan | undefined => {
+  const includesOperations = monotonicMs >= state.operationRemovalMs
+  const running = state.futureScan
+  if (monotonicMs >= state.beatRemovalMs || includesOperations !== (running?.includesOperations ?? false)) {
+    state.beatRemovalMs = Number.POSITIVE_INFINITY
+    const changedEntries = running?.changedEntries ?? 0
+    state.futureScan = { entities: state.entities.values(), includesOperations, changedEntries }
+  }
+  return state.futureScan
+}
+
+/** Returns true if the entity had a beat from the future. */
+const removeBeats = (context: StepContext, entity: EntityState): boolean => {
   const { entry, live } = entity
   const { state, nodeMs } = context
   if (live.accepted !== undefined && live.accepted.atMs > nodeMs) live.accepted = { ...live.accepted, atMs: nodeMs }
   const limitMs = nodeMs + 2 * state.settings.skewMs
-  if (Math.max(newestMs(live), live.gossiped?.timeMs ?? -1) <= limitMs) return
+  if (Math.max(newestMs(live), live.gossiped?.timeMs ?? -1) <= limitMs) return false
   // The time is wrong, but the beat still proves that the registration was used (B2).
   Object.assign(live, initialLiveness(), { proofOfUse: beatOfUse(live) })
   context.store.push(putEntry(deltaOf(entity)))
@@ -41,6 +64,7 @@ const removeBeats = (context: StepContext, entity: EntityState): void => {
   state.deadlines.end(entry.id)
   context.touch(entry.id, 'from_future')
   context.keepBeat(entry.id)
+  return true
 }
 
 /**

@@ -221,3 +221,43 @@ describe('a clock that is one hour behind', () => {
     assert.equal(node.entry(client.id), undefined)
   })
 })
+
+describe('many entries from the future', () => {
+  const COUNT = 80
+
+  /** Returns a node whose next tick starts to remove all its entries. */
+  const due = (): { readonly cluster: Cluster; readonly node: TestNode } => {
+    const cluster = new Cluster({ count: 1, offsetsMs: [HOUR_MS] })
+    const node = cluster.at(0)
+    node.tick()
+    for (let number = 0; number < COUNT; number++)
+      unwrap(node.operation({ type: 'register', operation: registration(ownerOf(`${number}`), node.wallMs) }))
+    node.offsetMs = 0
+    node.tick()
+    cluster.jump(THRESHOLD_MS)
+    return { cluster, node }
+  }
+
+  test('C7a: are removed in several steps, and reported once', () => {
+    const { node } = due()
+    assert.ok(node.tick().isUnfinished)
+    assert.ok(node.state.entities.size > COUNT / 2)
+    const notices = [node.tick(), node.tick(), node.tick()].flatMap((effects) => effects.notices)
+    assert.equal(node.state.entities.size, 0)
+    assert.deepEqual(notices, [{ type: 'future_removed', entries: COUNT }])
+    assert.equal(node.tick().isUnfinished, false)
+  })
+
+  test('C7a: get another threshold if the clock steps back during their removal', () => {
+    const { cluster, node } = due()
+    node.tick()
+    const left = node.state.entities.size
+    assert.ok(left > 0)
+    node.offsetMs = -HOUR_MS
+    cluster.pass(5_000)
+    assert.equal(node.state.entities.size, left)
+    cluster.jump(THRESHOLD_MS)
+    cluster.pass(5_000)
+    assert.equal(node.state.entities.size, 0)
+  })
+})
