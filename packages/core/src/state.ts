@@ -10,6 +10,7 @@ import { Decisions } from './decisions.ts'
 import type { Shown } from './kinds/entry-rules.ts'
 import { claimsOf, rulesOf } from './kinds/index.ts'
 import { DeadlineQueue } from './liveness/deadline-queue.ts'
+import { RenewalQueue } from './liveness/renewal-queue.ts'
 import { beatOfUse, type Liveness, livenessFor, newestMs } from './liveness/rules.ts'
 import { TimeBuckets } from './liveness/time-buckets.ts'
 import { Members } from './members.ts'
@@ -48,7 +49,7 @@ export class RegistryState {
   /** Deadlines for the next beat of entities whose newest beat was accepted by this node (L5). */
   readonly deadlines: DeadlineQueue = new DeadlineQueue()
   /** Entities whose lease must be renewed on other nodes, by the monotonic time of the beat's arrival (L3d). */
-  readonly renewals: TimeBuckets
+  readonly renewals: RenewalQueue
   /** Silences that are not due yet, by their time (L6). */
   readonly earlySilences: TimeBuckets = new TimeBuckets()
   /** Registrations by time, kept until expiry (B2). */
@@ -99,7 +100,7 @@ export class RegistryState {
     this.self = init.self
     this.settings = init.settings
     this.leaseMs = leaseMs(init.settings)
-    this.renewals = new TimeBuckets(renewalDelayMs(init.settings))
+    this.renewals = new RenewalQueue(renewalDelayMs(init.settings))
     this.unused = new TimeBuckets(unusedIntervalMs(init.settings))
     this.run = init.run
     const { suspectMs, thresholdMs, skewMs } = init.settings

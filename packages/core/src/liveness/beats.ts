@@ -41,8 +41,8 @@ export const processBeat = (context: StepContext, event: BeatEvent): BeatOutcome
   noteAcceptance(live, event, context.nodeMs)
   const isRenewal = live.active && beat.status === 'active'
   if (acceptBeat(live, beat, { id, settings: state.settings })) {
-    if (!isRenewal) gossipBeat(context, entity)
-    else if (!state.renewals.has(id)) state.renewals.set(id, context.monotonicMs)
+    if (isRenewal) state.renewals.add(id, context.monotonicMs)
+    else gossipBeat(context, entity)
   }
   updateState(context, entity, { reason: beat.status === 'active' ? 'beat' : 'goodbye', isAcceptedHere: true })
   return 'accepted'

@@ -1,60 +1,74 @@
 import type { EntityId } from '@rollcall/protocol'
 
+/** Doubly linked list of the entities in one period, in order of arrival. */
+interface Bucket {
+  readonly number: number
+  first: Link | undefined
+  last: Link | undefined
+}
+
+interface Link {
+  readonly id: EntityId
+  bucket: Bucket
+  previous: Link | undefined
+  next: Link | undefined
+}
+
 /**
  * Groups entities by time into buckets of `bucketMs`. Setting a time is O(1). Finding due entities costs one step per
  * non-empty bucket, of which there are a few hundred per lease.
  *
  * Alternatives considered: a heap needs O(log n) per beat. A queue in order of arrival is not sorted, because the
- * clocks of owners differ.
+ * clocks of owners differ. A Set for each bucket allocates new tables as it fills and empties (decision 014).
  */
 export class TimeBuckets {
   readonly #bucketMs: number
-  readonly #buckets = new Map<number, Set<EntityId>>()
-  readonly #bucketOf = new Map<EntityId, number>()
+  readonly #buckets = new Map<number, Bucket>()
+  readonly #links = new Map<EntityId, Link>()
 
   constructor(bucketMs = 1_000) {
     this.#bucketMs = bucketMs
   }
 
   set(id: EntityId, timeMs: number): void {
-    const number = Math.floor(timeMs / this.#bucketMs)
-    const before = this.#bucketOf.get(id)
-    if (before === number) return
-    if (before !== undefined) this.#leave(before, id)
-    this.#bucketOf.set(id, number)
-    const bucket = this.#buckets.get(number)
-    if (bucket === undefined) this.#buckets.set(number, new Set([id]))
-    else bucket.add(id)
+    const bucket = this.#bucketAt(timeMs)
+    let link = this.#links.get(id)
+    if (link?.bucket === bucket) return
+    if (link === undefined) {
+      link = { id, bucket, previous: undefined, next: undefined }
+      this.#links.set(id, link)
+    } else this.#unlink(link)
+    append(bucket, link)
   }
 
   delete(id: EntityId): void {
-    const number = this.#bucketOf.get(id)
-    if (number === undefined) return
-    this.#bucketOf.delete(id)
-    this.#leave(number, id)
+    const link = this.#links.get(id)
+    if (link === undefined) return
+    this.#links.delete(id)
+    this.#unlink(link)
   }
 
   get size(): number {
-    return this.#bucketOf.size
+    return this.#links.size
   }
 
   has(id: EntityId): boolean {
-    return this.#bucketOf.has(id)
+    return this.#links.has(id)
   }
 
   ids(): Iterable<EntityId> {
-    return this.#bucketOf.keys()
+    return this.#links.keys()
   }
 
   /** Removes and returns at most `limit` entities whose bucket has ended at `nowMs`. */
   takeUpTo(nowMs: number, limit: number): EntityId[] {
     const taken: EntityId[] = []
-    for (const [number, ids] of this.#buckets) {
-      if ((number + 1) * this.#bucketMs > nowMs) continue
-      for (const id of ids) {
+    for (const bucket of this.#buckets.values()) {
+      if ((bucket.number + 1) * this.#bucketMs > nowMs) continue
+      while (bucket.first !== undefined) {
         if (taken.length >= limit) return taken
-        taken.push(id)
-        this.delete(id)
+        taken.push(bucket.first.id)
+        this.delete(bucket.first.id)
       }
     }
     return taken
@@ -63,16 +77,38 @@ export class TimeBuckets {
   /** Yields entities ordered by bucket and id, starting after the id `after` in the bucket of `sinceMs`. */
   *from(sinceMs: number, after: EntityId | undefined): Generator<EntityId> {
     const first = Math.floor(sinceMs / this.#bucketMs)
-    const numbers = [...this.#buckets.keys()].filter((number) => number >= first).sort((a, b) => a - b)
-    for (const number of numbers) {
-      const ids = [...(this.#buckets.get(number) ?? [])].sort()
-      for (const id of ids) if (number > first || after === undefined || id > after) yield id
+    const buckets = [...this.#buckets.values()].filter(({ number }) => number >= first)
+    for (const bucket of buckets.sort((a, b) => a.number - b.number)) {
+      const ids: EntityId[] = []
+      for (let link = bucket.first; link !== undefined; link = link.next)
+        if (bucket.number > first || after === undefined || link.id > after) ids.push(link.id)
+      yield* ids.sort()
     }
   }
 
-  #leave(number: number, id: EntityId): void {
-    const bucket = this.#buckets.get(number)
-    bucket?.delete(id)
-    if (bucket?.size === 0) this.#buckets.delete(number)
+  #bucketAt(timeMs: number): Bucket {
+    const number = Math.floor(timeMs / this.#bucketMs)
+    const known = this.#buckets.get(number)
+    if (known !== undefined) return known
+    const bucket = { number, first: undefined, last: undefined }
+    this.#buckets.set(number, bucket)
+    return bucket
   }
+
+  #unlink({ bucket, previous, next }: Link): void {
+    if (previous === undefined) bucket.first = next
+    else previous.next = next
+    if (next === undefined) bucket.last = previous
+    else next.previous = previous
+    if (bucket.first === undefined) this.#buckets.delete(bucket.number)
+  }
+}
+
+const append = (bucket: Bucket, link: Link): void => {
+  link.bucket = bucket
+  link.previous = bucket.last
+  link.next = undefined
+  if (bucket.last === undefined) bucket.first = link
+  else bucket.last.next = link
+  bucket.last = link
 }
