@@ -20,6 +20,7 @@ import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { backupHeader, encodeBackup } from './backup/index.ts'
 import { ClosingStack } from './closing-stack.ts'
 import { type Config, type HostPort, parseHostPort } from './config/index.ts'
+import { markInBackground } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
 import { KEY_FILE, loadNodeKey } from './key.ts'
 import { clusterKeyFile, establishMembership, type Invitation } from './membership/index.ts'
@@ -61,6 +62,7 @@ const OWNER_ONLY_FOLDER = 0o700
  * @throws StartError with a message for the operator. Nothing stays open.
  */
 export const startNode = async (config: Config, invitation?: Invitation): Promise<RunningNode> => {
+  markInBackground()
   const progress: { stage: Stage; runtime?: Runtime } = { stage: 'http.tls_certificate_file' }
   const log = new PinoLog({
     level: config.log.level,
