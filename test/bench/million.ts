@@ -10,6 +10,7 @@ import { putBeat, putClock, putEntry, type StoreOp } from '@rollcall/core'
 import { entryDelta, nodeIdOf } from '@rollcall/protocol'
 import { agentsNamed } from '../e2e/support/many-agents.ts'
 import { nativeProfile } from '../e2e/support/native-agent.ts'
+import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
 import type { BeatsInput, BeatsOutput } from './load/beats.ts'
@@ -22,7 +23,10 @@ import { storedIds, writeStore } from './seed/stores.ts'
 const SESSIONS = 100
 /** Each agent sends a heartbeat every 30 seconds. */
 const INTERVAL_SECONDS = 30
+/** Two minutes include the full garbage collection that V8 runs about 100 seconds after a start. */
+const BEATS_PER_AGENT = 4
 const PREFIX = 'beating'
+const ACCEPTED = 'rollcall_heartbeats_total{outcome="accepted"}'
 const SETTINGS = [
   'limits.entities=2000000',
   'limits.reads_per_address_per_minute=0',
@@ -89,6 +93,34 @@ const startTimes = async (node: BenchNode): Promise<{ readonly heartbeats: numbe
   return { heartbeats, searches: seconds() }
 }
 
+/** Searches without a pause from the first heartbeat to the last. */
+const searchWithHeartbeats = async (node: BenchNode, queries: readonly string[], agents: number): Promise<Figure[]> => {
+  let isDone = false
+  const beats = inOtherProcess<BeatsOutput>(new URL('./load/beats.ts', import.meta.url), {
+    url: node.url,
+    prefix: PREFIX,
+    sessions: SESSIONS,
+    agentsPerSession: agents / SESSIONS,
+    beatsPerAgent: BEATS_PER_AGENT,
+    window: 16,
+    beatsPerSecond: agents / INTERVAL_SECONDS,
+  } satisfies BeatsInput).finally(() => {
+    isDone = true
+  })
+  const search = async (): Promise<readonly Figure[]> => {
+    // The agents need many seconds to create their keys and connect.
+    await until(120_000, 'the first heartbeat', async () => ((await node.metrics()).get(ACCEPTED) ?? 0) > 0)
+    return searchTimes(node, queries, () => isDone)
+  }
+  const [{ acknowledged, sent, p99Ms, longestMs }, times] = await Promise.all([beats, search()])
+  return [
+    ...times.map((figure) => ({ ...figure, what: `${figure.what}, with heartbeats` })),
+    { what: 'heartbeats not acknowledged', value: sent - acknowledged, unit: '', goal: { is: 'at most', value: 0 } },
+    { what: 'heartbeat until acknowledged, p99', value: p99Ms, unit: 'ms' },
+    { what: '… longest', value: longestMs, unit: 'ms' },
+  ]
+}
+
 const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
   const [count, beating] = quick ? [100_000, 2_000] : [1_000_000, 20_000]
   const folder = await largeStore(count, say)
@@ -108,21 +140,11 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
     await node.stopGracefully()
     await activateAll(node)
     const active = await startTimes(node)
-    const beats = (beatsPerAgent: number): Promise<BeatsOutput> =>
-      inOtherProcess<BeatsOutput>(new URL('./load/beats.ts', import.meta.url), {
-        url: node.url,
-        prefix: PREFIX,
-        sessions: SESSIONS,
-        agentsPerSession: beating / SESSIONS,
-        beatsPerAgent,
-        window: 16,
-        beatsPerSecond: beating / INTERVAL_SECONDS,
-      } satisfies BeatsInput)
     const queries = typedQueries(new AgentTexts(), { count: 300, words: 4 })
     say('searching')
     const alone = await searchTimes(node, queries)
     say('searching while agents send heartbeats')
-    const [{ acknowledged, sent, p99Ms }, times] = await Promise.all([beats(2), searchTimes(node, queries)])
+    const withHeartbeats = await searchWithHeartbeats(node, queries, beating)
     const { residentBytes } = await node.look()
     return [
       { what: 'entities', value: count + beating, unit: '' },
@@ -138,9 +160,7 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
       { what: '… without a saved search index either', value: first.searches, unit: 's' },
       { what: 'resident memory', value: residentBytes / 2 ** 30, unit: 'GiB', goal: { is: 'at most', value: 4 } },
       ...alone,
-      ...times.map((figure) => ({ ...figure, what: `${figure.what}, with heartbeats` })),
-      { what: 'heartbeats not acknowledged', value: sent - acknowledged, unit: '', goal: { is: 'at most', value: 0 } },
-      { what: 'heartbeat until acknowledged, p99', value: p99Ms, unit: 'ms' },
+      ...withHeartbeats,
     ]
   } finally {
     await all.stop()

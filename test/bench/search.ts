@@ -90,14 +90,18 @@ const timeOf = (url: string, agent: Agent): Promise<number> =>
     }).once('error', fail)
   })
 
-/** Sends the texts several times, one at a time. */
-export const searchTimes = async (node: BenchNode, texts: readonly string[]): Promise<readonly Figure[]> => {
+/** Sends the texts one at a time, in rounds until `isDone` returns true. */
+export const searchTimes = async (
+  node: BenchNode,
+  texts: readonly string[],
+  isDone = (rounds: number): boolean => rounds === ROUNDS,
+): Promise<readonly Figure[]> => {
   const agent = new Agent({ keepAlive: true })
   const search = (text: string): Promise<number> => timeOf(searchUrl(node, text, 20), agent)
   for (const text of texts) await search(text)
   const [cpuMs, blocksMs, tookMs]: [number[], number[], number[]] = [[], [], []]
   await node.look()
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let rounds = 0; !isDone(rounds); rounds++) {
     for (const text of texts) {
       tookMs.push(await search(text))
       const look = await node.look()
@@ -114,6 +118,8 @@ export const searchTimes = async (node: BenchNode, texts: readonly string[]): Pr
     { what: 'time until answered, p50', value: at(tookMs, 0.5), unit: 'ms' },
     { what: 'time until answered, p99', value: at(tookMs, 0.99), unit: 'ms', goal: { is: 'at most', value: 10 } },
     { what: 'longest event loop block', value: Math.max(...blocksMs), unit: 'ms', goal: { is: 'at most', value: 20 } },
+    { what: 'searches', value: tookMs.length, unit: '' },
+    { what: 'searches that met a block above 20 ms', value: blocksMs.filter((ms) => ms > 20).length, unit: '' },
   ]
 }
 

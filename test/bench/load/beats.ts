@@ -24,6 +24,7 @@ export interface BeatsOutput {
   readonly seconds: number
   readonly p50Ms: number
   readonly p99Ms: number
+  readonly longestMs: number
 }
 
 /** Maximum number of beats sent between two iterations of the event loop. */
@@ -136,10 +137,10 @@ answer(async (input: BeatsInput): Promise<BeatsOutput> => {
   await finished
   end?.()
   const latenciesMs = senders.flatMap((sender) => sender.latenciesMs)
-  const [p50Ms = 0, p99Ms = 0] = quantiles(latenciesMs, [0.5, 0.99])
+  const [p50Ms = 0, p99Ms = 0, longestMs = 0] = quantiles(latenciesMs, [0.5, 0.99, 1])
   const rejected = senders.reduce((sum, sender) => sum + sender.rejected, 0)
   const seconds = (performance.now() - startedMs) / 1_000
-  return { sent: total, acknowledged: latenciesMs.length, rejected, seconds, p50Ms, p99Ms }
+  return { sent: total, acknowledged: latenciesMs.length, rejected, seconds, p50Ms, p99Ms, longestMs }
 })
 
 /** Sends beats at a fixed rate without waiting for acknowledgements. Returns a function that stops it. */
