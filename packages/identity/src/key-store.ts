@@ -1,13 +1,10 @@
 /** Reads and writes key files on disk. */
-import { randomBytes } from 'node:crypto'
-import { mkdir, open, rename, rm } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fail, ok, type Result } from '@rollcall/protocol'
 import { readTextFile } from './input-file.ts'
 import { formatKeyFile, type KeyPair, parseKeyFile } from './key-file.ts'
-
-/** File mode: read and write for the owner only. */
-const OWNER_ONLY = 0o600
+import { writeSecretFile } from './secret-file.ts'
 
 /**
  * Reads a key pair from a file. Fails with `not_found` if the file does not exist, otherwise like `parseKeyFile`.
@@ -30,28 +27,8 @@ export const writeKeyFile = async (
   options: { readonly overwrite?: boolean } = {},
 ): Promise<Result<undefined>> => {
   await mkdir(dirname(path), { recursive: true })
-  // Replaces an existing key atomically, so that a complete key is on disk at any time.
-  const target = options.overwrite === true ? `${path}.${randomBytes(6).toString('hex')}.tmp` : path
-  try {
-    await writeNew(target, formatKeyFile(pair))
-  } catch (error) {
-    if (codeOf(error) === 'EEXIST') return fail('forbidden', `key file ${path} already exists and was not overwritten`)
-    await rm(target, { force: true })
-    throw error
-  }
-  if (target !== path) await rename(target, path)
-  return ok(undefined)
-}
-
-/** Creates a new file and syncs it to disk. */
-const writeNew = async (path: string, text: string): Promise<void> => {
-  const file = await open(path, 'wx', OWNER_ONLY)
-  try {
-    await file.writeFile(text)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
+  const isWritten = await writeSecretFile(path, formatKeyFile(pair), options)
+  return isWritten ? ok(undefined) : fail('forbidden', `key file ${path} already exists and was not overwritten`)
 }
 
 const textOf = (path: string): string | undefined => {

@@ -1,11 +1,9 @@
 /** Reads and creates files with an Ed25519 seed of 32 bytes: node keys and cluster keys. */
-import { randomUUID } from 'node:crypto'
-import { link, mkdir, open, rm, stat } from 'node:fs/promises'
+import { mkdir, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { generateSeed, readInputFile } from '@rollcall/identity/node'
+import { generateSeed, readInputFile, writeSecretFile } from '@rollcall/identity/node'
 
 export const SEED_BYTES = 32
-const OWNER_ONLY_FILE = 0o600
 const OWNER_ONLY_FOLDER = 0o700
 const OTHERS = 0o077
 
@@ -23,7 +21,7 @@ export interface SeedFile {
  */
 export const loadSeedFile = async (path: string, seed: Uint8Array = generateSeed()): Promise<SeedFile> => {
   await mkdir(dirname(path), { recursive: true, mode: OWNER_ONLY_FOLDER })
-  const isNew = (await readSeedFile(path)) === undefined && (await createWhole(path, seed))
+  const isNew = (await readSeedFile(path)) === undefined && (await writeSecretFile(path, seed))
   const found = await readSeedFile(path)
   if (found === undefined) throw new Error(`${path} was deleted while it was read`)
   return { seed: found, isNew, isExposed: ((await stat(path)).mode & OTHERS) !== 0 }
@@ -36,28 +34,6 @@ export const readSeedFile = async (path: string): Promise<Uint8Array | undefined
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return undefined
     throw error
-  }
-}
-
-/** Creates the file atomically. Returns false if another process created it first. */
-const createWhole = async (path: string, seed: Uint8Array): Promise<boolean> => {
-  const draft = `${path}.${randomUUID()}.new`
-  const file = await open(draft, 'wx', OWNER_ONLY_FILE)
-  try {
-    await file.writeFile(seed)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  try {
-    // Unlike a rename, a link fails if the file exists by now.
-    await link(draft, path)
-    return true
-  } catch (error) {
-    if (hasCode(error, 'EEXIST')) return false
-    throw error
-  } finally {
-    await rm(draft)
   }
 }
 
