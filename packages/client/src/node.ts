@@ -1,7 +1,8 @@
 /** Parts that need Node: key files, and a WebSocket for Node before 22. The main entry also runs in browsers. */
+import type { IncomingMessage } from 'node:http'
 import { generateSeed } from '@rollcall/identity'
 import { keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
-import type { Signer } from '@rollcall/protocol'
+import { parseJsonObject, type Signer } from '@rollcall/protocol'
 import { WebSocket } from 'ws'
 import type { WebSocketClass } from './sockets.ts'
 
@@ -12,19 +13,43 @@ const options = { perMessageDeflate: false, handshakeTimeout: 10_000, maxPayload
 export const nodeWebSocket: WebSocketClass = class extends WebSocket {
   constructor(url: string) {
     super(url, options)
+    // By itself, `ws` reports only the status of a rejected upgrade.
+    this.once('unexpected-response', async (_request, response) => {
+      const reason = (await reasonIn(response)) ?? 'the server rejected the WebSocket'
+      if (this.readyState !== WebSocket.CONNECTING) return
+      this.emit('error', new Error(`${reason} (HTTP ${response.statusCode})`))
+      this.terminate()
+    })
   }
 }
+
+const REJECTION_CHARS_MAX = 2_048
+
+/** Returns the message in the error response of a node; undefined for other or incomplete responses. */
+const reasonIn = (response: IncomingMessage): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    let body = ''
+    response.setEncoding('utf8').on('data', (chunk: string) => {
+      body += chunk
+      if (body.length > REJECTION_CHARS_MAX) response.destroy()
+    })
+    response.once('close', () => {
+      const message = parseJsonObject(body.slice(0, REJECTION_CHARS_MAX))?.message
+      resolve(typeof message === 'string' ? message : undefined)
+    })
+  })
 
 /**
  * Returns the signer of a key file, which the command `rollcall` can use too. Creates the file with a new key if it does
  * not exist. Rejects if the file is invalid or cannot be read or written.
  */
 export const fileSigner = async (path: string): Promise<Signer> => {
-  const found = await readKeyFile(path)
-  if (found.ok) return nativeSigner(found.value.seed)
-  if (found.code !== 'not_found') throw new Error(found.message)
-  const pair = keyPairOf(generateSeed())
-  const written = await writeKeyFile(path, pair)
-  if (!written.ok) throw new Error(written.message)
-  return nativeSigner(pair.seed)
+  let found = await readKeyFile(path)
+  if (!found.ok && found.code === 'not_found') {
+    // If another process creates the file first, both use its key.
+    await writeKeyFile(path, keyPairOf(generateSeed()))
+    found = await readKeyFile(path)
+  }
+  if (!found.ok) throw new Error(found.message)
+  return nativeSigner(found.value.seed)
 }

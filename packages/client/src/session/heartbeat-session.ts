@@ -152,9 +152,9 @@ export class HeartbeatSession {
     socket.addEventListener('message', ({ data }) => {
       if (isCurrent()) this.#feed({ kind: 'received', text: typeof data === 'string' ? data : '' })
     })
-    // The error event has the reason. The close event follows.
+    // The first error event has the reason. The close event follows.
     socket.addEventListener('error', (event) => {
-      failure = 'message' in event && typeof event.message === 'string' ? event.message : 'connection failed'
+      failure ||= 'message' in event && typeof event.message === 'string' ? event.message : 'connection failed'
     })
     socket.addEventListener('close', ({ code, reason }) => {
       if (!isCurrent()) return
