@@ -19,19 +19,19 @@ export const tick = (context: StepContext): void => {
   // A wrong clock cannot tell which leases, silences and timestamps are due (C6).
   if (checkClock(context)) return
   // Several ticks can share a step if the disk is slow.
-  context.workDone += removeFuture(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += expire(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += gossipRenewals(context, {
     beforeMs: context.monotonicMs,
     limit: WORK_PER_TICK_MAX - context.workDone,
   })
+  context.workDone += removeFuture(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += expireUnused(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += releaseIdle(context, WORK_PER_TICK_MAX - context.workDone)
   if (context.workDone === WORK_PER_TICK_MAX) context.isUnfinished = true
 }
 
 /**
- * Schedules the removal of data from the future after a step of the system clock (C7). Beats are removed immediately,
+ * Schedules the removal of data from the future after a step of the system clock (C7). Beats are removed first,
  * because they would block later ones. Operations cannot be recovered, and the new time may be the wrong one: machines
  * without a battery start with an old clock. They are removed only if the clock keeps the new time.
  */

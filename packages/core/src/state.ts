@@ -29,7 +29,7 @@ export interface EntityState {
   shown: Shown
 }
 
-/** Progress of a search for data from the future (C7). */
+/** Progress of a scan for data from the future (C7). */
 export interface FutureScan {
   readonly entities: Iterator<EntityState>
   readonly includesOperations: boolean
@@ -72,7 +72,7 @@ export class RegistryState {
   clockWrongSinceMs: number | undefined
   /** System time at the zero point of the monotonic clock, measured at the first tick and after each clock step. */
   clockOriginMs: number | undefined
-  /** Monotonic times of the next search for beats and operations from the future (C7). */
+  /** Monotonic times of the next scan for beats and operations from the future (C7). */
   beatRemovalMs = Number.POSITIVE_INFINITY
   operationRemovalMs = Number.POSITIVE_INFINITY
   futureScan: FutureScan | undefined

@@ -10,7 +10,7 @@ import type { EntityState, FutureScan } from './state.ts'
 import type { StepContext } from './step-context.ts'
 import { deltaOf } from './unused.ts'
 
-/** Entities that take as long to check as one takes to change. */
+/** Changing one entity costs about as much as checking this many. */
 const CHECKS_PER_CHANGE = 64
 
 /**
@@ -48,6 +48,11 @@ const dueScan = ({ state, monotonicMs }: StepContext): FutureScan | undefined =>
     state.futureScan = { entities: state.entities.values(), includesOperations, changedEntries }
   }
   return state.futureScan
+}
+
+/** Checks an entity before the running scan reaches it. A stored beat from the future would make its new one look stale. */
+export const removeFutureBeats = (context: StepContext, entity: EntityState): void => {
+  if (context.state.futureScan !== undefined) removeBeats(context, entity)
 }
 
 /** Returns true if the entity had a beat from the future. */

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Notice } from '@rollcall/core'
 import { entryDelta } from '@rollcall/protocol'
+import { StepContext } from '../src/step-context.ts'
+import { removeFuture } from '../src/withdraw.ts'
 import { zyndBeat } from './support/beats.ts'
 import { Client, clusterWith } from './support/clients.ts'
 import { Cluster } from './support/cluster.ts'
@@ -245,10 +247,9 @@ describe('many entries from the future', () => {
     const notices = [node.tick(), node.tick(), node.tick()].flatMap((effects) => effects.notices)
     assert.equal(node.state.entities.size, 0)
     assert.deepEqual(notices, [{ type: 'future_removed', entries: COUNT }])
-    assert.equal(node.tick().isUnfinished, false)
   })
 
-  test('C7a: get another threshold if the clock steps back during their removal', () => {
+  test('C7a: are kept for one more threshold if the clock steps back during their removal', () => {
     const { cluster, node } = due()
     node.tick()
     const left = node.state.entities.size
@@ -260,4 +261,38 @@ describe('many entries from the future', () => {
     cluster.pass(5_000)
     assert.equal(node.state.entities.size, 0)
   })
+})
+
+test('C7: new beats count before the scan for beats from the future reaches their entity', () => {
+  const cluster = new Cluster({ count: 1, offsetsMs: [HOUR_MS] })
+  const node = cluster.at(0)
+  node.tick()
+  const clients = Array.from({ length: 40 }, (_, number) => new Client({ cluster, node, owner: ownerOf(`${number}`) }))
+  for (const client of clients) {
+    client.offsetMs = HOUR_MS
+    client.register()
+    client.beat()
+    client.offsetMs = 0
+  }
+  node.offsetMs = 0
+  assert.ok(node.tick().isUnfinished)
+  const [local, remote] = clients.slice(-2)
+  const from = nodeKeys(2).find(({ id }) => id !== node.id)?.id
+  assert.ok(local && remote && from)
+  assert.equal(local.beat().outcome, 'accepted')
+  const beat = zyndBeat(remote.owner, Math.floor(node.wallMs))
+  node.step({ type: 'deltas', deltas: [{ kind: 'beat', id: remote.id, beat }], from, source: 'gossip' })
+  node.tick()
+  assert.deepEqual([node.shown(local.id), node.shown(remote.id), node.state.counts.active], ['active', 'active', 2])
+})
+
+test('C7, C7a: both scans after a start check a limited number of entries at a time, and end', () => {
+  const cluster = new Cluster({ count: 1 })
+  const node = cluster.at(0)
+  for (let number = 0; number < 100; number++) new Client({ cluster, node, owner: ownerOf(`${number}`) }).register()
+  const scan = (): number => removeFuture(new StepContext(node.state, cluster.time), 1)
+  for (const due of ['beatRemovalMs', 'operationRemovalMs'] as const) {
+    node.state[due] = cluster.time.monotonicMs
+    assert.deepEqual([scan(), scan(), scan()], [1, 0, 0])
+  }
 })

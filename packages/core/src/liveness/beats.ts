@@ -4,6 +4,7 @@ import type { RegistryInput } from '../events.ts'
 import type { EntityState } from '../state.ts'
 import type { StepContext } from '../step-context.ts'
 import { noteUse } from '../unused.ts'
+import { removeFutureBeats } from '../withdraw.ts'
 import { detectDuplicate, detectRepeatedBeat } from './duplicates.ts'
 import {
   acceptBeat,
@@ -31,6 +32,7 @@ export const processBeat = (context: StepContext, event: BeatEvent): BeatOutcome
   // A beat bound to another node is a replay (L10).
   if (beat.node !== undefined && beat.node !== state.self) return 'signature_invalid'
   if (Math.abs(beat.timeMs - context.nodeMs) > state.settings.skewMs) return 'skew'
+  removeFutureBeats(context, entity)
   const { live } = entity
   if (beat.timeMs === newestMs(live)) {
     detectRepeatedBeat(context, live, event)
@@ -64,6 +66,7 @@ export const receiveBeat = (context: StepContext, { id, beat }: BeatDelta, { fro
   if (entity === undefined || !formatOf(entity.entry).hasBeats) return
   // The owner's clock may be one skew ahead of the accepting node, whose clock may be one skew ahead of this one (M6).
   if (beat.timeMs > context.nodeMs + 2 * state.settings.skewMs) return
+  removeFutureBeats(context, entity)
   const { live } = entity
   const now = { nodeMs: context.nodeMs, settings: state.settings }
   const reason = beat.status === 'active' ? 'beat' : 'goodbye'

@@ -13,7 +13,7 @@ export class RenewalQueue {
     this.#periodMs = periodMs
   }
 
-  /** Has no effect if the entity already waits. */
+  /** Has no effect if the entity is already queued. */
   add(id: EntityId, monotonicMs: number): void {
     if (this.#periods.some(({ ids }) => ids.has(id))) return
     const endMs = (Math.floor(monotonicMs / this.#periodMs) + 1) * this.#periodMs
