@@ -290,3 +290,21 @@ test('F3: a developer that an edge node registers is known to the full nodes', a
     assert.deepEqual([held(full), held(other)], [[developer.id], [developer.id]])
   })
 })
+
+test('G3b: a restarted full node that reaches only an edge node reports no entity as unknown', async () => {
+  await withEdge(async (cluster, [full, other, edge]) => {
+    await full.register(new Agent(1))
+    // Until the members are on disk.
+    await cluster.pass(2 * cluster.settings.flushIntervalMs)
+    await full.crash()
+    const missed = new Agent(2)
+    await other.register(missed)
+    cluster.network.partition([full.id, edge.id], [other.id])
+    await cluster.until(full.start())
+    for (const passedMs of [0, 6_000]) {
+      await cluster.pass(passedMs)
+      const found = await cluster.until(full.registry.entities.locate(missed.id))
+      assert.equal(found.ok ? '' : found.code, 'node_not_ready', `after ${passedMs} ms`)
+    }
+  })
+})

@@ -79,7 +79,7 @@ export class EntryBatches {
     this.#isRunning = false
   }
 
-  /** A restarted node is ready before its peers reconnect. Without this wait, new agents would fail in that moment (G3c). */
+  /** A restarted node is ready before its peers reconnect. Without this wait, new agents would fail during that time (G3c). */
   async #awaitFirstPeer(): Promise<void> {
     const { clock, firstConnection } = this.#init
     const leftMs = this.#connectingUntilMs - clock.monotonicMs()
@@ -127,11 +127,11 @@ export class EntryBatches {
 
   /** True if other full nodes may exist, although none is connected: on an edge node, or just after a start. */
   get #isAlone(): boolean {
-    const { state, mesh, clock } = this.#init
+    const { state, clock } = this.#init
     if (state.isEdge()) return true
     // Not for longer than leases are held: all others may be gone.
-    if (mesh.connectedPeers().length > 0 || clock.monotonicMs() >= state.leasesHeldUntilMs) return false
-    return [...state.members.all()].some(({ id }) => id !== state.self)
+    if (connectedFullNodes(this.#init).length > 0 || clock.monotonicMs() >= state.leasesHeldUntilMs) return false
+    return [...state.members.all()].some(({ id }) => id !== state.self && !state.isEdge(id))
   }
 
   /** Returns true if this node has a record with the id. */
