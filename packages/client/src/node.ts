@@ -29,13 +29,16 @@ const REJECTION_CHARS_MAX = 2_048
 const reasonIn = (response: IncomingMessage): Promise<string | undefined> =>
   new Promise((resolve) => {
     let body = ''
+    const timer = setTimeout(() => response.destroy(), options.handshakeTimeout)
     response.setEncoding('utf8').on('data', (chunk: string) => {
       body += chunk
       if (body.length > REJECTION_CHARS_MAX) response.destroy()
     })
     response.once('close', () => {
+      clearTimeout(timer)
       const message = parseJsonObject(body.slice(0, REJECTION_CHARS_MAX))?.message
-      resolve(typeof message === 'string' ? message : undefined)
+      // Control characters would reach logs and terminals.
+      resolve(typeof message === 'string' && !/\p{C}/u.test(message) ? message : undefined)
     })
   })
 
