@@ -14,7 +14,9 @@ export const withTokenOption = (command: Command): Command =>
 export const adminToken = (context: Context, { token }: TokenOptions, what: string): string => {
   const given = givenToken(context, token)
   if (given !== undefined) return given
-  throw new UsageError(`${what} needs an admin token: pass --token or set ROLLCALL_ADMIN_TOKEN.`)
+  throw new UsageError(
+    `${what} needs an admin token: pass --token or set ROLLCALL_ADMIN_TOKEN. \`rollcall token mint\` creates one.`,
+  )
 }
 
 /** Returns the token for a registration, which nodes need if their registration.policy is token. */

@@ -24,7 +24,7 @@ export const tokenMint = (command: Command) => {
     const { id, scope, createdAt, note } = entry
     context.result({ json: { id, token, scope, created_at: createdAt, note, file }, quiet: [token], human: [token] })
     context.note(
-      `saved the hash of token ${id} in ${file}; the token is not shown again. Running nodes accept it immediately`,
+      `saved the hash of token ${id} in ${file}; the token is not shown again. Nodes that use this file accept it immediately`,
     )
   }
 }

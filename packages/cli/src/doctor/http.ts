@@ -39,7 +39,7 @@ export const checkHealth = async (registry: string, nowMs: () => number): Promis
   const ready = await ask(`${registry}/ready`, nowMs)
   if (!('problem' in ready) && ready.status === 200) return { finding: passed('the node is up and ready'), date }
   const cause = 'problem' in ready ? ready.problem : (messageOf(ready.text) ?? `/ready returned HTTP ${ready.status}`)
-  const remedy = 'Wait until it has synced, or use another node. Its log shows the cause.'
+  const remedy = 'Use another node, or wait until this one is ready. `rollcall node drain --undo` ends a drain.'
   return { finding: failed(`the node is up but not ready: ${cause}`, remedy, EXIT.unreachable), date }
 }
 
