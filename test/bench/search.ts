@@ -101,7 +101,7 @@ export const searchTimes = async (
   for (const text of texts) await search(text)
   const [cpuMs, blocksMs, tookMs]: [number[], number[], number[]] = [[], [], []]
   await node.look()
-  for (let rounds = 0; !isDone(rounds); rounds++) {
+  for (let rounds = 0; rounds === 0 || !isDone(rounds); rounds++) {
     for (const text of texts) {
       tookMs.push(await search(text))
       const look = await node.look()
@@ -119,7 +119,7 @@ export const searchTimes = async (
     { what: 'time until answered, p99', value: at(tookMs, 0.99), unit: 'ms', goal: { is: 'at most', value: 10 } },
     { what: 'longest event loop block', value: Math.max(...blocksMs), unit: 'ms', goal: { is: 'at most', value: 20 } },
     { what: 'searches', value: tookMs.length, unit: '' },
-    { what: 'searches that met a block above 20 ms', value: blocksMs.filter((ms) => ms > 20).length, unit: '' },
+    { what: 'searches blocked for more than 20 ms', value: blocksMs.filter((ms) => ms > 20).length, unit: '' },
   ]
 }
 
