@@ -225,6 +225,7 @@ test('search --all-nodes and info --all-nodes report an unreachable node', () =>
       }
     } finally {
       await away.start()
+      await cluster.connected()
     }
   }))
 

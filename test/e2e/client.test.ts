@@ -212,6 +212,7 @@ test('L4: a session fails over from a killed node, and the entity stays active',
     await Promise.all(feeds)
     assert.equal(seen.has('inactive'), false)
     await dead.start()
+    await cluster.connected()
   })
 })
 
@@ -230,6 +231,7 @@ test('a session fails over from a suspended node whose sockets stay open', async
       assert.notEqual(watched.url, hung.url)
     } finally {
       hung.signal('SIGCONT')
+      await cluster.connected()
     }
   })
 })
@@ -252,6 +254,7 @@ test('a session moves to a node listed by the node that shuts down', async () =>
     } finally {
       await ended
       await stopped.start()
+      await cluster.connected()
     }
   })
 })

@@ -125,7 +125,7 @@ test('when the full node that it uses dies, the edge node continues to answer', 
       for (let i = 0; i < 10; i++) assert.equal((await resident.agent.get(edge.url)).status, 200)
     } finally {
       await node.start()
-      await node.ready()
+      await cluster.connected()
     }
   }
 })

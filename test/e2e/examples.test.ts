@@ -12,7 +12,6 @@ import { CLIENT_ERRORS } from '@rollcall/client'
 import { mintToken } from '@rollcall/node'
 import { ERRORS } from '@rollcall/protocol'
 import { repoRoot } from '../../scripts/repo.ts'
-import { hasConverged } from './support/cluster-view.ts'
 import { checkAgent, copyExample, withAddresses } from './support/example-agent.ts'
 import { Cluster } from './support/node-process.ts'
 import { installWheel, pythonEnvironment } from './support/python.ts'
@@ -96,7 +95,7 @@ with client.heartbeats():
   } finally {
     child.kill('SIGKILL')
     await home.start()
-    await until(60_000, 'converged nodes', () => hasConverged(home.url, 3))
+    await cluster.connected()
   }
 })
 

@@ -7,6 +7,7 @@ export interface NodeLine {
   readonly self: boolean
   readonly state: 'alive' | 'suspect' | 'dead'
   readonly ready: boolean
+  readonly connected: boolean
   readonly digest: string
   readonly entities: {
     readonly active: number

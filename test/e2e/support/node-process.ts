@@ -7,6 +7,7 @@ import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { nodesOf } from './cluster-view.ts'
 import { freePort } from './free-port.ts'
 import { READABLE_METRICS } from './metrics.ts'
 import { until, within } from './wait.ts'
@@ -206,6 +207,19 @@ export class Cluster {
     })
     this.nodes.push(node)
     return node.start()
+  }
+
+  /** Waits until each node is connected to all others and knows that they are ready. A restarted node is ready before that. */
+  async connected(): Promise<void> {
+    for (const { name, url } of this.nodes) {
+      await until(60_000, `${name} connected to all nodes`, async () => {
+        const lines = await nodesOf(url)
+        const serving = lines.filter(
+          ({ self, connected, ready, state }) => (self || connected) && ready && state === 'alive',
+        )
+        return serving.length === this.nodes.length
+      })
+    }
   }
 
   node(index: number): NodeProcess {
