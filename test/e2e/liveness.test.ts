@@ -219,12 +219,14 @@ test('L3: a node that shuts down lists other nodes to its sessions and closes th
   await elsewhere.beat(agent)
   await moreBeats(faithful, 3)
   assert.equal(await stopped, 0)
+  // This agent sends no further beats, and the restart can take longer than the threshold.
+  witness.neverInactive([agent.id])
+  await elsewhere.socket.close()
   await c.start()
   const all = [...pinned, ...faithful]
   await moreBeats(all, 1)
   await activeEverywhere(agentsOf(all))
-  witness.neverInactive([agent.id, ...idsOf(agentsOf(all))])
-  await elsewhere.socket.close()
+  witness.neverInactive(idsOf(agentsOf(all)))
 })
 
 const listing = ({ nodes }: Readonly<Record<string, unknown>>): readonly unknown[] =>
