@@ -1,10 +1,20 @@
-import { setFlagsFromString } from 'node:v8'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+
+/** V8 marks a smaller heap quickly. With the flag, its collections can take minutes, and memory grows meanwhile. */
+const LARGE_HEAP_BYTES = 256 * 2 ** 20
+const CHECK_MS = 10_000
 
 /**
- * Leaves the marking of a full garbage collection to V8's background threads (decision 015). V8 otherwise tries to finish in
- * half a second, and takes over the main thread if the heap is too large for that. Applies to the whole process.
+ * Leaves the marking of a large heap to V8's background threads (decision 015). V8 otherwise tries to finish in half a second,
+ * and takes over the main thread for that. Applies to the whole process. Returns a function that stops watching the heap.
  */
-export const markInBackground = (): void => {
-  // Later versions keep that schedule even with this flag.
-  if (process.versions.node.startsWith('20.')) setFlagsFromString('--no-incremental-marking-task')
+export const markLargeHeapInBackground = (): (() => void) => {
+  // Later versions keep that schedule even with the flag.
+  if (!process.versions.node.startsWith('20.')) return () => {}
+  const timer = setInterval(() => {
+    if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES) return
+    setFlagsFromString('--no-incremental-marking-task')
+    clearInterval(timer)
+  }, CHECK_MS)
+  return () => clearInterval(timer)
 }

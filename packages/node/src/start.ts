@@ -20,7 +20,7 @@ import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { backupHeader, encodeBackup } from './backup/index.ts'
 import { ClosingStack } from './closing-stack.ts'
 import { type Config, type HostPort, parseHostPort } from './config/index.ts'
-import { markInBackground } from './garbage-collection.ts'
+import { markLargeHeapInBackground } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
 import { KEY_FILE, loadNodeKey } from './key.ts'
 import { clusterKeyFile, establishMembership, type Invitation } from './membership/index.ts'
@@ -62,7 +62,6 @@ const OWNER_ONLY_FOLDER = 0o700
  * @throws StartError with a message for the operator. Nothing stays open.
  */
 export const startNode = async (config: Config, invitation?: Invitation): Promise<RunningNode> => {
-  markInBackground()
   const progress: { stage: Stage; runtime?: Runtime } = { stage: 'http.tls_certificate_file' }
   const log = new PinoLog({
     level: config.log.level,
@@ -109,6 +108,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const metrics = new PromMetrics()
   const common = { clock, random: new SystemRandom(), verifier: openVerifier(log, stack), log, metrics }
   stack.push('event loop monitor', measureEventLoopLag({ clock, metrics }))
+  stack.push('heap monitor', markLargeHeapInBackground())
 
   at('data directory')
   const { name, dataDir } = config.node
