@@ -229,7 +229,7 @@ export class StepContext {
 
   #report(note: TransitionNote, transitions: TransitionNote[]): void {
     transitions.push(note)
-    this.#audit({ ...note, subject: note.id, homeNode: note.homeNode ?? '' })
+    this.#audit({ subject: note.id, ...note, homeNode: note.homeNode ?? '' })
   }
 
   #audit({ atMs, kind, subject, from, to, reason, homeNode, changedAtMs }: AuditFact): void {

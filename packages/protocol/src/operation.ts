@@ -205,5 +205,5 @@ export const readOperation = (reader: Reader): Operation => {
   }
   return operation.form === 'native'
     ? operation
-    : { ...operation, acceptedAtMs: reader.uint('accepted at', WALL_MS_MAX) }
+    : { acceptedAtMs: reader.uint('accepted at', WALL_MS_MAX), ...operation }
 }

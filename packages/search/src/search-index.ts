@@ -252,7 +252,7 @@ export class SearchIndex {
     const newestMs = this.#collection.newestMs()
     const terms = new Set(plan.words?.map(({ term }) => term))
     // Read now: documents may change before a caller asks for a cursor.
-    const places = all.slice(0, end).map((candidate) => ({ ...candidate, id: idOf(candidate) }))
+    const places = all.slice(0, end).map((candidate) => ({ id: idOf(candidate), ...candidate }))
     const cursorAfter = (count: number): string =>
       encode({
         ...cursor,
@@ -261,8 +261,8 @@ export class SearchIndex {
       })
     const page = { newestMs, terms, meaning: plan.meaning, budget: newCharBudget() }
     const hits = places.slice(offset).map(({ document, score }, i) => ({
-      ...this.#hit(document, score, page),
       cursor: () => cursorAfter(offset + i + 1),
+      ...this.#hit(document, score, page),
     }))
     if (all.length <= end || hits.length === 0) return { hits, totalFound: ranking.found }
     return { hits, totalFound: ranking.found, nextCursor: cursorAfter(end) }

@@ -99,7 +99,7 @@ const search = async (context: GatewayContext, read: JsonObject, caller: string)
   const cards = flagField(read, 'enrich') ? await cardsOf(context, found.value, caller) : undefined
   const ignored = ignoredFields(read)
   return ok({
-    ...answerJson(context, input.value, { ...found.value, cards, latencyMs: clock.monotonicMs() - startedMs }),
+    ...answerJson(context, input.value, { cards, latencyMs: clock.monotonicMs() - startedMs, ...found.value }),
     ...(ignored.length === 0 ? {} : { ignored_fields: ignored }),
   })
 }

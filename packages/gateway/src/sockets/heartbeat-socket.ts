@@ -101,7 +101,7 @@ export abstract class HeartbeatSocket extends ServerSocket {
       const answer = await this.context.registry.heartbeats.receive(
         id,
         beat,
-        health === undefined ? source : { ...source, health },
+        health === undefined ? source : { health, ...source },
       )
       // Like other writes, a change of status costs every node. Forged goodbyes do not count against the owner.
       if (isGoodbye && answer.outcome === 'accepted') writesPerKey.take(id)

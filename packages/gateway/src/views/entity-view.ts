@@ -36,7 +36,7 @@ export const LISTED_JSON_CHARS_MAX = 2_048
  * response.
  */
 export const listedEntityJson = (view: EntityView, options: Omit<EntityJsonOptions, 'freeJsonCharsMax'>): EntityJson =>
-  entityJson(view, { ...options, freeJsonCharsMax: LISTED_JSON_CHARS_MAX })
+  entityJson(view, { freeJsonCharsMax: LISTED_JSON_CHARS_MAX, ...options })
 
 /**
  * Converts an entity to JSON. Fields that were not registered are undefined and so absent from the text: Zynd's SDK compares

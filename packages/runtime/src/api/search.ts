@@ -30,12 +30,12 @@ export class SearchService implements Search {
     const startedMs = clock.monotonicMs()
     const resolved = directory.resolveHandle(request)
     const nowMs = clock.wallMs()
-    const result = resolved === undefined ? EMPTY : projection.index.search({ ...resolved, nowMs })
+    const result = resolved === undefined ? EMPTY : projection.index.search({ nowMs, ...resolved })
     const isFirstPage = request.cursor === undefined && request.offset === 0
     const isEmpty =
       resolved?.status === 'active' && result.totalFound === 0 && result.problem === undefined && isFirstPage
     const inactiveFound = isEmpty
-      ? projection.index.search({ ...resolved, nowMs, status: 'inactive', limit: 0, offset: 0 }).totalFound
+      ? projection.index.search({ nowMs, ...resolved, status: 'inactive', limit: 0, offset: 0 }).totalFound
       : undefined
     metrics.observe('search_seconds', (clock.monotonicMs() - startedMs) / 1000)
     if (result.problem !== undefined) return fail('validation_failed', PROBLEMS[result.problem])
