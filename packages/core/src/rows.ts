@@ -26,6 +26,7 @@ import {
   type SignedAuditHead,
   type SignedDecision,
   Slabs,
+  uint32At,
   utf8,
 } from '@rollcall/protocol'
 import { Item, itemHash, itemOf } from './merge/item.ts'
@@ -102,9 +103,8 @@ const readParsed = (row: Uint8Array): Result<StoredEntry> => {
 
 const withoutCrc32 = (row: Uint8Array): Uint8Array | undefined => {
   const end = row.length - CHECKSUM_BYTES
-  if (end < 0 || crc32(row.subarray(0, end)) !== new DataView(row.buffer, row.byteOffset).getUint32(end))
-    return undefined
-  return row.subarray(0, end)
+  const fields = row.subarray(0, end)
+  return end >= 0 && crc32(fields) === uint32At(row, end) ? fields : undefined
 }
 
 /** Beat state stored per entity, used to restore its lease (L4). */

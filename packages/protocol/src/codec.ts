@@ -199,8 +199,9 @@ export const decodeWith = <T>(
     return fail('payload_too_large', `${what} has ${bytes.length} bytes, at most ${bytesMax} are allowed`)
   }
   try {
-    // Wraps the bytes, because `slice` of a Node.js Buffer returns a view and not a copy.
-    const source = { bytes: new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), at: 0 }
+    // Wraps a Node.js Buffer, because its `slice` returns a view and not a copy.
+    const isPlain = bytes.constructor === Uint8Array
+    const source = { bytes: isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), at: 0 }
     const value = new Reader(source, 1).nested(what, read)
     if (source.at < bytes.length) reject('unexpected data after the last field')
     return ok(value)

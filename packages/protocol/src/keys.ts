@@ -2,6 +2,7 @@ import { base58 } from '@scure/base'
 import { equalBytes } from './compare.ts'
 import { type NodeId, parseNodeId } from './ids.ts'
 import { base64, fromBase64 } from './text.ts'
+import { uint32At } from './uint32.ts'
 
 const PREFIX = 'ed25519:'
 
@@ -42,7 +43,7 @@ export const nodeIdOf = (publicKey: Uint8Array): NodeId => {
   if (publicKey.length !== PUBLIC_KEY_BYTES) {
     throw new Error(`invalid node key: expected ${PUBLIC_KEY_BYTES} bytes, got ${publicKey.length}`)
   }
-  const start = new DataView(publicKey.buffer, publicKey.byteOffset).getUint32(0)
+  const start = uint32At(publicKey, 0)
   const kept = keptIds.get(start)
   if (kept !== undefined && equalBytes(kept.publicKey, publicKey)) return kept.id
   // Parsing returns the interned string, and succeeds for every key.

@@ -16,12 +16,12 @@ test('S5: a start ends all its scans, so that the store can delete replaced valu
     await cluster.pass(60_000)
     await node.crash()
     const { store } = node
-    const scan = store.scan.bind(store)
+    const pages = store.pages.bind(store)
     let running = 0
-    store.scan = async function* (...range) {
+    store.pages = async function* (table) {
       running++
       try {
-        yield* scan(...range)
+        yield* pages(table)
       } finally {
         running--
       }

@@ -42,6 +42,13 @@ export function storedRange(table: Table, range: KeyRange): LevelRange {
   }
 }
 
+/** Returns the range of a table whose keys are read as strings. Their first character is the number of the table. */
+export function textRange(table: Table): LevelRange<string> {
+  const gte = String.fromCharCode(TABLES[table])
+  const lt = String.fromCharCode(TABLES[table] + 1)
+  return { gte, lt, keyEncoding: 'utf8', reverse: false, limit: -1 }
+}
+
 /** Range of all tables. */
 export const WHOLE_RANGE: LevelRange = { gte: new Uint8Array(), lt: Uint8Array.of(0xff), reverse: false, limit: -1 }
 

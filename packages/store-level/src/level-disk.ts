@@ -79,8 +79,8 @@ export class LevelDisk implements CommitTarget {
    * Yields the pairs of a range in bounded chunks, from a snapshot taken at the first request.
    * @throws the error of LevelDB.
    */
-  async *chunks(range: LevelRange): AsyncGenerator<readonly (readonly [Uint8Array, Uint8Array])[]> {
-    const iterator = this.#db.iterator({ ...range, highWaterMarkBytes: SCAN_CHUNK_BYTES })
+  async *chunks<Key>(range: LevelRange<Key>): AsyncGenerator<readonly (readonly [Key, Uint8Array])[]> {
+    const iterator = this.#db.iterator<Key, Uint8Array>({ ...range, highWaterMarkBytes: SCAN_CHUNK_BYTES })
     // Never rejects, because the caller may leave before anyone looks at the error.
     const read = () => Promise.allSettled([iterator.nextv(SCAN_CHUNK_PAIRS)])
     try {

@@ -1,6 +1,14 @@
-import { type KeyRange, type Metrics, type Store, StoreError, type StoreOp, type Table } from '@rollcall/core'
+import {
+  type KeyRange,
+  type Metrics,
+  type NamedRow,
+  type Store,
+  StoreError,
+  type StoreOp,
+  type Table,
+} from '@rollcall/core'
 import { GroupCommit } from './group-commit.ts'
-import { callerKey, plainBytes, storedKey, storedRange, tableOf, toLevelOp, WHOLE_RANGE } from './keys.ts'
+import { callerKey, plainBytes, storedKey, storedRange, tableOf, textRange, toLevelOp, WHOLE_RANGE } from './keys.ts'
 import { LevelDisk } from './level-disk.ts'
 import { toStoreError } from './level-errors.ts'
 
@@ -81,6 +89,19 @@ export class LevelStore implements Store {
           this.#use()
           yield [callerKey(key), plainBytes(value)]
         }
+      }
+    } catch (error) {
+      throw this.#readError(error)
+    }
+  }
+
+  /** @throws StoreError `corrupt`, `unavailable` or `closed`. */
+  async *pages(table: Table): AsyncGenerator<readonly NamedRow[]> {
+    const { disk } = this.#use()
+    try {
+      for await (const chunk of disk.chunks(textRange(table))) {
+        this.#use()
+        yield chunk.map(([key, value]) => [key.slice(1), plainBytes(value)])
       }
     } catch (error) {
       throw this.#readError(error)

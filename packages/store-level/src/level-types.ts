@@ -9,9 +9,11 @@ export type LevelOp =
   | { readonly type: 'del'; readonly key: Uint8Array }
 
 /** A range of LevelDB. */
-export interface LevelRange {
-  readonly gte: Uint8Array
-  readonly lt: Uint8Array
+export interface LevelRange<Key = Uint8Array> {
+  readonly gte: Key
+  readonly lt: Key
+  /** Set if the keys are strings. */
+  readonly keyEncoding?: 'utf8'
   readonly reverse: boolean
   /** -1 for no limit. */
   readonly limit: number

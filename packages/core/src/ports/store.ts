@@ -17,6 +17,11 @@ export interface Store {
   /** Yields the pairs with keys in [gte, lt) in ascending byte order, at most `limit`. */
   scan(table: Table, range?: KeyRange): AsyncIterable<readonly [key: Uint8Array, value: Uint8Array]>
   /**
+   * Like `scan`, for a whole table with ASCII keys, but yields pages of at least one row. A start reads millions of rows,
+   * and a promise and a buffer for each key would take longer than decoding them.
+   */
+  pages(table: Table): AsyncIterable<readonly NamedRow[]>
+  /**
    * Yields every pair of every table as of one moment, ordered by table number and key, without later writes. The pairs
    * include the schema version, so that a copy is migrated when it is opened.
    */
@@ -34,6 +39,8 @@ export interface Store {
   /** Flushes all writes and closes the store. Later calls fail with `closed`. Can be called repeatedly. */
   close(): Promise<void>
 }
+
+export type NamedRow = readonly [key: string, value: Uint8Array]
 
 export type StoreOp =
   | { readonly kind: 'put'; readonly table: Table; readonly key: Uint8Array; readonly value: Uint8Array }

@@ -14,8 +14,9 @@ import {
   restoreMember,
   type Store,
 } from '@rollcall/core'
-import { compareBytes, decodeDecision, fromUtf8, type NodeId, parseNodeId, type Result, utf8 } from '@rollcall/protocol'
+import { decodeDecision, fromUtf8, type NodeId, parseNodeId, type Result, utf8 } from '@rollcall/protocol'
 import { BoundedEntries } from './bounded-entries.ts'
+import { leftJoin } from './left-join.ts'
 import { inSlices } from './slices.ts'
 
 export interface RestoreInit {
@@ -57,62 +58,24 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
   return state
 }
 
-/**
- * Restores entries with their heartbeats. Both tables have the same key order, so one scan of each suffices. If the store
- * exceeds the entry limit, unused entries are left out first (B3).
- */
+/** Restores entries with their heartbeats. If the store exceeds the entry limit, unused entries are left out first (B3). */
 const restoreEntries = async (state: RegistryState, { store, log, clock }: RestoreInit): Promise<void> => {
-  const beats = new AscendingLookup(store.scan('beat'))
   const entries = new BoundedEntries(state)
-  try {
-    for await (const [key, value] of store.scan('entry')) {
-      const row = readEntryRow(value)
-      if (!row.ok) {
-        log.error('skipped an unreadable entry in the store; the next sync restores it', {
-          id: fromUtf8(key),
-          reason: row.message,
-        })
-        continue
-      }
-      const beat = await beats.at(key)
-      const beatRow = beat === undefined ? undefined : okOrLogged(readBeatRow(beat), log)
-      entries.add({ ...row.value, beat: beatRow }, clock.wallMs())
+  await leftJoin(store.pages('entry'), store.pages('beat'), ([id, value], beatValue) => {
+    const row = readEntryRow(value)
+    if (!row.ok) {
+      log.error('skipped an unreadable entry in the store; the next sync restores it', { id, reason: row.message })
+      return
     }
-  } finally {
-    await beats.close()
-  }
+    const beat = beatValue === undefined ? undefined : okOrLogged(readBeatRow(beatValue), log)
+    entries.add({ delta: row.value.delta, item: row.value.item, beat }, clock.wallMs())
+  })
   await inSlices(clock, state.restoreItems(), () => {})
   if (entries.leftOut > 0) {
     log.warn('store exceeds the entry limit (limits.entities); skipped the rest', {
       loaded: state.entities.size,
       leftOut: entries.leftOut,
     })
-  }
-}
-
-/** Looks up ascending keys in a scan. */
-class AscendingLookup {
-  readonly #rows: AsyncIterator<readonly [Uint8Array, Uint8Array]>
-  #next: Promise<IteratorResult<readonly [Uint8Array, Uint8Array]>> | undefined
-
-  constructor(rows: AsyncIterable<readonly [Uint8Array, Uint8Array]>) {
-    this.#rows = rows[Symbol.asyncIterator]()
-  }
-
-  /** Returns the value at `key`. Skips smaller keys. */
-  async at(key: Uint8Array): Promise<Uint8Array | undefined> {
-    for (;;) {
-      this.#next ??= this.#rows.next()
-      const { done, value } = await this.#next
-      if (done === true || compareBytes(value[0], key) > 0) return undefined
-      this.#next = undefined
-      if (compareBytes(value[0], key) === 0) return value[1]
-    }
-  }
-
-  /** Ends the scan. While it is open, the store keeps everything that it could still read, however often it is replaced. */
-  async close(): Promise<void> {
-    await this.#rows.return?.()
   }
 }
 

@@ -6,6 +6,7 @@ const wrap = (store: Store, write: Store['write']): Store => ({
   open: () => store.open(),
   get: (table, key) => store.get(table, key),
   scan: (table, range) => store.scan(table, range),
+  pages: (table) => store.pages(table),
   snapshot: () => store.snapshot(),
   close: () => store.close(),
   write,

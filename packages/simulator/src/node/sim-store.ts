@@ -26,6 +26,10 @@ export class SimStore implements Store {
     return this.#inner.scan(table, range)
   }
 
+  pages(table: Table): ReturnType<Store['pages']> {
+    return this.#inner.pages(table)
+  }
+
   snapshot(): ReturnType<Store['snapshot']> {
     return this.#inner.snapshot()
   }

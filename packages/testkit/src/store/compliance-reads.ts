@@ -22,6 +22,7 @@ export function readCompliance(make: MakeStore): void {
   test('tables are isolated, whatever bytes their keys contain', withStore(make, isolation))
   test('a scan is a snapshot without later writes', withStore(make, snapshot))
   test('a snapshot yields all tables as of one moment, in order', withStore(make, wholeSnapshot))
+  test('pages contain the rows of one table in order, and none is empty', withStore(make, pages))
   test('a scan can be ended early', withStore(make, earlyExit))
 }
 
@@ -129,6 +130,22 @@ async function wholeSnapshot(store: Store): Promise<void> {
     seen.push([table, ...[key, value].map((part) => new TextDecoder().decode(part))].join(' '))
   }
   assert.deepEqual(seen, ['entry b old', 'entry c old', 'audit a old'])
+}
+
+async function pages(store: Store): Promise<void> {
+  const keys = Array.from({ length: 1_201 }, (_, index) => `k${index}`)
+  const neighbors = [put('entry', 'k', 'other'), put('member', '', 'other')]
+  await store.write([...keys.map((key) => put('beat', key, key)), ...neighbors], durable)
+  const rows = []
+  for await (const page of store.pages('beat')) {
+    assert.notEqual(page.length, 0)
+    rows.push(...page)
+  }
+  assert.deepEqual(
+    rows,
+    keys.toSorted().map((key) => [key, bytes(key)]),
+  )
+  for await (const _ of store.pages('decision')) assert.fail('an empty table has a page')
 }
 
 async function earlyExit(store: Store): Promise<void> {

@@ -1,4 +1,4 @@
-import { type KeyRange, type Store, StoreError, type StoreOp, TABLES, type Table } from '@rollcall/core'
+import { type KeyRange, type NamedRow, type Store, StoreError, type StoreOp, TABLES, type Table } from '@rollcall/core'
 import { MemoryDisk } from './memory-disk.ts'
 
 export interface MemoryStoreInit {
@@ -50,6 +50,18 @@ export class MemoryStore implements Store {
       this.#requireOpen()
       yield [key, value.slice()]
     }
+  }
+
+  /** Pages are short, so that tests with a few entities read several. */
+  async *pages(table: Table): AsyncGenerator<readonly NamedRow[]> {
+    let page: NamedRow[] = []
+    for await (const [key, value] of this.scan(table)) {
+      page.push([String.fromCharCode(...key), value])
+      if (page.length < 3) continue
+      yield page
+      page = []
+    }
+    if (page.length > 0) yield page
   }
 
   async *snapshot(): AsyncGenerator<readonly [table: Table, key: Uint8Array, value: Uint8Array]> {
