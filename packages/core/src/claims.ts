@@ -4,6 +4,7 @@
  * over when the holder is deregistered (N1).
  */
 import { compareText, type DeveloperId, developerIdOfProof, type EntityId, type EntityRecord } from '@rollcall/protocol'
+import { WideMap } from '@rollcall/utils'
 
 /** `name`: display name of an entity. `full_name`: name bound by its developer, below the developer's handle. */
 export type ClaimKind = 'handle' | 'name' | 'full_name'
@@ -31,7 +32,7 @@ interface Claimants {
 
 /** Keeps the holder of each key, because thousands of entities can claim one name. */
 export class ClaimIndex {
-  readonly #claimants = new Map<string, Claimants>()
+  readonly #claimants = new WideMap<string, Claimants>()
 
   add(id: EntityId, claims: readonly Claim[]): void {
     for (const { key, timeMs } of claims) {

@@ -2,7 +2,8 @@
  * Complete in-memory state of a node. Derived structures (digest, names, counts) change only in `replace` and `remove`,
  * so they always match the entries.
  */
-import { type EntityId, type Entry, type EntryCounts, formatOf, type NodeId } from '@rollcall/protocol'
+import { type EntityId, type Entry, type EntryCounts, firstByteOf, formatOf, type NodeId } from '@rollcall/protocol'
+import { WideMap } from '@rollcall/utils'
 import { type AuditHead, GENESIS } from './audit.ts'
 import { unitsOf } from './capacity.ts'
 import { ClaimIndex } from './claims.ts'
@@ -42,7 +43,7 @@ export class RegistryState {
   /** Number of this process. Greater than the numbers of all earlier processes on this store. */
   readonly run: number
   readonly members: Members
-  readonly entities: Map<EntityId, EntityState> = new Map()
+  readonly entities: WideMap<EntityId, EntityState> = new WideMap(firstByteOf)
   /** Active entities by the time of their newest beat, at which the lease starts (L4). */
   readonly leases: TimeBuckets = new TimeBuckets()
   readonly leaseMs: number

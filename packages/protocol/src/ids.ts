@@ -71,6 +71,17 @@ export const parseNodeId = (text: string): NodeId | undefined => {
 
 export const entityTypeOf = (id: EntityId): EntityType => (id.startsWith(PREFIX.service) ? 'service' : 'agent')
 
+/**
+ * Returns the first byte of the hash in an id, by which large maps of ids are split. A start reads ids in order, so it fills
+ * one part at a time, which stays in the cache of the processor.
+ */
+export const firstByteOf = (id: EntityId): number => 16 * digitAt(id, id.length - 32) + digitAt(id, id.length - 31)
+
+const digitAt = (text: string, at: number): number => {
+  const code = text.charCodeAt(at)
+  return code <= 0x39 ? code - 0x30 : code - 0x61 + 10
+}
+
 /** Byte after the hash in a packed id. Ids of agents have none. */
 const PACKED_KIND = { service: 1, developer: 2 } as const
 

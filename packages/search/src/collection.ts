@@ -1,4 +1,5 @@
-import type { EntityId } from '@rollcall/protocol'
+import { type EntityId, firstByteOf } from '@rollcall/protocol'
+import { WideMap } from '@rollcall/utils'
 import type { SearchDocument, SearchStatus } from './document.ts'
 import type { WordVectors } from './meaning/word-vectors.ts'
 import { Providers } from './providers.ts'
@@ -6,7 +7,6 @@ import type { SavedDocuments, SavedPart, SavedTerms } from './saved.ts'
 import { SHARD_SLOTS, Shard, type Shared } from './shard.ts'
 import { TermSums } from './term-sums.ts'
 import { Vocabulary } from './vocabulary.ts'
-import { WideMap } from './wide-map.ts'
 
 /** Location of a document. Its number is `shard number × SHARD_SLOTS + slot`. */
 export interface Location {
@@ -17,7 +17,7 @@ export interface Location {
 /** Stores the documents by number. Numbers of removed documents are reused, so results must not depend on them. */
 export class Collection {
   readonly shards: Shard[] = []
-  readonly #numbers = new WideMap<EntityId, number>()
+  readonly #numbers = new WideMap<EntityId, number>(firstByteOf)
   readonly #free: number[] = []
   /** The words of all documents. */
   readonly vocabulary = new Vocabulary()

@@ -1,8 +1,9 @@
 import { copyOf } from '@rollcall/protocol'
+import { WideMap } from '@rollcall/utils'
 
 /** Numbers the providers of all documents, because searches compare numbers faster than text. */
 export class Providers {
-  readonly #known = new Map<string, { readonly number: number; documents: number }>()
+  readonly #known = new WideMap<string, { readonly number: number; documents: number }>()
   #last = 0
 
   /**

@@ -170,7 +170,7 @@ export class Shard {
   }
 
   restoreTerms(saved: SavedTerms): void {
-    this.terms.restore(saved, (slot) => this.#documents[slot] !== undefined)
+    this.terms.restore(saved, this.flags)
   }
 
   /** Returns the factor of each document's score on a day. Recomputed when the day changes. */

@@ -1,7 +1,7 @@
+import { WideMap } from '@rollcall/utils'
 import { PostingLists, slotOf } from './posting-lists.ts'
 import { PART_TERMS, type SavedTerms } from './saved.ts'
 import type { Vocabulary } from './vocabulary.ts'
-import { WideMap } from './wide-map.ts'
 
 const PARTS = 1024
 const COLON = 58
@@ -14,7 +14,7 @@ const isWord = (term: string): boolean => term.charCodeAt(1) !== COLON
 
 /** Terms of one shard, each with a number and its postings. Numbers of terms without documents are reused. */
 export class TermTable {
-  readonly #numbers = new WideMap<string, number>(PARTS, partOfTerm)
+  readonly #numbers = new WideMap<string, number>(partOfTerm, PARTS)
   readonly #free: number[] = []
   readonly #lists = new PostingLists()
   readonly #vocabulary: Vocabulary
@@ -63,7 +63,7 @@ export class TermTable {
 
   /** Yields the terms with their postings, which are valid until the next change. */
   *entries(): Generator<readonly [string, Uint32Array]> {
-    for (const [term, number] of this.#numbers.entries()) yield [term, this.#lists.postings(number)]
+    for (const [term, number] of this.#numbers) yield [term, this.#lists.postings(number)]
   }
 
   *save(shard: number): Generator<SavedTerms> {
@@ -90,16 +90,14 @@ export class TermTable {
     if (terms.length > 0) yield part()
   }
 
-  /** Adds saved terms. Omits postings of slots for which `isUsed` returns false. */
-  restore({ terms, lengths, postings }: SavedTerms, isUsed: (slot: number) => boolean): void {
+  /** Adds saved terms. Omits postings of slots whose `flags` are 0. */
+  restore({ terms, lengths, postings }: SavedTerms, flags: Uint8Array): void {
     let start = 0
     for (const [i, term] of terms.entries()) {
       const end = start + (lengths[i] as number)
       const saved = postings.subarray(start, end)
       start = end
-      const used = saved.every((posting) => isUsed(slotOf(posting)))
-        ? saved
-        : saved.filter((posting) => isUsed(slotOf(posting)))
+      const used = ofUsedSlots(saved, flags)
       if (used.length === 0) continue
       const number = this.numberOf(term)
       this.#lists.fill(number, used)
@@ -123,4 +121,11 @@ export class TermTable {
     const word = this.#words[number] as number
     if (word >= 0) this.#vocabulary.add(word, documents)
   }
+}
+
+const ofUsedSlots = (postings: Uint32Array, flags: Uint8Array): Uint32Array => {
+  for (let i = 0; i < postings.length; i += 1) {
+    if (flags[slotOf(postings[i] as number)] === 0) return postings.filter((posting) => flags[slotOf(posting)] !== 0)
+  }
+  return postings
 }

@@ -1,4 +1,4 @@
-import { WideMap } from './wide-map.ts'
+import { WideMap } from '@rollcall/utils'
 
 const PARTS = 512
 const CAPACITY_MIN = 1024
@@ -15,7 +15,7 @@ export const lettersOf = (word: string): number => {
 
 /** The words of all shards, each with the number of documents that hold it. */
 export class Vocabulary {
-  readonly #numbers = new WideMap<string, number>(PARTS, (word) => partOf(word.charCodeAt(0), word.length))
+  readonly #numbers = new WideMap<string, number>((word) => partOf(word.charCodeAt(0), word.length), PARTS)
   readonly #free: number[] = []
   /** Documents by number of the word. */
   #counts = new Uint32Array(CAPACITY_MIN)

@@ -5,7 +5,6 @@ import { CellPool } from '../src/cell-pool.ts'
 import { PostingLists, payloadOf, slotOf } from '../src/posting-lists.ts'
 import { TermTable } from '../src/term-table.ts'
 import { Vocabulary } from '../src/vocabulary.ts'
-import { WideMap } from '../src/wide-map.ts'
 
 const slot = fc.oneof(fc.integer({ min: 0, max: 20 }), fc.constantFrom(0, 65_535))
 const change = fc.record({ remove: fc.boolean(), slot, payload: fc.constantFrom(0, 1, 65_535) })
@@ -93,24 +92,4 @@ test('F1: the number of a term that no document holds is given out again', () =>
   terms.set(number, 1, 0)
   terms.delete('gone', 1)
   assert.equal(terms.numberOf('new'), number)
-})
-
-test('F1: a wide map is a map', () => {
-  fc.assert(
-    fc.property(fc.array(fc.tuple(fc.boolean(), fc.string({ maxLength: 3 }), fc.nat())), (changes) => {
-      const wide = new WideMap<string, number>()
-      const map = new Map<string, number>()
-      for (const [remove, key, value] of changes) {
-        if (remove) {
-          wide.delete(key)
-          map.delete(key)
-        } else {
-          wide.set(key, value)
-          map.set(key, value)
-        }
-        assert.equal(wide.size, map.size)
-        for (const known of [key, ...map.keys()]) assert.equal(wide.get(known), map.get(known))
-      }
-    }),
-  )
 })

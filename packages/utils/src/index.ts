@@ -1,3 +1,4 @@
 export * from './host-name.ts'
 export * from './lru-map.ts'
 export * from './token-buckets.ts'
+export * from './wide-map.ts'

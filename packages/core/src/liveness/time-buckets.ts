@@ -1,4 +1,5 @@
-import type { EntityId } from '@rollcall/protocol'
+import { type EntityId, firstByteOf } from '@rollcall/protocol'
+import { WideMap } from '@rollcall/utils'
 
 /** Doubly linked list of the entities in one period, in order of arrival. */
 interface Bucket {
@@ -24,7 +25,7 @@ interface Link {
 export class TimeBuckets {
   readonly #bucketMs: number
   readonly #buckets = new Map<number, Bucket>()
-  readonly #links = new Map<EntityId, Link>()
+  readonly #links = new WideMap<EntityId, Link>(firstByteOf)
 
   constructor(bucketMs = 1_000) {
     this.#bucketMs = bucketMs

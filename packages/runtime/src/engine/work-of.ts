@@ -8,7 +8,10 @@ const CHARS_PER_DELTA = 4 * 1024
  * Returns the number of short deltas whose processing takes as long as the event. Each change parses all operations of an
  * entry again, which can have 200 kB. Other events of clients return 0.
  */
-export const workOf = (event: RegistryInput, entities: ReadonlyMap<EntityId, Pick<EntityState, 'entry'>>): number => {
+export const workOf = (
+  event: RegistryInput,
+  entities: { get(id: EntityId): Pick<EntityState, 'entry'> | undefined },
+): number => {
   switch (event.type) {
     case 'deltas':
       return event.deltas.reduce((sum, delta) => sum + (delta.kind === 'entry' ? unitsOf(delta.entry) : 1), 0)

@@ -1,7 +1,8 @@
 /** Keeps the search index and the lists in sync with the state. */
 import type { Clock, EntityState, RegistryState } from '@rollcall/core'
-import { type EntityId, equalBytes } from '@rollcall/protocol'
+import { type EntityId, type EntityRecord, equalBytes, firstByteOf } from '@rollcall/protocol'
 import { type SavedDocuments, SearchIndex } from '@rollcall/search'
+import { WideMap } from '@rollcall/utils'
 import { inSlices } from '../engine/slices.ts'
 import { documentOf, RecordDocument } from './document.ts'
 import { Listing } from './listing.ts'
@@ -17,8 +18,8 @@ export class Projection {
   readonly #state: RegistryState
   #isBuilt = false
   #isStopped = false
-  /** Restored documents that are not in the listing yet. */
-  readonly #unlisted = new Set<EntityId>()
+  /** Records of restored documents that are not in the listing yet. */
+  readonly #unlisted = new WideMap<EntityId, EntityRecord>(firstByteOf)
   /** Entities that changed during `restore`. */
   #changed: Set<EntityId> | undefined
 
@@ -53,7 +54,7 @@ export class Projection {
         else this.#restoreDocuments(part, part.hashes)
       }
     } catch (error) {
-      for (const id of this.#unlisted) this.#refresh(id, undefined)
+      for (const id of this.#unlisted.keys()) this.#refresh(id, undefined)
       throw error
     } finally {
       this.#changed = undefined
@@ -86,7 +87,7 @@ export class Projection {
       if (group === undefined) groups.set(beginning, [id])
       else group.push(id)
     })
-    await inSlices(clock, this.#untilStopped(inOrder(groups)), (id) => this.#refresh(id, this.#state.entities.get(id)))
+    await inSlices(clock, this.#untilStopped(inOrder(groups)), (id) => this.#complete(id))
     this.#isBuilt = !this.#isStopped
   }
 
@@ -103,7 +104,15 @@ export class Projection {
       return entity && equalBytes(entity.item.hash, hash) ? documentOf(entity) : undefined
     })
     this.index.restoreDocuments(part, documents)
-    for (const document of documents) if (document !== undefined) this.#unlisted.add(document.id)
+    for (const document of documents) if (document !== undefined) this.#unlisted.set(document.id, document.record)
+  }
+
+  /** Lists an entity, and indexes it unless its document was restored. */
+  #complete(id: EntityId): void {
+    const restored = this.#unlisted.get(id)
+    this.#unlisted.delete(id)
+    if (restored === undefined) this.#refresh(id, this.#state.entities.get(id))
+    else this.listing.replace(id, undefined, restored)
   }
 
   /** Ends early when the node stops. */

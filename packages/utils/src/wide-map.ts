@@ -1,15 +1,17 @@
-const PARTS = 64
+const PARTS = 256
 
-/** Distributes keys by their last two characters, which vary both in ids (hexadecimal) and in words. */
-const partOfEnd = (key: string): number => {
-  const end = key.length
-  // NaN beyond the start of a short key becomes 0 in the bitwise sum.
-  return (key.charCodeAt(end - 2) * 7) ^ key.charCodeAt(end - 1)
+/** FNV-1a. Reads all characters, because names share beginnings and host names share endings. */
+const hashOf = (key: string): number => {
+  let hash = 0x811c9dc5 | 0
+  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
+  return hash >>> 16
 }
 
 /**
  * Map of many strings, split into parts. A single Map blocks the event loop when it grows: 84 ms at 262,144 keys. Here only one
  * part grows at a time.
+ *
+ * Unlike a Map, it does not iterate in the order of insertion, and an iteration may miss keys that are added meanwhile.
  */
 export class WideMap<Key extends string, Value> {
   readonly #parts: readonly Map<Key, Value>[]
@@ -17,7 +19,7 @@ export class WideMap<Key extends string, Value> {
   #size = 0
 
   /** `parts` is a power of two. The lower bits of `partOf(key)` select the part of a key. */
-  constructor(parts: number = PARTS, partOf: (key: Key) => number = partOfEnd) {
+  constructor(partOf: (key: Key) => number = hashOf, parts: number = PARTS) {
     this.#parts = Array.from({ length: parts }, () => new Map<Key, Value>())
     this.#partOf = partOf
   }
@@ -30,6 +32,10 @@ export class WideMap<Key extends string, Value> {
     return this.part(this.#partOf(key)).get(key)
   }
 
+  has(key: Key): boolean {
+    return this.part(this.#partOf(key)).has(key)
+  }
+
   set(key: Key, value: Value): void {
     const part = this.part(this.#partOf(key))
     this.#size -= part.size
@@ -37,12 +43,23 @@ export class WideMap<Key extends string, Value> {
     this.#size += part.size
   }
 
-  delete(key: Key): void {
-    if (this.part(this.#partOf(key)).delete(key)) this.#size -= 1
+  /** Returns true if the key was present. */
+  delete(key: Key): boolean {
+    const wasPresent = this.part(this.#partOf(key)).delete(key)
+    if (wasPresent) this.#size -= 1
+    return wasPresent
   }
 
-  *entries(): Generator<readonly [Key, Value]> {
+  *[Symbol.iterator](): Generator<readonly [Key, Value]> {
     for (const part of this.#parts) yield* part
+  }
+
+  *keys(): Generator<Key> {
+    for (const part of this.#parts) yield* part.keys()
+  }
+
+  *values(): Generator<Value> {
+    for (const part of this.#parts) yield* part.values()
   }
 
   /** Returns the part with all keys for which `partOf` returns this number. It may contain others. */
