@@ -84,10 +84,8 @@ export class Evaluator {
       offer(slot, similarity)
     }
     const distance = meaning === undefined ? -1 : by.distance
-    // After the first shard, the floor seldom rises.
-    const blockSlots = first === 0 ? BLOCK_SLOTS : slotsEnd
-    for (let start = 0; start < slotsEnd; start += blockSlots) {
-      const end = Math.min(start + blockSlots, slotsEnd)
+    for (let start = 0; start < slotsEnd; start += BLOCK_SLOTS) {
+      const end = Math.min(start + BLOCK_SLOTS, slotsEnd)
       const least = Math.max(0, leastWords(to.floor, by) * (1 - ROUNDING))
       const count = run.findMatches(start, end, distance, least, least / STANDING_MAX)
       to.found += run.matched.value
