@@ -70,7 +70,7 @@ export const checkInstances = async (
     const entity = entities[i]
     return entity?.status === 'fulfilled' && entity.value.duplicate_instance === true
   })
-  if (found === undefined) return passed('one process sends heartbeats with the key')
+  if (found === undefined) return passed('no node noticed two processes with the same key')
   return failed(
     `two processes send heartbeats with the same key, as ${found.name} noticed in the last minutes`,
     `Stop one of them, or give each its own key. The log of ${found.name} contains their addresses.`,
