@@ -1,4 +1,4 @@
-import { type DeveloperId, developerIdOfProof, type EntityId, type Entry } from '@rollcall/protocol'
+import { type DeveloperId, developerIdOfProof, type EntityId, type Entry, firstHashByteOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 import { developerProofOf } from './kinds/index.ts'
 
@@ -8,7 +8,9 @@ import { developerProofOf } from './kinds/index.ts'
  * twice (N2).
  */
 export class OwnedIndex {
-  readonly #owned = new WideMap<DeveloperId, { readonly publicKey: Uint8Array; readonly entities: Set<EntityId> }>()
+  readonly #owned = new WideMap<DeveloperId, { readonly publicKey: Uint8Array; readonly entities: Set<EntityId> }>(
+    firstHashByteOf,
+  )
 
   add(entry: Entry): void {
     const proof = developerProofOf(entry)

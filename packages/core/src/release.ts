@@ -2,6 +2,9 @@
 import type { EntityState } from './state.ts'
 import type { StepContext } from './step-context.ts'
 
+/** Entities checked per tick, which takes about a millisecond. The next tick continues the scan. */
+const CHECKS_MAX = 2_048
+
 /**
  * Removes at most `limit` entities that sent this edge node no heartbeat for one threshold. The full nodes keep them.
  * Returns their number.
@@ -10,15 +13,21 @@ export const releaseIdle = (context: StepContext, limit: number): number => {
   const { state, monotonicMs } = context
   if (!state.isEdge()) return 0
   // Anyone can make an edge node fetch entries. They must not take the room of agents for long (B3).
-  if (monotonicMs < state.releaseMs && !state.isFull) return 0
-  const idle: EntityState[] = []
-  for (const entity of state.entities.values()) {
-    if (idle.length >= limit) break
-    if (isIdle(context, entity)) idle.push(entity)
+  if (monotonicMs < state.releaseMs && !state.isFull && state.releaseScan === undefined) return 0
+  state.releaseScan ??= state.entities.values()
+  let released = 0
+  for (let checks = 0; checks < CHECKS_MAX && released < limit; checks++) {
+    const { done, value: entity } = state.releaseScan.next()
+    if (done === true) {
+      state.releaseScan = undefined
+      state.releaseMs = monotonicMs + state.settings.intervalMs
+      break
+    }
+    if (!isIdle(context, entity)) continue
+    context.remove(entity.entry.id, 'released')
+    released++
   }
-  for (const { entry } of idle) context.remove(entry.id, 'released')
-  if (idle.length < limit) state.releaseMs = monotonicMs + state.settings.intervalMs
-  return idle.length
+  return released
 }
 
 const isIdle = ({ state, nodeMs }: StepContext, { entry, live }: EntityState): boolean =>

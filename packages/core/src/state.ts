@@ -2,7 +2,7 @@
  * Complete in-memory state of a node. Derived structures (digest, names, counts) change only in `replace` and `remove`,
  * so they always match the entries.
  */
-import { type EntityId, type Entry, type EntryCounts, firstByteOf, formatOf, type NodeId } from '@rollcall/protocol'
+import { type EntityId, type Entry, type EntryCounts, firstHashByteOf, formatOf, type NodeId } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 import { type AuditHead, GENESIS } from './audit.ts'
 import { unitsOf } from './capacity.ts'
@@ -43,7 +43,7 @@ export class RegistryState {
   /** Number of this process. Greater than the numbers of all earlier processes on this store. */
   readonly run: number
   readonly members: Members
-  readonly entities: WideMap<EntityId, EntityState> = new WideMap(firstByteOf)
+  readonly entities: WideMap<EntityId, EntityState> = new WideMap(firstHashByteOf)
   /** Active entities by the time of their newest beat, at which the lease starts (L4). */
   readonly leases: TimeBuckets = new TimeBuckets()
   readonly leaseMs: number
@@ -79,6 +79,8 @@ export class RegistryState {
   futureScan: FutureScan | undefined
   /** Monotonic time at which an edge node next looks for entities to release (F3). After a start, agents reconnect first. */
   releaseMs: number
+  /** Entities that the running scan for idle ones has not checked yet. */
+  releaseScan: Iterator<EntityState> | undefined
   /** Capacity used by all entries (B3). */
   units = 0
   /** True if the node rejected registrations at the last tick for lack of capacity. */

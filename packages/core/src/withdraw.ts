@@ -15,7 +15,8 @@ const CHECKS_PER_CHANGE = 64
 
 /**
  * Removes data from the future if a removal is due: twice after a start and after each backward step of the clock. The scan
- * of all entities continues over many ticks, because a million take half a second. Returns the work done, at most `limit`.
+ * of all entities continues over many ticks, because a million take half a second. It may miss entities that are added meanwhile,
+ * but their times were checked on arrival. Returns the work done, at most `limit`.
  */
 export const removeFuture = (context: StepContext, limit: number): number => {
   const { state } = context

@@ -75,9 +75,12 @@ export const entityTypeOf = (id: EntityId): EntityType => (id.startsWith(PREFIX.
  * Returns the first byte of the hash in an id, by which large maps of ids are split. A start reads ids in order, so it fills
  * one part at a time, which stays in the cache of the processor.
  */
-export const firstByteOf = (id: EntityId): number => 16 * digitAt(id, id.length - 32) + digitAt(id, id.length - 31)
+export const firstHashByteOf = (id: EntityId): number => {
+  const hashStart = id.length - 32
+  return 16 * hexDigitAt(id, hashStart) + hexDigitAt(id, hashStart + 1)
+}
 
-const digitAt = (text: string, at: number): number => {
+const hexDigitAt = (text: string, at: number): number => {
   const code = text.charCodeAt(at)
   return code <= 0x39 ? code - 0x30 : code - 0x61 + 10
 }

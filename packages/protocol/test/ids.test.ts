@@ -6,6 +6,7 @@ import {
   type EntityId,
   entityIdOf,
   entityTypeOf,
+  firstHashByteOf,
   formatKey,
   formatSignature,
   fromBase64,
@@ -178,4 +179,13 @@ test('base64 and UTF-8 are decoded strictly', () => {
   assert.equal(fromUtf8(Uint8Array.of(0xed, 0xa0, 0x80)), undefined)
   assert.equal(fromUtf8(utf8('\ufeffGrüße 🤖')), '\ufeffGrüße 🤖')
   assert.equal(fromSavedUtf8(utf8('\ufeffGrüße 🤖')), 'Grüße 🤖')
+})
+
+test('the first byte of the hash is read from each kind of id', () => {
+  for (let number = 0; number < 256; number++) {
+    const key = new Uint8Array(32).fill(number)
+    for (const id of [entityIdOf('agent', key), entityIdOf('service', key), developerIdOf(key)]) {
+      assert.equal(firstHashByteOf(id), packEntryId(id)[0])
+    }
+  }
 })

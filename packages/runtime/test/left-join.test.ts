@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { NamedRow } from '@rollcall/core'
+import type { TextKeyRow } from '@rollcall/core'
 import { utf8 } from '@rollcall/protocol'
 import fc from 'fast-check'
 import { leftJoin } from '../src/engine/left-join.ts'
 
-async function* pagesOf(keys: readonly string[], length: number): AsyncGenerator<readonly NamedRow[]> {
+async function* pagesOf(keys: readonly string[], length: number): AsyncGenerator<readonly TextKeyRow[]> {
   for (let at = 0; at < keys.length; at += length) yield keys.slice(at, at + length).map((key) => [key, utf8(key)])
 }
 
@@ -24,4 +24,13 @@ test('S5: a join finds the value of each key, wherever the pages of both tables 
       )
     }),
   )
+})
+
+test('S5: a join that fails closes both tables', async () => {
+  const [left, right] = [pagesOf(['a', 'b'], 1), pagesOf(['a', 'b'], 1)]
+  await assert.rejects(
+    leftJoin(left, right, () => assert.fail('unreadable')),
+    /unreadable/,
+  )
+  assert.deepEqual([(await left.next()).done, (await right.next()).done], [true, true])
 })

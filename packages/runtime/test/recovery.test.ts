@@ -16,18 +16,21 @@ test('S5: a start ends all its scans, so that the store can delete replaced valu
     await cluster.pass(60_000)
     await node.crash()
     const { store } = node
-    const pages = store.pages.bind(store)
-    let running = 0
-    store.pages = async function* (table) {
-      running++
+    const [scan, pages] = [store.scan.bind(store), store.pages.bind(store)]
+    let [started, ended] = [0, 0]
+    async function* counted<T>(rows: AsyncIterable<T>): AsyncGenerator<T> {
+      started++
       try {
-        yield* pages(table)
+        yield* rows
       } finally {
-        running--
+        ended++
       }
     }
+    store.scan = (...range) => counted(scan(...range))
+    store.pages = (table) => counted(pages(table))
     await node.start()
-    assert.equal(running, 0)
+    assert.ok(started > 0)
+    assert.equal(ended, started)
   } finally {
     await cluster.stop()
   }

@@ -1,4 +1,4 @@
-import { type EntityId, firstByteOf } from '@rollcall/protocol'
+import { type EntityId, firstHashByteOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 import type { SearchDocument, SearchStatus } from './document.ts'
 import type { WordVectors } from './meaning/word-vectors.ts'
@@ -17,7 +17,7 @@ export interface Location {
 /** Stores the documents by number. Numbers of removed documents are reused, so results must not depend on them. */
 export class Collection {
   readonly shards: Shard[] = []
-  readonly #numbers = new WideMap<EntityId, number>(firstByteOf)
+  readonly #numbers = new WideMap<EntityId, number>(firstHashByteOf)
   readonly #free: number[] = []
   /** The words of all documents. */
   readonly vocabulary = new Vocabulary()

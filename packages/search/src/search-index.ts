@@ -260,6 +260,7 @@ export class SearchIndex {
         shown: [...shown, ...places.slice(0, Math.min(count, front.length)).map(({ id }) => markOf(id))],
       })
     const page = { newestMs, terms, meaning: plan.meaning, budget: newCharBudget() }
+    // With the spread first, V8 would create a hidden class for each hit (decision 014).
     const hits = places.slice(offset).map(({ document, score }, i) => ({
       cursor: () => cursorAfter(offset + i + 1),
       ...this.#hit(document, score, page),

@@ -90,7 +90,7 @@ export class TermTable {
     if (terms.length > 0) yield part()
   }
 
-  /** Adds saved terms. Omits postings of slots whose `flags` are 0. */
+  /** Adds saved terms. Omits postings of empty slots, whose `flags` are 0. */
   restore({ terms, lengths, postings }: SavedTerms, flags: Uint8Array): void {
     let start = 0
     for (const [i, term] of terms.entries()) {
@@ -123,6 +123,7 @@ export class TermTable {
   }
 }
 
+/** Most lists are unchanged and need no copy. A plain loop, because a start checks tens of millions of postings. */
 const ofUsedSlots = (postings: Uint32Array, flags: Uint8Array): Uint32Array => {
   for (let i = 0; i < postings.length; i += 1) {
     if (flags[slotOf(postings[i] as number)] === 0) return postings.filter((posting) => flags[slotOf(posting)] !== 0)

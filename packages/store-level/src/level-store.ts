@@ -1,11 +1,11 @@
 import {
   type KeyRange,
   type Metrics,
-  type NamedRow,
   type Store,
   StoreError,
   type StoreOp,
   type Table,
+  type TextKeyRow,
 } from '@rollcall/core'
 import { GroupCommit } from './group-commit.ts'
 import { callerKey, plainBytes, storedKey, storedRange, tableOf, textRange, toLevelOp, WHOLE_RANGE } from './keys.ts'
@@ -96,7 +96,7 @@ export class LevelStore implements Store {
   }
 
   /** @throws StoreError `corrupt`, `unavailable` or `closed`. */
-  async *pages(table: Table): AsyncGenerator<readonly NamedRow[]> {
+  async *pages(table: Table): AsyncGenerator<readonly TextKeyRow[]> {
     const { disk } = this.#use()
     try {
       for await (const chunk of disk.chunks(textRange(table))) {

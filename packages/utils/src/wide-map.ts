@@ -1,15 +1,16 @@
 const PARTS = 256
 
-/** FNV-1a. Reads all characters, because names share beginnings and host names share endings. */
+/** FNV-1a. Reads all characters, because names share prefixes and host names share suffixes. */
 const hashOf = (key: string): number => {
   let hash = 0x811c9dc5 | 0
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
+  // The upper bits are mixed best.
   return hash >>> 16
 }
 
 /**
  * Map of many strings, split into parts. A single Map blocks the event loop when it grows: 84 ms at 262,144 keys. Here only one
- * part grows at a time.
+ * part grows at a time. Keys that an attacker chose for one part make it as slow as a single Map, but no slower.
  *
  * Unlike a Map, it does not iterate in the order of insertion, and an iteration may miss keys that are added meanwhile.
  */

@@ -10,8 +10,7 @@ test('a wide map is a map', () => {
       const map = new Map<string, number>()
       for (const [remove, key, value] of changes) {
         if (remove) {
-          wide.delete(key)
-          map.delete(key)
+          assert.equal(wide.delete(key), map.delete(key))
         } else {
           wide.set(key, value)
           map.set(key, value)
@@ -28,7 +27,7 @@ test('a wide map is a map', () => {
 })
 
 for (const [kind, keyOf] of Object.entries({
-  ids: (number: number) => `zns:${number.toString(16).padStart(32, '0')}`,
+  handles: (number: number) => `@developer-${number}`,
   'host names': (number: number) => `agent-${number}.example.com`,
 })) {
   test(`no part of a wide map holds a large share of all ${kind}`, () => {

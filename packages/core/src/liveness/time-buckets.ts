@@ -1,4 +1,4 @@
-import { type EntityId, firstByteOf } from '@rollcall/protocol'
+import { type EntityId, firstHashByteOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 
 /** Doubly linked list of the entities in one period, in order of arrival. */
@@ -25,7 +25,7 @@ interface Link {
 export class TimeBuckets {
   readonly #bucketMs: number
   readonly #buckets = new Map<number, Bucket>()
-  readonly #links = new WideMap<EntityId, Link>(firstByteOf)
+  readonly #links = new WideMap<EntityId, Link>(firstHashByteOf)
 
   constructor(bucketMs = 1_000) {
     this.#bucketMs = bucketMs

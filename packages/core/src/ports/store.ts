@@ -20,7 +20,7 @@ export interface Store {
    * Like `scan`, for a whole table with ASCII keys, but yields pages of at least one row. A start reads millions of rows,
    * and a promise and a buffer for each key would take longer than decoding them.
    */
-  pages(table: Table): AsyncIterable<readonly NamedRow[]>
+  pages(table: Table): AsyncIterable<readonly TextKeyRow[]>
   /**
    * Yields every pair of every table as of one moment, ordered by table number and key, without later writes. The pairs
    * include the schema version, so that a copy is migrated when it is opened.
@@ -40,7 +40,8 @@ export interface Store {
   close(): Promise<void>
 }
 
-export type NamedRow = readonly [key: string, value: Uint8Array]
+/** Row of a table with ASCII keys. */
+export type TextKeyRow = readonly [key: string, value: Uint8Array]
 
 export type StoreOp =
   | { readonly kind: 'put'; readonly table: Table; readonly key: Uint8Array; readonly value: Uint8Array }
@@ -57,11 +58,11 @@ export interface KeyRange {
 export const TABLES = {
   /** Metadata of store and node: schema version, clock, certificate, pruned part of the audit chain. Key: ASCII name. */
   meta: 1,
-  /** Record or tombstone of each entity or developer. Key: entity id, UTF-8. */
+  /** Record or tombstone of each entity or developer. Key: entity id, ASCII. */
   entry: 2,
-  /** Latest gossiped beat of each entity, stored separately because it changes more often. Key: entity id, UTF-8. */
+  /** Latest gossiped beat of each entity, stored separately because it changes more often. Key: entity id, ASCII. */
   beat: 4,
-  /** Known nodes: time since their last status, latest audit head. Key: node id, UTF-8. */
+  /** Known nodes: time since their last status, latest audit head. Key: node id, ASCII. */
   member: 5,
   /** Links of the audit chain (A1). Key: big-endian u64 number. */
   audit: 6,

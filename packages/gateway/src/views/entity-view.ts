@@ -35,8 +35,10 @@ export const LISTED_JSON_CHARS_MAX = 2_048
  * Converts an entity for lists and search results. Limits the free-form fields, so that registrants cannot inflate the
  * response.
  */
-export const listedEntityJson = (view: EntityView, options: Omit<EntityJsonOptions, 'freeJsonCharsMax'>): EntityJson =>
-  entityJson(view, { freeJsonCharsMax: LISTED_JSON_CHARS_MAX, ...options })
+export const listedEntityJson = (
+  view: EntityView,
+  { ttlSeconds, nodeId }: Omit<EntityJsonOptions, 'freeJsonCharsMax'>,
+): EntityJson => entityJson(view, { ttlSeconds, nodeId, freeJsonCharsMax: LISTED_JSON_CHARS_MAX })
 
 /**
  * Converts an entity to JSON. Fields that were not registered are undefined and so absent from the text: Zynd's SDK compares

@@ -1,16 +1,17 @@
-import type { NamedRow } from '@rollcall/core'
+import type { TextKeyRow } from '@rollcall/core'
 
-type Pages = AsyncIterable<readonly NamedRow[]>
+/** Rows in the order of their keys. No page may be empty. */
+type Pages = AsyncIterable<readonly TextKeyRow[]>
 
-/** Calls `take` with each row of `left` and the value of its key in `right`. Both must be ordered by key (merge join). */
+/** Calls `take` with each row of `left` and the value of its key in `right` (merge join). */
 export const leftJoin = async (
   left: Pages,
   right: Pages,
-  take: (row: NamedRow, joined: Uint8Array | undefined) => void,
+  take: (row: TextKeyRow, joined: Uint8Array | undefined) => void,
 ): Promise<void> => {
   const rightPages = right[Symbol.asyncIterator]()
-  let rightRows: Iterator<NamedRow, undefined> = [].values()
-  const firstOfNextPage = async (): Promise<NamedRow | undefined> => {
+  let rightRows: Iterator<TextKeyRow, undefined> = [].values()
+  const firstOfNextPage = async (): Promise<TextKeyRow | undefined> => {
     const page = await rightPages.next()
     if (page.done === true) return undefined
     rightRows = page.value.values()
@@ -20,8 +21,9 @@ export const leftJoin = async (
     let other = await firstOfNextPage()
     for await (const page of left) {
       for (const row of page) {
-        while (other !== undefined && other[0] < row[0]) other = rightRows.next().value ?? (await firstOfNextPage())
-        take(row, other?.[0] === row[0] ? other[1] : undefined)
+        const [key] = row
+        while (other !== undefined && other[0] < key) other = rightRows.next().value ?? (await firstOfNextPage())
+        take(row, other?.[0] === key ? other[1] : undefined)
       }
     }
   } finally {

@@ -68,6 +68,7 @@ const restoreEntries = async (state: RegistryState, { store, log, clock }: Resto
       return
     }
     const beat = beatValue === undefined ? undefined : okOrLogged(readBeatRow(beatValue), log)
+    // A spread before `beat` would create a hidden class for each entity (decision 014).
     entries.add({ delta: row.value.delta, item: row.value.item, beat }, clock.wallMs())
   })
   await inSlices(clock, state.restoreItems(), () => {})

@@ -1,6 +1,6 @@
 /** Keeps the search index and the lists in sync with the state. */
 import type { Clock, EntityState, RegistryState } from '@rollcall/core'
-import { type EntityId, type EntityRecord, equalBytes, firstByteOf } from '@rollcall/protocol'
+import { type EntityId, type EntityRecord, equalBytes, firstHashByteOf } from '@rollcall/protocol'
 import { type SavedDocuments, SearchIndex } from '@rollcall/search'
 import { WideMap } from '@rollcall/utils'
 import { inSlices } from '../engine/slices.ts'
@@ -19,7 +19,7 @@ export class Projection {
   #isBuilt = false
   #isStopped = false
   /** Records of restored documents that are not in the listing yet. */
-  readonly #unlisted = new WideMap<EntityId, EntityRecord>(firstByteOf)
+  readonly #unlisted = new WideMap<EntityId, EntityRecord>(firstHashByteOf)
   /** Entities that changed during `restore`. */
   #changed: Set<EntityId> | undefined
 
@@ -77,7 +77,7 @@ export class Projection {
     }
   }
 
-  /** Indexes the other restored entities, while `refresh` indexes new changes. */
+  /** Lists all restored entities and indexes those without a document, while `refresh` indexes new changes. */
   async build(clock: Clock): Promise<void> {
     // The listing takes ids fastest in their order. Sorting all at once would block the node.
     const groups = new Map<string, EntityId[]>()
@@ -87,7 +87,7 @@ export class Projection {
       if (group === undefined) groups.set(beginning, [id])
       else group.push(id)
     })
-    await inSlices(clock, this.#untilStopped(inOrder(groups)), (id) => this.#complete(id))
+    await inSlices(clock, this.#untilStopped(inOrder(groups)), (id) => this.#listAndIndex(id))
     this.#isBuilt = !this.#isStopped
   }
 
@@ -108,11 +108,13 @@ export class Projection {
   }
 
   /** Lists an entity, and indexes it unless its document was restored. */
-  #complete(id: EntityId): void {
+  #listAndIndex(id: EntityId): void {
     const restored = this.#unlisted.get(id)
-    this.#unlisted.delete(id)
     if (restored === undefined) this.#refresh(id, this.#state.entities.get(id))
-    else this.listing.replace(id, undefined, restored)
+    else {
+      this.#unlisted.delete(id)
+      this.listing.replace(id, undefined, restored)
+    }
   }
 
   /** Ends early when the node stops. */

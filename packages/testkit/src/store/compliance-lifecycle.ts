@@ -53,6 +53,7 @@ async function callsAfterClose(store: Store): Promise<void> {
   await assert.rejects(store.write([put('entry', 'a', '1')], durable), isClosed)
   await assert.rejects(store.write([], notDurable), isClosed)
   await assert.rejects(scanAll(store, 'entry'), isClosed)
+  await assert.rejects(store.pages('entry')[Symbol.asyncIterator]().next(), isClosed)
   await assert.rejects(store.open(), isClosed)
 }
 

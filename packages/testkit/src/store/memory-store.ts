@@ -1,4 +1,12 @@
-import { type KeyRange, type NamedRow, type Store, StoreError, type StoreOp, TABLES, type Table } from '@rollcall/core'
+import {
+  type KeyRange,
+  type Store,
+  StoreError,
+  type StoreOp,
+  TABLES,
+  type Table,
+  type TextKeyRow,
+} from '@rollcall/core'
 import { MemoryDisk } from './memory-disk.ts'
 
 export interface MemoryStoreInit {
@@ -53,8 +61,8 @@ export class MemoryStore implements Store {
   }
 
   /** Pages are short, so that tests with a few entities read several. */
-  async *pages(table: Table): AsyncGenerator<readonly NamedRow[]> {
-    let page: NamedRow[] = []
+  async *pages(table: Table): AsyncGenerator<readonly TextKeyRow[]> {
+    let page: TextKeyRow[] = []
     for await (const [key, value] of this.scan(table)) {
       page.push([String.fromCharCode(...key), value])
       if (page.length < 3) continue
