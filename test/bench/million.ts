@@ -25,6 +25,8 @@ const SESSIONS = 100
 const INTERVAL_SECONDS = 30
 /** Two minutes include the full garbage collection that V8 runs about 100 seconds after a start. */
 const BEATS_PER_AGENT = 4
+/** Heap limit that Node.js chooses on a machine with 4 GB. */
+const HEAP_MIB = 2_048
 const PREFIX = 'beating'
 const ACCEPTED = 'rollcall_heartbeats_total{outcome="accepted"}'
 const SETTINGS = [
@@ -124,6 +126,8 @@ const searchWithHeartbeats = async (node: BenchNode, queries: readonly string[],
 const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
   const [count, beating] = quick ? [100_000, 2_000] : [1_000_000, 20_000]
   const folder = await largeStore(count, say)
+  const { NODE_OPTIONS: options = '' } = process.env
+  process.env.NODE_OPTIONS = `${options} --max-old-space-size=${HEAP_MIB}`
   const all = await BenchNodes.of(1, SETTINGS)
   try {
     const [node] = all.nodes
@@ -163,6 +167,7 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
       ...withHeartbeats,
     ]
   } finally {
+    process.env.NODE_OPTIONS = options
     await all.stop()
   }
 }
