@@ -4,35 +4,25 @@
  *
  * `npm run docs` compiles this file to `src/kernel-code.ts`.
  */
+import {
+  DIMENSIONS,
+  DISTANCES,
+  FLAGS,
+  FOUND,
+  PASSES,
+  POSTINGS,
+  QUERY_VECTOR,
+  REGISTERED_AT,
+  SIMILARITIES,
+  STANDINGS,
+  SUMS,
+  VECTORS,
+} from './layout'
 
-const SLOTS: u32 = 65_536
-const SIGN_BYTES: u32 = 16
-const DIMENSIONS: u32 = 128
+export * from './layout'
+export { indexSigns, measure } from './signs'
+
 const FIELD_BITS: u32 = 5
-
-// Columns, one value for each slot. Those of `SIGNS` are interleaved, see `measure`.
-export const SIGNS: u32 = 0
-export const VECTORS: u32 = SIGNS + SLOTS * SIGN_BYTES
-export const REGISTERED_AT: u32 = VECTORS + SLOTS * DIMENSIONS
-export const FLAGS: u32 = REGISTERED_AT + SLOTS * 8
-export const STANDINGS: u32 = FLAGS + SLOTS
-// Values of the current query.
-/** 255 for slots that pass the filter, otherwise 0. */
-export const PASSES: u32 = STANDINGS + SLOTS
-/** Number of signs that differ from those of the query; 255 for slots that do not pass the filter. */
-export const DISTANCES: u32 = PASSES + SLOTS
-/** Sum of the matched words; 0 between searches. */
-export const SUMS: u32 = DISTANCES + SLOTS
-export const POSTINGS: u32 = SUMS + SLOTS * 4
-/** Slots that a function found. */
-export const FOUND: u32 = POSTINGS + SLOTS * 4
-/** Similarities of these slots. */
-export const SIMILARITIES: u32 = FOUND + SLOTS * 4
-export const QUERY_SIGNS: u32 = SIMILARITIES + SLOTS * 4
-export const QUERY_VECTOR: u32 = QUERY_SIGNS + SIGN_BYTES
-/** Each byte of the signs 16 times. */
-const QUERY_BYTES: u32 = QUERY_VECTOR + DIMENSIONS
-export const MEMORY_END: u32 = QUERY_BYTES + SIGN_BYTES * 16
 
 /** Number of slots that matched in the last call of `findMatches` or `findNewest`. */
 export let matched: u32 = 0
@@ -47,94 +37,6 @@ export function filter(end: u32, mask: u32, wanted: u32): void {
     const flags = v128.load(FLAGS + slot)
     v128.store(PASSES + slot, i8x16.eq(v128.and(flags, masks), wanteds))
   }
-}
-
-/**
- * Writes the distance of each slot below `end`. The signs of 16 slots are stored together: first the first byte of each, then the
- * second. Counting the bits of a vector takes ten instructions, so full adders first reduce 16 vectors to five (Harley and Seal, see
- * H. Warren, "Hacker's Delight", section 5-1).
- */
-export function measure(end: u32): void {
-  for (let i: u32 = 0; i < SIGN_BYTES; i += 1) {
-    v128.store(QUERY_BYTES + i * 16, i8x16.splat(load<i8>(QUERY_SIGNS + i)))
-  }
-  for (let slot: u32 = 0; slot < end; slot += 16) {
-    const passes = v128.load(PASSES + slot)
-    if (!v128.any_true(passes)) {
-      v128.store(DISTANCES + slot, i8x16.splat(-1))
-      continue
-    }
-    const at = SIGNS + slot * SIGN_BYTES
-    let ones = differing(at, 0)
-    let a = differing(at, 1)
-    let b = differing(at, 2)
-    const twosA = carry(ones, a, b)
-    ones = sum(ones, a, b)
-    a = differing(at, 3)
-    b = differing(at, 4)
-    const twosB = carry(ones, a, b)
-    ones = sum(ones, a, b)
-    a = differing(at, 5)
-    b = differing(at, 6)
-    const twosC = carry(ones, a, b)
-    ones = sum(ones, a, b)
-    let twos = sum(twosA, twosB, twosC)
-    const foursA = carry(twosA, twosB, twosC)
-    a = differing(at, 7)
-    b = differing(at, 8)
-    const twosD = carry(ones, a, b)
-    ones = sum(ones, a, b)
-    a = differing(at, 9)
-    b = differing(at, 10)
-    const twosE = carry(ones, a, b)
-    ones = sum(ones, a, b)
-    const foursB = carry(twos, twosD, twosE)
-    twos = sum(twos, twosD, twosE)
-    a = differing(at, 11)
-    b = differing(at, 12)
-    const twosF = carry(ones, a, b)
-    ones = sum(ones, a, b)
-    a = differing(at, 13)
-    b = differing(at, 14)
-    const twosG = carry(ones, a, b)
-    ones = sum(ones, a, b)
-    const foursC = carry(twos, twosF, twosG)
-    twos = sum(twos, twosF, twosG)
-    a = differing(at, 15)
-    const twosH = v128.and(ones, a)
-    ones = v128.xor(ones, a)
-    const foursD = v128.and(twos, twosH)
-    twos = v128.xor(twos, twosH)
-    const eightsA = carry(foursA, foursB, foursC)
-    let fours = sum(foursA, foursB, foursC)
-    const eightsB = v128.and(fours, foursD)
-    fours = v128.xor(fours, foursD)
-    let distance = i8x16.popcnt(v128.and(eightsA, eightsB))
-    distance = plusTwice(v128.xor(eightsA, eightsB), distance)
-    distance = plusTwice(fours, distance)
-    distance = plusTwice(twos, distance)
-    distance = plusTwice(ones, distance)
-    v128.store(DISTANCES + slot, v128.or(distance, v128.not(passes)))
-  }
-}
-
-/** Returns the differing signs in this byte of 16 slots. */
-function differing(at: u32, byte: u32): v128 {
-  return v128.xor(v128.load(at + byte * 16), v128.load(QUERY_BYTES + byte * 16))
-}
-
-/** Adds three bits in each place. */
-function sum(a: v128, b: v128, c: v128): v128 {
-  return v128.xor(v128.xor(a, b), c)
-}
-
-function carry(a: v128, b: v128, c: v128): v128 {
-  return v128.bitselect(c, a, v128.xor(a, b))
-}
-
-/** Returns the number of bits in each byte plus twice the other numbers. */
-function plusTwice(bits: v128, others: v128): v128 {
-  return i8x16.add(i8x16.popcnt(bits), i8x16.add(others, others))
 }
 
 /** Returns the number of slots within the distance. */

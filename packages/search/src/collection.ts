@@ -2,7 +2,6 @@ import { type EntityId, firstHashByteOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 import type { SearchDocument, SearchStatus } from './document.ts'
 import type { WordVectors } from './meaning/word-vectors.ts'
-import { Providers } from './providers.ts'
 import type { SavedDocuments, SavedPart, SavedTerms } from './saved.ts'
 import { SHARD_SLOTS, Shard, type Shared } from './shard.ts'
 import { TermSums } from './term-sums.ts'
@@ -27,7 +26,7 @@ export class Collection {
   #newestMs: number | undefined = 0
 
   constructor(wordVectors: WordVectors | undefined) {
-    this.#shared = { sums: new TermSums(), providers: new Providers(), vocabulary: this.vocabulary, wordVectors }
+    this.#shared = { sums: new TermSums(), vocabulary: this.vocabulary, wordVectors }
   }
 
   get size(): number {
@@ -71,8 +70,7 @@ export class Collection {
   }
 
   *save(): Generator<SavedPart> {
-    const providerNames = this.#shared.providers.names()
-    for (const [i, shard] of this.shards.entries()) yield* shard.save(i, providerNames)
+    for (const [i, shard] of this.shards.entries()) yield* shard.save(i)
   }
 
   restoreDocuments(saved: SavedDocuments, documents: readonly (SearchDocument | undefined)[]): void {

@@ -4,7 +4,6 @@ import { PIECES_CODE, SHARD_CODE } from './kernel-code.ts'
 
 /** The columns in the memory of the kernel, one value for each slot. */
 interface Columns {
-  readonly signs: Uint8Array
   readonly vectors: Int8Array
   readonly registeredAtMs: Float64Array
   readonly flags: Uint8Array
@@ -20,12 +19,12 @@ interface Space {
   readonly postings: Uint32Array
   readonly found: Uint32Array
   readonly similarities: Int32Array
-  readonly querySigns: Uint8Array
   readonly queryVector: Int8Array
 }
 
 interface Functions {
   filter(end: number, mask: number, wanted: number): void
+  indexSigns(start: number, end: number): void
   measure(end: number): void
   countWithin(end: number, distance: number): number
   compareWithin(end: number, distance: number): number
@@ -69,10 +68,8 @@ export const newKernel = (slots: number, dimensions: number): Kernel => {
   const run = new Instance(shardModule).exports as Exports & Functions
   const { buffer } = run.memory
   const at = (name: Uppercase<string>): number => offsetIn(run, name)
-  const signBytes = dimensions / 8
   return {
     run,
-    signs: new Uint8Array(buffer, at('SIGNS'), slots * signBytes),
     vectors: new Int8Array(buffer, at('VECTORS'), slots * dimensions),
     registeredAtMs: new Float64Array(buffer, at('REGISTERED_AT'), slots),
     flags: new Uint8Array(buffer, at('FLAGS'), slots),
@@ -82,7 +79,6 @@ export const newKernel = (slots: number, dimensions: number): Kernel => {
     postings: new Uint32Array(buffer, at('POSTINGS'), slots),
     found: new Uint32Array(buffer, at('FOUND'), slots),
     similarities: new Int32Array(buffer, at('SIMILARITIES'), slots),
-    querySigns: new Uint8Array(buffer, at('QUERY_SIGNS'), signBytes),
     queryVector: new Int8Array(buffer, at('QUERY_VECTOR'), dimensions),
   }
 }

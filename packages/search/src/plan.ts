@@ -1,8 +1,6 @@
 import { type FlagTest, flagTest } from './flags.ts'
 import { TAGS_MAX } from './limits.ts'
-import type { MeaningQuery } from './meaning/vector-column.ts'
 import type { SearchQuery } from './query.ts'
-
 import { categoryTerm, developerTerm, handleTerm, nameTerm, tagTerm } from './terms.ts'
 
 export interface WeightedTerm {
@@ -23,8 +21,8 @@ export interface Plan {
   readonly words: readonly WeightedTerm[] | undefined
   /** Set of the fields in which the words count. */
   readonly fields: number
-  /** Finds documents by meaning too; undefined where there are no word vectors, or the text has no known word. */
-  readonly meaning: MeaningQuery | undefined
+  /** Vector of the text, which finds documents by meaning; undefined where there are no word vectors, or the text has no known word. */
+  readonly meaning: Int8Array | undefined
   /** Similarity from which a document is found without sharing a word. */
   readonly similarEnough: number
   /** Term of the documents whose whole name is the text, and what that adds to their score. */

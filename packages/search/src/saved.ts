@@ -14,9 +14,8 @@ export interface SavedDocuments {
   readonly start: number
   /** Undefined for free slots. */
   readonly ids: readonly (EntityId | undefined)[]
-  readonly providers: readonly (string | undefined)[]
+  readonly providers: Float64Array
   readonly vectors: Int8Array
-  readonly signs: Uint8Array
 }
 
 /** Some terms of one shard, after all of its documents. */

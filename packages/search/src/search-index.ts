@@ -9,7 +9,6 @@ import { passes } from './flags.ts'
 import { FRONT_MAX, Front } from './front.ts'
 import { type CharBudget, matchedWords, newCharBudget } from './highlight.ts'
 import { PAGE_DEPTH_MAX } from './limits.ts'
-import { type MeaningQuery, meaningQuery } from './meaning/vector-column.ts'
 import { DIMENSIONS, EQUAL, WordVectors } from './meaning/word-vectors.ts'
 import { type Filter, filterOf, type Plan } from './plan.ts'
 import { slotOf } from './posting-lists.ts'
@@ -42,7 +41,7 @@ interface Found {
 interface Shown {
   readonly newestMs: number
   readonly terms: ReadonlySet<string>
-  readonly meaning: MeaningQuery | undefined
+  readonly meaning: Int8Array | undefined
   /** For the matched words of all hits. */
   readonly budget: CharBudget
 }
@@ -177,12 +176,11 @@ export class SearchIndex {
     // The weights are those of the first page: its words count even if no document has them anymore.
     const isFound = weights.slice(0, weights.length - terms.skills).some((weight) => weight > 0)
     const isCompared = text.kind === 'words' && (isKnown || isFound)
-    const vector = isCompared ? this.#wordVectors?.embed([query.text]) : undefined
     return {
       filter: filterOf(query, false),
       words: text.kind === 'browse' ? undefined : words,
       fields: text.kind === 'words' && text.hasOnlyStopWords ? NAMING_FIELDS : ALL_FIELDS,
-      meaning: vector && meaningQuery(vector),
+      meaning: isCompared ? this.#wordVectors?.embed([query.text]) : undefined,
       similarEnough: isKnown ? SIMILAR : SIMILAR_BY_PARTS,
       name: { term: nameTerm(query.text), weight: sum * SAME_NAME_IMPACT },
       day,

@@ -7,7 +7,7 @@ import { newKernel } from './kernel.ts'
 import { VectorColumn } from './meaning/vector-column.ts'
 import { DIMENSIONS, type WordVectors } from './meaning/word-vectors.ts'
 import { slotOf } from './posting-lists.ts'
-import type { Providers } from './providers.ts'
+import { providerOf } from './provider.ts'
 import { PART_SLOTS, type SavedDocuments, type SavedPart, type SavedTerms } from './saved.ts'
 import { standingOf } from './standing.ts'
 import type { TermSums } from './term-sums.ts'
@@ -18,7 +18,6 @@ import type { Vocabulary } from './vocabulary.ts'
 /** Objects that all shards use. `sums` is scratch space. */
 export interface Shared {
   readonly sums: TermSums
-  readonly providers: Providers
   readonly vocabulary: Vocabulary
   readonly wordVectors: WordVectors | undefined
 }
@@ -43,17 +42,15 @@ export class Shard {
   readonly #documents: (SearchDocument | undefined)[] = []
   readonly lastActiveMs = new Float64Array(SHARD_SLOTS)
   readonly idOrder = new Float64Array(SHARD_SLOTS)
-  readonly providers = new Uint32Array(SHARD_SLOTS)
+  readonly providers = new Float64Array(SHARD_SLOTS)
   /** Day of the standings. */
   #day = 0
   readonly #sums: TermSums
-  readonly #providers: Providers
   readonly #wordVectors: WordVectors | undefined
 
-  constructor({ sums, providers, vocabulary, wordVectors }: Shared) {
+  constructor({ sums, vocabulary, wordVectors }: Shared) {
     this.terms = new TermTable(vocabulary)
     this.#sums = sums
-    this.#providers = providers
     this.#wordVectors = wordVectors
   }
 
@@ -81,9 +78,8 @@ export class Shard {
     if (before !== undefined) this.#deleteTerms(slot, documentTerms(before), documentTerms(document))
     this.#setTerms(slot, document)
     if (this.#wordVectors !== undefined) this.vectors.set(slot, this.#wordVectors.embed(textsOf(document)))
-    this.providers[slot] = this.#providers.enter(document.provider)
+    this.providers[slot] = providerOf(document)
     this.#setColumns(slot, document)
-    if (before !== undefined) this.#providers.leave(before.provider)
   }
 
   #setColumns(slot: number, document: SearchDocument): void {
@@ -106,7 +102,6 @@ export class Shard {
     const document = this.#documents[slot]
     if (document === undefined) return
     this.#deleteTerms(slot, documentTerms(document), new Set())
-    this.#providers.leave(document.provider)
     this.#documents[slot] = undefined
     this.flags[slot] = 0
   }
@@ -138,18 +133,16 @@ export class Shard {
     yield terms
   }
 
-  /** `providerNames`: by number. */
-  *save(shard: number, providerNames: ReadonlyMap<number, string>): Generator<SavedPart> {
+  *save(shard: number): Generator<SavedPart> {
     for (let start = 0; start < this.slotsEnd; start += PART_SLOTS) {
       const documents = this.#documents.slice(start, start + PART_SLOTS)
-      const providers = Array.from(this.providers.subarray(start, start + documents.length))
       yield {
         kind: 'documents',
         shard,
         start,
         ids: documents.map((document) => document?.id),
-        providers: providers.map((number) => providerNames.get(number)),
-        ...this.vectors.slice(start, start + documents.length),
+        providers: this.providers.slice(start, start + documents.length),
+        vectors: this.vectors.slice(start, start + documents.length),
       }
     }
     yield* this.terms.save(shard)
@@ -157,15 +150,12 @@ export class Shard {
 
   /** Adds saved documents to unused slots. `documents`: by position in the part; undefined for those to omit. */
   restoreDocuments(saved: SavedDocuments, documents: readonly (SearchDocument | undefined)[]): void {
-    const { start, providers } = saved
-    this.vectors.restore(start, saved)
+    const { start, providers, vectors } = saved
+    this.vectors.set(start, vectors)
+    this.providers.set(providers, start)
     for (const [i, document] of documents.entries()) {
-      if (document === undefined) {
-        this.#documents[start + i] = undefined
-        continue
-      }
-      this.providers[start + i] = this.#providers.enter(providers[i], (text) => text)
-      this.#setColumns(start + i, document)
+      if (document === undefined) this.#documents[start + i] = undefined
+      else this.#setColumns(start + i, document)
     }
   }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { type Kernel, newKernel } from '../src/kernel.ts'
-import { meaningQuery, VectorColumn } from '../src/meaning/vector-column.ts'
+import { VectorColumn } from '../src/meaning/vector-column.ts'
 
 const SLOTS = 65_536
 const DIMENSIONS = 128
@@ -31,7 +31,7 @@ test('finds the vectors within a distance, and their similarities', () => {
       const { kernel, column } = kernelWith(own)
       const near = [...own.keys()].filter((slot) => differing(own[slot] as Int8Array, asked) <= distance)
       kernel.run.filter(own.length, 1, 1)
-      column.measure(meaningQuery(asked), own.length)
+      column.measure(asked, own.length)
       assert.equal(kernel.run.countWithin(own.length, distance), near.length)
       assert.equal(kernel.run.compareWithin(own.length, distance), near.length)
       assert.deepEqual([...kernel.found.subarray(0, near.length)], near)
@@ -42,6 +42,26 @@ test('finds the vectors within a distance, and their similarities', () => {
     }),
     { numRuns: 50 },
   )
+})
+
+test('counts the differing signs in every slot, for any number of positive dimensions in the query', () => {
+  const withPositives = (count: number, first: number): Int8Array =>
+    Int8Array.from({ length: DIMENSIONS }, (_, i) => ((i * 37 + first) % DIMENSIONS < count ? 1 : -1))
+  // More than two groups of 128 slots. Each vector replaces one that has all signs set.
+  const own = Array.from({ length: 300 }, (_, slot) => withPositives(slot % (DIMENSIONS + 1), slot))
+  const { kernel, column } = kernelWith(own.map(() => withPositives(DIMENSIONS, 0)))
+  column.set(0, Int8Array.from(own.flatMap((one) => [...one])))
+  kernel.run.filter(own.length, 1, 1)
+  for (let positives = 0; positives <= DIMENSIONS; positives++) {
+    const asked = withPositives(positives, 0)
+    const distances = own.map((one) => differing(one, asked))
+    column.measure(asked, own.length)
+    for (let distance = 0; distance <= DIMENSIONS; distance++) {
+      const count = kernel.run.compareWithin(own.length, distance)
+      const near = [...own.keys()].filter((slot) => (distances[slot] ?? 0) <= distance)
+      assert.deepEqual([...kernel.found.subarray(0, count)], near)
+    }
+  }
 })
 
 test('sums the words of each slot, and finds the best sums that pass the filter', () => {
@@ -91,7 +111,7 @@ test('finds the matches beyond a distance whose sum and standing are large enoug
           column.set(i, differingIn(one.distance))
         }
         kernel.run.filter(slots.length, 1, 1)
-        column.measure(meaningQuery(differingIn(0)), slots.length)
+        column.measure(differingIn(0), slots.length)
         const matches = [...slots.keys()].filter((i) => {
           const one = slots[i]
           return one?.passes && one.sum > 0 && one.distance > distance
