@@ -14,6 +14,8 @@ interface Sample {
   readonly heapBytes: number | undefined
   /** Without the mapped files of the store, where /proc tells. */
   readonly residentBytes: number
+  /** Part of the resident memory. V8 resizes it between 4 and 34 MB within minutes, which is more than nodes grow in an hour. */
+  readonly youngBytes: number
   readonly cpuSeconds: number
 }
 
@@ -71,21 +73,24 @@ export class SoakWatch {
       // A restarted process needs a few minutes to use all its caches.
       const current = samples.filter(({ pid }) => pid === samples.at(-1)?.pid).slice(Math.ceil(count / 3))
       const memoryOf = (some: readonly Sample[]): number => median(some.map((sample) => sample.residentBytes)) / MB
+      const lastingOf = (some: readonly Sample[]): number =>
+        median(some.map(({ residentBytes, youngBytes }) => residentBytes - youngBytes))
       const heaps = samples.flatMap(({ heapBytes }) => (heapBytes === undefined ? [] : [heapBytes / MB]))
       const [heapAtFirst = Number.NaN, heapAtEnd = Number.NaN] = [heaps[0], heaps.at(-1)]
       const growth = (from: number, to: number): number => 100 * (to / from - 1)
       return [
         { what: `${node.name}: resident memory, first sixth of the time`, value: memoryOf(first), unit: 'MB' },
         { what: `${node.name}: resident memory, last sixth`, value: memoryOf(last), unit: 'MB' },
+        { what: `${node.name}: growth of resident memory`, value: growth(memoryOf(first), memoryOf(last)), unit: '%' },
         {
-          what: `${node.name}: growth of resident memory`,
-          value: growth(memoryOf(first), memoryOf(last)),
+          what: `${node.name}: … without the young generation`,
+          value: growth(lastingOf(first), lastingOf(last)),
           unit: '%',
           goal: GROWTH,
         },
         {
-          what: `${node.name}: growth of resident memory since the restart`,
-          value: growth(memoryOf(current.slice(0, count)), memoryOf(last)),
+          what: `${node.name}: … and since the restart`,
+          value: growth(lastingOf(current.slice(0, count)), lastingOf(last)),
           unit: '%',
         },
         { what: `${node.name}: heap in use after the first sixth`, value: heapAtFirst, unit: 'MB' },
@@ -129,6 +134,7 @@ const resourcesOf = async (node: NodeProcess, collects: boolean): Promise<Sample
     atMs: performance.now(),
     heapBytes: collects ? value('nodejs_heap_size_used_bytes') : undefined,
     residentBytes: anonymousBytesOf(node.pid) ?? value('process_resident_memory_bytes'),
+    youngBytes: value('nodejs_heap_size_young_bytes'),
     cpuSeconds: value('process_cpu_seconds_total'),
   }
 }

@@ -156,6 +156,7 @@ describe('metrics', () => {
     const cpuSeconds = await read('process_cpu_seconds_total')
     assert.ok(cpuSeconds > 0 && (await read('process_cpu_seconds_total')) < cpuSeconds + 60)
     assert.ok((await read('process_resident_memory_bytes')) > 1e7)
+    assert.ok((await read('nodejs_heap_size_young_bytes')) > 0)
     assert.ok((await read('nodejs_heap_size_used_bytes')) < (await read('nodejs_heap_size_limit_bytes')))
     const startedSeconds = await read('process_start_time_seconds')
     assert.ok(startedSeconds > 1.7e9 && startedSeconds < Date.now() / 1_000)

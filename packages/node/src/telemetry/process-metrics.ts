@@ -1,4 +1,4 @@
-import { getHeapStatistics } from 'node:v8'
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import { Counter, Gauge, type Registry } from 'prom-client'
 
 interface ProcessMetric {
@@ -9,7 +9,7 @@ interface ProcessMetric {
 
 const startedAtSeconds = Date.now() / 1_000 - process.uptime()
 
-/** Metrics of the process, with the names that Prometheus clients of all languages use. Read at each scrape. */
+/** Metrics of the process, with the names of other Prometheus clients where they have one. Read at each scrape. */
 export const PROCESS_METRICS: Readonly<Record<string, ProcessMetric>> = {
   process_cpu_seconds_total: {
     kind: 'counter',
@@ -33,6 +33,11 @@ export const PROCESS_METRICS: Readonly<Record<string, ProcessMetric>> = {
     kind: 'gauge',
     help: 'Used part of the JavaScript heap.',
     read: () => getHeapStatistics().used_heap_size,
+  },
+  nodejs_heap_size_young_bytes: {
+    kind: 'gauge',
+    help: 'Memory for new objects, which V8 resizes within minutes. Subtract it to see the trend of memory.',
+    read: () => getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.physical_space_size ?? 0,
   },
   nodejs_heap_size_limit_bytes: {
     kind: 'gauge',
