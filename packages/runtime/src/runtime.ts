@@ -1,16 +1,5 @@
 /** Connects state, engine, replication, search and API of one node, and runs its timers. */
-import type {
-  Clock,
-  Effects,
-  Log,
-  MemberState,
-  Mesh,
-  Metrics,
-  Random,
-  Registry,
-  RegistryState,
-  Store,
-} from '@rollcall/core'
+import type { Clock, Effects, Log, Mesh, Metrics, Random, Registry, RegistryState, Store } from '@rollcall/core'
 import type { MemberSigner, NodeId, Verifier } from '@rollcall/protocol'
 import { ClusterService } from './api/cluster.ts'
 import { DeveloperService } from './api/developers.ts'
@@ -31,8 +20,7 @@ import { Loop } from './engine/loop.ts'
 import { Observer } from './engine/observer.ts'
 import { restoreState } from './engine/recovery.ts'
 import { Timers } from './engine/timers.ts'
-import { dialable } from './replication/dialable.ts'
-import { fullNodes } from './replication/full-nodes.ts'
+import { fullNodeUrls } from './replication/full-nodes.ts'
 import { Membership } from './replication/membership.ts'
 import { Peers } from './replication/peers.ts'
 import { SignatureVerifier } from './replication/signature-verifier.ts'
@@ -243,14 +231,7 @@ class NodeRuntime implements Runtime {
 
   fullNodeUrls(): readonly string[] {
     const { clock, mesh } = this.#init
-    const urlsOf = (memberState: MemberState): readonly string[] => {
-      const members = fullNodes({ state: this.inside.state, clock }, memberState)
-      const urls = members.flatMap(({ status }) => (status === undefined || status.url === '' ? [] : [status.url]))
-      return dialable(urls, mesh.addresses())
-    }
-    const urls = urlsOf('alive')
-    // After a restart, a node answers requests before its next status arrives.
-    return urls.length > 0 ? urls : urlsOf('suspect')
+    return fullNodeUrls({ state: this.inside.state, clock, mesh })
   }
 
   drain(): void {

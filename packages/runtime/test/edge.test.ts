@@ -126,6 +126,22 @@ test('F3c, S4: without a full node, an edge node is not ready, and no entity is 
   })
 })
 
+test('F3c: an edge node is not ready if it may use the URL of no full node, but accepts heartbeats', async () => {
+  await withEdge(async (cluster, [full, other, edge]) => {
+    const agent = new Agent(1)
+    await full.register(agent)
+    for (const node of [full, other]) {
+      await node.crash()
+      node.settings = { url: 'http://127.0.0.1:8081' }
+      await cluster.until(node.start())
+    }
+    await cluster.pass(20_000)
+    const readiness = edge.registry.cluster.readiness()
+    assert.match(readiness.ready ? '' : readiness.reason, /http\.public_url/)
+    assert.equal(await edge.beat(agent), 'accepted')
+  })
+})
+
 test('F3a: an edge node passes requests to a silent full node only if no other one is left', async () => {
   await withEdge(async (cluster, [full, other, edge]) => {
     const urls = (): readonly string[] => [...(edge.runtime?.fullNodeUrls() ?? [])].sort()

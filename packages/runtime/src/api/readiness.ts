@@ -1,14 +1,15 @@
 /** Decides in one place whether this node accepts reads and writes, and names the reason if not. */
-import type { Clock, RegistryState } from '@rollcall/core'
+import type { Clock, Mesh, RegistryState } from '@rollcall/core'
 import { type Failure, fail, type MemberSigner } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
-import { fullNodes } from '../replication/full-nodes.ts'
+import { fullNodes, fullNodeUrls } from '../replication/full-nodes.ts'
 import type { Membership } from '../replication/membership.ts'
 
 export interface ReadinessInit {
   readonly state: RegistryState
   readonly loop: Loop
   readonly clock: Clock
+  readonly mesh: Mesh
   readonly membership: Membership
   readonly signer: MemberSigner
 }
@@ -16,6 +17,8 @@ export interface ReadinessInit {
 /** Reason to reject searches and lists after the start. Writes and heartbeats are accepted. */
 export const INDEX_INCOMPLETE = 'the search index of this node is not complete yet'
 const UNSYNCED = 'this node has not yet synced with the cluster'
+const NO_FULL_NODE_URL =
+  'this edge node can use the URL of no full node; set http.public_url of the full nodes to addresses that are not loopback'
 
 export class Readiness {
   readonly #init: ReadinessInit
@@ -43,7 +46,7 @@ export class Readiness {
   problem(): string | undefined {
     if (this.#isStopping) return 'this node is stopping'
     if (this.#isDraining) return 'this node is draining'
-    return this.readProblem()
+    return this.readProblem() ?? (this.#lacksFullNodeUrl ? NO_FULL_NODE_URL : undefined)
   }
 
   /** Returns why the answers of this node could be wrong; undefined if they are not. */
@@ -80,6 +83,11 @@ export class Readiness {
   get #isIsolated(): boolean {
     const { state } = this.#init
     return state.isEdge() && fullNodes(this.#init, 'alive').length === 0
+  }
+
+  /** True for an edge node that cannot pass on requests. Heartbeats still reach the full nodes through the mesh. */
+  get #lacksFullNodeUrl(): boolean {
+    return this.#init.state.isEdge() && fullNodeUrls(this.#init).length === 0
   }
 
   /**

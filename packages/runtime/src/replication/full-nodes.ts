@@ -1,6 +1,7 @@
 /** Finds the full nodes, which hold all entities (F3). */
 import type { Clock, Member, MemberState, Mesh, RegistryState } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
+import { dialable } from './dialable.ts'
 
 /** Returns the connected full nodes, also those that are not ready. */
 export const connectedFullNodes = ({ state, mesh }: { readonly state: RegistryState; readonly mesh: Mesh }): NodeId[] =>
@@ -17,3 +18,18 @@ export const fullNodes = (
       member.status.mode === 'full' &&
       state.members.state(member, clock.monotonicMs()) === memberState,
   )
+
+/** Returns the URLs to which an edge node passes requests (F3a). */
+export const fullNodeUrls = (node: {
+  readonly state: RegistryState
+  readonly clock: Clock
+  readonly mesh: Mesh
+}): readonly string[] => {
+  const urlsOf = (memberState: MemberState): readonly string[] => {
+    const urls = fullNodes(node, memberState).flatMap(({ status }) => (status?.url ? [status.url] : []))
+    return dialable(urls, node.mesh.addresses())
+  }
+  const urls = urlsOf('alive')
+  // After a restart, a node answers requests before its next status arrives.
+  return urls.length > 0 ? urls : urlsOf('suspect')
+}
