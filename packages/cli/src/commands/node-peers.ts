@@ -29,7 +29,7 @@ const row = (context: Context, node: ClusterNode): readonly string[] => {
   const offsetMs = numberOf(node, 'clock_offset_ms')
   const roundTripMs = numberOf(node, 'round_trip_ms')
   return [
-    node.name,
+    textOf(node, 'mode') === 'edge' ? `${node.name} (edge)` : node.name,
     self ? 'this node' : statusStyle(context.style, textOf(node, 'state') ?? ''),
     node.ready === true ? 'yes' : 'no',
     self ? '-' : ago(textOf(node, 'last_seen'), Date.now()),
