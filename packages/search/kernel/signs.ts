@@ -45,8 +45,10 @@ function isPositive(at: u32): bool {
 
 /**
  * Writes the distance of each slot below `end`. Reads at most half of the bitmaps: those in which the query is positive, or all
- * others. With `q` positive dimensions in the query, `p` in a slot, and `s` of the latter in these bitmaps, the distance is
- * `q + (p - 2 s)` in the first case and `q - (p - 2 s)` in the second.
+ * others.
+ *
+ * Let the query have `q` positive dimensions and a slot `p`, and let the slot be set in `s` of the bitmaps that are read. The
+ * distance is then `q + (p - 2 s)` in the first case, and `q - (p - 2 s)` in the second.
  */
 export function measure(end: u32): void {
   const positives = listAddends(true)

@@ -3,7 +3,7 @@
  * signs of the vectors. The second compares the nearest vectors and ranks. Between them, the best documents of all shards become
  * the yardstick.
  *
- * The loops over all documents are compiled (`kernel/shard.ts`).
+ * The loops over all documents are compiled (`kernel/`).
  *
  * Rejected: skipping postings by score bounds (MaxScore, WAND; Turtle, Flood 1995, Broder et al. 2003). `totalFound` is exact,
  * so every posting must be read anyway.

@@ -5,7 +5,8 @@ import type { SearchDocument } from './document.ts'
  * Returns a number of 53 bits for the provider of a document, because searches compare numbers faster than text. A document
  * without a provider is its own.
  *
- * The hash is cryptographic: an entity with the number of another provider could take its place among the first hits.
+ * With a simpler hash, anyone could choose a host that counts as another provider. Here that takes 2^53 attempts, and only costs
+ * the other provider its reserved place among the first hits.
  */
 export const providerOf = ({ provider, id }: SearchDocument): number => {
   const hash = sha256(utf8(provider ?? id))

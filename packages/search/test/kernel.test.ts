@@ -64,6 +64,22 @@ test('counts the differing signs in every slot, for any number of positive dimen
   }
 })
 
+test('the signs of one slot change no other slot of a full shard', () => {
+  const { kernel, column } = kernelWith([])
+  const positive = new Int8Array(DIMENSIONS).fill(1)
+  const slots = [0, 127, SLOTS / 2 + 5, SLOTS - 1]
+  for (const slot of slots) column.set(slot, positive)
+  kernel.flags.fill(1)
+  kernel.run.filter(SLOTS, 1, 1)
+  column.measure(
+    positive.map((_, i) => (i < 40 ? -1 : 1)),
+    SLOTS,
+  )
+  assert.equal(kernel.run.countWithin(SLOTS, 39), 0)
+  assert.deepEqual([...kernel.found.subarray(0, kernel.run.compareWithin(SLOTS, 87))], slots)
+  assert.equal(kernel.run.countWithin(SLOTS, 88), SLOTS)
+})
+
 test('sums the words of each slot, and finds the best sums that pass the filter', () => {
   const { kernel } = kernelWith([])
   const sums = [7, 0, 12, 3, 90, 12]

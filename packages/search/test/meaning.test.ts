@@ -47,6 +47,23 @@ test('F1a: an agent is found by what it means, though it shares no word with the
   assert.deepEqual(index.search(queryOf({ text: 'qwrtzp' })).hits, [], 'an unknown word means nothing')
 })
 
+test('F1a: a restored index finds agents by meaning', () => {
+  const documents = [documentOf(1, { name: 'forecast' }), documentOf(2, { name: 'airline' })]
+  // So many that only those with the nearest signs are compared.
+  for (let i = 3; i < 3 + 2 * COMPARED; i += 1) documents.push(documentOf(i, { name: i % 2 ? 'german' : 'flight' }))
+  const [index, restored] = [new SearchIndex(table), new SearchIndex(table)]
+  for (const document of documents) index.put(document)
+  for (const part of index.save()) {
+    if (part.kind === 'terms') restored.restoreTerms(part)
+    else restored.restoreDocuments(part, documents.slice(part.start, part.start + part.ids.length))
+  }
+  for (const text of ['plane', 'rain']) {
+    const [before, after] = [index, restored].map((one) => one.search(queryOf({ text })))
+    assert.ok((after?.totalFound ?? 0) > 0)
+    assert.equal(JSON.stringify(after), JSON.stringify(before))
+  }
+})
+
 test('F1: one who holds the word comes before one who means it', () => {
   const index = new SearchIndex(table)
   index.put(documentOf(1, { name: 'airline' }))

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type SearchDocument, SearchIndex, type SearchQuery } from '@rollcall/search'
 import { FRONT_MAX } from '../src/front.ts'
+import { providerOf } from '../src/provider.ts'
 import { documentOf, idOf, queryOf } from './documents.ts'
 
 const DAY_MS = 86_400_000
@@ -39,6 +40,14 @@ test('F1c: many entities of one host take one place before those of others', () 
     assert.ok(ids.indexOf(idOf(100)) <= 1, `${text}: ${ids.indexOf(idOf(100))}`)
     assert.equal(ids.length, 61)
   }
+})
+
+test('F1c: different providers have different numbers, and so have documents without one', () => {
+  const numbers = Array.from({ length: 10_000 }, (_, i) =>
+    providerOf(documentOf(i, { provider: i % 2 === 0 ? `host-${i}.example` : undefined })),
+  )
+  assert.equal(new Set(numbers).size, numbers.length)
+  assert.ok(numbers.every(Number.isSafeInteger) && numbers.some((number) => number > 2 ** 52))
 })
 
 test('F1b: of equal records the one registered first stands first, whatever the ids', () => {
