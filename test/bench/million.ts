@@ -25,8 +25,8 @@ const SESSIONS = 100
 const INTERVAL_SECONDS = 30
 /** Two minutes include the full garbage collection that V8 runs about 100 seconds after a start. */
 const BEATS_PER_AGENT = 4
-/** Heap limit that Node.js chooses on a machine with 4 GB. */
-const HEAP_MIB = 2_048
+/** As docs/operating.md recommends for a million entities. Node.js chooses this limit of the heap on a machine with 4 GB. */
+const NODE_OPTIONS = '--max-old-space-size=2048 --max-semi-space-size=64'
 const PREFIX = 'beating'
 const ACCEPTED = 'rollcall_heartbeats_total{outcome="accepted"}'
 const SETTINGS = [
@@ -127,7 +127,7 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
   const [count, beating] = quick ? [100_000, 2_000] : [1_000_000, 20_000]
   const folder = await largeStore(count, say)
   const { NODE_OPTIONS: options = '' } = process.env
-  process.env.NODE_OPTIONS = `${options} --max-old-space-size=${HEAP_MIB}`
+  process.env.NODE_OPTIONS = `${options} ${NODE_OPTIONS}`
   const all = await BenchNodes.of(1, SETTINGS)
   try {
     const [node] = all.nodes

@@ -1,4 +1,4 @@
-/** Ed25519 with OpenSSL through node:crypto. Nodes verify all heartbeats with it. */
+/** Ed25519 with OpenSSL through node:crypto. Nodes verify with it where libsodium is not available (decision 012). */
 
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
 import type { Signer, Verifier } from '@rollcall/protocol'

@@ -271,7 +271,8 @@ export const SETTINGS = [
     min: 10,
     max: 60_000,
     default: 1500,
-    reason: 'Timeout of a search. A search that takes longer fails with `timeout`.',
+    reason:
+      'Timeout of a search. A search that waits longer, as on a busy node, fails with `timeout`. Ranking is never interrupted: it takes milliseconds.',
   },
 
   {
