@@ -2,7 +2,7 @@
  * Stores the search index in a file between two runs of a node. The file can be deleted at any time: the next start then
  * builds the index from the entities.
  *
- * It consists of blocks, each after its length and checksum: first the sample, then the parts, then an empty block. Without
+ * It consists of blocks, each after its length and checksum: first the sample, then the parts, then `END`. Without
  * the checksum, a single wrong bit on the disk would change search results for good, because each stop saves them again.
  */
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
@@ -18,6 +18,8 @@ const HEAD_BYTES = 8
 /** Bytes per read. */
 const BUFFER_BYTES = 4 * 2 ** 20
 const BLOCK_BYTES_MAX = 256 * 2 ** 20
+/** Not an empty block, because a part of the file that was overwritten with zeros reads as one. */
+const END = 'end'
 const OWNER_ONLY_FILE = 0o600
 
 export class IndexFile implements SavedIndex {
@@ -31,10 +33,11 @@ export class IndexFile implements SavedIndex {
     const file = await openIfPresent(this.#path)
     if (file === undefined) return
     const blocks = new BlockReader(file)
+    const next = async () => deserialize(await blocks.next())
     try {
       // Equal strings can have different bytes here.
-      if (!isDeepStrictEqual(deserialize(await blocks.next()), sample)) return
-      for (let block = await blocks.next(); block.length > 0; block = await blocks.next()) yield deserialize(block)
+      if (!isDeepStrictEqual(await next(), sample)) return
+      for (let part = await next(); part !== END; part = await next()) yield part
     } finally {
       await file.close()
     }
@@ -66,7 +69,7 @@ const writeBlocks = async (path: string, sample: Sample, parts: Iterable<SavedIn
   try {
     await writeBlock(file, serialize(sample))
     for (const part of parts) await writeBlock(file, serialize(part))
-    await writeBlock(file, Buffer.alloc(0))
+    await writeBlock(file, serialize(END))
     await file.sync()
   } finally {
     await file.close()

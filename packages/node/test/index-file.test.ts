@@ -35,11 +35,14 @@ test('an incomplete or damaged index file is an error', async () => {
   const whole = readFileSync(path)
   truncateSync(path, whole.length - 1)
   await assert.rejects(read(file), /incomplete/)
-  // A posting: every structure stays valid.
+  // A posting: every structure stays valid. The last 7 is the length of the last block.
   const changed = Buffer.from(whole)
-  changed.writeUInt8(8, whole.lastIndexOf(7))
+  changed.writeUInt8(8, whole.lastIndexOf(7, whole.lastIndexOf(7) - 1))
   writeFileSync(path, changed)
   await assert.rejects(read(file), /checksum/)
+  // Zeros from the end of the first block on.
+  writeFileSync(path, Buffer.from(whole).fill(0, 8 + whole.readUInt32LE()))
+  await assert.rejects(read(file))
   writeFileSync(path, whole.fill(255))
   await assert.rejects(read(file), /too large/)
 })
