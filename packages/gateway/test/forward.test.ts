@@ -131,6 +131,38 @@ test('a slow read is sent to a second node', async (t) => {
   assert.equal(received.length, 3)
 })
 
+test('a slow read of a Consul client is sent to a second node, unless it is a blocking query', async (t) => {
+  const plain = await startEdge(t, hang, answer('"second"'))
+  assert.equal(await (await within('the answer', fetch(`${plain.url}/v1/catalog/services`), 15_000)).json(), 'second')
+
+  const blocking = await startEdge(
+    t,
+    (request, response) => {
+      // Waits until a later search has been sent to a second node.
+      void fetch(`${blocking.url}/v1/search`).then(() => answer('"first"')(request, response))
+    },
+    hang,
+    answer('"later"'),
+  )
+  assert.equal(await (await fetch(`${blocking.url}/v1/catalog/services?index=7`)).json(), 'first')
+  assert.equal(blocking.received.filter(({ url }) => url?.includes('index=7')).length, 1)
+})
+
+test('an invalid status is not passed on, and a broken response is followed by requests to another node', async (t) => {
+  const invalid = await startEdge(t, answer('{}', 999), answer('"second"'))
+  assert.equal(await (await fetch(`${invalid.url}/v1/search`)).json(), 'second')
+
+  const { url, received } = await startEdge(
+    t,
+    ({ socket }) => socket.end('HTTP/1.1 201 Created\r\ncontent-length: 9\r\n\r\n'),
+    answer('"second"', 201),
+  )
+  assert.equal((await postJson(`${url}/v1/entities`, {})).ok, false)
+  assert.equal((await postJson(`${url}/v1/entities`, {})).status, 201)
+  const [first, second] = received.map(({ headers }) => headers.host)
+  assert.notEqual(first, second)
+})
+
 test('a read that failed is sent to another node', async (t) => {
   const { url } = await startEdge(t, reset, answer('"second"'))
   assert.equal(await (await fetch(`${url}/v1/search`)).json(), 'second')

@@ -39,7 +39,7 @@ const INSTANCE_ROUTES = [
 ] as const
 
 const tags = ['search']
-const config = { endless: true }
+const config = { endless: true, waitsWith: 'index' }
 const anything = Type.Object({}, { additionalProperties: true })
 const waiting = {
   index: Type.Optional(Type.String({ description: 'X-Consul-Index of the last answer: waits for another one.' })),

@@ -66,11 +66,11 @@ export class Connections {
         else socket.once(isSecure ? 'secureConnect' : 'connect', () => (mayHaveRun = true))
       })
       request.once('response', (response) => {
-        const { statusCode } = response
-        if (statusCode !== BAD_GATEWAY)
+        const { statusCode = 0 } = response
+        if (statusCode !== BAD_GATEWAY && statusCode >= 200 && statusCode < 600)
           return resolve({ kind: statusCode === REJECTED ? 'rejected' : 'answered', request, response })
         response.resume()
-        resolve({ kind: 'failed', mayHaveRun: true, error: new Error('the proxy of the node has no answer from it') })
+        resolve({ kind: 'failed', mayHaveRun: true, error: new Error(`status ${statusCode}, which no node sends`) })
       })
       request.once('timeout', () => request.destroy(new Error(`no data for ${idleMs} ms`)))
       request.on('error', (error) => resolve({ kind: 'failed', mayHaveRun, error }))

@@ -53,6 +53,8 @@ export class Forwarder {
   readonly #connections = new Connections()
   /** Node to ask first: the one that answered last. Cursors and indexes are those of one node. */
   #current = ''
+  /** Node to ask last: the one whose response broke off last. */
+  #broken = ''
   readonly #running = new AddressCounts()
   readonly #streams = new Set<Relay>()
 
@@ -92,6 +94,11 @@ export class Forwarder {
     }
     const { url, request: answered, response } = answer.value
     this.#current = url
+    if (this.#broken === url) this.#broken = ''
+    response.once('error', () => {
+      // A client that leaves also breaks the response.
+      if (!reply.raw.destroyed) this.#broken = url
+    })
     relay.abort(answered)
     this.#init.metrics.observe('forwarded_nodes', relay.asked)
     return reply
@@ -138,15 +145,20 @@ export class Forwarder {
   /** Returns the full nodes in the order to ask them. */
   #urls(): readonly string[] {
     const urls = this.#init.fullNodeUrls()
-    if (urls.includes(this.#current)) return [this.#current, ...urls.filter((url) => url !== this.#current)]
-    // Distributes the edge nodes over the full nodes.
-    const first = Math.floor(this.#init.random.next() * urls.length)
-    return [...urls.slice(first), ...urls.slice(0, first)]
+    // The random start distributes the edge nodes over the full nodes.
+    const current = urls.indexOf(this.#current)
+    const first = current >= 0 ? current : Math.floor(this.#init.random.next() * urls.length)
+    const rotated = [...urls.slice(first), ...urls.slice(0, first)]
+    return rotated.sort((a, b) => Number(a === this.#broken) - Number(b === this.#broken))
   }
 }
 
 /** Returns true for streams and blocking queries, which are slow by design. */
-const isEndless = ({ routeOptions }: FastifyRequest): boolean => routeOptions.config.endless === true
+const isEndless = ({ routeOptions, query }: FastifyRequest): boolean => {
+  const { endless, waitsWith } = routeOptions.config
+  return endless === true && (waitsWith === undefined || waitsWith in (query as object))
+}
+
 /** Returns true for requests that can run twice. */
 const isRead = ({ method, routeOptions }: FastifyRequest): boolean =>
   method !== 'PUT' && method !== 'DELETE' && routeOptions.config.limit !== 'write'

@@ -31,6 +31,8 @@ declare module 'fastify' {
     limit?: 'none' | 'write'
     /** True for streams, whose duration is not recorded in metrics. */
     endless?: boolean
+    /** Query parameter without which an endless route answers at once. */
+    waitsWith?: string
     /** False hides the response from web pages of other origins. */
     hasCors?: boolean
     /** True for web pages and their files, which an overloaded node still serves. */
