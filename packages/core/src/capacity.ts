@@ -1,6 +1,6 @@
 /** Limits on the state of a node, so that clients and peers cannot exhaust its memory (B3). */
-import { developerIdOfProof, type EntityId, type Entry, entryBytes, type Failure, fail } from '@rollcall/protocol'
-import { developerProofOf } from './kinds/index.ts'
+import { type EntityId, type Entry, entryBytes, type Failure, fail } from '@rollcall/protocol'
+import { developerOf } from './kinds/index.ts'
 import { decisionProblem } from './removal.ts'
 import type { RegistryState } from './state.ts'
 
@@ -35,9 +35,9 @@ export const writeProblem = (state: RegistryState, entry: Entry): Failure | unde
   if (decided !== undefined) return decided
   const isNew = state.entities.get(entry.id)?.entry.kind !== entry.kind
   if (isBeyondCapacity(state, entry, isNew ? CLIENT_SHARE : 1)) return registryFull()
-  const proof = developerProofOf(entry)
-  if (proof === undefined) return undefined
-  const owned = state.owned.entities(developerIdOfProof(proof))
+  const developer = developerOf(entry)
+  if (developer === undefined) return undefined
+  const owned = state.owned.entities(developer)
   const { entitiesPerDeveloperMax } = state.settings
   return owned.has(entry.id) || owned.size < entitiesPerDeveloperMax
     ? undefined

@@ -3,7 +3,7 @@
  * wins, then the least id. The result depends only on the state, so all nodes agree after a split. The next claim takes
  * over when the holder is deregistered (N1).
  */
-import { compareText, type DeveloperId, developerIdOfProof, type EntityId, type EntityRecord } from '@rollcall/protocol'
+import { compareText, type DeveloperId, type EntityId, type EntityRecord } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 
 /** `name`: display name of an entity. `full_name`: name bound by its developer, below the developer's handle. */
@@ -24,7 +24,13 @@ export const handleKey = (handle: string): string => `@${handle}`
 export const nameKey = (developer: DeveloperId, name: string): string => `${developer} ${name}`
 export const fullNameKey = (developer: DeveloperId, name: string): string => `${developer}/${name}`
 
-interface Claimants {
+/** The only claim on a key. Most keys have one, and a map for each would take 200 bytes more. */
+interface Sole {
+  readonly holder: EntityId
+  readonly timeMs: number
+}
+
+interface Contested {
   readonly times: Map<EntityId, number>
   /** Undefined until the next read, after the previous holder changed its claim. */
   holder: EntityId | undefined
@@ -32,41 +38,44 @@ interface Claimants {
 
 /** Keeps the holder of each key, because thousands of entities can claim one name. */
 export class ClaimIndex {
-  readonly #claimants = new WideMap<string, Claimants>()
+  readonly #claimants = new WideMap<string, Sole | Contested>()
 
   add(id: EntityId, claims: readonly Claim[]): void {
     for (const { key, timeMs } of claims) {
-      const claimants = this.#claimants.get(key)
-      if (claimants === undefined) {
-        this.#claimants.set(key, { times: new Map([[id, timeMs]]), holder: id })
+      const known = this.#claimants.get(key)
+      if (known === undefined) {
+        this.#claimants.set(key, { holder: id, timeMs })
         continue
       }
-      const { times, holder } = claimants
+      const times = 'times' in known ? known.times : new Map([[known.holder, known.timeMs]])
       times.set(id, timeMs)
-      if (holder !== undefined && isEarlier(times, id, holder)) claimants.holder = id
+      const holder = known.holder !== undefined && isEarlier(times, id, known.holder) ? id : known.holder
+      this.#claimants.set(key, { times, holder })
     }
   }
 
   remove(id: EntityId, claims: readonly Claim[]): void {
     for (const { key } of claims) {
-      const claimants = this.#claimants.get(key)
-      if (claimants === undefined) continue
-      claimants.times.delete(id)
-      if (claimants.holder === id) claimants.holder = undefined
-      if (claimants.times.size === 0) this.#claimants.delete(key)
+      const known = this.#claimants.get(key)
+      if (known === undefined || !this.has(key, id)) continue
+      if ('times' in known && known.times.size > 1) {
+        known.times.delete(id)
+        if (known.holder === id) known.holder = undefined
+      } else this.#claimants.delete(key)
     }
   }
 
   holder(key: string): EntityId | undefined {
-    const claimants = this.#claimants.get(key)
-    if (claimants === undefined) return undefined
-    const { times } = claimants
-    claimants.holder ??= [...times.keys()].reduce((held, id) => (isEarlier(times, id, held) ? id : held))
-    return claimants.holder
+    const known = this.#claimants.get(key)
+    if (known === undefined || !('times' in known)) return known?.holder
+    const { times } = known
+    known.holder ??= [...times.keys()].reduce((held, id) => (isEarlier(times, id, held) ? id : held))
+    return known.holder
   }
 
   has(key: string, id: EntityId): boolean {
-    return this.#claimants.get(key)?.times.has(id) === true
+    const known = this.#claimants.get(key)
+    return known !== undefined && ('times' in known ? known.times.has(id) : known.holder === id)
   }
 }
 
@@ -76,4 +85,4 @@ const isEarlier = (times: ReadonlyMap<EntityId, number>, id: EntityId, other: En
 
 /** Returns the holder of the entity's display name among the entities of its developer (N4). */
 export const nameHolder = (claims: ClaimIndex, record: EntityRecord): EntityId | undefined =>
-  record.developerProof && claims.holder(nameKey(developerIdOfProof(record.developerProof), record.name))
+  record.developerId && claims.holder(nameKey(record.developerId, record.name))

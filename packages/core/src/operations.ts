@@ -185,7 +185,7 @@ export const authorizeOperation = (
   const record = recordIn(held)
   if (record === undefined) return fail('entity_deregistered', `${id} was deregistered`)
   if (operation.by === 'developer') {
-    const owner = record.developerProof?.publicKey
+    const owner = record.profile.developerProof?.publicKey
     if (owner === undefined || developerKey === undefined || !equalBytes(owner, developerKey)) {
       return fail('forbidden', 'the signer is not the developer of this entity')
     }

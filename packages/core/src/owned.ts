@@ -1,6 +1,6 @@
-import { type DeveloperId, developerIdOfProof, type EntityId, type Entry, firstHashByteOf } from '@rollcall/protocol'
+import { type DeveloperId, type EntityId, type Entry, firstHashByteOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
-import { developerProofOf } from './kinds/index.ts'
+import { developerOf } from './kinds/index.ts'
 
 /**
  * Live entities by developer, based on the developer proofs in their records. A developer with a live entity exists
@@ -8,35 +8,24 @@ import { developerProofOf } from './kinds/index.ts'
  * twice (N2).
  */
 export class OwnedIndex {
-  readonly #owned = new WideMap<DeveloperId, { readonly publicKey: Uint8Array; readonly entities: Set<EntityId> }>(
-    firstHashByteOf,
-  )
+  readonly #owned = new WideMap<DeveloperId, Set<EntityId>>(firstHashByteOf)
 
   add(entry: Entry): void {
-    const proof = developerProofOf(entry)
-    if (proof === undefined) return
-    const id = developerIdOfProof(proof)
-    const owned = this.#owned.get(id) ?? { publicKey: proof.publicKey, entities: new Set<EntityId>() }
-    owned.entities.add(entry.id)
-    this.#owned.set(id, owned)
+    const developer = developerOf(entry)
+    if (developer !== undefined)
+      this.#owned.set(developer, (this.#owned.get(developer) ?? new Set<EntityId>()).add(entry.id))
   }
 
   remove(entry: Entry): void {
-    const proof = developerProofOf(entry)
-    const id = proof === undefined ? undefined : developerIdOfProof(proof)
-    const owned = id === undefined ? undefined : this.#owned.get(id)
-    if (id === undefined || owned === undefined) return
-    owned.entities.delete(entry.id)
-    if (owned.entities.size === 0) this.#owned.delete(id)
+    const developer = developerOf(entry)
+    if (developer === undefined) return
+    const owned = this.#owned.get(developer)
+    owned?.delete(entry.id)
+    if (owned?.size === 0) this.#owned.delete(developer)
   }
 
   entities(id: DeveloperId): ReadonlySet<EntityId> {
-    return this.#owned.get(id)?.entities ?? NONE
-  }
-
-  /** Returns the public key of a developer from the proof of a live entity. */
-  publicKey(id: DeveloperId): Uint8Array | undefined {
-    return this.#owned.get(id)?.publicKey
+    return this.#owned.get(id) ?? NONE
   }
 }
 

@@ -1,6 +1,5 @@
 /** Applies decisions of the operator to entities and developers (C3). */
 import {
-  developerIdOfProof,
   type Entry,
   type Failure,
   fail,
@@ -12,7 +11,7 @@ import {
   type Subject,
   UNUSED,
 } from '@rollcall/protocol'
-import { developerProofOf } from './kinds/index.ts'
+import { developerOf } from './kinds/index.ts'
 import { standing } from './merge/order.ts'
 import { delMember } from './rows.ts'
 import type { RegistryState } from './state.ts'
@@ -24,8 +23,8 @@ const invalidatingSubject = (state: RegistryState, used: Used): Subject | undefi
   const { decisions } = state
   const { entry } = used
   if (decisions.size === 0) return undefined
-  const proof = developerProofOf(entry)
-  const subjects: readonly Subject[] = proof === undefined ? [entry.id] : [entry.id, developerIdOfProof(proof)]
+  const developer = developerOf(entry)
+  const subjects: readonly Subject[] = developer === undefined ? [entry.id] : [entry.id, developer]
   const { timeMs } = standing(entry)
   return (
     subjects.find((subject) => decisions.voids(subject, timeMs)) ??

@@ -22,6 +22,18 @@ test('N1: the earliest claim holds a name after changes and removals, and then t
   assert.equal(index.holder('same'), undefined)
 })
 
+test('N1: the only claim on a name ends only with its own entity', () => {
+  const index = new ClaimIndex()
+  index.add(idOf(1), [claim(5)])
+  index.remove(idOf(2), [claim(5)])
+  assert.deepEqual(
+    [index.holder('same'), index.has('same', idOf(1)), index.has('same', idOf(2))],
+    [idOf(1), true, false],
+  )
+  index.remove(idOf(1), [claim(5)])
+  assert.deepEqual([index.holder('same'), index.has('same', idOf(1))], [undefined, false])
+})
+
 test('the cost of reading a holder does not depend on the number of claims', () => {
   const index = new ClaimIndex()
   const count = 30_000

@@ -84,7 +84,7 @@ const viewOf = (seed: number, type: EntityType, status: Status, fields: Partial<
       profile,
       name: profile.name,
       category: 'general',
-      developerProof: undefined,
+      developerId: undefined,
       bindings: [],
       bytes: new Uint8Array(),
     },

@@ -9,8 +9,8 @@ import { equalBytes } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
 import { areEffective, effectiveOperations, followRegistration } from './effective-operations.ts'
 import type { EntryFormat } from './entry-format.ts'
-import { type EntityId, entityTypeOf, parseEntityId } from './ids.ts'
-import { PUBLIC_KEY_BYTES, SIGNATURE_BYTES } from './keys.ts'
+import { type DeveloperId, developerIdOf, type EntityId, entityTypeOf, parseEntityId } from './ids.ts'
+import { PUBLIC_KEY_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
 import {
   encodeOperation,
@@ -25,7 +25,14 @@ import {
   type TimedOperation,
   timedOperations,
 } from './operation.ts'
-import { fieldsSet, identityFieldIn, overlayProfile, type Profile, parseProfile } from './profile.ts'
+import {
+  developerIdOfProof,
+  fieldsSet,
+  identityFieldIn,
+  overlayProfile,
+  type Profile,
+  parseProfile,
+} from './profile.ts'
 import { fail, ok, type Result } from './result.ts'
 import { StoredBytes } from './slab.ts'
 
@@ -45,7 +52,8 @@ export interface EntityRecord {
   /** Copies of members of the profile, which is not always in memory. */
   readonly name: string
   readonly category: string
-  readonly developerProof: Profile['developerProof']
+  /** Developer whose proof is in the profile. */
+  readonly developerId: DeveloperId | undefined
   /** Names of the entity under its developer, the latest last. Among all live records, the earliest claim holds a name (N3). */
   readonly bindings: readonly Binding[]
   /** Deterministic encoding of id, key and operations. */
@@ -104,7 +112,7 @@ export const parseRecord = (bytes: Uint8Array): Result<EntityRecord> => {
     nameClaimMs: nameClaimOf(operations.value),
     name,
     category,
-    developerProof,
+    developerId: developerProof && developerIdOfProof(developerProof),
     bindings: bindings.value.length === 0 ? NO_BINDINGS : bindings.value,
   }
   return ok(new StoredRecord(head, new Uint8Array(bytes), profile.value))
@@ -120,7 +128,9 @@ export type RecordHead = Omit<EntityRecord, 'kind' | 'publicKey' | 'profile' | '
 /** Encodes the head of a record, so that a node can restore the record without parsing. Returns undefined if it has bindings. */
 export const encodeRecordHead = (record: EntityRecord): Encodable | undefined => {
   if (record.bindings.length > 0) return undefined
-  const { id, form, registeredAtMs, updatedAtMs, nameClaimMs, name, category, developerProof: proof } = record
+  const { id, form, registeredAtMs, updatedAtMs, nameClaimMs, name, category, developerId } = record
+  // Only its key is read again. The other fields keep the format of stored rows.
+  const proof = developerId && record.profile.developerProof
   const owner = proof === undefined ? null : [proof.publicKey, proof.entityIndex, proof.signature]
   return [id, form, registeredAtMs, updatedAtMs, nameClaimMs, name, category, owner]
 }
@@ -134,12 +144,13 @@ export const readRecordHead = (reader: Reader): RecordHead => ({
   // The limits of a profile count characters; some have two UTF-16 units.
   name: reader.text('name', 2 * LIMITS.nameCharsMax),
   category: reader.text('category', 2 * LIMITS.categoryCharsMax),
-  developerProof: reader.optional(() =>
-    reader.nested('developer proof', (fields) => ({
-      publicKey: fields.bytesExactly('public key', PUBLIC_KEY_BYTES),
-      entityIndex: fields.uint('entity index'),
-      signature: fields.bytesExactly('signature', SIGNATURE_BYTES),
-    })),
+  developerId: reader.optional(() =>
+    reader.nested('developer proof', (fields) => {
+      const id = developerIdOf(fields.viewExactly('public key', PUBLIC_KEY_BYTES))
+      fields.uint('entity index')
+      fields.skip('signature')
+      return id
+    }),
   ),
   bindings: NO_BINDINGS,
 })
@@ -164,7 +175,7 @@ class StoredRecord extends StoredBytes implements EntityRecord {
   readonly nameClaimMs: number
   readonly name: string
   readonly category: string
-  readonly developerProof: Profile['developerProof']
+  readonly developerId: DeveloperId | undefined
   readonly bindings: readonly Binding[]
   #profile: Profile | undefined
 
@@ -177,7 +188,7 @@ class StoredRecord extends StoredBytes implements EntityRecord {
     this.nameClaimMs = head.nameClaimMs
     this.name = head.name
     this.category = head.category
-    this.developerProof = head.developerProof
+    this.developerId = head.developerId
     this.bindings = head.bindings
     if (profile !== undefined) this.#keep(profile)
   }
@@ -281,7 +292,7 @@ const applyUpdate = (profile: Profile, update: Operation, body: JsonObject, id: 
 
 /** Returns all signatures to verify before accepting a record (I3). */
 export const recordChecks = (record: EntityRecord): Result<readonly SignatureCheck[]> => {
-  const about = { id: record.id, publicKey: record.publicKey, proof: record.developerProof }
+  const about = { id: record.id, publicKey: record.publicKey, proof: record.profile.developerProof }
   const checks: SignatureCheck[] = about.proof === undefined ? [] : [proofCheck(record.publicKey, about.proof)]
   for (const operation of operationsOf(record)) {
     const found = operationChecks(operation, about)

@@ -141,7 +141,7 @@ export const tombstoneChecks = (tombstone: Tombstone): Result<readonly Signature
   if (registration === undefined) return operationChecks(operation, { id, publicKey, proof: undefined })
   const record = makeRecord({ id, publicKey, operations: [registration] })
   if (!record.ok) return record
-  const signed = operationChecks(operation, { id, publicKey, proof: record.value.developerProof })
+  const signed = operationChecks(operation, { id, publicKey, proof: record.value.profile.developerProof })
   const evidence = recordChecks(record.value)
   return signed.ok && evidence.ok ? ok([...signed.value, ...evidence.value]) : signed.ok ? evidence : signed
 }

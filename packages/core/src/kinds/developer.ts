@@ -9,7 +9,7 @@ export const developerRules: EntryRules<DeveloperRecord> = {
   shown: () => 'developer',
   event: (_, isNew) => (isNew ? 'developer_registered' : 'developer_updated'),
   labels: ({ profile }) => ({ name: profile.name }),
-  developerProof: () => undefined,
+  developer: () => undefined,
   claims: ({ handle }) => {
     if (handle === undefined) return []
     const { text, claimMs: timeMs } = handle

@@ -1,4 +1,4 @@
-import type { DeveloperProof, Entry, OperationForm, Status } from '@rollcall/protocol'
+import type { DeveloperId, Entry, OperationForm, Status } from '@rollcall/protocol'
 import type { Claim } from '../claims.ts'
 import type { RegistryEvent, TransitionKind } from '../ports/registry/index.ts'
 
@@ -24,8 +24,8 @@ export interface EntryRules<E extends Entry> {
   readonly event: (entry: E, isNew: boolean) => TransitionKind
   /** Returns the texts that describe the entry in events. */
   readonly labels: (entry: E) => Pick<RegistryEvent, 'name' | 'category'>
-  /** Returns the proof of the developer to whom a live entity belongs (N2). */
-  readonly developerProof: (entry: E) => DeveloperProof | undefined
+  /** Returns the developer to whom a live entity belongs (N2). */
+  readonly developer: (entry: E) => DeveloperId | undefined
   /** Returns the handles and names that the entry claims (N1). */
   readonly claims: (entry: E) => readonly Claim[]
 }

@@ -1,4 +1,4 @@
-import type { DeveloperProof, Entry, EntryKind, EntryOf } from '@rollcall/protocol'
+import type { DeveloperId, Entry, EntryKind, EntryOf } from '@rollcall/protocol'
 import type { Claim } from '../claims.ts'
 import { developerRules } from './developer.ts'
 import type { EntryRules } from './entry-rules.ts'
@@ -17,8 +17,8 @@ export const rulesOf = <K extends EntryKind>({ kind }: { readonly kind: K }): En
 /** Returns the time of the latest operation of an entry. */
 export const newestOperationMs = (entry: Entry): number => rulesOf(entry).newestOperationMs(entry)
 
-/** Returns the proof of the developer to whom a live entity belongs. */
-export const developerProofOf = (entry: Entry): DeveloperProof | undefined => rulesOf(entry).developerProof(entry)
+/** Returns the developer to whom a live entity belongs. */
+export const developerOf = (entry: Entry): DeveloperId | undefined => rulesOf(entry).developer(entry)
 
 export const claimsOf = (entry: Entry | undefined): readonly Claim[] =>
   entry === undefined ? [] : rulesOf(entry).claims(entry)

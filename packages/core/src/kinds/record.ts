@@ -1,4 +1,4 @@
-import { developerIdOfProof, type EntityRecord } from '@rollcall/protocol'
+import type { EntityRecord } from '@rollcall/protocol'
 import { type Claim, fullNameKey, nameKey } from '../claims.ts'
 import type { EntryRules } from './entry-rules.ts'
 
@@ -9,15 +9,14 @@ export const recordRules: EntryRules<EntityRecord> = {
   shown: (isActive) => (isActive ? 'active' : 'inactive'),
   event: (_, isNew) => (isNew ? 'registered' : 'updated'),
   labels: ({ name, category }) => ({ name, category }),
-  developerProof: ({ developerProof }) => developerProof,
+  developer: ({ developerId }) => developerId,
   claims: (record) => claimsOf(record),
 }
 
 /** Returns the claims on the display name and the full names. An entity without a developer has none. */
 const claimsOf = (record: EntityRecord): readonly Claim[] => {
-  const { developerProof, name: text, nameClaimMs, bindings } = record
-  if (developerProof === undefined) return []
-  const developer = developerIdOfProof(developerProof)
+  const { developerId: developer, name: text, nameClaimMs, bindings } = record
+  if (developer === undefined) return []
   const name: Claim = { kind: 'name', developer, text, timeMs: nameClaimMs, key: nameKey(developer, text) }
   const bound = bindings.map(({ name: text, claimMs: timeMs }): Claim => {
     return { kind: 'full_name', developer, text, timeMs, key: fullNameKey(developer, text) }

@@ -8,6 +8,6 @@ export const tombstoneRules: EntryRules<Tombstone> = {
   shown: () => 'tombstone',
   event: ({ id }) => (isDeveloperId(id) ? 'developer_deregistered' : 'deregistered'),
   labels: () => ({}),
-  developerProof: () => undefined,
+  developer: () => undefined,
   claims: () => [],
 }

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { claimsOf, compareKeys, type EntityState, itemOf, type RegistryState, type Shown } from '@rollcall/core'
 import {
   type DeveloperId,
-  developerIdOf,
   developerIdOfProof,
   type EntityId,
   type EntityRecord,
@@ -93,13 +92,12 @@ const auditOwned = (state: RegistryState): void => {
     if (proof === undefined) continue
     const id = developerIdOfProof(proof)
     owned.set(id, [...(owned.get(id) ?? []), entry.id])
-    assert.equal(developerIdOf(state.owned.publicKey(id) ?? new Uint8Array()), id, 'the key of a developer')
   }
   for (const [id, ids] of owned) assert.deepEqual([...state.owned.entities(id)].sort(), ids.sort(), `owned by ${id}`)
   for (const { entry } of state.entities.values()) {
     if (!isDeveloperId(entry.id)) continue
     if (!owned.has(entry.id))
-      assert.equal(state.owned.publicKey(entry.id), undefined, 'a developer without entities must not be in the index')
+      assert.equal(state.owned.entities(entry.id).size, 0, 'a developer without entities must not be in the index')
     assert.equal(state.leases.has(entry.id), false, 'a developer has no lease')
   }
 }

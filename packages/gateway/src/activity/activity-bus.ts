@@ -5,7 +5,7 @@
  * Heartbeats are sampled, because a busy node receives thousands per second.
  */
 import type { Clock, ClusterNodeView, EntityView, Metrics, Registry } from '@rollcall/core'
-import { developerIdOfProof, type EntityId, type NodeId, type Status } from '@rollcall/protocol'
+import type { EntityId, NodeId, Status } from '@rollcall/protocol'
 import { isoTime, registryId } from '../views/entity-view.ts'
 import { type ActivityFrame, framesOf } from './activity-frames.ts'
 
@@ -75,9 +75,12 @@ export class ActivityBus {
   }
 
   nameResolved({ id, fqan, record }: EntityView): void {
-    const proof = record.developerProof
-    const developer_id = proof === undefined ? undefined : developerIdOfProof(proof)
-    this.#publish('name_resolved', () => ({ fqan, developer_id, entity_id: id, action: 'resolved' }))
+    this.#publish('name_resolved', () => ({
+      fqan,
+      developer_id: record.developerId,
+      entity_id: id,
+      action: 'resolved',
+    }))
   }
 
   /** Publishes an accepted heartbeat, up to the sampling limit. */

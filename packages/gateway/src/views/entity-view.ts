@@ -5,7 +5,6 @@
 import type { BeatRejection, EntityView } from '@rollcall/core'
 import {
   type DeveloperProof,
-  developerIdOfProof,
   type EntityRecord,
   type Failure,
   formatKey,
@@ -54,7 +53,7 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
   return omitUndefined({
     entity_id: record.id,
     name: profile.name,
-    owner: fields.developerId ?? record.id,
+    owner: record.developerId ?? record.id,
     entity_type: profile.type,
     entity_url: fields.url,
     category: profile.category,
@@ -63,7 +62,7 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     public_key: fields.publicKey,
     schema_version: '1.0',
     signature: fields.signature,
-    developer_id: fields.developerId,
+    developer_id: record.developerId,
     entity_index: profile.developerProof?.entityIndex,
     developer_proof: fields.developerProof,
     service_endpoint: fields.serviceEndpoint,
@@ -103,7 +102,6 @@ interface RecordFields {
   readonly signature: string
   readonly registeredAt: string
   readonly updatedAt: string
-  readonly developerId: string | undefined
   readonly developerProof: EntityJson['developer_proof']
   readonly serviceEndpoint: string | undefined
   readonly openapiUrl: string | undefined
@@ -121,7 +119,6 @@ const fieldsOf = (record: EntityRecord): RecordFields => {
     signature: formatSignature(registrationSignature(record)),
     registeredAt,
     updatedAt: updatedAtMs === registeredAtMs ? registeredAt : isoTime(updatedAtMs),
-    developerId: proof === undefined ? undefined : developerIdOfProof(proof),
     developerProof: proof === undefined ? undefined : proofJson(proof),
     serviceEndpoint: endpoint === undefined ? undefined : safeUrl(endpoint),
     openapiUrl: profile.openapiUrl === undefined ? undefined : safeUrl(profile.openapiUrl),

@@ -1,7 +1,6 @@
 /** Converts developers, handles and names to JSON with the fields that Zynd's clients read (zynd-wire.md §4.3). */
 import type { DeveloperView, EntityView } from '@rollcall/core'
 import {
-  developerIdOfProof,
   type Fqan,
   formatKey,
   formatSignature,
@@ -76,7 +75,7 @@ export const bindingJson = (view: EntityView): BindingJson => {
     developer_handle: held.handle,
     registry_host: held.host,
     entity_id: view.id,
-    developer_id: developerIdOf(view),
+    developer_id: view.record.developerId ?? '',
     current_version: binding.version,
     capability_tags: [...binding.capabilityTags],
     registered_at: isoTime(binding.claimMs),
@@ -120,9 +119,4 @@ export const resolvedJson = (view: EntityView) => {
     verification_tier: 'self-announced',
     status: view.status,
   }
-}
-
-const developerIdOf = ({ record }: EntityView): string => {
-  const proof = record.developerProof
-  return proof === undefined ? '' : developerIdOfProof(proof)
 }

@@ -15,7 +15,6 @@ import {
   type Binding,
   compareText,
   type DeveloperId,
-  developerIdOfProof,
   developerIn,
   type EntityId,
   type EntityRecord,
@@ -53,7 +52,8 @@ export class Directory {
       return ok({ id, publicKey, record: developer, profile, ...claims, entities: owned.size, sinceMs, updatedAtMs })
     }
     if (entry !== undefined) return fail('developer_not_found', `${id} was deregistered`)
-    const publicKey = this.#state.owned.publicKey(id)
+    const [first] = owned
+    const publicKey = first && recordIn(this.#state.entities.get(first)?.entry)?.profile.developerProof?.publicKey
     const sinceMs = this.#oldestRegistrationMs(owned)
     if (publicKey === undefined || sinceMs === undefined) {
       return fail('developer_not_found', `${id} is not registered, and no live entity has a proof signed by it`)
@@ -122,13 +122,12 @@ export class Directory {
    * name in its profile must also be unique under its developer.
    */
   nameOf(record: EntityRecord, asked?: string): NameView {
-    const { profile, id } = record
-    if (profile.developerProof === undefined) {
+    const { profile, id, developerId: developer } = record
+    if (developer === undefined) {
       const asks = profile.entityName !== undefined
       const why = fail('validation_failed', 'entity_name requires a developer proof, and the record has none')
       return { developerHandle: undefined, fqan: undefined, nameProblem: asks ? why : undefined }
     }
-    const developer = developerIdOfProof(profile.developerProof)
     const view = this.#fullNameOf(record, developer, asked)
     const holder = this.#state.claims.holder(nameKey(developer, profile.name))
     if (view.nameProblem !== undefined || holder === undefined || holder === id) return view

@@ -140,7 +140,7 @@ export class EntityService implements Entities {
     const view = await this.locate(id)
     if (!view.ok) return view
     const { record } = view.value
-    const proof = record.developerProof
+    const proof = record.profile.developerProof
     const checks = operationChecks(operation, { id, publicKey: record.publicKey, proof })
     if (!checks.ok) return checks
     if (!(await signatures.verifyAll(checks))) {

@@ -40,7 +40,8 @@ export class NameService implements Names {
     if (rejected !== undefined) return rejected
     const view = await entities.locate(id)
     if (!view.ok) return view
-    const { publicKey, developerProof: proof } = view.value.record
+    const { publicKey, profile } = view.value.record
+    const proof = profile.developerProof
     if (proof === undefined) return fail('forbidden', `${id} carries no developer proof, so no developer can name it`)
     if (!(await signatures.verifyAll(operationChecks(operation, { id, publicKey, proof })))) {
       return fail('signature_invalid', `the ${operation.kind} is not signed by ${developerIdOf(proof.publicKey)}`)

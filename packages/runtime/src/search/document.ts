@@ -1,7 +1,6 @@
 /** Derives search documents from replicated state alone, so equal state gives equal results (F1). */
 import type { EntityState } from '@rollcall/core'
 import {
-  developerIdOfProof,
   type EntityId,
   type EntityRecord,
   type EntityType,
@@ -63,8 +62,7 @@ export class RecordDocument implements SearchDocument {
   }
 
   get developerId(): string | undefined {
-    const { developerProof } = this.record
-    return developerProof === undefined ? undefined : developerIdOfProof(developerProof)
+    return this.record.developerId
   }
 
   get provider(): string {
