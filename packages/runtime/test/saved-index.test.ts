@@ -9,12 +9,14 @@ class SavedInMemory implements SavedIndex {
   parts: SavedIndexPart[] = []
   /** Number of parts that can be read before an error. */
   readable = Number.POSITIVE_INFINITY
+  wasReadToEnd = false
 
   async *read(): AsyncGenerator<SavedIndexPart> {
     for (const [i, part] of this.parts.entries()) {
       if (i === this.readable) throw new Error('damaged')
       yield part
     }
+    this.wasReadToEnd = true
   }
 
   async write(_: unknown, parts: Iterable<SavedIndexPart>): Promise<void> {
@@ -54,6 +56,31 @@ test('F1: a node restores its saved index, except for entities that have changed
     await expect()
     saved.readable = 1
     await expect()
+  } finally {
+    await cluster.stop()
+  }
+})
+
+test('F1: a node uses its saved index also if entities change before it is read', async () => {
+  const cluster = new TestCluster(1)
+  const node = cluster.node(0)
+  const saved = new SavedInMemory()
+  node.savedIndex = saved
+  await cluster.start()
+  try {
+    const [beating, silent, added] = [new Agent(1), new Agent(2), new Agent(3)]
+    for (const agent of [beating, silent]) await node.register(agent)
+    assert.ok(node.runtime)
+    await cluster.until(node.runtime.stop())
+    await node.crash()
+    saved.wasReadToEnd = false
+    await cluster.until(node.start({ buildsIndex: false }))
+    assert.equal(await node.beat(beating), 'accepted')
+    await node.register(added)
+    await cluster.until(node.runtime.buildIndex())
+    assert.ok(saved.wasReadToEnd)
+    assert.deepEqual(await node.found('weather', 'active'), [beating.id])
+    assert.equal((await node.found('weather', 'any')).length, 3)
   } finally {
     await cluster.stop()
   }

@@ -52,9 +52,9 @@ interface Shown {
  */
 export class SearchIndex {
   readonly #wordVectors: WordVectors | undefined
-  readonly #collection: Collection
+  #collection: Collection
   /** One for each shard. */
-  readonly #evaluators: Evaluator[] = []
+  #evaluators: Evaluator[] = []
 
   /** `wordVectors`: table for the search by meaning. All nodes of a cluster need the same one. */
   constructor(wordVectors?: Uint8Array) {
@@ -84,6 +84,12 @@ export class SearchIndex {
   /** Removes the document, if there is one. */
   remove(id: EntityId): void {
     this.#collection.remove(id)
+  }
+
+  /** Removes all documents at once. */
+  clear(): void {
+    this.#collection = new Collection(this.#wordVectors)
+    this.#evaluators = []
   }
 
   /** Changes status and time of the document, if there is one. */

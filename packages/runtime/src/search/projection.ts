@@ -16,10 +16,12 @@ export class Projection {
   readonly index: SearchIndex
   readonly listing: Listing
   readonly #state: RegistryState
+  /** False until `restore` or `build` begins. Both read the current state, and a saved index fits only an empty one. */
+  #isBegun = false
   #isBuilt = false
   #isStopped = false
   /** Records of restored documents that are not in the listing yet. */
-  readonly #unlisted = new WideMap<EntityId, EntityRecord>(firstHashByteOf)
+  #unlisted = new WideMap<EntityId, EntityRecord>(firstHashByteOf)
   /** Entities that changed during `restore`. */
   #changed: Set<EntityId> | undefined
 
@@ -32,6 +34,7 @@ export class Projection {
 
   /** Updates the documents of these entities. */
   refresh(ids: Iterable<EntityId>): void {
+    if (!this.#isBegun) return
     for (const id of ids) {
       if (this.#changed === undefined) this.#refresh(id, this.#state.entities.get(id))
       else this.#changed.add(id)
@@ -47,6 +50,7 @@ export class Projection {
   async restore(saved: SavedIndex, clock: Clock): Promise<void> {
     const changed = new Set<EntityId>()
     this.#changed = changed
+    this.#isBegun = true
     try {
       for await (const part of saved.read(this.index.sample())) {
         if (this.#isStopped) return
@@ -54,7 +58,8 @@ export class Projection {
         else this.#restoreDocuments(part, part.hashes)
       }
     } catch (error) {
-      for (const id of this.#unlisted.keys()) this.#refresh(id, undefined)
+      this.index.clear()
+      this.#unlisted = new WideMap(firstHashByteOf)
       throw error
     } finally {
       this.#changed = undefined
@@ -79,6 +84,7 @@ export class Projection {
 
   /** Lists all restored entities and indexes those without a document, while `refresh` indexes new changes. */
   async build(clock: Clock): Promise<void> {
+    this.#isBegun = true
     // The listing takes ids fastest in their order. Sorting all at once would block the node.
     const groups = new Map<string, EntityId[]>()
     await inSlices(clock, this.#state.entities.keys(), (id) => {
