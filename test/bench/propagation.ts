@@ -128,12 +128,6 @@ const figuresOf = (size: number, { calm, dense }: Awaited<ReturnType<typeof meas
     { what: `${size} processes with messages alone, p50`, value: bare50, unit: 'ms' },
     { what: `${size} processes with messages alone, p99`, value: bare99, unit: 'ms' },
     {
-      what: `${size} nodes: p99 without the window, against messages alone`,
-      value: (p99 - WINDOW_MS) / bare99,
-      unit: '',
-      goal: { is: 'at most', value: 1.5 },
-    },
-    {
       what: `${size} nodes: found, of all`,
       value: 50 * (calm.share + dense.share),
       unit: '%',

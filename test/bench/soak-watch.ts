@@ -21,6 +21,7 @@ interface Sample {
 
 /** Time for a garbage collection. */
 const COLLECTION_MS = 500
+const COLLECTIONS = 3
 const LINKS_MAX = 1_000
 const MB = 1e6
 const GROWTH: Goal = { is: 'at most', value: 10 }
@@ -121,18 +122,31 @@ export class SoakWatch {
   }
 }
 
-const resourcesOf = async (node: NodeProcess, collects: boolean): Promise<Sample> => {
-  if (collects) {
-    process.kill(node.pid, 'SIGUSR2')
-    await pause(COLLECTION_MS)
-  }
+/** Returns a function that reads the current metrics of a node by name. */
+const metricsOf = async (node: NodeProcess): Promise<(name: string) => number> => {
   // A node that was busy may have closed the connection.
   const text = await metricsText(node.url).catch(() => metricsText(node.url))
-  const value = (name: string): number => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1])
+  return (name) => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1])
+}
+
+/** Returns the least of several readings, because a node can create megabytes of garbage between a collection and the reading. */
+const heapInUseOf = async (node: NodeProcess): Promise<number> => {
+  const readings: number[] = []
+  while (readings.length < COLLECTIONS) {
+    process.kill(node.pid, 'SIGUSR2')
+    await pause(COLLECTION_MS)
+    readings.push((await metricsOf(node))('nodejs_heap_size_used_bytes'))
+  }
+  return Math.min(...readings)
+}
+
+const resourcesOf = async (node: NodeProcess, collects: boolean): Promise<Sample> => {
+  const heapBytes = collects ? await heapInUseOf(node) : undefined
+  const value = await metricsOf(node)
   return {
     pid: node.pid,
     atMs: performance.now(),
-    heapBytes: collects ? value('nodejs_heap_size_used_bytes') : undefined,
+    heapBytes,
     residentBytes: anonymousBytesOf(node.pid) ?? value('process_resident_memory_bytes'),
     youngBytes: value('nodejs_heap_size_young_bytes'),
     cpuSeconds: value('process_cpu_seconds_total'),
