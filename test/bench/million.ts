@@ -25,7 +25,7 @@ const SESSIONS = 100
 const INTERVAL_SECONDS = 30
 /** Two minutes include the full garbage collection that V8 runs about 100 seconds after a start. */
 const BEATS_PER_AGENT = 4
-/** As docs/operating.md recommends for a million entities. Node.js chooses this limit of the heap on a machine with 4 GB. */
+/** The heap that Node.js chooses on a machine with 4 GB, and the young generation that docs/operating.md recommends. */
 const NODE_OPTIONS = '--max-old-space-size=2048 --max-semi-space-size=64'
 const PREFIX = 'beating'
 const ACCEPTED = 'rollcall_heartbeats_total{outcome="accepted"}'
