@@ -138,6 +138,7 @@ test('F3c: an edge node is not ready if it may use the URL of no full node, but 
     await cluster.pass(20_000)
     const readiness = edge.registry.cluster.readiness()
     assert.match(readiness.ready ? '' : readiness.reason, /http\.public_url/)
+    assert.deepEqual(edge.registry.cluster.readiness('sessions'), { ready: true })
     assert.equal(await edge.beat(agent), 'accepted')
   })
 })

@@ -53,8 +53,6 @@ export class Forwarder {
   readonly #connections = new Connections()
   /** Node to ask first: the one that answered last. Cursors and indexes are those of one node. */
   #current = ''
-  /** Node to ask last: the one whose response broke off last. */
-  #broken = ''
   readonly #running = new AddressCounts()
   readonly #streams = new Set<Relay>()
 
@@ -94,10 +92,10 @@ export class Forwarder {
     }
     const { url, request: answered, response } = answer.value
     this.#current = url
-    if (this.#broken === url) this.#broken = ''
     response.once('error', () => {
-      // A client that leaves also breaks the response.
-      if (!reply.raw.destroyed) this.#broken = url
+      // A client that leaves or stops reading also breaks the response.
+      const isFaultOfClient = reply.raw.destroyed || reply.raw.writableNeedDrain
+      if (!isFaultOfClient && this.#current === url) this.#current = this.#urls()[1] ?? url
     })
     relay.abort(answered)
     this.#init.metrics.observe('forwarded_nodes', relay.asked)
@@ -148,8 +146,7 @@ export class Forwarder {
     // The random start distributes the edge nodes over the full nodes.
     const current = urls.indexOf(this.#current)
     const first = current >= 0 ? current : Math.floor(this.#init.random.next() * urls.length)
-    const rotated = [...urls.slice(first), ...urls.slice(0, first)]
-    return rotated.sort((a, b) => Number(a === this.#broken) - Number(b === this.#broken))
+    return [...urls.slice(first), ...urls.slice(0, first)]
   }
 }
 

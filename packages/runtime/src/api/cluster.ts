@@ -74,7 +74,9 @@ export class ClusterService implements Cluster {
   readiness(use: NodeUse = 'everything'): ReturnType<Cluster['readiness']> {
     const { readiness, projection } = this.#init
     const problem = use === 'reads' ? readiness.readProblem() : readiness.problem()
-    const reason = problem ?? (use !== 'sessions' && !projection.isBuilt ? INDEX_INCOMPLETE : undefined)
+    const requestProblem = (): string | undefined =>
+      projection.isBuilt ? readiness.forwardProblem() : INDEX_INCOMPLETE
+    const reason = problem ?? (use === 'sessions' ? undefined : requestProblem())
     if (reason === undefined) return { ready: true }
     const problems = this.#init.state.ready ? [] : this.#addressProblems()
     return { ready: false, reason: [reason, ...problems].join('; ') }

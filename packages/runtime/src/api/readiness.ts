@@ -18,7 +18,7 @@ export interface ReadinessInit {
 export const INDEX_INCOMPLETE = 'the search index of this node is not complete yet'
 const UNSYNCED = 'this node has not yet synced with the cluster'
 const NO_FULL_NODE_URL =
-  'this edge node can use the URL of no full node; set http.public_url of the full nodes to addresses that are not loopback'
+  'the full nodes announce only loopback URLs; set their http.public_url to addresses that this edge node can reach'
 
 export class Readiness {
   readonly #init: ReadinessInit
@@ -46,7 +46,7 @@ export class Readiness {
   problem(): string | undefined {
     if (this.#isStopping) return 'this node is stopping'
     if (this.#isDraining) return 'this node is draining'
-    return this.readProblem() ?? (this.#lacksFullNodeUrl ? NO_FULL_NODE_URL : undefined)
+    return this.readProblem()
   }
 
   /** Returns why the answers of this node could be wrong; undefined if they are not. */
@@ -61,6 +61,11 @@ export class Readiness {
     return state.members.contradictClock({ monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() })
       ? 'the clock of this node differs from those of most members by more than the allowed skew'
       : undefined
+  }
+
+  /** Returns why an edge node cannot pass on requests. Heartbeats still reach the full nodes through the mesh. */
+  forwardProblem(): string | undefined {
+    return this.#init.state.isEdge() && fullNodeUrls(this.#init).length === 0 ? NO_FULL_NODE_URL : undefined
   }
 
   /** Returns the failure of a write that was not applied. The client may retry at another node. */
@@ -83,11 +88,6 @@ export class Readiness {
   get #isIsolated(): boolean {
     const { state } = this.#init
     return state.isEdge() && fullNodes(this.#init, 'alive').length === 0
-  }
-
-  /** True for an edge node that cannot pass on requests. Heartbeats still reach the full nodes through the mesh. */
-  get #lacksFullNodeUrl(): boolean {
-    return this.#init.state.isEdge() && fullNodeUrls(this.#init).length === 0
   }
 
   /**
