@@ -163,6 +163,20 @@ test('an invalid status is not passed on, and a broken response is followed by r
   assert.notEqual(first, second)
 })
 
+test('a client that leaves during a response does not move others to another node', async (t) => {
+  let ended: Promise<unknown> | undefined
+  const unfinished: RequestListener = (_request, response) => {
+    ended = once(response, 'close')
+    response.writeHead(201).write('[')
+  }
+  const { url, received } = await startEdge(t, unfinished, answer('"second"', 201))
+  const first = await postJson(`${url}/v1/entities`, {})
+  await first.body?.cancel()
+  await within('the end of the request', ended ?? assert.fail('no request'), 15_000)
+  assert.equal((await postJson(`${url}/v1/entities`, {})).status, 201)
+  assert.equal(new Set(received.map(({ headers }) => headers.host)).size, 1)
+})
+
 test('a read that failed is sent to another node', async (t) => {
   const { url } = await startEdge(t, reset, answer('"second"'))
   assert.equal(await (await fetch(`${url}/v1/search`)).json(), 'second')

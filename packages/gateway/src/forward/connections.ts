@@ -70,7 +70,13 @@ export class Connections {
         if (statusCode !== BAD_GATEWAY && statusCode >= 200 && statusCode < 600)
           return resolve({ kind: statusCode === REJECTED ? 'rejected' : 'answered', request, response })
         response.resume()
-        resolve({ kind: 'failed', mayHaveRun: true, error: new Error(`status ${statusCode}, which no node sends`) })
+        resolve({
+          kind: 'failed',
+          mayHaveRun: true,
+          error: new Error(
+            `status ${statusCode}: the node is down behind its proxy, or the URL leads to another server`,
+          ),
+        })
       })
       request.once('timeout', () => request.destroy(new Error(`no data for ${idleMs} ms`)))
       request.on('error', (error) => resolve({ kind: 'failed', mayHaveRun, error }))
