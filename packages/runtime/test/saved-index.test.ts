@@ -24,18 +24,29 @@ class SavedInMemory implements SavedIndex {
   }
 }
 
-const restart = async (cluster: TestCluster, node: TestNode): Promise<void> => {
-  await node.crash()
-  await cluster.until(node.start())
-}
-
-test('F1: a node restores its saved index, except for entities that have changed since', async () => {
+/** Runs `work` with one node that saves its index. */
+const withSavedIndex = async (
+  work: (cluster: TestCluster, node: TestNode, saved: SavedInMemory) => Promise<void>,
+): Promise<void> => {
   const cluster = new TestCluster(1)
   const node = cluster.node(0)
   const saved = new SavedInMemory()
   node.savedIndex = saved
   await cluster.start()
   try {
+    await work(cluster, node, saved)
+  } finally {
+    await cluster.stop()
+  }
+}
+
+const restart = async (cluster: TestCluster, node: TestNode): Promise<void> => {
+  await node.crash()
+  await cluster.until(node.start())
+}
+
+test('F1: a node restores its saved index, except for entities that have changed since', () =>
+  withSavedIndex(async (cluster, node, saved) => {
     const [updated, deregistered, unchanged] = [new Agent(1), new Agent(2), new Agent(3)]
     for (const agent of [updated, deregistered, unchanged]) await node.register(agent)
     assert.ok(node.runtime)
@@ -56,18 +67,10 @@ test('F1: a node restores its saved index, except for entities that have changed
     await expect()
     saved.readable = 1
     await expect()
-  } finally {
-    await cluster.stop()
-  }
-})
+  }))
 
-test('F1: a node uses its saved index also if entities change before it is read', async () => {
-  const cluster = new TestCluster(1)
-  const node = cluster.node(0)
-  const saved = new SavedInMemory()
-  node.savedIndex = saved
-  await cluster.start()
-  try {
+test('F1: a node uses its saved index also if entities change before it is read', () =>
+  withSavedIndex(async (cluster, node, saved) => {
     const [beating, silent, added] = [new Agent(1), new Agent(2), new Agent(3)]
     for (const agent of [beating, silent]) await node.register(agent)
     assert.ok(node.runtime)
@@ -81,7 +84,4 @@ test('F1: a node uses its saved index also if entities change before it is read'
     assert.ok(saved.wasReadToEnd)
     assert.deepEqual(await node.found('weather', 'active'), [beating.id])
     assert.equal((await node.found('weather', 'any')).length, 3)
-  } finally {
-    await cluster.stop()
-  }
-})
+  }))

@@ -16,7 +16,7 @@ export class Projection {
   readonly index: SearchIndex
   readonly listing: Listing
   readonly #state: RegistryState
-  /** False until `restore` or `build` begins. Both read the current state, and a saved index is restored only into an empty index. */
+  /** False until `restore` or `build` begins. Both read the current state, and `restore` needs an empty index. */
   #isBegun = false
   #isBuilt = false
   #isStopped = false
