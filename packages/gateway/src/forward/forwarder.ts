@@ -93,9 +93,8 @@ export class Forwarder {
     const { url, request: answered, response } = answer.value
     this.#current = url
     response.once('error', () => {
-      // A client that leaves or stops reading also breaks the response.
-      const isFaultOfClient = reply.raw.destroyed || reply.raw.writableNeedDrain
-      if (!isFaultOfClient && this.#current === url) this.#current = this.#urls()[1] ?? url
+      // A client that stops reading also causes a timeout.
+      if (!reply.raw.writableNeedDrain && this.#current === url) this.#current = this.#urls()[1] ?? url
     })
     relay.abort(answered)
     this.#init.metrics.observe('forwarded_nodes', relay.asked)
