@@ -10,6 +10,7 @@ import { isExpired } from './unused.ts'
 export const rejectionOf = (context: StepContext, delta: EntryDelta): RejectionReason | undefined => {
   if (isFuture(context, delta)) return 'from_future'
   if (isVoid(context.state, delta)) return 'removed'
+  if (context.state.inherited.ends(delta.entry)) return 'deregistered'
   if (isExpired(context, delta)) return 'unused'
   return isBeyondCapacity(context.state, delta.entry) ? 'full' : undefined
 }

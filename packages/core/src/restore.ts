@@ -11,7 +11,7 @@ export interface RestoredEntry extends StoredEntry {
 
 /** Restores an entity. Its lease continues from the latest gossiped beat (L4). */
 export const restoreEntry = (state: RegistryState, { delta, item, beat }: RestoredEntry, nodeMs: number): void => {
-  const { entry } = delta
+  const entry = state.inherited.apply(delta.entry)
   const hasBeat = beat !== undefined && formatOf(entry).hasBeats
   const live = hasBeat ? restoredLiveness(beat, { nodeMs, settings: state.settings }) : livenessFor(entry)
   if (delta.beat !== undefined) live.proofOfUse ??= new KeptBeat(delta.beat)

@@ -8,6 +8,7 @@ import { type AuditHead, GENESIS } from './audit.ts'
 import { unitsOf } from './capacity.ts'
 import { ClaimIndex } from './claims.ts'
 import { Decisions } from './decisions.ts'
+import { Inherited } from './inherited.ts'
 import type { Shown } from './kinds/entry-rules.ts'
 import { claimsOf, rulesOf } from './kinds/index.ts'
 import { DeadlineQueue } from './liveness/deadline-queue.ts'
@@ -62,6 +63,7 @@ export class RegistryState {
   /** Live entities of each developer (N2). */
   readonly owned: OwnedIndex = new OwnedIndex()
   readonly decisions: Decisions = new Decisions()
+  readonly inherited: Inherited = new Inherited()
   /** Entries that may be invalid because of a decision. They are removed in batches (C3). */
   readonly removals: EntityId[] = []
   /** Head of the audit chain (A1). */

@@ -87,7 +87,8 @@ export class StepContext {
     return this.set(delta.id, entry, reason, options)
   }
 
-  set(id: EntityId, entry: Entry, reason: string, options: { readonly own: boolean }): EntityState {
+  set(id: EntityId, replicated: Entry, reason: string, options: { readonly own: boolean }): EntityState {
+    const entry = this.state.inherited.apply(replicated)
     this.touch(id, reason, options)
     const before = this.state.entities.get(id)?.entry
     this.#noteClaims(id, before, entry)

@@ -118,6 +118,20 @@ export const METRICS = {
     labels: [],
     help: 'Running peers whose data differs from that of this node for longer than changes need to arrive (S3).',
   },
+  cluster_lag_seconds: {
+    kind: 'gauge',
+    labels: [],
+    help: 'Age of the oldest change that this node or a reachable one may still lack.',
+  },
+  cluster_members_missing: { kind: 'gauge', labels: [], help: 'Members from which no status arrives.' },
+  cluster_warnings: { kind: 'gauge', labels: ['kind'], help: 'Warnings in the status of the cluster, by kind.' },
+  cluster_healthy: {
+    kind: 'gauge',
+    labels: [],
+    help: '1 if the nodes have converged, no member is missing and no warning is severe, else 0.',
+  },
+  dormant_tombstones: { kind: 'gauge', labels: [], help: 'Purged tombstones that this node keeps on disk.' },
+  graves: { kind: 'gauge', labels: [], help: 'Deprecated: use rollcall_dormant_tombstones.' },
   ready: { kind: 'gauge', labels: [], help: '1 if this node serves requests, else 0 (S4).' },
   build_info: {
     kind: 'gauge',

@@ -68,6 +68,12 @@ export const TABLES = {
   audit: 6,
   /** Decisions of the operator, signed with the cluster key (C3). Key: id in hexadecimal, ASCII. */
   decision: 7,
+  /** Purged tombstones (T4). Key: entity id, ASCII. */
+  dormant: 8,
+  /** Order of the purged tombstones. Key: time of the deregistration as big-endian u64, then the entity id. */
+  dormantOrder: 9,
+  /** Data of store format 1 that cannot become an entry and stays on this node. Key: entity id, ASCII. */
+  inherited: 10,
 } as const
 
 export type Table = keyof typeof TABLES

@@ -182,7 +182,15 @@ export class ScriptedRegistry implements Registry {
         auditHead: undefined,
       }
       const other: ClusterNodeView = { ...self, ...seen, id: OTHER_NODE, name: 'node-b', self: false, state: 'alive' }
-      return { converged: true, reasons: [], nodes: [other, { ...self, ...seen, self: true, state: 'alive' }] }
+      return {
+        converged: true,
+        lagMs: 0,
+        missing: [],
+        warnings: [],
+        healthy: true,
+        reasons: [],
+        nodes: [other, { ...self, ...seen, self: true, state: 'alive' }],
+      }
     },
     compare: async () => ({ atMs: WALL_MS, nodes: [NODE, OTHER_NODE], complete: true, differences: this.differences }),
     readiness: () => this.ready,
@@ -246,6 +254,7 @@ const SELF: NodeView = {
   startedAtMs: WALL_MS - 90_000,
   counts: { active: 1, inactive: 2, tombstones: 3 },
   digest: 'ab'.repeat(16),
+  dormant: 0,
   full: false,
 }
 

@@ -58,8 +58,13 @@ export class ClusterService implements Cluster {
     const disagreements = peers.board.disagreements()
     const { ready } = this.readiness()
     const nodes = views.clusterNodes(mesh, { roundTrips: peers.roundTrips, homes: this.#homes.latest() })
+    const missing = nodes.flatMap(({ id, state }) => (state === 'alive' ? [] : [id]))
     return {
       converged: disagreements.length === 0,
+      lagMs: 0,
+      missing,
+      warnings: [],
+      healthy: disagreements.length === 0 && missing.length === 0,
       reasons: [...disagreements, ...this.#addressProblems()],
       nodes: nodes.map((node) => (node.id === this.nodeId ? { ...node, ready } : node)),
     }

@@ -112,6 +112,7 @@ export class Views {
       version,
       startedAtMs: this.#startedMs,
       counts: this.#state.counts,
+      dormant: this.#state.inherited.graves,
       digest: base16(this.#state.items.fingerprint()),
       full: this.#state.isFull,
     }
@@ -148,6 +149,7 @@ export class Views {
       mode: member.status?.mode ?? 'full',
       version: member.status?.version ?? '',
       counts: member.status?.counts ?? { active: 0, inactive: 0, tombstones: 0 },
+      dormant: 0,
       digest: member.status === undefined ? '' : base16(member.status.digest),
       full: member.status?.full ?? false,
       self: false,

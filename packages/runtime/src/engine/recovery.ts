@@ -14,7 +14,7 @@ import {
   restoreMember,
   type Store,
 } from '@rollcall/core'
-import { decodeDecision, fromUtf8, type NodeId, parseNodeId, type Result, utf8 } from '@rollcall/protocol'
+import { decodeDecision, fromUtf8, type NodeId, parseEntryId, parseNodeId, type Result, utf8 } from '@rollcall/protocol'
 import { BoundedEntries } from './bounded-entries.ts'
 import { leftJoin } from './left-join.ts'
 import { inSlices } from './slices.ts'
@@ -41,6 +41,7 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
     // An edge node lacks nothing: it fetches the entities that send it heartbeats (F3).
     ready: !init.joins || init.settings.mode === 'edge',
   })
+  await restoreInherited(state, init)
   await restoreEntries(state, init)
   if (state.entities.size > 0) state.ready = true
   // A member was not silent while this node read its store.
@@ -77,6 +78,15 @@ const restoreEntries = async (state: RegistryState, { store, log, clock }: Resto
       loaded: state.entities.size,
       leftOut: entries.leftOut,
     })
+  }
+}
+
+const restoreInherited = async (state: RegistryState, { store, log }: RestoreInit): Promise<void> => {
+  for await (const page of store.pages('inherited')) {
+    for (const [key, value] of page) {
+      const id = parseEntryId(key)
+      if (id !== undefined) okOrLogged(state.inherited.restore(id, value), log)
+    }
   }
 }
 

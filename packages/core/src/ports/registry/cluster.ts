@@ -49,6 +49,8 @@ export interface NodeView {
   readonly version: string
   readonly startedAtMs: number
   readonly counts: EntryCounts
+  /** Deregistrations that were purged and exist only on disk (T4). */
+  readonly dormant: number
   /** Hexadecimal. */
   readonly digest: string
   /** The node accepts no more registrations (B3). */
@@ -75,7 +77,40 @@ export interface ClusterView {
   readonly converged: boolean
   /** Reasons why not, and addresses that this node cannot reach, one sentence each. */
   readonly reasons: readonly string[]
+  /** Age of the oldest change that this node or a reachable one may still lack (S3b). */
+  readonly lagMs: number
+  /** Members from which no status arrives. Their changes may be missing here, even if the others have converged (S3c). */
+  readonly missing: readonly NodeId[]
+  readonly warnings: readonly ClusterWarning[]
+  /** Converged, no member is missing, and no warning is severe. */
+  readonly healthy: boolean
   readonly nodes: readonly ClusterNodeView[]
+}
+
+/** Kinds of warnings, each with true if answers of the cluster can be wrong because of it. Append only. */
+export const WARNING_KINDS = {
+  /** Two processes use one node key. */
+  duplicate_node: true,
+  /** A member has other times for heartbeats or tombstones. */
+  settings_differ: true,
+  /** The clock of a member differs from that of this node by more than the skew. */
+  clock_differs: true,
+  /** A member is refused, because it lacks a feature that the cluster uses. */
+  node_refused: true,
+  /** A feature stays unused, because a member lacks it. */
+  feature_waiting: false,
+  /** This node holds data of store format 1 that it cannot send to others. */
+  inherited_data: false,
+  /** The oldest purged tombstones were deleted at the disk limit. */
+  dormant_limit: false,
+} as const
+
+export interface ClusterWarning {
+  readonly kind: keyof typeof WARNING_KINDS
+  /** Members that the warning is about, possibly this node. */
+  readonly nodes: readonly NodeId[]
+  /** One sentence with the cause and the remedy. */
+  readonly text: string
 }
 
 export interface Comparison {
