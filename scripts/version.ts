@@ -38,5 +38,6 @@ const section = [
 edit('CHANGELOG.md', (text) => text.replace(/^(?=## \[)/m, `${section.join('\n\n')}\n\n`))
 edit('packages/client/src/version.ts', (text) => text.replace(/(?<=CLIENT_VERSION = ')[^']+/, version))
 edit('packages/python/pyproject.toml', (text) => text.replace(/(?<=^version = ")[^"]+/m, version))
+edit('deploy/helm/rollcall/Chart.yaml', (text) => text.replace(/(?<=^(?:version|appVersion): ).+/gm, version))
 run('npm', 'pkg', 'set', `version=${version}`)
 run('npm', 'install', '--package-lock-only', '--no-audit', '--no-fund')

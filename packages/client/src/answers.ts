@@ -34,6 +34,12 @@ export interface Entity extends EntityFields, JsonObject {
   readonly home_node?: string | null
   readonly registered_at?: string
   readonly updated_at?: string
+  /** @deprecated Use `home_node`. */
+  readonly attendant?: string | null
+  /** @deprecated Use `registered_at`. */
+  readonly incarnation?: string
+  /** @deprecated Use `updated_at`. */
+  readonly stamp?: string
   readonly duplicate_instance?: boolean
   readonly health?: JsonObject | null
   /** Last heartbeat that the answering node rejected, while the entity is inactive. */
@@ -75,7 +81,30 @@ export interface ClusterNode extends JsonObject {
   readonly url: string
 }
 
+export interface ClusterWarning extends JsonObject {
+  /** For example `settings_differ`, `clock_differs` or `duplicate_node`. */
+  readonly kind: string
+  /** Ids of the members that the warning is about. */
+  readonly nodes: readonly string[]
+  /** Cause and remedy. */
+  readonly text: string
+}
+
+/** For a node before 0.2.0, the client derives these fields from the states of the nodes. */
+export interface ClusterHealth {
+  /** Age of the oldest change that a reachable node may still lack. Null if the node does not report it. */
+  readonly lag_seconds: number | null
+  /** Ids of the members from which no status arrives. */
+  readonly missing: readonly string[]
+  /** No member is missing. */
+  readonly whole: boolean
+  /** Converged and whole, and no warning is severe. */
+  readonly healthy: boolean
+  readonly warnings: readonly ClusterWarning[]
+}
+
 export interface Cluster {
+  /** The reachable nodes agree. Also true on each side of a split: see `healthy`. */
   readonly converged: boolean
   /** Reasons if not converged, one sentence each. */
   readonly reasons: readonly string[]
@@ -115,13 +144,33 @@ export const searchPageOf = ({ body, registry }: Answer): SearchPage => {
   }
 }
 
-export const clusterOf = ({ body, registry }: Answer): Cluster => {
+export const clusterOf = ({ body, registry }: Answer): Cluster & ClusterHealth => {
   const { nodes, reasons } = body
   if (!Array.isArray(nodes) || !(nodes as readonly Json[]).every(isNode))
     throw unexpectedAnswer(registry, 'a list of nodes')
-  const texts = Array.isArray(reasons) ? (reasons as readonly Json[]).filter((one) => typeof one === 'string') : []
-  return { converged: body.converged === true, reasons: texts, nodes: nodes as readonly ClusterNode[] }
+  const members = nodes as readonly ClusterNode[]
+  const converged = body.converged === true
+  const silent = members.filter(({ state }) => state === 'suspect' || state === 'dead' || state === 'gone')
+  const missing = body.missing === undefined ? silent.map(({ node_id: id }) => id) : listOf(body.missing).filter(isText)
+  const whole = missing.length === 0
+  return {
+    converged,
+    reasons: listOf(reasons).filter(isText),
+    lag_seconds: typeof body.lag_seconds === 'number' ? body.lag_seconds : null,
+    missing,
+    whole,
+    healthy: converged && whole && body.healthy !== false,
+    warnings: listOf(body.warnings).filter(isWarning),
+    nodes: members,
+  }
 }
+
+const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
+
+const isText = (value: Json | undefined): value is string => typeof value === 'string'
+
+const isWarning = (value: Json): value is ClusterWarning =>
+  isJsonObject(value) && isText(value.kind) && isText(value.text) && Array.isArray(value.nodes)
 
 const isNode = (value: Json): value is ClusterNode =>
   isJsonObject(value) &&

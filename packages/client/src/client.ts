@@ -21,6 +21,7 @@ import {
 } from '@rollcall/protocol'
 import {
   type Cluster,
+  type ClusterHealth,
   clusterOf,
   differingFields,
   type Entity,
@@ -85,6 +86,9 @@ export interface DeveloperOperationInit {
   readonly kind: OperationKind
   readonly body: JsonObject
 }
+
+/** @deprecated Use `DeveloperOperationInit`. */
+export interface DeveloperActInit extends DeveloperOperationInit {}
 
 /** Result of `ensure`. */
 export type Ensured = 'registered' | 'updated' | 'unchanged'
@@ -212,7 +216,7 @@ export class RollcallClient {
   }
 
   /** Lists the nodes of the cluster from the view of one node, and reports if they have converged (S3). */
-  async cluster(options: CallOptions = {}): Promise<Cluster> {
+  async cluster(options: CallOptions = {}): Promise<Cluster & ClusterHealth> {
     return clusterOf(await this.#read('/v1/cluster', options))
   }
 
@@ -240,6 +244,11 @@ export class RollcallClient {
     const { adminToken, signal } = options
     const body = this.#operation(kind, content, 'developer')
     return this.#send({ method, path, body, signal, ...(adminToken === undefined ? {} : { adminToken }) })
+  }
+
+  /** @deprecated Use `developerOperation`. */
+  developerAct(act: DeveloperActInit, options: CallOptions = {}): Promise<JsonObject> {
+    return this.developerOperation(act, options)
   }
 
   /**

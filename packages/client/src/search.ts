@@ -5,8 +5,8 @@ import type { SearchHit, SearchPage } from './answers.ts'
 export interface SearchQuery {
   /** Search words. Without any, all entities are listed. */
   readonly query?: string
-  /** Default `active`. */
-  readonly status?: Status | 'any'
+  /** Default `active`. `online` and `offline` are deprecated names of `active` and `inactive`. */
+  readonly status?: Status | 'any' | 'online' | 'offline'
   /** Matches entities of this category. Several, separated by commas: any of them. */
   readonly category?: string
   /** Matches entities with any of these tags. */

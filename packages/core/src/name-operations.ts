@@ -2,6 +2,7 @@
 import {
   type BindingFields,
   developerIdOf,
+  developerIn,
   type EntityId,
   type EntityRecord,
   type Failure,
@@ -59,6 +60,10 @@ const bindingProblem = (
     if (holder === undefined)
       return fail('developer_not_found', `no developer holds the handle ${fields.handle.slice(0, 80)}`)
     if (holder !== developer) return fail('forbidden', `the handle ${fields.handle} is held by another developer`)
+  }
+  const claimed = developerIn(context.state.entities.get(developer)?.entry)?.handle?.text
+  if (claimed === undefined || claims.holder(handleKey(claimed)) !== developer) {
+    return fail('not_found', `this node knows no handle of ${developer}: claim one, then bind ${fields.name}`)
   }
   const holder = claims.holder(fullNameKey(developer, fields.name))
   return holder === undefined || holder === record.id

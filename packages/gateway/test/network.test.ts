@@ -16,7 +16,23 @@ test('GET /v1/cluster lists every node, sorted by name, and reports convergence'
     [NODE, OTHER_NODE],
   )
   for (const node of body.nodes) assertConforms(ClusterNodeSchema, node)
-  assert.deepEqual(body.nodes[0].entities, { active: 1, inactive: 2, tombstones: 3 })
+  assert.deepEqual(body.nodes[0].entities, { active: 1, inactive: 2, tombstones: 3, dormant: 0, graves: 0 })
+})
+
+test('GET /v1/cluster reports one side of a split as converged, but neither whole nor healthy', async (t) => {
+  const { url, registry } = await startGateway(t)
+  const view = registry.cluster.view()
+  const warnings = [{ kind: 'clock_differs', nodes: [OTHER_NODE], text: 'The clock of node-b is ahead.' }] as const
+  t.mock.method(registry.cluster, 'view', () => ({
+    ...view,
+    lagMs: 1_500,
+    missing: [OTHER_NODE],
+    healthy: false,
+    warnings,
+  }))
+  const body = await (await fetch(`${url}/v1/cluster`)).json()
+  assert.deepEqual([body.converged, body.whole, body.healthy], [true, false, false])
+  assert.deepEqual([body.lag_seconds, body.missing, body.warnings], [1.5, [OTHER_NODE], warnings])
 })
 
 test('GET /v1/cluster/differences lists the state of an entity on each compared node', async (t) => {

@@ -231,6 +231,20 @@ export const ERRORS = {
     meaning: 'The request timed out.',
     remedy: 'Retry the request.',
   },
+  feature_unavailable: {
+    http: 409,
+    exit: 4,
+    retryable: false,
+    meaning: 'The request needs a feature that some nodes of the cluster lack.',
+    remedy: 'Upgrade the nodes that the message names.',
+  },
+  stamp_future: {
+    http: 422,
+    exit: 4,
+    retryable: false,
+    meaning: 'Deprecated: nodes answer a time that is too far ahead with clock_skew.',
+    remedy: 'Correct the local clock.',
+  },
 } as const satisfies Record<string, ErrorSpec>
 
 export interface ErrorSpec {

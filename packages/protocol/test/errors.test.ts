@@ -49,6 +49,8 @@ describe('every error has a description', () => {
       payload_too_large: 413,
       validation_failed: 422,
       form_mismatch: 409,
+      feature_unavailable: 409,
+      stamp_future: 422,
       id_mismatch: 422,
       clock_skew: 422,
       protocol_incompatible: 426,

@@ -90,6 +90,11 @@ export const METRICS = {
     help: 'Time to rebuild the bloom filter, in steps.',
   },
   search_seconds: { kind: 'histogram', labels: [], help: 'Duration of searches.' },
+  search_fanout_nodes: {
+    kind: 'histogram',
+    labels: [],
+    help: 'Deprecated: use rollcall_forwarded_nodes. Counts only searches.',
+  },
   forwarded_nodes: { kind: 'histogram', labels: [], help: 'Full nodes asked per request (edge nodes).' },
   audit_length: { kind: 'gauge', labels: [], help: 'Links in the audit chain of this node (A1).' },
   http_request_seconds: { kind: 'histogram', labels: ['route', 'code'], help: 'Duration of HTTP requests.' },

@@ -4,6 +4,7 @@ import { base16 } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
 import type { GatewayContext } from '../context.ts'
+import { deprecated, stampOf } from '../views/deprecated.ts'
 import { isoTime } from '../views/entity-view.ts'
 import { responseSchemas } from '../views/schemas.ts'
 import { countField, parsePage } from './parse-search.ts'
@@ -24,6 +25,8 @@ const LinkSchema = Type.Object({
   reason: Type.String(),
   home_node: Type.String(),
   changed_at: Type.String({ format: 'date-time', description: 'Time of the newest operation or heartbeat.' }),
+  attendant: deprecated(Type.String(), 'home_node'),
+  stamp: deprecated(Type.Union([Type.String(), Type.Null()]), 'changed_at'),
 })
 const LinksSchema = Type.Object({
   node_id: Type.String(),
@@ -121,4 +124,6 @@ const linkJson = ({ number, previous, hash, fact }: AuditLink): Static<typeof Li
   reason: fact.reason,
   home_node: fact.homeNode,
   changed_at: isoTime(fact.changedAtMs),
+  attendant: fact.homeNode,
+  stamp: stampOf(fact.changedAtMs),
 })

@@ -10,8 +10,21 @@ import { clusterJson, comparisonJson, registeredOn } from '../views/node-view.ts
 import { ClusterNodeSchema, ComparisonSchema, responseSchemas } from '../views/schemas.ts'
 
 const ClusterSchema = Type.Object({
-  converged: Type.Boolean(),
+  converged: Type.Boolean({ description: 'True if the reachable nodes agree. Also true on each side of a split.' }),
   reasons: Type.Array(Type.String()),
+  lag_seconds: Type.Number({
+    description: 'Age of the oldest change that this node or a reachable one may still lack.',
+  }),
+  missing: Type.Array(Type.String(), { description: 'Ids of the members from which no status arrives.' }),
+  whole: Type.Boolean({ description: 'True if no member is missing.' }),
+  healthy: Type.Boolean({ description: 'True if the cluster is converged and whole, and no warning is severe.' }),
+  warnings: Type.Array(
+    Type.Object({
+      kind: Type.String({ description: 'For example duplicate_node, settings_differ or clock_differs.' }),
+      nodes: Type.Array(Type.String(), { description: 'Ids of the members that the warning is about.' }),
+      text: Type.String({ description: 'Cause and remedy.' }),
+    }),
+  ),
   node_id: Type.String(),
   nodes: Type.Array(ClusterNodeSchema),
 })

@@ -8,6 +8,7 @@ import type { FastifyInstance } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
+import { stampOf } from '../views/deprecated.ts'
 import { isoTime, listedEntityJson } from '../views/entity-view.ts'
 import {
   DeveloperAnswerSchema,
@@ -151,6 +152,7 @@ const deregisterRoute = (app: FastifyInstance, context: GatewayContext): void =>
         developer_id: id.value,
         message: 'deregistered',
         deregistered_at: isoTime(deregisteredAtMs),
+        stamp: stampOf(deregisteredAtMs),
       }))
     },
   )

@@ -6,6 +6,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { payForEntity } from '../request-cost.ts'
+import { stampOf, stampSchema } from '../views/deprecated.ts'
 import { entityJson, isoTime } from '../views/entity-view.ts'
 import { type EntityJson, EntityRef, responseSchemas } from '../views/schemas.ts'
 import { operationsOfCall, tryOperations } from './authorization.ts'
@@ -25,6 +26,7 @@ const DeregisteredSchema = Type.Object({
   entity_id: Type.String(),
   message: Type.String(),
   deregistered_at: Type.String({ format: 'date-time' }),
+  stamp: stampSchema('deregistered_at'),
 })
 
 export const entityRoutes = (app: FastifyInstance, context: GatewayContext): void => {
@@ -108,6 +110,7 @@ const deregisterRoute = (app: FastifyInstance, context: GatewayContext): void =>
           entity_id: id,
           message: 'deregistered',
           deregistered_at: isoTime(deregisteredAtMs),
+          stamp: stampOf(deregisteredAtMs),
         }),
       ),
   )

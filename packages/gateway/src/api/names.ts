@@ -35,6 +35,7 @@ interface NameRoute {
 
 const params = Type.Object({ handle: Type.String(), name: Type.String() })
 const anyBody = Type.Object({}, { additionalProperties: true })
+const NAME_DIFFERS = fail('validation_failed', 'the name in the body differs from the name in the path')
 const tags = ['developers']
 const SIGNED_BINDING =
   'Body: a native signed request, or {developer_handle, entity_name, entity_id, version, capability_tags, signature} as Zynd signs it. The signer must be the developer in the proof of the entity.'
@@ -79,11 +80,7 @@ const bindRoutes = (app: FastifyInstance, context: GatewayContext): void => {
       const { handle, name } = request.params
       const isMismatch = (body: JsonObject) =>
         body.entity_name !== name || (body.developer_handle !== undefined && body.developer_handle !== handle)
-      const bound = await bind(context, request, (body) =>
-        isMismatch(body)
-          ? fail('validation_failed', 'the name in the body differs from the name in the path')
-          : undefined,
-      )
+      const bound = await bind(context, request, (body) => (isMismatch(body) ? NAME_DIFFERS : undefined))
       return sendResult(reply, bound, boundJson)
     },
   )
@@ -109,7 +106,7 @@ const bind = async (
     context.registry.names.apply(id.value, operation, requestContext(request)),
   )
   if (!bound.ok || bound.value.fqan !== undefined) return bound
-  // An older claim, or the release of the handle, can arrive between the write and this response.
+  // The developer got and lost its handle while the request was served, so there is no full name to answer with.
   return bound.value.nameProblem ?? fail('conflict_duplicate_name', 'the name is no longer held by this entity')
 }
 
@@ -202,6 +199,9 @@ const releaseRoute = (app: FastifyInstance, context: GatewayContext): void => {
       const { id, fqan = '' } = held.value
       const read = operationInHeader(context, request, { kind: 'release_name', text: releaseText(fqan) })
       if (!read.ok) return sendResult(reply, read, () => undefined)
+      if (read.value.operation.form === 'native' && read.value.body.entity_name !== request.params.name) {
+        return sendResult(reply, NAME_DIFFERS, () => undefined)
+      }
       const released = await withKeyLimit(context, id, () =>
         context.registry.names.apply(id, read.value.operation, requestContext(request)),
       )

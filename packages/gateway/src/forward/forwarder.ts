@@ -98,6 +98,7 @@ export class Forwarder {
     })
     relay.abort(answered)
     this.#init.metrics.observe('forwarded_nodes', relay.asked)
+    if (request.routeOptions.url === '/v1/search') this.#init.metrics.observe('search_fanout_nodes', relay.asked)
     return reply
       .code(response.statusCode ?? 502)
       .headers(responseHeaders(response.headers))

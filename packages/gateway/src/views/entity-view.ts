@@ -16,6 +16,7 @@ import {
   registryIdOf,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
+import { stampOf } from './deprecated.ts'
 import { safeUrl } from './safe-url.ts'
 import type { EntityJson } from './schemas.ts'
 
@@ -83,6 +84,9 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     last_heartbeat: view.lastBeatMs === undefined ? null : isoTime(view.lastBeatMs),
     as_of: isoTime(view.asOfMs),
     home_node: view.homeNode ?? null,
+    attendant: view.homeNode ?? null,
+    incarnation: stampOf(record.registeredAtMs),
+    stamp: stampOf(record.updatedAtMs),
     duplicate_instance: view.duplicateInstance,
     health: view.health ?? null,
     last_rejection: view.lastRejection === undefined ? undefined : rejectionJson(view.lastRejection),

@@ -17,5 +17,5 @@ export const eventJson = (event: RegistryEvent): EventJson => ({
   ...(event.from === undefined ? {} : { from: event.from }),
   ...(event.to === undefined ? {} : { to: event.to }),
   ...(event.reason === undefined ? {} : { reason: event.reason }),
-  ...(event.homeNode === undefined ? {} : { home_node: event.homeNode }),
+  ...(event.homeNode === undefined ? {} : { home_node: event.homeNode, attendant: event.homeNode }),
 })

@@ -1,5 +1,6 @@
 /** Response schemas for developers, handles and names (zynd-wire.md §4.3). */
 import { type Static, Type } from '@sinclair/typebox'
+import { stampSchema } from './deprecated.ts'
 import { EntityRef } from './schemas.ts'
 
 const Time = Type.String({ format: 'date-time' })
@@ -29,6 +30,7 @@ export const DeveloperSchema = Type.Object(
     registered_at: Time,
     created_at: Time,
     updated_at: Time,
+    stamp: stampSchema('updated_at'),
   },
   { $id: 'Developer', title: 'Developer' },
 )
@@ -44,6 +46,7 @@ export const DeveloperGoneSchema = Type.Object({
   developer_id: Type.String(),
   message: Type.String(),
   deregistered_at: Time,
+  stamp: stampSchema('deregistered_at'),
 })
 
 export const DeveloperEntitiesSchema = Type.Object({

@@ -9,6 +9,7 @@ import {
   parseFqan,
   protocolsOf,
 } from '@rollcall/protocol'
+import { stampOf } from './deprecated.ts'
 import { isoTime, registryId } from './entity-view.ts'
 import type { BindingJson, DeveloperJson, VersionJson } from './naming-schemas.ts'
 import { safeUrl } from './safe-url.ts'
@@ -39,6 +40,7 @@ export const developerJson = (view: DeveloperView, nodeId: NodeId): DeveloperJso
     registered_at: registeredAt,
     created_at: registeredAt,
     updated_at: isoTime(updatedAtMs),
+    stamp: stampOf(updatedAtMs),
   }
 }
 

@@ -9,9 +9,19 @@ const { compare } = new Intl.Collator('en', { numeric: true })
 
 /** The nodes are sorted by name, so that all nodes give the same order. */
 export const clusterJson = (cluster: Cluster) => {
-  const { converged, reasons, nodes } = cluster.view()
+  const { converged, reasons, lagMs, missing, warnings, healthy, nodes } = cluster.view()
   const sorted = nodes.toSorted((a, b) => compare(a.name, b.name))
-  return { converged, reasons: [...reasons], node_id: cluster.nodeId, nodes: sorted.map(clusterNodeJson) }
+  return {
+    converged,
+    reasons: [...reasons],
+    lag_seconds: lagMs / 1_000,
+    missing: [...missing],
+    whole: missing.length === 0,
+    healthy,
+    warnings: warnings.map(({ kind, nodes, text }) => ({ kind, nodes: [...nodes], text })),
+    node_id: cluster.nodeId,
+    nodes: sorted.map(clusterNodeJson),
+  }
 }
 
 const clusterNodeJson = (node: ClusterNodeView): ClusterNodeJson => ({
@@ -30,7 +40,7 @@ const clusterNodeJson = (node: ClusterNodeView): ClusterNodeJson => ({
   attached_entities: node.attached ?? null,
   digest: node.digest,
   full: node.full,
-  entities: { ...node.counts },
+  entities: { ...node.counts, dormant: node.dormant, graves: node.dormant },
   audit: node.auditHead === undefined ? null : auditJson(node.auditHead),
 })
 

@@ -4,6 +4,7 @@
  */
 import { BEAT_OUTCOMES, ERRORS, type ErrorCode, STATUSES } from '@rollcall/protocol'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
+import { deprecated, stampSchema } from './deprecated.ts'
 
 const Time = Type.String({ format: 'date-time' })
 const Nullable = <T extends TSchema>(schema: T, options: { readonly description?: string } = {}) =>
@@ -78,6 +79,9 @@ export const EntitySchema = Type.Object(
     last_heartbeat: Nullable(Time),
     as_of: Type.String({ format: 'date-time', description: 'Time at which last_heartbeat was known to be current.' }),
     home_node: Nullable(Type.String({ description: 'Id of the node that published the latest heartbeat.' })),
+    attendant: deprecated(Nullable(Type.String()), 'home_node'),
+    incarnation: stampSchema('registered_at'),
+    stamp: stampSchema('updated_at'),
     duplicate_instance: Type.Boolean({ description: 'True if two processes recently used this key.' }),
     health: Nullable(Type.Record(Type.String(), Type.Unknown())),
     last_rejection: Type.Optional(
@@ -143,6 +147,7 @@ export const SearchAnswerSchema = Type.Object({
   node_id: Type.String(),
   as_of: Time,
   complete: Type.Boolean({ description: 'Always true, because every node that answers searches has all entities.' }),
+  unanswered: Type.Optional(deprecated(Type.Array(Type.String()), 'complete')),
 })
 export type SearchAnswerJson = Static<typeof SearchAnswerSchema>
 
@@ -162,6 +167,7 @@ export const EventSchema = Type.Object(
     to: Type.Optional(Type.String()),
     reason: Type.Optional(Type.String()),
     home_node: Type.Optional(Type.String()),
+    attendant: Type.Optional(deprecated(Type.String(), 'home_node')),
   },
   { $id: 'Event', title: 'Event' },
 )
@@ -189,6 +195,8 @@ export const ClusterNodeSchema = Type.Object({
     active: Type.Integer(),
     inactive: Type.Integer(),
     tombstones: Type.Integer(),
+    dormant: Type.Integer({ description: 'Purged tombstones, which exist only on disk.' }),
+    graves: deprecated(Type.Integer(), 'dormant'),
   }),
   audit: Nullable(
     Type.Object({

@@ -24,7 +24,7 @@ export const networkRoutes = (app: FastifyInstance, context: GatewayContext): vo
       uptime: `${Math.max(0, Math.floor((clock.wallMs() - node.startedAtMs) / 1000))}s`,
       peer_count: peers().filter((peer) => peer.connected).length,
       local_agents: registeredOn(node),
-      gossip_entries: registeredOn(node) + node.counts.tombstones,
+      gossip_entries: registeredOn(node) + node.counts.tombstones + node.dormant,
       cached_cards: context.cards.size,
       node_type: node.mode,
     }

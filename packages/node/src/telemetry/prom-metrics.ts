@@ -2,6 +2,7 @@ import type { CounterName, GaugeName, HistogramName, Labels, MetricName, Metrics
 import { METRICS } from '@rollcall/core'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { BUCKETS } from './buckets.ts'
+import { FORMER_PEER_STATES, LagQuantiles } from './deprecated-series.ts'
 import { registerProcessMetrics } from './process-metrics.ts'
 
 const PREFIX = 'rollcall_'
@@ -18,6 +19,7 @@ export class PromMetrics implements Metrics {
   readonly #counters = new Map<MetricName, Counter>()
   readonly #gauges = new Map<MetricName, Gauge>()
   readonly #histograms = new Map<MetricName, Histogram>()
+  readonly #lag = new LagQuantiles()
 
   constructor() {
     this.contentType = this.#registry.contentType
@@ -38,6 +40,8 @@ export class PromMetrics implements Metrics {
 
   gauge(name: GaugeName, value: number, labels: Labels = NO_LABELS): void {
     this.#gauges.get(name)?.set(labels, value)
+    const state = name === 'peers' ? FORMER_PEER_STATES[String(labels.state)] : undefined
+    if (state !== undefined) this.#gauges.get(name)?.set({ state }, value)
   }
 
   clear(name: GaugeName): void {
@@ -46,10 +50,11 @@ export class PromMetrics implements Metrics {
 
   observe(name: HistogramName, value: number, labels: Labels = NO_LABELS): void {
     this.#histograms.get(name)?.observe(labels, value)
+    if (name === 'event_loop_lag_seconds') this.#lag.observe(value)
   }
 
   /** Renders all metrics in the Prometheus text format. */
-  text(): Promise<string> {
-    return this.#registry.metrics()
+  async text(): Promise<string> {
+    return this.#lag.addTo(await this.#registry.metrics())
   }
 }

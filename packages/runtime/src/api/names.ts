@@ -7,10 +7,12 @@ import {
   type EntityId,
   fail,
   type Operation,
+  ok,
   operationChecks,
   operationContent,
   type Result,
   recordIn,
+  recordWith,
 } from '@rollcall/protocol'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
 import type { Directory } from './directory.ts'
@@ -35,7 +37,7 @@ export class NameService implements Names {
   }
 
   async apply(id: EntityId, operation: Operation, context: RequestContext): Promise<Result<EntityView>> {
-    const { entities, signatures, engine, views, readiness } = this.#init
+    const { entities, signatures, engine, readiness } = this.#init
     const rejected = readiness.rejectsWrites()
     if (rejected !== undefined) return rejected
     const view = await entities.locate(id)
@@ -50,7 +52,22 @@ export class NameService implements Names {
       (token) => ({ type: 'name', token, id, operation, developerKey: proof.publicKey }),
       context,
     )
-    return written.ok ? views.find(id, boundName(operation)) : written
+    return written.ok ? ok(this.#viewAfter(view.value, operation)) : written
+  }
+
+  /**
+   * Returns the entity as an applied operation left it. An older claim, a release of the handle or a deregistration can
+   * arrive while the write is stored. They are later events, and do not turn the answer into an error.
+   */
+  #viewAfter(before: EntityView, operation: Operation): EntityView {
+    const { views, directory } = this.#init
+    const name = boundName(operation)
+    const found = views.find(before.id, name)
+    if (found.ok && (name === undefined || found.value.fqan !== undefined)) return found.value
+    const handle = before.developerHandle ?? (found.ok ? found.value.developerHandle : undefined)
+    const record = recordWith(before.record, [operation])
+    if (name === undefined || handle === undefined || !record.ok) return { ...before, fqan: undefined }
+    return { ...before, record: record.value, fqan: directory.fqan({ handle, name }), nameProblem: undefined }
   }
 
   holderOf(handle: string): DeveloperView | undefined {
