@@ -1,19 +1,23 @@
 import type { ConnectionEncrypter, SecureConnectionOptions, SecuredConnection } from '@libp2p/interface'
 import { type NoiseComponents, noise } from '@libp2p/noise'
 import { byteStream } from '@libp2p/utils'
-import type { Clock, Log, MeshHandlers, Metrics } from '@rollcall/core'
-import { CERTIFICATE_BYTES, parseNodeId } from '@rollcall/protocol'
+import type { Clock, Log, MeshHandlers, Metrics, Random } from '@rollcall/core'
+import { CERTIFICATE_BYTES, equalBytes, type NodeId, parseNodeId } from '@rollcall/protocol'
+import { FIRST_RELEASE, NEGOTIATION } from './first-release.ts'
 import { ADMISSION_TIMEOUT_MS, REJECTION_LOG_INTERVAL_MS } from './settings.ts'
 
 export interface AdmissionInit {
+  readonly self: NodeId
   /** Certificate of this node. */
   readonly certificate: Uint8Array
   readonly clock: Clock
+  readonly random: Random
   readonly log: Log
   readonly metrics: Metrics
 }
 
 type Direction = 'inbound' | 'outbound'
+type Rejected = 'stranger' | 'first release' | 'twin'
 
 /**
  * Accepts connections with members of the cluster only (C2). Both sides send their certificate right after the Noise
@@ -26,10 +30,13 @@ type Direction = 'inbound' | 'outbound'
 export class Admission {
   readonly #init: AdmissionInit
   #admits: MeshHandlers['admits'] = async () => false
-  #loggedAtMs = Number.NEGATIVE_INFINITY
+  readonly #loggedAtMs = new Map<Rejected, number>()
+  /** Sent in place of the certificate to a peer with the key of this node. Only this process sends the same. */
+  readonly #processMark: Uint8Array
 
   constructor(init: AdmissionInit) {
     this.#init = init
+    this.#processMark = init.random.bytes(CERTIFICATE_BYTES)
   }
 
   /** Sets the membership check. Before that, all peers are rejected. */
@@ -51,9 +58,19 @@ export class Admission {
       const secureOutbound = encrypter.secureOutbound.bind(encrypter)
       const later = { skipStreamMuxerNegotiation: true }
       encrypter.secureInbound = async (connection, options) =>
-        this.#exchange(await secureInbound(connection, { ...options, ...later }), 'inbound', options)
+        this.#exchange(
+          await secureInbound(connection, { ...options, ...later }),
+          'inbound',
+          addressOf(connection),
+          options,
+        )
       encrypter.secureOutbound = async (connection, options) =>
-        this.#exchange(await secureOutbound(connection, { ...options, ...later }), 'outbound', options)
+        this.#exchange(
+          await secureOutbound(connection, { ...options, ...later }),
+          'outbound',
+          addressOf(connection),
+          options,
+        )
       return encrypter
     }
   }
@@ -61,34 +78,68 @@ export class Admission {
   async #exchange(
     secured: SecuredConnection,
     direction: Direction,
+    address: string,
     options: SecureConnectionOptions | undefined,
   ): Promise<SecuredConnection> {
     const timeout = AbortSignal.timeout(ADMISSION_TIMEOUT_MS)
     const signal = options?.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout])
     const bytes = byteStream(secured.connection)
-    await bytes.write(this.#init.certificate, { signal })
-    const certificate = (await bytes.read({ bytes: CERTIFICATE_BYTES, signal })).subarray()
-    const peer = parseNodeId(secured.remotePeer.toString())
-    if (peer === undefined || !(await this.#admits(peer, certificate))) {
-      this.#reportRejection(String(secured.remotePeer), direction)
-      throw new Error(`${secured.remotePeer} is not a member of this cluster`)
+    const id = secured.remotePeer.toString()
+    const isOwnKey = id === this.#init.self
+    await bytes.write(isOwnKey ? this.#processMark : this.#init.certificate, { signal })
+    const head = await bytes.read({ bytes: NEGOTIATION.length, signal }).catch((error: unknown) => {
+      // Members send their certificate at once. The first release waits for the dialer to negotiate.
+      if (direction === 'inbound') throw error
+      throw new Error(`${id} sent no certificate. It stalled or stopped, or it runs ${FIRST_RELEASE}`, { cause: error })
+    })
+    if (equalBytes(head.subarray(), NEGOTIATION)) {
+      this.reportFirstRelease({ peer: id })
+      throw new Error(`${id} runs ${FIRST_RELEASE}`)
+    }
+    head.append(await bytes.read({ bytes: CERTIFICATE_BYTES - NEGOTIATION.length, signal }))
+    const certificate = head.subarray()
+    const peer = parseNodeId(id)
+    if (isOwnKey) {
+      // libp2p ends a connection of this process to itself.
+      if (!equalBytes(certificate, this.#processMark)) throw this.#reportTwin(address)
+    } else if (peer === undefined || !(await this.#admits(peer, certificate))) {
+      this.#reportRejection(id, direction)
+      throw new Error(`${id} is not a member of this cluster`)
     }
     return { ...secured, connection: bytes.unwrap() }
   }
 
-  /**
-   * Counts every rejection, but logs at most one per `REJECTION_LOG_INTERVAL_MS`: strangers can connect all the time.
-   */
+  /** Reports a node of the first release, known by its id or its address. */
+  reportFirstRelease(node: { readonly peer: string } | { readonly address: string }): void {
+    this.#init.metrics.count('dropped_total', { queue: 'mesh_peers', reason: 'not_a_member' })
+    if (this.#isDue('first release')) this.#init.log.warn(`rejected a node that runs ${FIRST_RELEASE}`, node)
+  }
+
+  #reportTwin(address: string): Error {
+    const problem = 'another process uses the key of this node'
+    const advice = 'stop one of them, and give it an empty data directory and an invitation'
+    if (this.#isDue('twin')) this.#init.log.error(`${problem}; ${advice}`, { address })
+    return new Error(problem)
+  }
+
   #reportRejection(peer: string, direction: Direction): void {
-    const { clock, log, metrics } = this.#init
+    const { log, metrics } = this.#init
     metrics.count('dropped_total', { queue: 'mesh_peers', reason: 'not_a_member' })
-    const nowMs = clock.monotonicMs()
-    if (nowMs - this.#loggedAtMs < REJECTION_LOG_INTERVAL_MS) return
-    this.#loggedAtMs = nowMs
+    if (!this.#isDue('stranger')) return
     if (direction === 'inbound') {
       log.warn('rejected a node that is not a member; to add it, run `rollcall cluster invite` on this node', { peer })
     } else {
       log.warn('dialed a node of another cluster; to join it, run `rollcall cluster invite` on that node', { peer })
     }
   }
+
+  /** Allows one log line of each kind per `REJECTION_LOG_INTERVAL_MS`: strangers can connect all the time. */
+  #isDue(kind: Rejected): boolean {
+    const nowMs = this.#init.clock.monotonicMs()
+    if (nowMs - (this.#loggedAtMs.get(kind) ?? Number.NEGATIVE_INFINITY) < REJECTION_LOG_INTERVAL_MS) return false
+    this.#loggedAtMs.set(kind, nowMs)
+    return true
+  }
 }
+
+const addressOf = (connection: object): string => ('remoteAddr' in connection ? String(connection.remoteAddr) : '')

@@ -13,6 +13,7 @@ import { createMeshNode, type MeshNode } from './libp2p-node.ts'
 import { LibP2pMesh } from './mesh.ts'
 import { PendingConnections } from './pending-connections.ts'
 import { DEFAULT_LIMITS, INBOUND_HANDSHAKES_MAX, type MeshLimits } from './settings.ts'
+import type { KnownPeer } from './targets.ts'
 
 export interface MeshInit {
   /** Seed of the node's Ed25519 key, 32 bytes. It determines the node id. */
@@ -23,6 +24,8 @@ export interface MeshInit {
   readonly announce: readonly string[]
   /** Multiaddrs to keep dialing, with or without `/p2p/<id>`. Addresses of this node are ignored. */
   readonly join: readonly string[]
+  /** Peers from an earlier run. */
+  readonly remembered?: readonly KnownPeer[]
   /** Certificate of this node (C1). */
   readonly certificate: Uint8Array
   readonly limits?: Partial<MeshLimits>
@@ -51,13 +54,13 @@ export const createMesh = async (init: MeshInit): Promise<LibP2pMesh> => {
   const nodeId = requireNodeId(peerIdFromPrivateKey(privateKey).toString())
   const { clock, random, log, metrics } = init
   const dial: DialerInit['dial'] = (addresses, peer) => dialOver(node, clock)(addresses, peer)
-  const dialer = new Dialer({ self: nodeId, clock, random, log, metrics, limits, dial }, join)
+  const dialer = new Dialer({ self: nodeId, clock, random, log, metrics, limits, dial }, join, init.remembered)
   const gater = connectionGater({
     isConnected: (peer) => connectionsTo(node, peer).length > 0,
     onAnswer: (address, peer) => dialer.answered(address, peer),
   })
   const pending = new PendingConnections(INBOUND_HANDSHAKES_MAX)
-  const admission = new Admission({ certificate: init.certificate, clock, log, metrics })
+  const admission = new Admission({ self: nodeId, certificate: init.certificate, clock, random, log, metrics })
   const { listen, announce } = init
   const node: MeshNode = await createMeshNode({ privateKey, listen, announce, admission, pending, gater, limits, log })
   const ownAddresses = [...listen, ...announce]

@@ -1,8 +1,9 @@
 import type { AddressProblem, Clock, Log, Metrics, Random } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
-import { bareAddressesOf, type PeerAddress } from './addresses.ts'
+import { bareAddressesOf, type PeerAddress, parseAddress } from './addresses.ts'
 import { backoffMs, maxBackoffMs } from './backoff.ts'
-import { DIALS_MAX, FORGET_AFTER_FAILURES, type MeshLimits, YIELD_MS } from './settings.ts'
+import { BACKOFF_FEW_MS, DIALS_MAX, FORGET_AFTER_FAILURES, type MeshLimits, STABLE_MS, YIELD_MS } from './settings.ts'
+import { addressesOf, type KnownPeer, newTarget, ownerOf, type Target } from './targets.ts'
 
 export type DialOutcome =
   | { readonly kind: 'connected'; readonly peer: NodeId }
@@ -23,30 +24,8 @@ export interface DialerInit {
   dial(addresses: readonly string[], peer: NodeId | undefined): Promise<DialOutcome>
 }
 
-/** Peer to stay connected to, known by its id or only by an address. */
-interface Target {
-  readonly configured: boolean
-  /** Expected id; undefined if only the address is known. */
-  readonly pinned: NodeId | undefined
-  /** Id found by the last dial. */
-  peer: NodeId | undefined
-  readonly byName: boolean
-  /** Configured addresses are dialed first, then learned ones, newest first. */
-  configuredAddresses: readonly string[]
-  learnedAddresses: readonly string[]
-  /** Dials since gossip last worked with this peer. */
-  attempts: number
-  /** Time of the next dial; undefined while connected and before the first sweep. */
-  dueAtMs: number | undefined
-  /** Neither dialed nor seen connected yet. */
-  fresh: boolean
-  dialing: boolean
-  /** Reason of the last failure; undefined after a success. */
-  problem: string | undefined
-}
-
 /**
- * Keeps dialing all configured and learned peers without giving up (G5).
+ * Keeps dialing all configured, remembered and learned peers without giving up (G5).
  *
  * A periodic sweep covers first connections, restarts, partitions and peers that start late. Rejected alternative:
  * libp2p's bootstrap and keep-alive tags, which give up after half a minute.
@@ -57,14 +36,20 @@ interface Target {
 export class Dialer {
   readonly #init: DialerInit
   readonly #targets = new Map<string, Target>()
+  /** Configured addresses with the id of this node. Each is dialed once, because another process may be there. */
+  readonly #namesakes = new Set<string>()
+  #connected: ReadonlySet<NodeId> = new Set()
   #learnedCount = 0
   #dialsUnderWay = 0
   #stopped = false
 
-  constructor(init: DialerInit, join: readonly PeerAddress[]) {
+  constructor(init: DialerInit, join: readonly PeerAddress[], remembered: readonly KnownPeer[] = []) {
     this.#init = init
     for (const { bare, peer, byName } of join) {
-      if (peer === init.self) continue
+      if (peer === init.self) {
+        this.#namesakes.add(bare)
+        continue
+      }
       const known = this.#targets.get(peer ?? bare)
       if (known !== undefined) known.configuredAddresses = [...new Set([...known.configuredAddresses, bare])]
       else
@@ -73,12 +58,21 @@ export class Dialer {
           newTarget({ configured: true, pinned: peer, byName, configuredAddresses: [bare] }),
         )
     }
+    for (const { id, addresses } of remembered) {
+      this.learn(id, addresses)
+      const target = this.#targets.get(id)
+      if (target !== undefined) target.remembered = true
+    }
   }
 
   /** Adds a peer announced by others. Ignores addresses that cannot be dialed. Counts a drop if the list is full. */
   learn(peer: NodeId, addresses: readonly string[]): void {
     const bare = bareAddressesOf(peer, addresses)
     if (peer === this.#init.self || bare.length === 0 || this.#stopped) return
+    for (const address of bare) {
+      const configured = this.#targets.get(address)
+      if (configured !== undefined) configured.claimedBy = peer
+    }
     const known = this.#targets.get(peer)
     if (known === undefined && !this.#makeRoom()) {
       this.#init.metrics.count('dropped_total', { queue: 'mesh_peers', reason: 'full' })
@@ -94,7 +88,10 @@ export class Dialer {
 
   /** Removes addresses that lead to this node. */
   dropOwn(addresses: readonly string[]): void {
-    for (const address of addresses) if (this.#targets.get(address)?.pinned === undefined) this.#targets.delete(address)
+    for (const address of addresses) {
+      this.#targets.delete(address)
+      this.#namesakes.delete(address)
+    }
   }
 
   /** Records the peer that answered at an address configured without an id. */
@@ -108,22 +105,69 @@ export class Dialer {
     for (const target of this.#targets.values()) {
       if (target.peer !== peer) continue
       target.attempts = 0
+      target.reachedAtMs = this.#init.clock.monotonicMs()
       target.problem = undefined
     }
   }
 
-  /** Names each configured address that cannot be reached, with the reason. */
+  /**
+   * Names each configured or remembered address without a connection, also before its first dial. Leaves out those of
+   * this node, and those of a node that is connected otherwise.
+   */
   get problems(): readonly AddressProblem[] {
-    return [...this.#targets.values()].flatMap(({ configured, configuredAddresses, peer, problem }) =>
-      configured && problem !== undefined
-        ? [{ peer, text: `cannot reach ${configuredAddresses.join(', ')}: ${problem}` }]
-        : [],
-    )
+    const missing = [...this.#targets.values()].filter((target) => {
+      const owner = ownerOf(target)
+      if (target.redundant || (owner !== undefined && this.#connected.has(owner))) return false
+      return target.configured || target.remembered
+    })
+    const configured = new Set(missing.flatMap(({ configuredAddresses }) => configuredAddresses))
+    return missing.flatMap((target) => {
+      const addresses = addressesOf(target).filter((address) => target.configured || !configured.has(address))
+      const text = `cannot reach ${addresses.join(', ')}: ${target.problem ?? 'not connected yet'}`
+      return addresses.length === 0 ? [] : [{ peer: ownerOf(target), text }]
+    })
+  }
+
+  /** Lists the learned peers. Configured addresses that led to a peer come first: it may not know them itself. */
+  known(): readonly KnownPeer[] {
+    const targets = [...this.#targets.values()]
+    const unpinned = targets.filter(({ pinned }) => pinned === undefined)
+    return targets.flatMap(({ pinned: id, learnedAddresses }) => {
+      if (id === undefined || learnedAddresses.length === 0) return []
+      const found = unpinned.flatMap((target) => (ownerOf(target) === id ? target.configuredAddresses : []))
+      const addresses = [...new Set([...found, ...learnedAddresses])]
+      return [{ id, addresses: addresses.slice(0, this.#init.limits.peerAddressesMax) }]
+    })
+  }
+
+  /**
+   * Stops dialing the learned addresses of a peer, and those of the configured addresses in `dispensable` that are its
+   * own. Returns the latter.
+   */
+  forget(peer: NodeId, dispensable: readonly string[]): readonly string[] {
+    const dropped = dispensable.filter((text) => {
+      const address = parseAddress(text)
+      if ('problem' in address) return false
+      const target = this.#targets.get(address.peer ?? address.bare)
+      if (target === undefined || ownerOf(target) !== peer) return false
+      target.configuredAddresses = target.configuredAddresses.filter((bare) => bare !== address.bare)
+      if (target.pinned === undefined) this.#targets.delete(address.bare)
+      return true
+    })
+    const target = this.#targets.get(peer)
+    if (target === undefined) return dropped
+    target.learnedAddresses = []
+    if (target.configuredAddresses.length === 0) this.#targets.delete(peer)
+    if (!target.configured) this.#learnedCount--
+    return dropped
   }
 
   /** Dials all due peers that are neither connected nor being dialed. */
   tick(connected: ReadonlySet<NodeId>): void {
     const nowMs = this.#init.clock.monotonicMs()
+    this.#connected = connected
+    for (const address of this.#namesakes) void this.#init.dial([address], undefined)
+    this.#namesakes.clear()
     const busy = new Set([...this.#targets.values()].flatMap(({ dialing, peer }) => (dialing && peer ? [peer] : [])))
     for (const target of this.#targets.values()) {
       if (target.dialing || this.#stopped) continue
@@ -133,6 +177,8 @@ export class Dialer {
         target.problem = undefined
         continue
       }
+      if (target.reachedAtMs !== undefined) target.flaps = nowMs - target.reachedAtMs < STABLE_MS ? target.flaps + 1 : 0
+      target.reachedAtMs = undefined
       target.dueAtMs ??= nowMs + this.#delayMs(target)
       if (nowMs < target.dueAtMs || this.#dialsUnderWay >= DIALS_MAX) continue
       if (target.peer !== undefined && busy.has(target.peer)) continue
@@ -144,6 +190,7 @@ export class Dialer {
   stop(): void {
     this.#stopped = true
     this.#targets.clear()
+    this.#namesakes.clear()
   }
 
   async #attempt(target: Target): Promise<void> {
@@ -151,12 +198,13 @@ export class Dialer {
     target.fresh = false
     target.attempts++
     this.#dialsUnderWay++
-    const addresses = rotated([...target.configuredAddresses, ...target.learnedAddresses], target.attempts - 1)
+    const addresses = rotated(addressesOf(target), target.attempts - 1)
     const outcome = await this.#init.dial(addresses, target.pinned)
     this.#dialsUnderWay--
     target.dialing = false
     target.dueAtMs = undefined
     target.problem = outcome.kind === 'failed' ? outcome.reason : undefined
+    target.redundant = outcome.kind === 'self' || (outcome.kind === 'duplicate' && target.peer === undefined)
     if (outcome.kind === 'connected') target.peer = outcome.peer
     else this.#onFailure(target, addresses, outcome)
   }
@@ -184,10 +232,15 @@ export class Dialer {
     return count
   }
 
-  /** Returns the delay before the first dial, or after a connection was lost or never carried gossip. */
+  /**
+   * Returns the delay before the first dial, or after a connection was lost or never carried gossip. It grows while
+   * connections are short: two processes with one key displace each other at every peer.
+   */
   #delayMs(target: Target): number {
     const yieldMs = target.pinned !== undefined && this.#init.self > target.pinned ? YIELD_MS : 0
-    return yieldMs + (target.fresh ? 0 : backoffMs(Math.max(1, target.attempts), this.#init.random.next()))
+    if (target.fresh) return yieldMs
+    const random = this.#init.random.next()
+    return yieldMs + Math.max(backoffMs(target.attempts, random), backoffMs(target.flaps, random, BACKOFF_FEW_MS))
   }
 
   /** Returns true if another learned peer fits. If necessary, removes the one with the most failed dials. */
@@ -207,17 +260,6 @@ export class Dialer {
 
 /** Warns at the first failure, and then at growing intervals. */
 const isPowerOfTwo = (count: number): boolean => (count & (count - 1)) === 0
-
-const newTarget = (known: Pick<Target, 'configured' | 'pinned' | 'byName' | 'configuredAddresses'>): Target => ({
-  ...known,
-  peer: known.pinned,
-  learnedAddresses: [],
-  attempts: 0,
-  dueAtMs: undefined,
-  fresh: true,
-  dialing: false,
-  problem: undefined,
-})
 
 /** Rotates the addresses with each attempt, because an attempt may time out before it reaches the last one. */
 const rotated = (addresses: readonly string[], by: number): readonly string[] => {

@@ -25,6 +25,7 @@ import { RequestClient } from './request-client.ts'
 import { RequestServer } from './request-server.ts'
 import { type MeshLimits, STREAMS_PER_PROTOCOL_MAX, TICK_MS } from './settings.ts'
 import { superseded } from './supersede.ts'
+import type { KnownPeer } from './targets.ts'
 
 /** Components assembled by `createMesh`. */
 export interface MeshParts {
@@ -91,6 +92,16 @@ export class LibP2pMesh implements Mesh {
 
   learn(peer: NodeId, addresses: readonly string[]): void {
     this.#parts.dialer.learn(peer, addresses)
+  }
+
+  /** Lists the learned and remembered peers, to be passed as `remembered` at the next start. */
+  knownPeers(): readonly KnownPeer[] {
+    return this.#parts.dialer.known()
+  }
+
+  /** Stops dialing a peer, except at addresses of `join` that are not in `dispensable`. Returns those it gave up. */
+  forget(peer: NodeId, dispensable: readonly string[]): readonly string[] {
+    return this.#parts.dialer.forget(peer, dispensable)
   }
 
   get problems(): readonly AddressProblem[] {

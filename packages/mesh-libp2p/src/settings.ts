@@ -105,6 +105,8 @@ export const BACKOFF_MAX_MS = 60_000
 export const BACKOFF_FEW_MS = 5_000
 /** Additional maximum delay per unreachable peer, in ms. Limits the total to about three dials per second. */
 export const BACKOFF_SHARE_MS = 500
+/** A connection that ends sooner delays the next dial, in ms. Longer than that delay can become. */
+export const STABLE_MS = 10_000
 /** Time that the greater id of a pair leaves for the lesser one to dial, in ms. */
 export const YIELD_MS = 1_000
 /** Timeout of a dial attempt including all addresses of the peer, in ms. */

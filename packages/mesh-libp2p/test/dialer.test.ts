@@ -5,6 +5,7 @@ import { CountingMetrics, ManualClock, SeededRandom } from '@rollcall/testkit'
 import { parseAddress } from '../src/addresses.ts'
 import { Dialer, type DialOutcome } from '../src/dialer.ts'
 import { DEFAULT_LIMITS, type MeshLimits, TICK_MS } from '../src/settings.ts'
+import type { KnownPeer } from '../src/targets.ts'
 import { silentLog } from './support.ts'
 
 const ids = Array.from({ length: 200 }, (_, i) => nodeIdOf(new SeededRandom(i).bytes(32))).sort()
@@ -29,7 +30,12 @@ class Bench {
   readonly warnings: string[] = []
   answer: (peer: NodeId | undefined, addresses: readonly string[]) => DialOutcome = () => FAILED
 
-  constructor(self: NodeId, join: readonly string[], limits: Partial<MeshLimits> = {}) {
+  constructor(
+    self: NodeId,
+    join: readonly string[],
+    limits: Partial<MeshLimits> = {},
+    remembered: readonly KnownPeer[] = [],
+  ) {
     const parsed = join.map((text) => {
       const address = parseAddress(text)
       assert.ok(!('problem' in address))
@@ -53,6 +59,7 @@ class Bench {
         },
       },
       parsed,
+      remembered,
     )
   }
 
@@ -144,12 +151,9 @@ describe('dial loop (G5)', () => {
     bench.answer = () => ({ kind: 'self' })
     await bench.pass(600_000)
     const byName = bench.dials.filter(({ addresses }) => addresses[0]?.startsWith('/dns4'))
-    assert.equal(bench.dials.length - byName.length, 1)
+    assert.equal(bench.dials.length - byName.length, 2, 'each of the others once')
     assert.ok(byName.length >= 10 && byName.length <= 21, `${byName.length} in ten minutes`)
-    assert.equal(
-      bench.dials.some(({ addresses }) => addresses[0] === addressOf(9)),
-      false,
-    )
+    assert.deepEqual(bench.dialer.problems, [])
   })
 
   it('removes known own addresses before it dials them', async () => {
@@ -262,6 +266,48 @@ describe('dial loop (G5)', () => {
     bench.connected.add(idOf(2))
     await bench.pass(1_000)
     assert.deepEqual(bench.dialer.problems, [])
+  })
+
+  it('names configured and remembered addresses before the first dial, but no stale ones of a connected node', async () => {
+    const remembered = [2, 3].map((n) => ({ id: idOf(n), addresses: [addressOf(n)] }))
+    const bench = new Bench(idOf(1), [addressOf(2), addressOf(4)], {}, remembered)
+    const problem = (n: number, peer?: NodeId) => ({ peer, text: `cannot reach ${addressOf(n)}: not connected yet` })
+    assert.deepEqual(bench.dialer.problems, [problem(2, idOf(2)), problem(4), problem(3, idOf(3))])
+    bench.connected.add(idOf(2)).add(idOf(3))
+    bench.dialer.learn(idOf(2), [addressOf(22)])
+    await bench.pass(1_000)
+    assert.deepEqual(bench.dialer.problems, [{ peer: undefined, text: `cannot reach ${addressOf(4)}: unreachable` }])
+    assert.ok(
+      bench.dials.some(({ addresses }) => addresses[0] === addressOf(2)),
+      'another node may be there now',
+    )
+  })
+
+  it('lists the address that led to a peer, and gives up only dispensable ones when it forgets the peer', async () => {
+    const bench = new Bench(idOf(1), [addressOf(2), addressOf(3), addressOf(4)])
+    for (const n of [2, 3]) bench.dialer.answered(addressOf(n), idOf(2))
+    bench.dialer.learn(idOf(2), [addressOf(22)])
+    assert.deepEqual(bench.dialer.known(), [{ id: idOf(2), addresses: [2, 3, 22].map(addressOf) }])
+    assert.deepEqual(bench.dialer.forget(idOf(2), [addressOf(2), addressOf(4)]), [addressOf(2)])
+    assert.deepEqual(bench.dialer.known(), [])
+    await bench.pass(10_000)
+    assert.deepEqual(new Set(bench.dials.flatMap(({ addresses }) => addresses)), new Set([3, 4].map(addressOf)))
+  })
+
+  it('slows down while another process with its key displaces each connection', async () => {
+    const bench = new Bench(idOf(1), [`${addressOf(2)}/p2p/${idOf(2)}`])
+    bench.answer = () => ({ kind: 'connected', peer: idOf(2) })
+    const displacedAfter = async (ms: number): Promise<void> => {
+      while (bench.connected.size === 0) await bench.pass(TICK_MS)
+      bench.dialer.reached(idOf(2))
+      await bench.pass(ms)
+      bench.connected.clear()
+    }
+    for (let round = 0; round < 20; round++) await displacedAfter(TICK_MS)
+    assert.ok(Math.min(...bench.gapsMs().slice(8)) >= 2_500, String(bench.gapsMs()))
+    await displacedAfter(60_000)
+    await bench.pass(1_400)
+    assert.equal(bench.connected.size, 1, 'after a stable connection, the next dial is quick again')
   })
 
   it('does not dial after a stop', async () => {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterEach, describe, it } from 'node:test'
 import { MESH_PROTOCOLS } from '@rollcall/core'
-import { CERTIFICATE_BYTES } from '@rollcall/protocol'
+import { CERTIFICATE_BYTES, nodeIdOf } from '@rollcall/protocol'
 import { CountingMetrics, SeededRandom } from '@rollcall/testkit'
 import { WebSocket } from 'ws'
 import '../src/shims.ts'
@@ -32,7 +32,8 @@ const PROTOCOLS = [...MESH_PROTOCOLS, '/meshsub/1.2.0', '/ipfs/id/1.0.0', '/ipfs
 /** Certificate that the nodes of these tests accept. */
 const admittedByAll = (): Admission => {
   const certificate = new Uint8Array(CERTIFICATE_BYTES)
-  const admission = new Admission({ certificate, clock: systemClock, log: silentLog, metrics: new CountingMetrics() })
+  const common = { clock: systemClock, random, log: silentLog, metrics: new CountingMetrics() }
+  const admission = new Admission({ self: nodeIdOf(seed(0)), certificate, ...common })
   admission.open(async () => true)
   return admission
 }
@@ -106,7 +107,7 @@ describe('a node survives garbage from strangers', () => {
     for (let i = 0; i < 12; i++) {
       const below = yamux()
       const attacker = await createLibp2p({
-        transports: [webSocketTransport(new PendingConnections(10))],
+        transports: [webSocketTransport(new PendingConnections(10), () => undefined)],
         connectionEncrypters: [admittedByAll().encrypter()],
         streamMuxers: [
           () => {
