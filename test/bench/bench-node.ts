@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { createClusterKey } from '@rollcall/node'
 import { freePort } from '../e2e/support/free-port.ts'
 import { metricsOf, READABLE_METRICS } from '../e2e/support/metrics.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -126,6 +127,7 @@ export class BenchNodes {
   static async of(size: number, settings: readonly string[]): Promise<BenchNodes> {
     const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-run-'))
     // Nodes of one cluster share its key (C1).
+    await createClusterKey(join(folder, 'cluster.key'))
     const all = new BenchNodes(folder, [...settings, `mesh.cluster_key_file=${join(folder, 'cluster.key')}`])
     for (let number = 0; number < size; number++) {
       all.nodes.push(await BenchNode.at(join(all.#folder, String(number)), all.#settings))

@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { loadNodeKey } from '@rollcall/node'
+import { createClusterKey, loadNodeKey } from '@rollcall/node'
 import type { Page } from 'playwright-core'
 import { launchBrowser } from '../browser/page.ts'
 import { NodeProcess } from '../e2e/support/node-process.ts'
@@ -72,6 +72,7 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
   const active = count / 5
   const store = await LargeStore.of(count, say)
   const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-run-'))
+  await createClusterKey(join(folder, 'cluster.key'))
   const settings = [...SETTINGS, `mesh.cluster_key_file=${join(folder, 'cluster.key')}`]
   // Each node joins those that were started before it.
   const addresses: string[] = []

@@ -43,7 +43,7 @@ test('C2, C3, C4: a node joins with an invitation, one without it is rejected, a
     const stranger = await start('stranger', { join: [first.mesh] })
     const second = await start('second', await invite(first.mesh))
     await second.ready()
-    const third = await start('third', await invite(second.mesh))
+    const third = await start('third', { ...(await invite(second.mesh)), join: [second.mesh] })
     await third.ready()
     const members = [second.nodeId, third.nodeId].sort()
     await until(10_000, 'all nodes are connected', async () => `${await othersOf(first)}` === `${members}`)

@@ -4,7 +4,7 @@ import { fail, type NodeId, ok, parseNodeId, type Result } from '@rollcall/proto
 import { isMultiaddr } from './config/index.ts'
 
 /**
- * Keeps a connection to `address` until the mesh stops. The address must end with the node id, which authenticates the
+ * Keeps a connection to `address`, like one to a member. The address must end with the node id, which authenticates the
  * peer.
  */
 export const addPeer = (mesh: Mesh, address: string): Result<NodeId> => {

@@ -32,7 +32,7 @@ export const runNode = async (options: NodeOptions): Promise<number> => {
   const signals = listenForSignals()
   let node: RunningNode
   try {
-    node = await startNode(loaded.config, invitation?.value)
+    node = await startNode(loaded.config, invitation?.value, loaded.warnings)
   } catch (error) {
     signals.cancel()
     if (!(error instanceof StartError)) throw error

@@ -22,8 +22,10 @@ import { ClosingStack } from './closing-stack.ts'
 import { type Config, type HostPort, parseHostPort } from './config/index.ts'
 import { markLargeHeapInBackground } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
-import { KEY_FILE, loadNodeKey } from './key.ts'
-import { clusterKeyFile, establishMembership, type Invitation } from './membership/index.ts'
+import { KEY_FILE } from './key.ts'
+import { AddressBook } from './membership/address-book.ts'
+import { listsMembers } from './membership/founding.ts'
+import { establishMembership, type Invitation } from './membership/index.ts'
 import { publicUrl, withPort } from './own-address.ts'
 import { gatewaySettings, meshSettings, runtimeSettings } from './part-settings.ts'
 import { ThreadVerifier } from './signatures/thread-verifier.ts'
@@ -57,11 +59,16 @@ export interface RunningNode {
 const OWNER_ONLY_FOLDER = 0o700
 
 /**
- * Starts a node. Resolves once its API answers; `registry.cluster.readiness()` reports when it is ready.
+ * Starts a node. Resolves once its API answers; `registry.cluster.readiness()` reports when it is ready. Logs the
+ * `warnings` of `loadConfig`.
  *
  * @throws StartError with a message for the operator. Nothing stays open.
  */
-export const startNode = async (config: Config, invitation?: Invitation): Promise<RunningNode> => {
+export const startNode = async (
+  config: Config,
+  invitation?: Invitation,
+  warnings: readonly string[] = [],
+): Promise<RunningNode> => {
   const progress: { stage: Stage; runtime?: Runtime } = { stage: 'http.tls_certificate_file' }
   const log = new PinoLog({
     level: config.log.level,
@@ -69,6 +76,7 @@ export const startNode = async (config: Config, invitation?: Invitation): Promis
     fields: { node: config.node.name },
     nameOf: (id) => progress.runtime?.nameOf(id),
   })
+  for (const warning of warnings) log.warn(warning)
   const stack = new ClosingStack(log)
   try {
     return await compose(config, {
@@ -112,8 +120,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('data directory')
   const { name, dataDir } = config.node
-  const store = await openStore(dataDir, { stack, metrics })
-  const { key, mesh, certificate, clusterKey, joins } = await createMember(config, { ...common, invitation, store, at })
+  const store = await openStore(dataDir, { stack, metrics, log })
+  const { key, mesh, membership, joins } = await createMember(config, { ...common, invitation, store, at })
 
   at('http.listen')
   const http = await withPort(requireHostPort(config.http.listen))
@@ -125,8 +133,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     settings: runtimeSettings(config, { url, joins }),
     store,
     mesh,
-    signer: { ...key.signer, certificate },
-    clusterKey,
+    signer: { ...key.signer, certificate: membership.certificate },
+    clusterKey: membership.clusterKey,
     ...(await openSearchFiles(config)),
     onFault: throwUnhandled,
   })
@@ -134,6 +142,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   at('mesh.listen')
   stack.push('runtime', () => runtime.stop())
   await runtime.start()
+  const book = new AddressBook({ config, membership, mesh, state: runtime.inside.state, store, clock, log })
+  stack.push('address book', () => book.stop())
 
   at('http.listen')
   const tokens = new AdminTokens({ file: adminTokenFile(config), log })
@@ -183,10 +193,10 @@ const openVerifier = (log: Log, stack: ClosingStack): Verifier => {
 
 const openStore = async (
   dataDir: string,
-  { stack, metrics }: { readonly stack: ClosingStack; readonly metrics: PromMetrics },
+  { stack, metrics, log }: Pick<Starting, 'log' | 'stack'> & { readonly metrics: PromMetrics },
 ): Promise<Store> => {
   await mkdir(dataDir, { recursive: true, mode: OWNER_ONLY_FOLDER })
-  const store = createStore(join(dataDir, 'store'), metrics)
+  const store = createStore(join(dataDir, 'store'), metrics, log)
   stack.push('store', () => store.close())
   await store.open()
   return store
@@ -200,27 +210,20 @@ interface MemberInit extends Pick<MeshInit, 'clock' | 'random' | 'log' | 'metric
 
 /** Loads the key and the cluster membership of this node and creates its mesh. */
 const createMember = async (config: Config, { invitation, store, at, ...common }: MemberInit) => {
-  const { dataDir } = config.node
   const { clock, log } = common
-  const key = await loadNodeKey(dataDir, invitation?.seed)
-  const file = join(dataDir, KEY_FILE)
+  at('membership')
+  const { key, membership } = await establishMembership({ config, store, invitation, nowMs: clock.wallMs(), log })
+  const file = join(config.node.dataDir, KEY_FILE)
   if (key.isExposed) log.warn('node key file is readable by other users; run chmod 600', { file })
 
-  at('membership')
-  const { certificate, clusterKey, addresses } = await establishMembership({
-    store,
-    nodeId: key.nodeId,
-    keyFile: clusterKeyFile(config),
-    invitation,
-    mayCreateCluster: config.node.mode === 'full',
-    nowMs: clock.wallMs(),
-    log,
-  })
-
   at('mesh settings')
+  const { certificate, addresses, members } = membership
   const peers = [...new Set([...config.mesh.join, ...addresses])]
-  const settings = { ...meshSettings(config), join: peers, privateKeySeed: key.seed, certificate }
-  return { key, mesh: await createMesh({ ...common, ...settings }), certificate, clusterKey, joins: peers.length > 0 }
+  const settings = { ...meshSettings(config), join: peers, remembered: members, privateKeySeed: key.seed, certificate }
+  const own = [...settings.listen, ...settings.announce]
+  const isOther = (address: string): boolean => !own.includes(address) && !address.endsWith(`/p2p/${key.nodeId}`)
+  const joins = peers.some(isOther) || members.length > 0 || (await listsMembers(store))
+  return { key, mesh: await createMesh({ ...common, ...settings }), membership, joins }
 }
 
 /** Calls `run` once and returns its result for all later calls. */

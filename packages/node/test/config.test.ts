@@ -181,8 +181,8 @@ describe('L11: constraints between settings', () => {
 
   test('L11: the threshold is at least four skews and two intervals', () => {
     rejects(
-      ['heartbeat.inactive_threshold_seconds=299'],
-      / = 299: must be at least 300 \(4 × heartbeat\.max_clock_skew/,
+      ['heartbeat.inactive_threshold_seconds=239'],
+      / = 239: must be at least 300 \(4 × heartbeat\.max_clock_skew/,
     )
     assert.equal(problemsOf({ set: ['heartbeat.inactive_threshold_seconds=300'] }), '')
   })

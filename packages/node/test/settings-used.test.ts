@@ -32,7 +32,7 @@ test('every setting is used outside the configuration module', () => {
     .filter((path) => path.endsWith('.ts') && !path.startsWith('config'))
     .map((path) => readFileSync(join(folder, path), 'utf8'))
     .join('\n')
-  const unread = SETTINGS.map(({ key }) => key).filter((key) => {
+  const unread = SETTINGS.flatMap((setting) => ('deprecated' in setting ? [] : [setting.key])).filter((key) => {
     const [section, name] = splitKey(key)
     return !new RegExp(`\\b${section}\\.${propertyName(name)}\\b`).test(sources)
   })

@@ -10,7 +10,7 @@ import { withNodeOptions } from './node-start.ts'
 export const nodeConfigShow = (command: Command) => {
   withNodeOptions(command.description('show every setting with its value and source'))
   return async (context: Context, options: NodeOptions): Promise<number> => {
-    const { ConfigError, showConfig } = await import('@rollcall/node')
+    const { ConfigError, loadConfig, showConfig } = await import('@rollcall/node')
     try {
       const settings = showConfig(options, context.environment)
       context.result({
@@ -21,6 +21,8 @@ export const nodeConfigShow = (command: Command) => {
           settings.map(({ key, value, source }) => [key, value, source]),
         ),
       })
+      const loaded = loadConfig(options, context.environment)
+      for (const warning of loaded.ok ? loaded.warnings : []) context.note(warning)
       return EXIT.ok
     } catch (error) {
       if (error instanceof ConfigError) return reportProblems(context, error.problems)

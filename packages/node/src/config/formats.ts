@@ -78,5 +78,6 @@ export const FORMATS: Readonly<Record<Format, FormatRule>> = {
     words: 'a developer id (zns:dev:…)',
     holds: (text) => parseDeveloperId(text) !== undefined,
   },
+  peer_id: { words: 'a node id (12D3KooW…)', holds: (text) => parseNodeId(text) !== undefined },
   origin: { words: '* or an origin such as https://example.org', holds: isOrigin },
 }

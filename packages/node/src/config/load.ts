@@ -1,14 +1,21 @@
 /** Loads the configuration from flags, environment, file and defaults, and validates it. */
 import { hostname } from 'node:os'
 import { type Config, toConfig } from './config.ts'
-import { contradictions } from './relations.ts'
+import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
+import { contradictions, loweredSkewSeconds } from './relations.ts'
 import type { SettingValue } from './setting.ts'
 import { SETTINGS, type SettingKey } from './settings.ts'
 import { type Environment, fromEnvironment, fromFile, fromFlags, type NodeOptions } from './sources.ts'
 import { checkValue, describeAllowed, showValue } from './values.ts'
 
 export type LoadedConfig =
-  | { readonly ok: true; readonly config: Config; readonly sources: ReadonlyMap<SettingKey, string> }
+  | {
+      readonly ok: true
+      readonly config: Config
+      readonly sources: ReadonlyMap<SettingKey, string>
+      /** One sentence for each setting that the operator should change. */
+      readonly warnings: readonly string[]
+    }
   | { readonly ok: false; readonly problems: readonly string[] }
 
 /**
@@ -33,7 +40,21 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
     sources.set(setting.key, source)
   }
   if (values.get('node.name') === '') values.set('node.name', hostname())
+  const warnings = DEPRECATED_SETTINGS.flatMap(({ key, reason }) => {
+    const source = sources.get(key)
+    if (source === 'default') return []
+    const isUnused = key === 'mesh.psk_file' && (values.get(key) === '' || values.get('mesh.cluster_key_file') !== '')
+    return `${key} (${source}) is deprecated. ${isUnused ? 'It has no effect here: mesh.cluster_key_file replaces it.' : reason}`
+  })
+  const skew = loweredSkewSeconds(toConfig(values))
+  if (skew !== undefined) {
+    warnings.push(
+      `using heartbeat.max_clock_skew_seconds = ${skew} instead of ${values.get('heartbeat.max_clock_skew_seconds')}: heartbeat.inactive_threshold_seconds must be at least 4 × the skew + 2 × heartbeat.interval_seconds. Raise the threshold or lower the skew.`,
+    )
+    values.set('heartbeat.max_clock_skew_seconds', skew)
+    sources.set('heartbeat.max_clock_skew_seconds', 'lowered to fit heartbeat.inactive_threshold_seconds')
+  }
   const config = toConfig(values)
   if (problems.length === 0) problems.push(...contradictions(config))
-  return problems.length === 0 ? { ok: true, config, sources } : { ok: false, problems }
+  return problems.length === 0 ? { ok: true, config, sources, warnings } : { ok: false, problems }
 }

@@ -13,6 +13,8 @@ interface Described {
    * One or two sentences: the effect of the setting and the cost of higher or lower values. Written to default.toml.
    */
   readonly reason: string
+  /** The setting causes a warning. `reason` then says what replaces it. */
+  readonly deprecated?: true
 }
 
 /** Format of a text setting, validated in `formats.ts`. */
@@ -24,6 +26,7 @@ export type Format =
   | 'optional_url'
   | 'origin'
   | 'developer_id'
+  | 'peer_id'
 
 export interface TextSetting extends Described {
   readonly kind: 'text'

@@ -2,6 +2,7 @@
 import { REGISTRATION_POLICIES } from '@rollcall/gateway'
 import { LIMITS, NODE_MODES } from '@rollcall/protocol'
 import { CARD_SETTINGS } from './card-settings.ts'
+import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
 import { LIMIT_SETTINGS } from './limit-settings.ts'
 import type { Setting } from './setting.ts'
 
@@ -215,7 +216,7 @@ export const SETTINGS = [
     max: 365 * DAY,
     default: DAY,
     reason:
-      'Time for which requests for a deregistered entity return entity_deregistered with details. Afterwards they return entity_not_found.',
+      'Time for which requests for a deregistered entity return entity_deregistered with details. Afterwards its tombstone leaves memory, digest and capacity, and stays on disk (limits.dormant_tombstones). Should be the same on every node.',
   },
   {
     key: 'tombstone.forget_after_seconds',
@@ -224,7 +225,8 @@ export const SETTINGS = [
     min: 0.1,
     max: 3650 * DAY,
     default: 7 * DAY,
-    reason: 'Time after which an unreachable node is removed from the list of nodes.',
+    reason:
+      'Time after which an unreachable node is removed from the list of nodes. Only the addresses in mesh.join and in the invitation are then still dialed.',
   },
 
   {
@@ -351,6 +353,8 @@ export const SETTINGS = [
     reason:
       'Listen address of a DNS server (UDP and TCP) for the names of active entities. The zone is node.registry_host, with .internal added if it has no dot. Empty: no DNS server.',
   },
+
+  ...DEPRECATED_SETTINGS,
 ] as const satisfies readonly Setting[]
 
 export type SettingKey = (typeof SETTINGS)[number]['key']

@@ -54,7 +54,10 @@ const unknownKey = (key: string, source: string): string => {
 
 /** Returns the setting with the most similar name, if any is close. */
 const nearest = (key: string): string | undefined => {
-  const ranked = SETTINGS.map((setting) => ({ key: setting.key, edits: edits(key, setting.key) }))
+  const ranked = SETTINGS.filter((setting) => !('deprecated' in setting)).map((setting) => ({
+    key: setting.key,
+    edits: edits(key, setting.key),
+  }))
   const best = ranked.reduce((a, b) => (b.edits < a.edits ? b : a))
   return best.edits <= Math.max(2, key.length / 4) ? best.key : undefined
 }

@@ -17,7 +17,7 @@ export interface Invitation {
 }
 
 const INVITATION_BYTES_MAX = 4_096
-const ADDRESSES_MAX = 16
+export const ADDRESSES_MAX = 16
 const ADDRESS_CHARS_MAX = 300
 
 export const formatInvitation = ({ seed, certificate, clusterKey, addresses }: Invitation): string =>

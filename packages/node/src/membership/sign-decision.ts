@@ -1,14 +1,14 @@
 import { type DecisionKind, type Signer, type Subject, signDecision } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { ClusterKeyError, clusterKeyFile, readClusterKey } from './cluster-key.ts'
+import { ClusterKeyError, clusterKeyFile, readConfiguredKey } from './cluster-key.ts'
 
 /** Reads the cluster key of this machine. @throws ClusterKeyError if it is missing. */
 export const requireClusterKey = async (config: Config): Promise<Signer> => {
-  const { path } = clusterKeyFile(config)
-  const cluster = await readClusterKey(path)
+  const file = clusterKeyFile(config)
+  const cluster = await readConfiguredKey(file)
   if (cluster !== undefined) return cluster
   throw new ClusterKeyError(
-    `no cluster key at ${path}. Run this command on the machine that created the cluster, and pass --data DIR, the folder with its cluster.key.`,
+    `no cluster key at ${file.path}. Run this command on the machine that created the cluster, and pass --data DIR, the folder with its cluster.key, or --config FILE if the configuration names the key.`,
   )
 }
 

@@ -1,0 +1,133 @@
+/**
+ * Keeps the membership of a node twice: in the store, so that backups include it, and in a file beside the store, so
+ * that a node whose store is lost finds its cluster again (C4).
+ */
+import { open, readFile, rename, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { Store } from '@rollcall/core'
+import type { KnownPeer } from '@rollcall/mesh-libp2p'
+import { CERTIFICATE_BYTES, decodeWith, encode, LIMITS, PUBLIC_KEY_BYTES, parseNodeId, utf8 } from '@rollcall/protocol'
+import { syncFolder } from '../backup/write-file.ts'
+import { isMultiaddr } from '../config/index.ts'
+import { ClusterKeyError } from './cluster-key.ts'
+import { ADDRESSES_MAX, readAddresses } from './invitation.ts'
+
+export const MEMBERSHIP_FILE = 'membership.json'
+
+export interface Membership {
+  /** Public key of the cluster. */
+  readonly clusterKey: Uint8Array
+  readonly certificate: Uint8Array
+  /** Nodes to connect to, from the invitation. */
+  readonly addresses: readonly string[]
+  /** The other members. */
+  readonly members: readonly KnownPeer[]
+}
+
+const FORMAT = 1
+const MEMBERSHIP_KEY = utf8('membership')
+const MEMBERS_KEY = utf8('member_addresses')
+const ROW_BYTES_MAX = 8_192
+/** Room for `LIMITS.membersMax` members with eight long addresses each. */
+const FILE_BYTES_MAX = 4 << 20
+const OWNER_ONLY = 0o600
+
+/** @throws ClusterKeyError if the row is damaged. */
+export const readStoredMembership = async (store: Store): Promise<Membership | undefined> => {
+  const value = await store.get('meta', MEMBERSHIP_KEY)
+  if (value === undefined) return undefined
+  const decoded = decodeWith('membership', value, ROW_BYTES_MAX, (reader) => ({
+    clusterKey: reader.bytesExactly('cluster key', PUBLIC_KEY_BYTES),
+    certificate: reader.bytesExactly('certificate', CERTIFICATE_BYTES),
+    addresses: readAddresses(reader),
+  }))
+  if (!decoded.ok) throw new ClusterKeyError(`damaged membership in the store: ${decoded.message}`)
+  const members = await store.get('meta', MEMBERS_KEY)
+  try {
+    return { ...decoded.value, members: members === undefined ? [] : membersOf(parseJson(members)) }
+  } catch (error) {
+    throw new ClusterKeyError(`damaged addresses of members in the store: ${reasonOf(error)}`)
+  }
+}
+
+/** Returns undefined if the file is missing, and the reason if it is unusable. */
+export const readMembershipFile = async (path: string): Promise<Membership | { problem: string } | undefined> => {
+  try {
+    if ((await stat(path)).size > FILE_BYTES_MAX) throw new Error(`more than ${FILE_BYTES_MAX} bytes`)
+    const file = fieldsOf(parseJson(await readFile(path)))
+    if (file.format !== FORMAT) throw new Error(`expected format ${FORMAT}; a newer version may have written it`)
+    const addresses = textsOf('addresses', file.addresses)
+    if (!addresses.every(isMultiaddr)) throw new Error('invalid addresses')
+    return {
+      clusterKey: bytesOf('cluster_public_key', file.cluster_public_key, PUBLIC_KEY_BYTES),
+      certificate: bytesOf('certificate', file.certificate, CERTIFICATE_BYTES),
+      addresses,
+      members: membersOf(file.members),
+    }
+  } catch (error) {
+    return error instanceof Error && 'code' in error && error.code === 'ENOENT'
+      ? undefined
+      : { problem: reasonOf(error) }
+  }
+}
+
+/** Writes both copies, each atomically. The lock of the store keeps other processes from the file. */
+export const saveMembership = async (store: Store, path: string, membership: Membership): Promise<void> => {
+  const { clusterKey, certificate, addresses } = membership
+  const members = membership.members.slice(0, LIMITS.membersMax)
+  await store.write(
+    [
+      { kind: 'put', table: 'meta', key: MEMBERSHIP_KEY, value: encode([clusterKey, certificate, addresses]) },
+      { kind: 'put', table: 'meta', key: MEMBERS_KEY, value: utf8(JSON.stringify(members)) },
+    ],
+    { durable: true },
+  )
+  const content = {
+    format: FORMAT,
+    cluster_public_key: Buffer.from(clusterKey).toString('base64url'),
+    certificate: Buffer.from(certificate).toString('base64url'),
+    addresses,
+    members,
+  }
+  // One name for all drafts, so that crashes leave at most one.
+  const draft = `${path}.part`
+  const file = await open(draft, 'w', OWNER_ONLY)
+  try {
+    await file.writeFile(`${JSON.stringify(content, undefined, 2)}\n`)
+    await file.sync()
+  } finally {
+    await file.close()
+  }
+  await rename(draft, path)
+  await syncFolder(dirname(path))
+}
+
+const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
+const parseJson = (bytes: Uint8Array): unknown => JSON.parse(new TextDecoder().decode(bytes))
+
+const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> => {
+  if (typeof value !== 'object' || value === null) throw new Error('expected a JSON object')
+  return { ...value }
+}
+
+const bytesOf = (name: string, value: unknown, length: number): Uint8Array => {
+  const bytes = new Uint8Array(Buffer.from(typeof value === 'string' ? value : '', 'base64url'))
+  if (bytes.length !== length) throw new Error(`invalid ${name}`)
+  return bytes
+}
+
+const textsOf = (name: string, value: unknown): readonly string[] => {
+  if (Array.isArray(value) && value.length <= ADDRESSES_MAX && value.every((item) => typeof item === 'string'))
+    return value
+  throw new Error(`invalid ${name}`)
+}
+
+const membersOf = (value: unknown): readonly KnownPeer[] => {
+  if (!Array.isArray(value) || value.length > LIMITS.membersMax) throw new Error('invalid members')
+  return value.map(fieldsOf).map((member) => {
+    const id = parseNodeId(String(member.id))
+    if (id === undefined) throw new Error('invalid id of a member')
+    return { id, addresses: textsOf(`addresses of ${id}`, member.addresses) }
+  })
+}
