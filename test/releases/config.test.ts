@@ -1,6 +1,7 @@
 /** Tests that the configurations of all releases still load. The files in `config` are those that they shipped. */
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
@@ -53,6 +54,16 @@ test('deprecated settings work in flags and variables, with a warning that names
     }
     assert.ok(showConfig({}, {}).some((shown) => shown.key === key))
   }
+})
+
+test('comments need not be UTF-8, but values must', (t) => {
+  const scratch = mkdtempSync(join(tmpdir(), 'rollcall-config-'))
+  t.after(() => rmSync(scratch, { recursive: true }))
+  const config = join(scratch, 'node.toml')
+  writeFileSync(config, '# Zürich\n[log]\nlevel = "warn"\n', 'latin1')
+  assert.equal(load({ config }).config.log.level, 'warn')
+  writeFileSync(config, '[node]\nname = "Zürich"\n', 'latin1')
+  assert.throws(() => load({ config }), /is not UTF-8/)
 })
 
 test('L11: a threshold that only the first release accepted lowers the skew', () => {

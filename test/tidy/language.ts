@@ -18,7 +18,7 @@ const isProse = (path: string): boolean => isCode(path) || /\.(?:md|json|toml|ht
 export function bannedWords(files: readonly RepoFile[]): Finding[] {
   const pattern = new RegExp(`\\b(?:${BANNED.join('|')})\\b`, 'gi')
   return files
-    .filter(({ path }) => isProse(path) && path !== 'package-lock.json')
+    .filter(({ path }) => isProse(path) && path !== 'package-lock.json' && !path.startsWith('test/releases/config/'))
     .flatMap(({ path, text }) =>
       linesOf(text, pattern).map((line) => ({ path, line, message: 'use the standard term (CONTRIBUTING.md)' })),
     )

@@ -1,9 +1,9 @@
 /** Reads settings from a TOML file, the environment and flags. */
-import { readTextFile } from '@rollcall/identity/node'
-import { parse, TomlError } from 'smol-toml'
+import { TomlError } from 'smol-toml'
 import { splitKey } from './config.ts'
 import type { Setting } from './setting.ts'
 import { SETTINGS, type SettingKey } from './settings.ts'
+import { readTomlFile } from './toml-file.ts'
 import { fromText } from './values.ts'
 
 /** Unvalidated value with a description of its source. */
@@ -86,7 +86,7 @@ export const fromFile = (path: string): Gathered => {
   const source = `file ${path}`
   let document: Readonly<Record<string, unknown>>
   try {
-    document = parse(readTextFile(path))
+    document = readTomlFile(path)
   } catch (error) {
     return { given: [], problems: [fileProblem(path, error)] }
   }
