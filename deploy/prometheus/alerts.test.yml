@@ -33,6 +33,10 @@ tests:
           series: 'rollcall_peers_diverged{job="rollcall", instance="b"}',
           values: "0x33 1x3 stale _x2 0x1 2x3 0x2 1x3 0x70",
         }
+      - {
+          series: 'rollcall_cluster_members_missing{job="rollcall", instance="c"}',
+          values: "0x29 1x15 stale _x2 2x1 0x70",
+        }
       - { series: 'process_start_time_seconds{job="rollcall", instance="a"}', values: "100x29 stale _x2 2000x90" }
       - { series: 'process_start_time_seconds{job="rollcall", instance="b"}', values: "100x37 stale _x2 2500x82" }
       - {
@@ -68,6 +72,24 @@ tests:
           - { labels: '{alertname="RollcallNodeNotReady"}', value: 3 }
           - { labels: '{alertname="RollcallNodesDisconnected"}', value: 2 }
           - { labels: '{alertname="RollcallNodesDiverged"}', value: 1 }
+          - { labels: '{alertname="RollcallMembersMissing"}', value: 1 }
+
+  - name: a converged side of a split, a lag and a severe warning fire, even if Prometheus sees only this node
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_cluster_converged{job="rollcall", instance="a"}', values: "1x60" }
+      - { series: 'rollcall_cluster_members_missing{job="rollcall", instance="a"}', values: "2x60" }
+      - { series: 'rollcall_cluster_lag_seconds{job="rollcall", instance="a"}', values: "0+60x60" }
+      - { series: 'rollcall_cluster_warnings{job="rollcall", instance="a", kind="clock_differs"}', values: "1x60" }
+      - { series: 'rollcall_cluster_warnings{job="rollcall", instance="a", kind="duplicate_node"}', values: "0x60" }
+      - { series: 'rollcall_cluster_warnings{job="rollcall", instance="a", kind="inherited_data"}', values: "1x60" }
+    promql_expr_test:
+      - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="RollcallMembersMissing"}', value: 1 }
+          - { labels: '{alertname="RollcallClusterLagging"}', value: 1 }
+          - { labels: '{alertname="RollcallClusterMisconfigured", kind="clock_differs"}', value: 1 }
 
   - name: each lasting problem fires its alert
     interval: 1m

@@ -54,6 +54,36 @@ groups:
           action: Run `rollcall node status`. It names the nodes, and the dashboard lists the entities that differ.
           runbook: docs/operating.md#the-nodes-have-not-converged
 
+      - alert: RollcallMembersMissing
+        expr: rollcall_cluster_members_missing > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} gets no status from {{ $value }} members, and may lack their changes."
+          action: Run `rollcall node peers`. Start or reconnect these nodes, or remove them with `rollcall cluster remove`.
+          runbook: docs/operating.md#the-nodes-have-not-converged
+
+      - alert: RollcallClusterLagging
+        expr: rollcall_cluster_lag_seconds > 120
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} or a node that it reaches lags by {{ $value | humanizeDuration }}."
+          action: Run `rollcall node status`, and check the load of the nodes and the network between them.
+          runbook: docs/operating.md#the-nodes-have-not-converged
+
+      - alert: RollcallClusterMisconfigured
+        expr: rollcall_cluster_warnings{kind=~"duplicate_node|settings_differ|clock_differs|node_refused"} > 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}, so answers of the cluster can be wrong."
+          action: Run `rollcall node status`. Its warnings name the nodes and the remedy.
+          runbook: docs/operating.md#the-nodes-have-not-converged
+
       - alert: RollcallNodeAlmostFull
         expr: rollcall_capacity_used_ratio > 0.9
         for: 15m

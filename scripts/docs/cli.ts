@@ -22,7 +22,8 @@ const NOTES: Readonly<Record<string, string>> = {
   'audit verify': `The command downloads all links and recomputes every hash. A break that the node reports itself counts too. The result is \`ok\`,
 \`broken\` with the first broken link and the reason, or \`tail_unwitnessed\` if no other node remembers a head of the chain. In
 that case a truncated tail would go undetected. Only \`ok\` exits with 0.`,
-  doctor: `The checks are dns, tcp, tls, http, clock, websocket, hello, beat, record, status, second node and key. Each result is
+  doctor: `The checks are dns, tcp, tls, http, clock, websocket, hello, beat, record, status, second node, instances, key and cluster.
+The last fails if a member is missing, the nodes have not converged, or a warning is severe. Each result is
 \`ok\`, \`fail\` with cause and remedy, or \`skipped\`. The exit code is that of the first failure.
 
 A heartbeat would replace the session of a running process with the same key. The doctor therefore sends none if the entity is

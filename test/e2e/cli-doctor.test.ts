@@ -19,7 +19,7 @@ before(async () => {
 })
 after(() => cluster.stop())
 
-const LADDER = 'dns tcp tls http clock websocket hello beat record status second_node instances key'.split(' ')
+const LADDER = 'dns tcp tls http clock websocket hello beat record status second_node instances key cluster'.split(' ')
 
 interface Rung {
   readonly rung: string

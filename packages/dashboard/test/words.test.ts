@@ -9,6 +9,7 @@ import {
   eventText,
   explain,
   headline,
+  healthText,
   lossText,
   nodeState,
 } from '../src/app/words.ts'
@@ -34,7 +35,9 @@ const node = (change: Partial<ClusterNode>): ClusterNode => ({
 const cluster = (change: Partial<ClusterNode>, others: readonly ClusterNode[] = []): Cluster => {
   const nodes = [node({ self: true, ...change }), ...others]
   const converged = nodes.every(({ digest }) => digest === 'ab')
-  return { converged, reasons: [], node_id: 'a', nodes }
+  const missing = nodes.filter(({ state }) => state !== 'alive').map(({ node_id }) => node_id)
+  const healthy = converged && missing.length === 0
+  return { converged, missing, healthy, lag_seconds: 0, warnings: [], reasons: [], node_id: 'a', nodes }
 }
 const sentence = (state: Cluster, silent = 0): string =>
   headline(state, silent)
@@ -84,6 +87,19 @@ test('a lost node is named instead of an agreement of all nodes', () => {
   const others = [node({ name: 'node-b', state: 'suspect' }), node({ name: 'node-c' })]
   assert.equal(comparisonTitle(cluster({}, others)), 'node-b does not answer. The others have the same data.')
   assert.equal(sentence(cluster({}, others)), '212 agents are alive. node-b does not answer.')
+})
+
+test('a converged cluster is not shown as healthy with an unlisted missing member or a severe warning', () => {
+  const cases = [
+    [{ ...cluster({}), healthy: false, missing: ['12D3KooWabcdef'] }, 'node …abcdef does not answer.'],
+    [{ ...cluster({}, [node({ name: 'node-b' })]), healthy: false }, 'The cluster needs attention.'],
+  ] as const
+  for (const [state, text] of cases) {
+    assert.deepEqual(
+      [comparisonTitle(state), healthText(state), sentence(state)],
+      [text, text, `212 agents are alive. ${text}`],
+    )
+  }
 })
 
 test('edge nodes are not compared with the others, because they hold only some agents', () => {

@@ -1,5 +1,6 @@
 import type { ClusterNode } from '@rollcall/client'
 import type { Command } from 'commander'
+import { healthLines } from '../cluster-health.ts'
 import type { Context } from '../context.ts'
 import { EXIT } from '../failure.ts'
 import { statusStyle } from '../output/style.ts'
@@ -11,14 +12,19 @@ import { countsOf, textOf } from './node-status.ts'
 export const nodePeers = (command: Command) => {
   command.description('list the nodes of the cluster from the view of one node')
   return async (context: Context): Promise<number> => {
-    const { nodes } = await context.progress('fetching the list of nodes', context.client().cluster())
+    const cluster = await context.progress('fetching the list of nodes', context.client().cluster())
+    const { nodes } = cluster
+    const hasProblems = !cluster.healthy || cluster.warnings.length > 0
     context.result({
       json: nodes,
       quiet: nodes.map(({ name }) => name),
-      human: table(
-        ['NODE', 'STATE', 'READY', 'LAST SEEN', 'ROUND TRIP', 'CLOCK', 'ACTIVE', 'URL', 'ID'],
-        nodes.map((node) => row(context, node)),
-      ),
+      human: [
+        ...table(
+          ['NODE', 'STATE', 'READY', 'LAST SEEN', 'ROUND TRIP', 'CLOCK', 'ACTIVE', 'URL', 'ID'],
+          nodes.map((node) => row(context, node)),
+        ),
+        ...(hasProblems ? healthLines(context, cluster) : []),
+      ],
     })
     return EXIT.ok
   }

@@ -1,6 +1,7 @@
-import type { Cluster, ClusterNode } from '@rollcall/client'
+import type { ClusterNode } from '@rollcall/client'
 import type { Command } from 'commander'
 import { printAnswer, type WatchOptions, withWatchOption } from '../answer.ts'
+import { type ClusterStatus, healthLines, healthWord } from '../cluster-health.ts'
 import type { Context } from '../context.ts'
 import { EXIT } from '../failure.ts'
 import { statusStyle } from '../output/style.ts'
@@ -18,7 +19,7 @@ export const nodeStatus = (command: Command) => {
       return {
         exit: EXIT.ok,
         json: { ...cluster, self: self ?? null },
-        quiet: [cluster.converged ? 'converged' : 'diverged'],
+        quiet: [healthWord(cluster)],
         human: [...(self === undefined ? [] : nodeFacts(self, problem)), ...clusterLines(context, cluster)],
       }
     })
@@ -43,7 +44,8 @@ const nodeFacts = (node: ClusterNode, problem: unknown): readonly string[] => {
   ])
 }
 
-const clusterLines = (context: Context, { converged, reasons, nodes }: Cluster): readonly string[] => {
+const clusterLines = (context: Context, cluster: ClusterStatus): readonly string[] => {
+  const { nodes, lag_seconds: lagSeconds } = cluster
   const { style } = context
   const states = ['alive', 'suspect', 'dead'].map((state) => {
     const names = nodes.filter((node) => node.self !== true && node.state === state)
@@ -51,9 +53,11 @@ const clusterLines = (context: Context, { converged, reasons, nodes }: Cluster):
   })
   const peers = states.filter((part) => part !== undefined).join(', ') || 'none'
   return [
-    ...facts([['peers   ', peers]]),
-    converged ? style.green('converged: all connected nodes reported the same entries') : style.red('not converged'),
-    ...reasons.map((reason) => `  ${reason}`),
+    ...facts([
+      ['peers   ', peers],
+      ['lag', lagSeconds === null ? undefined : `${lagSeconds.toFixed(1)} s`],
+    ]),
+    ...healthLines(context, cluster),
   ]
 }
 

@@ -16,6 +16,7 @@ export const CHECKS = [
   'second_node',
   'instances',
   'key',
+  'cluster',
 ] as const
 export type CheckName = (typeof CHECKS)[number]
 

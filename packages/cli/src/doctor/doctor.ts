@@ -8,8 +8,10 @@
 import { type ClusterNode, type Entity, RollcallError, type SessionEntity, sessionEntity } from '@rollcall/client'
 import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf, entityTypeOf } from '@rollcall/protocol'
+import type { ClusterStatus } from '../cluster-health.ts'
 import type { Context } from '../context.ts'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
+import { checkCluster, LIVENESS_WARNINGS, withMissing, withWarnings } from './cluster.ts'
 import { checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'
 import { checkBeat, checkHello } from './heartbeat.ts'
 import { checkClock, checkHealth, type DateHeader } from './http.ts'
@@ -19,6 +21,9 @@ import type { Session } from './session.ts'
 import { checkUpgrade } from './upgrade.ts'
 
 const REJECTION_TIMEOUT_MS = 2_000
+/** Nodes learn that they agree with the next status, which takes up to 5 s. */
+const CONVERGENCE_TIMEOUT_MS = 10_000
+const POLL_MS = 200
 
 export interface Target {
   readonly registry: string
@@ -53,15 +58,20 @@ export class Doctor {
       { name: 'tcp', requires: ['dns'], run: () => checkPort(endpoint) },
       { name: 'tls', requires: ['tcp'], run: () => checkCertificate(endpoint) },
       { name: 'http', requires: ['tls'], run: () => this.#http() },
-      { name: 'clock', requires: ['tls'], run: () => checkClock(this.#target.registry, this.#date, this.#nowMs) },
+      { name: 'clock', requires: ['tls'], run: () => this.#clock() },
       { name: 'websocket', requires: ['tls'], run: () => this.#upgrade() },
       { name: 'hello', requires: ['websocket'], run: () => this.#hello() },
-      { name: 'beat', requires: ['hello'], run: () => this.#beat() },
+      { name: 'beat', requires: ['hello'], run: async () => this.#explained(await this.#beat(), ['clock_differs']) },
       { name: 'record', requires: ['tls'], run: () => this.#record() },
       { name: 'status', requires: ['record'], run: () => this.#status() },
-      { name: 'second_node', requires: ['status'], run: () => this.#secondNode() },
+      {
+        name: 'second_node',
+        requires: ['status'],
+        run: async () => this.#explained(await this.#secondNode(), LIVENESS_WARNINGS),
+      },
       { name: 'instances', requires: ['record'], run: () => this.#instances() },
       { name: 'key', requires: ['record'], run: async () => this.#key() },
+      { name: 'cluster', requires: ['http'], run: () => this.#health() },
     ]
   }
 
@@ -85,6 +95,10 @@ export class Doctor {
     const { finding, date } = await checkHealth(this.#target.registry, this.#nowMs)
     this.#date = date
     return finding
+  }
+
+  async #clock(): Promise<Finding> {
+    return this.#explained(await checkClock(this.#target.registry, this.#date, this.#nowMs), ['clock_differs'])
   }
 
   async #upgrade(): Promise<Finding> {
@@ -134,7 +148,11 @@ export class Doctor {
   async #status(): Promise<Finding> {
     const entity = this.#known()
     if (entity.status === 'inactive') this.#rejection ??= await this.#lastRejection(entity.entity_id as EntityId)
-    return checkStatus(entity, this.#rejection)
+    const finding = checkStatus(entity, this.#rejection)
+    if (finding.result !== 'fail' || this.#rejection?.error === 'signature_invalid') return finding
+    const cluster = await this.#cluster()
+    if (cluster instanceof RollcallError) return finding
+    return withMissing(withWarnings(finding, cluster, LIVENESS_WARNINGS), cluster)
   }
 
   async #secondNode(): Promise<Finding> {
@@ -158,14 +176,34 @@ export class Doctor {
     )
   }
 
+  async #health(): Promise<Finding> {
+    const untilMs = performance.now() + CONVERGENCE_TIMEOUT_MS
+    for (;;) {
+      const cluster = await this.#cluster()
+      if (cluster instanceof RollcallError) return ofError(cluster)
+      if (cluster.converged || !cluster.whole || performance.now() > untilMs) return checkCluster(cluster)
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+    }
+  }
+
+  async #explained(finding: Finding, kinds: readonly string[]): Promise<Finding> {
+    if (finding.result !== 'fail') return finding
+    const cluster = await this.#cluster()
+    return cluster instanceof RollcallError ? finding : withWarnings(finding, cluster, kinds)
+  }
+
   /** Returns the nodes that can be queried. */
   async #nodes(): Promise<readonly ClusterNode[] | RollcallError> {
-    const { registry } = this.#target
+    const cluster = await this.#cluster()
+    if (cluster instanceof RollcallError) return cluster
+    return cluster.nodes
+      .map((node) => (node.self === true ? { ...node, url: this.#target.registry } : node))
+      .filter(({ url, state }) => url !== '' && state !== 'dead')
+  }
+
+  async #cluster(): Promise<ClusterStatus | RollcallError> {
     try {
-      const { nodes } = await this.#context.clientOf([registry]).cluster()
-      return nodes
-        .map((node) => (node.self === true ? { ...node, url: registry } : node))
-        .filter(({ url, state }) => url !== '' && state !== 'dead')
+      return await this.#context.clientOf([this.#target.registry]).cluster()
     } catch (error) {
       if (error instanceof RollcallError) return error
       throw error

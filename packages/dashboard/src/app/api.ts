@@ -65,6 +65,11 @@ export interface ClusterNode {
 export interface Cluster {
   readonly converged: boolean
   readonly reasons: readonly string[]
+  readonly lag_seconds: number
+  /** Ids of the members from which no status arrives. */
+  readonly missing: readonly string[]
+  readonly healthy: boolean
+  readonly warnings: readonly { readonly kind: string; readonly text: string }[]
   readonly node_id: string
   readonly nodes: readonly ClusterNode[]
 }

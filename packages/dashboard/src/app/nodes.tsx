@@ -11,7 +11,7 @@ export const Nodes = () => {
   const { cluster } = live
   const nowMs = useNow()
   if (cluster === undefined) return <main>{live.isConnected ? <h1>Loading…</h1> : <Unreachable />}</main>
-  const { nodes, reasons } = cluster
+  const { nodes, reasons, warnings, lag_seconds: lagSeconds } = cluster
   return (
     <main class="single">
       <h1 aria-live="polite">{comparisonTitle(cluster)}</h1>
@@ -27,7 +27,7 @@ export const Nodes = () => {
               A node that is full takes no further agents. Raise its setting “limits.entities”, or give it more memory.
             </li>
           ) : null}
-          {reasons.map((reason) => (
+          {[...warnings.map(({ text }) => text), ...reasons].map((reason) => (
             <li key={reason}>{reason}</li>
           ))}
         </ul>
@@ -60,7 +60,8 @@ export const Nodes = () => {
         </div>
         <p class="quiet">
           “Connected” counts the agents that send their heartbeats to a node. “Content” is a digest of everything that a
-          node holds: nodes with the same digest give the same answers.
+          node holds: nodes with the same digest give the same answers. The reachable nodes lag by at most{' '}
+          {lagSeconds.toFixed(1)} s.
         </p>
         {nodes.length === 1 ? null : <Differences live={live} cluster={cluster} nowMs={nowMs} />}
         <Audit cluster={cluster} />

@@ -8,6 +8,7 @@ import {
   ago,
   explain,
   headline,
+  healthText,
   isJoining,
   isUnresponsive,
   lossText,
@@ -172,14 +173,18 @@ const Empty = () => (
 
 const Nodes = ({ live: { cluster }, nowMs }: { live: Live; nowMs: number }) => {
   if (cluster === undefined) return null
-  const isWhole = !cluster.nodes.some(isUnresponsive)
   return (
     <Section title="Nodes">
-      {cluster.nodes.length > 1 ? (
-        <Link href="/nodes" class={cluster.converged ? 'agree' : 'agree not'}>
-          {cluster.converged ? `All ${isWhole ? '' : 'other '}nodes are in sync` : cluster.reasons[0]}
+      {cluster.nodes.length > 1 || !cluster.healthy ? (
+        <Link href="/nodes" class={cluster.healthy ? 'agree' : 'agree not'}>
+          {healthText(cluster)}
         </Link>
       ) : null}
+      {cluster.warnings.map(({ text }) => (
+        <Link key={text} href="/nodes" class="agree not">
+          {text}
+        </Link>
+      ))}
       {cluster.nodes.map((node) => (
         <div key={node.node_id} class={`node ${nodeTone(node)}`}>
           <span class="dot" />

@@ -88,12 +88,25 @@ export const lossText = (node: ClusterNode): string => {
 
 const allOf = ({ length }: Cluster['nodes']): string => (length === 2 ? 'Both nodes' : `All ${length} nodes`)
 
-const agreement = ({ converged, nodes }: Cluster): readonly Phrase[] => {
-  const lost = nodes.filter(isUnresponsive)
-  if (lost.length > 0) {
-    const names = lost.map((node) => nodeName(node)).join(', ')
-    return [{ text: `${names} ${lost.length === 1 ? 'does' : 'do'} not answer.`, tone: 'gone' }]
-  }
+const NEEDS_ATTENTION = 'The cluster needs attention.'
+
+/** Names the missing members, also those that are not in the list of nodes. */
+const missingText = ({ missing, nodes }: Cluster): string => {
+  const names = missing.map((id) => nodeName(nodes.find(({ node_id }) => node_id === id) ?? { name: '', node_id: id }))
+  return `${names.join(', ')} ${names.length === 1 ? 'does' : 'do'} not answer.`
+}
+
+/** Describes the health of the cluster above the list of its nodes. */
+export const healthText = (cluster: Cluster): string => {
+  if (cluster.healthy) return 'All nodes are in sync'
+  if (cluster.missing.length > 0) return missingText(cluster)
+  return cluster.converged ? NEEDS_ATTENTION : (cluster.reasons[0] ?? 'The nodes are catching up with each other.')
+}
+
+const agreement = (cluster: Cluster): readonly Phrase[] => {
+  const { converged, healthy, missing, nodes } = cluster
+  if (missing.length > 0) return [{ text: missingText(cluster), tone: 'gone' }]
+  if (converged && !healthy) return [{ text: NEEDS_ATTENTION, tone: 'gone' }]
   if (nodes.length === 1) return [{ text: 'One node.' }]
   const full = nodes.filter((node) => node.full).map(nodeName)
   if (full.length > 0)
@@ -105,16 +118,17 @@ const agreement = ({ converged, nodes }: Cluster): readonly Phrase[] => {
 
 /** Answers in one line whether the nodes have the same data. Edge nodes hold only the agents that are connected to them. */
 export const comparisonTitle = (cluster: Cluster): string => {
-  const { converged } = cluster
+  const { converged, healthy, missing } = cluster
   const nodes = cluster.nodes.filter(({ mode }) => mode === 'full')
-  const lost = nodes.filter(isUnresponsive)
-  const [only] = lost
   if (isJoining(cluster)) return JOINING
+  if (missing.length > 0) {
+    const others = nodes.filter(({ node_id }) => !missing.includes(node_id))
+    const verdict = converged ? ' The others have the same data.' : ' The others do not have the same data yet.'
+    return missingText(cluster) + (others.length > 1 ? verdict : '')
+  }
+  if (converged && !healthy) return NEEDS_ATTENTION
   if (nodes.length === 1) return 'One node holds all agents.'
-  if (!converged) return 'The nodes do not have the same data yet.'
-  if (only === undefined) return `${allOf(nodes)} have the same data.`
-  const subject = lost.length === 1 ? `${nodeName(only)} does` : `${lost.length} nodes do`
-  return `${subject} not answer.${nodes.length - lost.length > 1 ? ' The others have the same data.' : ''}`
+  return converged ? `${allOf(nodes)} have the same data.` : 'The nodes do not have the same data yet.'
 }
 
 export const nodeName = ({ name, node_id }: Pick<ClusterNode, 'name' | 'node_id'>): string =>

@@ -1,0 +1,37 @@
+/** Checks the cluster, and keeps other checks from blaming the agent for a fault of the nodes. */
+import { type ClusterStatus, missingText } from '../cluster-health.ts'
+import { EXIT } from '../failure.ts'
+import { type Finding, failed, passed } from './checks.ts'
+
+/** Warnings under which a node can show an agent as inactive that sends its heartbeats correctly. */
+export const LIVENESS_WARNINGS: readonly string[] = ['settings_differ', 'clock_differs', 'duplicate_node']
+
+const REPAIR = 'Repair the cluster first: rollcall node status shows its state. The agent may be working correctly.'
+
+export const checkCluster = (cluster: ClusterStatus): Finding => {
+  const { converged, whole, healthy, reasons, nodes } = cluster
+  const warnings = cluster.warnings.map(({ text }) => text)
+  if (healthy) {
+    const state = nodes.length === 1 ? 'one node' : `all ${nodes.length} nodes agree`
+    return passed([state, ...warnings].join('; '))
+  }
+  const causes = [
+    ...(whole ? [] : [missingText(cluster)]),
+    ...warnings,
+    ...(converged ? [] : ['the nodes have not converged', ...reasons]),
+  ]
+  return failed(causes.join('; '), REPAIR, EXIT.failed)
+}
+
+/** Replaces the remedy of a failure if the cluster has a warning of one of these kinds. */
+export const withWarnings = (finding: Finding, { warnings }: ClusterStatus, kinds: readonly string[]): Finding => {
+  const texts = warnings.filter(({ kind }) => kinds.includes(kind)).map(({ text }) => text)
+  if (finding.result !== 'fail' || texts.length === 0) return finding
+  return { ...finding, cause: `${finding.cause}; the nodes are at fault: ${texts.join(' ')}`, remedy: REPAIR }
+}
+
+/** Adds to a failure that the heartbeats may arrive on the other side of a split. */
+export const withMissing = (finding: Finding, cluster: ClusterStatus): Finding =>
+  finding.result !== 'fail' || cluster.whole
+    ? finding
+    : { ...finding, cause: `${finding.cause}; ${missingText(cluster)}` }
