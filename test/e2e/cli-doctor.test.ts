@@ -241,7 +241,8 @@ test('a server that is not a registry is reported, and checks of an entity are s
       assert.match(of('http').cause ?? '', /is not a rollcall node/)
     })
     const alone = await runDoctor(desk, '--registry', cluster.node(0).url)
-    assert.deepEqual([alone.code, alone.results], [0, { ...above('hello'), dns: 'skipped', tls: 'skipped' }])
+    const { cluster: _checked, ...ofEntity } = above('hello')
+    assert.deepEqual([alone.code, alone.results], [0, { ...ofEntity, dns: 'skipped', tls: 'skipped' }])
     assert.match(alone.of('hello').cause ?? '', /no entity to check/)
   }))
 
