@@ -39,7 +39,7 @@ export function isTestFile(path: string): boolean {
 /** Returns the pass of a test file. */
 export function kindOf(path: string): (typeof passes)[number]['kind'] {
   if (path.startsWith('test/zynd/')) return 'zynd'
-  return /^test\/(e2e|browser|clients|deploy)\//.test(path) ? 'e2e' : 'test'
+  return /^test\/(e2e|browser|clients|deploy|nemesis|releases)\//.test(path) ? 'e2e' : 'test'
 }
 
 /** Runs a Node program and resolves with its exit code. Forwards SIGINT and SIGTERM to it, then exits. */

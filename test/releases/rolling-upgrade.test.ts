@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { promisify } from 'node:util'
+import { HeartbeatSession } from '@rollcall/client'
+import { nodeWebSocket } from '@rollcall/client/node'
+import { repoRoot } from '../../scripts/repo.ts'
+import { areEqual } from '../e2e/support/cluster-view.ts'
+import { agentsNamed, listed } from '../e2e/support/many-agents.ts'
+import { metricsOf, metricsText } from '../e2e/support/metrics.ts'
+import { FAST, NodeProcess } from '../e2e/support/node-process.ts'
+import { until } from '../e2e/support/wait.ts'
+import { Witness } from '../e2e/support/witness.ts'
+import { call } from '../e2e/support/zynd-agent.ts'
+import { buildRelease } from './build-release.ts'
+import { SteadyWriter } from './steady-writer.ts'
+
+const RELEASE = 'b0feae96'
+/** More heartbeats than a lease lasts with the settings `FAST`. A node that ignored those of the other version would show it. */
+const BEATS_PER_STAGE = 15
+
+const folder = mkdtempSync(join(tmpdir(), 'rollcall-upgrade-'))
+const nodes: NodeProcess[] = []
+const sessions: HeartbeatSession[] = []
+/** Agents that beat, with the time from which every node showed them as active. */
+const activeSinceMs = new Map<string, number>()
+const beats = new Map<string, number>()
+
+after(async () => {
+  await Promise.all(sessions.map((session) => session.stop({ goodbye: false })))
+  await Promise.allSettled(nodes.map((node) => node.kill()))
+  rmSync(folder, { recursive: true, force: true })
+})
+
+/** Each node runs a link, so that an upgrade changes nothing but the program. */
+const install = (name: string, program: string): string => {
+  const link = join(folder, `${name}.js`)
+  rmSync(link, { force: true })
+  symlinkSync(program, link)
+  return link
+}
+
+const startCluster = async (program: string): Promise<void> => {
+  const start = async (name: string, environment: NodeJS.ProcessEnv): Promise<NodeProcess> => {
+    const dataDir = join(folder, name)
+    const node = new NodeProcess({
+      name,
+      dataDir,
+      settings: FAST,
+      join: [],
+      environment,
+      program: install(name, program),
+    })
+    nodes.push(node)
+    await (await node.start()).ready()
+    return node
+  }
+  const founder = await start('node-a', {})
+  const invite = [
+    program,
+    'cluster',
+    'invite',
+    '--data',
+    founder.dataDir,
+    '--address',
+    founder.mesh.replace(/\/p2p\/.*/, ''),
+  ]
+  await Promise.all(
+    ['node-b', 'node-c'].map(async (name) => {
+      const { stdout } = await promisify(execFile)(process.execPath, invite)
+      await start(name, { ROLLCALL_JOIN: stdout.trim() })
+    }),
+  )
+}
+
+const notActiveAt = async (node: NodeProcess, ids: Iterable<string>): Promise<string[]> => {
+  const entities = await listed(node.url)
+  return [...ids].filter((id) => entities.get(id)?.status !== 'active')
+}
+
+/** Starts agents whose heartbeats go to `home` as long as it runs. */
+const startAgents = async (home: NodeProcess): Promise<void> => {
+  const entities = agentsNamed(`beating-${sessions.length}-${home.name}`, 3)
+  for (const agent of entities) assert.equal((await agent.register(home.url)).status, 201)
+  const registries = [...new Set([home.url, ...nodes.map(({ url }) => url)])]
+  const session = new HeartbeatSession({ registries, entities, WebSocket: nodeWebSocket })
+  sessions.push(session)
+  session.on('acked', ({ entityId }) => beats.set(entityId, (beats.get(entityId) ?? 0) + 1))
+  session.start()
+  const ids = entities.map(({ id }) => id)
+  for (const node of nodes) {
+    await until(30_000, `new agents active at ${node.name}`, async () => (await notActiveAt(node, ids)).length === 0)
+  }
+  for (const id of ids) activeSinceMs.set(id, Date.now())
+}
+
+const outlastLeases = async (): Promise<void> => {
+  beats.clear()
+  await until(60_000, 'heartbeats of all agents', async () =>
+    [...activeSinceMs.keys()].every((id) => (beats.get(id) ?? 0) >= BEATS_PER_STAGE),
+  )
+}
+
+/** A second transition to active also counts: it reveals an agent that a restart loaded as inactive. */
+const assertUndisturbed = async (node: NodeProcess): Promise<void> => {
+  const { body } = await call(`${node.url}/v1/history?type=active,inactive&limit=1000`)
+  assert.ok(Array.isArray(body.transitions), JSON.stringify(body))
+  const changes = body.transitions.filter(
+    ({ type, at, entity_id }) => type === 'inactive' || Date.parse(at) > (activeSinceMs.get(entity_id) ?? 0),
+  )
+  assert.deepEqual(changes, [], `history of ${node.name}`)
+  const metrics = await metricsOf(node.url)
+  const received = (outcome: string): number =>
+    metrics.get(`rollcall_gossip_messages_total{direction="in",outcome="${outcome}"}`) ?? 0
+  assert.ok(received('accept') > 0, `${node.name} accepted gossip`)
+  assert.equal(received('reject'), 0, `gossip messages that ${node.name} rejected`)
+  assert.deepEqual(node.faults, [], `log of ${node.name}`)
+}
+
+const isUpgraded = async ({ url }: NodeProcess): Promise<boolean> =>
+  (await metricsText(url)).includes('rollcall_cluster_healthy')
+
+test('three nodes of the last release are upgraded one by one, and no agent is inactive for a moment', async (t) => {
+  await startCluster(await buildRelease(RELEASE, join(folder, 'release')))
+  const urls = nodes.map(({ url }) => url)
+  const witness = new Witness(nodes)
+  t.after(() => witness.stop())
+  await Promise.all(nodes.map(startAgents))
+  const writer = new SteadyWriter(urls)
+  t.after(() => writer.stop())
+
+  for (const node of nodes) {
+    const acknowledged = writer.acknowledged
+    assert.equal(await isUpgraded(node), false)
+    await assertUndisturbed(node)
+    assert.equal(await node.kill('SIGTERM'), 0)
+    install(node.name, join(repoRoot, 'packages/cli/bin/rollcall.js'))
+    await (await node.start()).ready()
+    assert.deepEqual(await notActiveAt(node, activeSinceMs.keys()), [], `not active at the upgraded ${node.name}`)
+    assert.equal(await isUpgraded(node), true)
+    await startAgents(node)
+    await outlastLeases()
+    assert.ok(writer.acknowledged > acknowledged, 'writes were acknowledged during the stage')
+  }
+
+  await writer.stop()
+  assert.deepEqual(writer.failures, [])
+  await until(60_000, 'equal digests', () => areEqual(urls))
+  for (const node of nodes) {
+    await assertUndisturbed(node)
+    const written = [...(await listed(node.url))].filter(([id]) => !activeSinceMs.has(id))
+    assert.deepEqual(new Map(written.map(([id, { summary }]) => [id, summary])), writer.summaries, node.name)
+  }
+  witness.neverInactive(activeSinceMs.keys())
+  const witnessed = new Set(
+    witness.of(activeSinceMs.keys(), 'active').map(({ node, entityId }) => `${node} ${entityId}`),
+  )
+  assert.equal(witnessed.size, nodes.length * activeSinceMs.size, 'the events of every node show every agent')
+})

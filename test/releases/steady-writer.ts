@@ -1,0 +1,56 @@
+/** Registers, updates and deregisters agents at all nodes in turn, and remembers what was acknowledged. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { RollcallClient } from '@rollcall/client'
+import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+
+const PAUSE_MS = 150
+
+export class SteadyWriter {
+  /** Summary of each agent that is registered. */
+  readonly summaries = new Map<string, string>()
+  readonly failures: string[] = []
+  acknowledged = 0
+  readonly #urls: readonly string[]
+  readonly #done: Promise<void>
+  #isStopped = false
+
+  constructor(urls: readonly string[]) {
+    this.#urls = urls
+    this.#done = this.#run()
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true
+    return this.#done
+  }
+
+  async #run(): Promise<void> {
+    for (let number = 0; !this.#isStopped; number++) {
+      await this.#life(number).catch((error) => this.failures.push(`written-${number}: ${error}`))
+    }
+  }
+
+  /** Each write of an agent goes to another node first, so nodes of both versions change the same record. */
+  async #life(number: number): Promise<void> {
+    const { id, name, signer } = new ZyndAgent(`written-${number}`)
+    const write = async (
+      step: number,
+      summary: string | undefined,
+      send: (client: RollcallClient) => Promise<unknown>,
+    ) => {
+      const first = (number + step) % this.#urls.length
+      await send(
+        new RollcallClient({ registries: [...this.#urls.slice(first), ...this.#urls.slice(0, first)], signer }),
+      )
+      this.acknowledged++
+      if (summary === undefined) this.summaries.delete(id)
+      else this.summaries.set(id, summary)
+      await pause(PAUSE_MS)
+    }
+    await write(0, 'first', (client) =>
+      client.register({ name, entity_url: 'http://127.0.0.1:5000', summary: 'first' }),
+    )
+    if (number % 4 > 0) await write(1, 'second', (client) => client.update(id, { summary: 'second' }))
+    if (number % 4 > 2) await write(2, undefined, (client) => client.deregister(id))
+  }
+}
