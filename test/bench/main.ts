@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util'
 import { beats } from './beats.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
 import { bloom } from './bloom.ts'
+import { churn } from './churn.ts'
 import { dashboard } from './dashboard.ts'
 import { healing } from './heal.ts'
 import { healInjected } from './heal-injected.ts'
@@ -54,6 +55,7 @@ const BENCHES: readonly Bench[] = [
   lists,
   dashboard,
   soak,
+  churn,
   sim,
 ]
 
