@@ -37,6 +37,9 @@ jobs:
       CHROMIUM: /usr/bin/google-chrome
     steps:
       - uses: actions/checkout@v6
+        with:
+          # Tests build earlier releases from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
           node-version: ${{ matrix.node }}
@@ -44,6 +47,20 @@ jobs:
       # Fails when a dependency does not support this version of Node.
       - run: npm ci --engine-strict
       - run: npm test
+
+  # Network namespaces need root, so `npm test` above skips this run.
+  faults:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: sudo apt-get update && sudo apt-get install -y iproute2 nftables
+      - run: npm ci
+      - run: sudo env "PATH=$PATH" npm run nemesis
 
   container:
     runs-on: ubuntu-latest
