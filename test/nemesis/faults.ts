@@ -23,10 +23,8 @@ export interface Scene {
   readonly hold: (...seconds: number[]) => Promise<void>
 }
 
-const separate = (left: readonly Node[], right: readonly Node[]): void => {
-  for (const node of left) drop(node, right)
-  for (const node of right) drop(node, left)
-}
+const separate = (left: readonly Node[], right: readonly Node[]): Promise<unknown> =>
+  Promise.all([drop(left, right), drop(right, left)])
 
 const killAndStart = async ({ recorder, hold }: Scene, victims: readonly Node[], seconds: number[]): Promise<void> => {
   await Promise.all(victims.map((node) => node.kill()))
@@ -62,22 +60,22 @@ export const FAULTS: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
     await hold(10, 40, 60)
     victim.signal('SIGCONT')
   },
-  halves({ order, hold }) {
-    separate(order.slice(0, 2), order.slice(2))
-    return hold(20, 45, 60)
+  async halves({ order, hold }) {
+    await separate(order.slice(0, 2), order.slice(2))
+    await hold(20, 45, 60)
   },
   /** Only the node in the middle reaches both sides. */
-  bridge({ order, hold }) {
-    separate(order.slice(0, 2), order.slice(3))
-    return hold(20, 45)
+  async bridge({ order, hold }) {
+    await separate(order.slice(0, 2), order.slice(3))
+    await hold(20, 45)
   },
-  'one-way'({ victim, order, hold }) {
-    drop(victim, order.slice(1))
-    return hold(20, 45)
+  async 'one-way'({ victim, order, hold }) {
+    await drop([victim], order.slice(1))
+    await hold(20, 45)
   },
-  loss({ order, hold }) {
-    for (const node of order) drop(node, order, 20)
-    return hold(20, 45)
+  async loss({ order, hold }) {
+    await drop(order, order, 20)
+    await hold(20, 45)
   },
   async restore(scene) {
     const { victim, random } = scene

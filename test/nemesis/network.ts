@@ -1,5 +1,6 @@
 /** Hosts on a bridge, each a network namespace with a packet filter. Nothing in it has a route to the outside. */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFile, execFileSync, spawnSync } from 'node:child_process'
+import { promisify } from 'node:util'
 
 export interface Host {
   readonly name: string
@@ -51,14 +52,15 @@ export const createHosts = (count: number): Host[] => {
   })
 }
 
-const nft = (host: Host, script: string): void =>
-  void execFileSync('ip', ['netns', 'exec', host.name, 'nft', '-f', '-'], { input: `${script}\n` })
-
-/** Makes `host` drop this share of the packets from `senders`. */
-export const drop = (host: Host, senders: readonly Host[], percent = 100): void => {
-  const from = `ip saddr { ${senders.map((sender) => sender.ip).join(', ')} }`
-  const share = percent < 100 ? `numgen random mod 100 < ${percent}` : ''
-  nft(host, `${EMPTY_FILTER}\nadd rule inet faults input ${from} ${share} drop`)
+const nft = async (host: Host, script: string): Promise<void> => {
+  await promisify(execFile)('ip', ['netns', 'exec', host.name, 'nft', script])
 }
 
-export const dropNothing = (host: Host): void => nft(host, 'flush ruleset')
+/** Makes each of `hosts` drop this share of the packets from `senders`. */
+export const drop = async (hosts: readonly Host[], senders: readonly Host[], percent = 100): Promise<void> => {
+  const from = `ip saddr { ${senders.map((sender) => sender.ip).join(', ')} }`
+  const share = percent < 100 ? `numgen random mod 100 < ${percent}` : ''
+  await Promise.all(hosts.map((host) => nft(host, `${EMPTY_FILTER}; add rule inet faults input ${from} ${share} drop`)))
+}
+
+export const dropNothing = (host: Host): Promise<void> => nft(host, 'flush ruleset')

@@ -4,13 +4,13 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { until } from '../e2e/support/wait.ts'
 import { nowMs, type Recorder } from './history.ts'
 import type { Host } from './network.ts'
 
-const ROLLCALL = fileURLToPath(new URL('../../packages/cli/bin/rollcall.js', import.meta.url))
+const POLL_MS = 150
 const ADMIN_TOKEN = 'rca_only-for-nodes-under-faults'
 
 /** The retention is shorter than most faults, so nodes purge while others are away. Gossip and sync keep their defaults. */
@@ -32,15 +32,17 @@ export class Node implements Host {
   readonly url: string
   readonly dataDir: string
   readonly backups: Backup[] = []
+  readonly #program: string
   readonly #folder: string
   readonly #recorder: Recorder
   #child: ChildProcess | undefined
 
-  constructor(host: Host, folder: string, recorder: Recorder) {
+  constructor(host: Host, program: string, folder: string, recorder: Recorder) {
     this.name = host.name
     this.ip = host.ip
     this.url = `http://${host.ip}:8081`
     this.dataDir = join(folder, host.name)
+    this.#program = program
     this.#folder = folder
     this.#recorder = recorder
     const sha256 = createHash('sha256').update(ADMIN_TOKEN).digest('hex')
@@ -59,10 +61,14 @@ export class Node implements Host {
       options.push('--set', setting)
     }
     const log = openSync(`${this.dataDir}.log`, 'a')
-    const child = spawn('ip', ['netns', 'exec', this.name, process.execPath, ROLLCALL, 'node', 'start', ...options], {
-      stdio: ['ignore', log, log],
-      env: { ...process.env, ...(invitation === undefined ? {} : { ROLLCALL_JOIN: invitation }) },
-    })
+    const child = spawn(
+      'ip',
+      ['netns', 'exec', this.name, process.execPath, this.#program, 'node', 'start', ...options],
+      {
+        stdio: ['ignore', log, log],
+        env: { ...process.env, ...(invitation === undefined ? {} : { ROLLCALL_JOIN: invitation }) },
+      },
+    )
     closeSync(log)
     this.#child = child
     child.once('exit', (code, signal) => {
@@ -74,11 +80,10 @@ export class Node implements Host {
 
   /** Waits until `path` answers with success, or until the process has crashed. */
   async answers(path: '/health' | '/ready'): Promise<void> {
-    await until(
-      90_000,
-      `${path} of ${this.name}`,
-      async () => !this.isRunning || (await fetch(this.url + path, { signal: AbortSignal.timeout(5_000) })).ok,
-    )
+    await until(90_000, `${path} of ${this.name}`, async () => {
+      await pause(POLL_MS)
+      return !this.isRunning || (await fetch(this.url + path, { signal: AbortSignal.timeout(5_000) })).ok
+    })
   }
 
   async kill(): Promise<void> {
@@ -95,7 +100,7 @@ export class Node implements Host {
 
   /** Runs the command on the data directory of this node, and returns its output. */
   async command(...args: string[]): Promise<string> {
-    const all = [ROLLCALL, ...args, '--data', this.dataDir]
+    const all = [this.#program, ...args, '--data', this.dataDir]
     const env = { ...process.env, ROLLCALL_REGISTRY_URL: this.url }
     return (await promisify(execFile)(process.execPath, all, { env, timeout: 120_000 })).stdout.trim()
   }

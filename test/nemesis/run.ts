@@ -1,9 +1,13 @@
 /** One run: five nodes, a workload, rounds of all faults, and the last readings. */
 import assert from 'node:assert/strict'
+import { mkdirSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { HeartbeatSession } from '@rollcall/client'
 import { nodeWebSocket } from '@rollcall/client/node'
 import { SeededRandom } from '@rollcall/testkit'
+import { stageProgram } from '../../scripts/pack/program.ts'
+import { repoRoot } from '../../scripts/repo.ts'
 import { agentsNamed } from '../e2e/support/many-agents.ts'
 import { stretched, until } from '../e2e/support/wait.ts'
 import { differences } from './checkers.ts'
@@ -31,9 +35,18 @@ const WARM_UP_MS = 3_000
 /** Time for the nodes to become equal after the last fault. A node dials a lost peer again within 60 s (G5). */
 const SETTLE_MS = 90_000
 
+/** Packs the command as users install it. The bundle starts faster than the checkout, and a later build cannot change it. */
+const packProgram = async (target: string): Promise<string> => {
+  mkdirSync(target)
+  await stageProgram(target)
+  symlinkSync(join(repoRoot, 'node_modules'), join(target, 'node_modules'))
+  return join(target, 'bin/rollcall.js')
+}
+
 /** Starts the founder, and the others with its invitations. */
 const startNodes = async ({ folder, recorder }: RunOptions): Promise<readonly [Node, ...Node[]]> => {
-  const [founder, ...others] = createHosts(NODES).map((host) => new Node(host, folder, recorder))
+  const program = await packProgram(join(folder, 'program'))
+  const [founder, ...others] = createHosts(NODES).map((host) => new Node(host, program, folder, recorder))
   assert.ok(founder)
   founder.start()
   await founder.answers('/ready')
@@ -77,7 +90,7 @@ const injectFaults = async (nodes: readonly [Node, ...Node[]], observer: Observe
       recorder.add({ type: 'fault', name, order: names, atMs: nowMs() })
       say(`${name} ${names.join(' ')}`)
       await FAULTS[name]?.({ order, victim, founder: nodes[0], random, recorder, observer, hold })
-      for (const node of nodes) dropNothing(node)
+      await Promise.all(nodes.map(dropNothing))
       recorder.add({ type: 'healed', atMs: nowMs() })
       // A node is most likely to be wrong about itself right after a fault.
       await observer.readAll()
