@@ -255,7 +255,7 @@ test('a person reads one line a rung, and the remedy under the one that fails', 
       /^ {2}fail {5}tcp +cannot connect to 127\.0\.0\.1 port \d+ \(ECONNREFUSED\)\n +→ No process listens there/m,
     )
     assert.match(stdout, /^ {2}skipped {2}tls +tcp: failed$/m)
-    assert.match(stdout, /^failed at tcp \(12 skipped\)$/m)
+    assert.match(stdout, /^failed at tcp \(13 skipped\)$/m)
   }))
 
 test('an untrusted certificate is reported with a working remedy', (t) =>

@@ -158,7 +158,8 @@ export const nodeState = (node: ClusterNode, cluster: Cluster): string => {
   if (node.full) return 'full'
   if (node.mode === 'edge') return 'edge node'
   const self = cluster.nodes.find((one) => one.self)
-  return node.digest === self?.digest ? 'in sync' : 'catching up'
+  // Under steady writes, the digests of converged nodes are rarely equal at one moment.
+  return cluster.converged || node.digest === self?.digest ? 'in sync' : 'catching up'
 }
 
 export const nodeOf = (id: string | null, cluster: Cluster | undefined): string => {
