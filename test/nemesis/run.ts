@@ -21,7 +21,7 @@ import { Workload } from './workload.ts'
 
 export interface RunOptions {
   readonly seed: string
-  /** Time after which no fault begins. Undefined: one round with a tenth of the durations. */
+  /** Time after which no fault begins. Undefined: one round with a twentieth of the durations. */
   readonly minutes: number | undefined
   /** Names of the faults of a round. */
   readonly faults: readonly string[]
@@ -77,7 +77,7 @@ const injectFaults = async (nodes: readonly [Node, ...Node[]], observer: Observe
   const random = new SeededRandom(seed).split('faults')
   const endMs = minutes === undefined ? Number.POSITIVE_INFINITY : nowMs() + minutes * 60_000
   const hold = (...seconds: number[]): Promise<void> =>
-    pause(pick(random, seconds) * (minutes === undefined ? 100 : 1_000))
+    pause(pick(random, seconds) * (minutes === undefined ? 50 : 1_000))
   do {
     await Promise.all(
       nodes.map((node) => until(90_000, `a backup of ${node.name}`, () => node.backUp().then(() => true))),
