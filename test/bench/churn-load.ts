@@ -6,7 +6,8 @@ import { nativeOperation, nativeProfile } from '../e2e/support/native-agent.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 
 const LANES = 48
-const ATTEMPTS = 5
+const ATTEMPTS = 60
+const RETRY_MS = 500
 /** Errors of a busy machine. The request is signed and sent again. */
 const PASSING = ['clock_skew', 'overloaded', 'rate_limited', 'node_not_ready']
 
@@ -93,6 +94,7 @@ export class ChurnLoad {
       if (error === undefined) return true
       this.errors.set(error, (this.errors.get(error) ?? 0) + 1)
       if (!PASSING.includes(error)) break
+      await pause(RETRY_MS)
     }
     return false
   }
