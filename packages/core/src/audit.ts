@@ -3,7 +3,7 @@
  * Verification finds changed, removed, added or moved links. A truncated tail is detected with the heads that peers
  * remember from the node's status.
  */
-import { decodeWith, type Encodable, encode, equalBytes, type Result, sha256 } from '@rollcall/protocol'
+import { decodeWith, type Encodable, encode, equalBytes, type Reader, type Result, sha256 } from '@rollcall/protocol'
 import type { StoreOp } from './ports/store.ts'
 
 /** Content of a link, see `factLayout` for its encoding. */
@@ -19,6 +19,11 @@ export interface AuditFact {
   readonly homeNode: string
   /** Time of the latest operation or heartbeat of the entity. */
   readonly changedAtMs: number
+  /**
+   * Only in links that store format 1 wrote: their stamp as `milliseconds.counter.node`, or null. Their hash covers it
+   * in place of `changedAtMs`.
+   */
+  readonly stamp?: string | null
 }
 
 export interface AuditLink {
@@ -49,8 +54,11 @@ const factLayout = (fact: AuditFact): Encodable => [
   fact.to,
   fact.reason,
   fact.homeNode,
-  fact.changedAtMs,
+  fact.stamp === undefined ? fact.changedAtMs : stampLayout(fact.stamp),
 ]
+
+const stampLayout = (stamp: string | null): Encodable =>
+  stamp?.split('.').map((part, index) => (index < 2 ? Number(part) : part)) ?? null
 
 const hashOf = (number: number, previous: Uint8Array, fact: AuditFact): Uint8Array =>
   sha256(encode([DOMAIN, number, previous, factLayout(fact)]))
@@ -75,7 +83,25 @@ export const putLink = ({ number, previous, fact, hash }: AuditLink): StoreOp =>
   value: encode([number, previous, factLayout(fact), hash]),
 })
 
-export const readLinkRow = (value: Uint8Array): Result<AuditLink> =>
+/** Reads a link of any store format. Links are never converted, because that would change their hashes. */
+export const readLinkRow = (value: Uint8Array): Result<AuditLink> => {
+  const link = readLink(value, (fact) => ({ changedAtMs: fact.uint('changed at') }))
+  if (link.ok) return link
+  const stamped = readLink(value, readStamp)
+  return stamped.ok ? stamped : link
+}
+
+type FactTime = Pick<AuditFact, 'changedAtMs' | 'stamp'>
+
+const readStamp = (fact: Reader): FactTime =>
+  fact.optional(() =>
+    fact.nested('stamp', (stamp) => {
+      const changedAtMs = stamp.uint('time')
+      return { changedAtMs, stamp: `${changedAtMs}.${stamp.uint('counter')}.${stamp.nodeId('node')}` }
+    }),
+  ) ?? { changedAtMs: 0, stamp: null }
+
+const readLink = (value: Uint8Array, readTime: (fact: Reader) => FactTime): Result<AuditLink> =>
   decodeWith('audit link', value, LINK_BYTES_MAX, (reader) => ({
     number: reader.uint('number'),
     previous: reader.bytesExactly('previous hash', 32),
@@ -87,7 +113,7 @@ export const readLinkRow = (value: Uint8Array): Result<AuditLink> =>
       to: fact.text('to', TEXT_CHARS_MAX),
       reason: fact.text('reason', TEXT_CHARS_MAX),
       homeNode: fact.text('home node', TEXT_CHARS_MAX),
-      changedAtMs: fact.uint('changed at'),
+      ...readTime(fact),
     })),
     hash: reader.bytesExactly('hash', 32),
   }))

@@ -23,7 +23,9 @@ export const isExpired = ({ state, nodeMs }: StepContext, delta: EntryDelta): bo
   // Peers keep such records up to one bucket interval longer.
   const { settings } = state
   const limitMs = settings.expireUnusedMs + unusedIntervalMs(settings)
-  return nodeMs - standing(delta.entry).timeMs > limitMs && isUnused(state, delta)
+  return (
+    nodeMs - standing(delta.entry).timeMs > limitMs && isUnused(state, delta) && !state.inherited.keeps(delta.entry)
+  )
 }
 
 /** Returns true if neither this node nor the sender of the entry knows a heartbeat of this registration. */
@@ -47,7 +49,8 @@ export const expireUnused = (context: StepContext, limit: number): number => {
   const due = state.unused.takeUpTo(nodeMs - state.settings.expireUnusedMs, limit)
   for (const id of due) {
     const held = state.entities.get(id)
-    if (held !== undefined && beatOfUse(held.live) === undefined) context.remove(id, 'unused')
+    if (held === undefined || state.inherited.keeps(held.entry)) continue
+    if (beatOfUse(held.live) === undefined) context.remove(id, 'unused')
   }
   return due.length
 }

@@ -1,5 +1,5 @@
 /** Parses audit links from `GET /v1/audit` into the fields that their hashes cover. */
-import type { AuditHead, AuditLink } from '@rollcall/core'
+import { type AuditHead, type AuditLink, breakOf } from '@rollcall/core'
 import { fromBase16, isJsonObject, type Json, parseSignature, type SignedAuditHead } from '@rollcall/protocol'
 
 /** Returns undefined for a malformed link. `breakOf` verifies the hash. */
@@ -13,7 +13,16 @@ export const readLink = (json: Json | undefined): AuditLink | undefined => {
   if (head === undefined || previous === undefined || Number.isNaN(atMs + changedAtMs)) return undefined
   if (!isText(kind) || !isText(subject) || !isText(from) || !isText(to)) return undefined
   if (!isText(reason) || !isText(homeNode)) return undefined
-  return { ...head, previous, fact: { atMs, kind, subject, from, to, reason, homeNode, changedAtMs } }
+  const link = { ...head, previous, fact: { atMs, kind, subject, from, to, reason, homeNode, changedAtMs } }
+  return stampedLink(link, json.stamp) ?? link
+}
+
+/** Returns the link as store format 1 wrote it, if its hash covers this stamp and the stamp has the time of the link. */
+const stampedLink = (link: AuditLink, stamp: Json | undefined): AuditLink | undefined => {
+  if (stamp !== null && !(isText(stamp) && /^\d{1,15}\.\d{1,5}\.\w+$/.test(stamp))) return undefined
+  if (Number.parseInt(stamp ?? '0', 10) !== link.fact.changedAtMs) return undefined
+  const stamped = { ...link, fact: { ...link.fact, stamp } }
+  return breakOf({ number: link.number - 1, hash: link.previous }, stamped) === undefined ? stamped : undefined
 }
 
 /** Parses `{number, hash}`. */

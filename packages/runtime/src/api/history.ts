@@ -24,6 +24,8 @@ export interface TransitionHistoryInit {
 
 const TRANSITIONS_MAX = 50_000
 const DAY_MS = 86_400_000
+/** Kinds of audit links without a transition. Only store format 1 wrote the last two. */
+const NO_TRANSITIONS: ReadonlySet<string> = new Set(['decision', 'moved', 'purged'])
 
 export class TransitionHistory implements History {
   readonly #init: TransitionHistoryInit
@@ -76,7 +78,7 @@ export class TransitionHistory implements History {
   #transitionOf(fact: AuditFact): Transition | undefined {
     const { subject, kind, from, to, reason, homeNode, atMs, changedAtMs } = fact
     const id = parseEntityId(subject)
-    if (id === undefined || kind === 'decision') return undefined
+    if (id === undefined || NO_TRANSITIONS.has(kind)) return undefined
     const entry = this.#init.state.entities.get(id)?.entry
     return {
       kind: kind as TransitionKind,
