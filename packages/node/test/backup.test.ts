@@ -42,7 +42,7 @@ const read = async (bytes: Uint8Array, chunkBytes = 7): Promise<readonly BackupP
 
 const hasCode = (code: BackupError['code']) => (error: unknown) => error instanceof BackupError && error.code === code
 
-const PAIRS: readonly Pair[] = [
+const PAIRS: readonly (readonly [Table, Uint8Array, Uint8Array])[] = [
   ['meta', utf8('a'), utf8('1')],
   ['entry', utf8('b'), new Uint8Array()],
 ]
@@ -75,7 +75,7 @@ test('a truncated, modified or extended backup is rejected at any position', asy
     await assert.rejects(read(flipped), BackupError, `flipped at ${at}`)
   }
   await assert.rejects(read(Buffer.concat([whole, Buffer.of(0)])), hasCode('damaged'))
-  const newer = Buffer.concat([Buffer.from('rollcall backup 2\n'), whole.subarray('rollcall backup 1\n'.length)])
+  const newer = Buffer.concat([Buffer.from('rollcall backup 4\n'), whole.subarray('rollcall backup 3\n'.length)])
   await assert.rejects(read(newer), hasCode('too_new'))
 })
 

@@ -11,9 +11,13 @@ import type { LevelOp, LevelRange } from './level-types.ts'
 /** LevelDB's binding reads limits as signed 32-bit integers, and larger ones would overflow. */
 const LIMIT_MAX = 2 ** 31 - 1
 
-export function storedKey(table: Table, key: Uint8Array): Uint8Array {
+/** Tables of all formats. Only format 1 has `presence`. */
+export const ALL_TABLES = { ...TABLES, presence: 3 } as const
+export type AnyTable = keyof typeof ALL_TABLES
+
+export function storedKey(table: AnyTable, key: Uint8Array): Uint8Array {
   const stored = new Uint8Array(1 + key.length)
-  stored[0] = TABLES[table]
+  stored[0] = ALL_TABLES[table]
   stored.set(key, 1)
   return stored
 }
@@ -49,6 +53,10 @@ export function textRange(table: Table): LevelRange<string> {
   return { gte, lt, keyEncoding: 'utf8', reverse: false, limit: -1 }
 }
 
+export function tableRange(table: AnyTable): Pick<LevelRange, 'gte' | 'lt'> {
+  return { gte: Uint8Array.of(ALL_TABLES[table]), lt: Uint8Array.of(ALL_TABLES[table] + 1) }
+}
+
 /** Range of all tables. */
 export const WHOLE_RANGE: LevelRange = { gte: new Uint8Array(), lt: Uint8Array.of(0xff), reverse: false, limit: -1 }
 
@@ -61,6 +69,11 @@ export function tableOf(stored: Uint8Array): Table {
   const name = NAMES.get(stored[0] ?? 0)
   if (name === undefined) throw new StoreError('corrupt', `the store contains a key of unknown table ${stored[0]}`)
   return name
+}
+
+/** Like `tableOf`, for a store of any format. */
+export function anyTableOf(stored: Uint8Array): AnyTable {
+  return stored[0] === ALL_TABLES.presence ? 'presence' : tableOf(stored)
 }
 
 export function toLevelOp(op: StoreOp): LevelOp {

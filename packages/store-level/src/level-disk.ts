@@ -16,8 +16,8 @@ import { SCAN_CHUNK_BYTES, SCAN_CHUNK_PAIRS } from './constants.ts'
 import type { CommitTarget } from './group-commit.ts'
 import { toStoreError } from './level-errors.ts'
 import type { ByteLevel, LevelOp, LevelRange } from './level-types.ts'
-import { migrate } from './migrations.ts'
 import { openLevel } from './open-level.ts'
+import { requireCurrentFormat } from './store-format.ts'
 import { syncLogs } from './sync-logs.ts'
 
 interface Failure {
@@ -41,7 +41,7 @@ export class LevelDisk implements CommitTarget {
   static async open(location: string): Promise<LevelDisk> {
     const db = await openLevel(location)
     try {
-      await migrate(db)
+      await requireCurrentFormat(db)
     } catch (error) {
       await db.close()
       throw toStoreError(error, `cannot open the store in ${location}`)

@@ -34,7 +34,7 @@ interface Opened {
  * Implements the store port with LevelDB. Concurrent durable writes share one sync (group-commit.ts), failed writes are
  * repaired (level-disk.ts), and tables are key ranges (keys.ts).
  *
- * The key `schema_version` in the table `meta` is reserved for migrations (migrations.ts).
+ * The key `schema_version` in the table `meta` is reserved (store-format.ts). Earlier formats must be migrated first.
  *
  * An instance can be opened and closed only once. The caller must not change the arrays passed to `write` until its
  * promise settles.

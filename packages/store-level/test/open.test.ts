@@ -3,9 +3,8 @@ import { once } from 'node:events'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { LevelStore } from '../src/index.ts'
+import { LevelStore, STORE_FORMAT } from '../src/index.ts'
 import { storedKey } from '../src/keys.ts'
-import { MIGRATIONS, migrate } from '../src/migrations.ts'
 import { bytes, getText, inTempDir, onLevel, openStore, put, readLines, startChild, withCode } from './store-kit.ts'
 
 const VERSION_KEY = storedKey('meta', bytes('schema_version'))
@@ -35,46 +34,23 @@ test('a second process is `locked`', { timeout: 60_000 }, () =>
 test('a new store has the newest schema version', () =>
   inTempDir(async (location) => {
     const store = await openStore(location)
-    assert.equal(await getText(store, 'meta', 'schema_version'), String(MIGRATIONS.at(-1)?.version))
+    assert.equal(await getText(store, 'meta', 'schema_version'), String(STORE_FORMAT))
     await store.close()
   }))
 
 test('a store of a newer version is `too_new`, and remains unchanged and unlocked', () =>
   inTempDir(async (location) => {
     await (await openStore(location)).close()
-    await onLevel(location, (db) => db.put(VERSION_KEY, bytes('2')))
+    await onLevel(location, (db) => db.put(VERSION_KEY, bytes('4')))
     await assert.rejects(new LevelStore({ location }).open(), withCode('too_new'))
-    await onLevel(location, async (db) => assert.deepEqual(Buffer.from(await db.get(VERSION_KEY)), Buffer.from('2')))
+    await onLevel(location, async (db) => assert.deepEqual(Buffer.from(await db.get(VERSION_KEY)), Buffer.from('4')))
   }))
 
-test('migrations run once and in order, with the version in the same batch', () =>
+test('a store of an earlier format is not opened without a migration', () =>
   inTempDir(async (location) => {
-    const ran: number[] = []
-    const migrations = [1, 2, 3].map((version) => ({
-      version,
-      what: 'test',
-      run: async () => {
-        ran.push(version)
-        return [{ type: 'put' as const, key: storedKey('audit', Uint8Array.of(version)), value: bytes('migrated') }]
-      },
-    }))
-    await onLevel(location, async (db) => {
-      await migrate(db, migrations.slice(0, 2))
-      await migrate(db, migrations.slice(0, 2))
-      await migrate(db, migrations)
-      assert.deepEqual(ran, [1, 2, 3])
-      assert.deepEqual(Buffer.from(await db.get(VERSION_KEY)), Buffer.from('3'))
-      assert.equal((await db.keys().all()).length, 4)
-      await assert.rejects(migrate(db, migrations.slice(0, 2)), withCode('too_new'))
-    })
+    await onLevel(location, (db) => db.put(VERSION_KEY, bytes('1')))
+    await assert.rejects(new LevelStore({ location }).open(), /schema version 1 and must be migrated first/)
   }))
-
-test('migrations are numbered from 1 without gaps', () => {
-  assert.deepEqual(
-    MIGRATIONS.map(({ version }) => version),
-    MIGRATIONS.map((_, index) => index + 1),
-  )
-})
 
 test('entries without a schema version, or with an unreadable one, are `corrupt`', () =>
   inTempDir(async (location) => {

@@ -5,9 +5,13 @@ import type { NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
 import type { Context } from '../context.ts'
 import { EXIT } from '../failure.ts'
+import { storeCheck } from '../store-check.ts'
 import { withNodeOptions } from './node-start.ts'
 
-/** `rollcall node check`: validates a configuration and its TLS files, and tests that the data directory is writable. Starts no node. */
+/**
+ * `rollcall node check`: validates a configuration and its TLS files, tests that the data directory is writable, and reads
+ * its store. Starts no node and migrates nothing.
+ */
 export const nodeCheck = (command: Command) => {
   withNodeOptions(command.description('validate a configuration and its data directory without starting a node'))
   return async (context: Context, options: NodeOptions): Promise<number> => {
@@ -18,10 +22,12 @@ export const nodeCheck = (command: Command) => {
     const folder = node.dataDir
     const problem = tlsProblem(() => openTls(http, new PinoLog(log))) ?? (await writeProblem(folder))
     if (problem !== undefined) return reportProblems(context, [problem], EXIT.failed)
+    const store = await storeCheck(folder)
+    if ('problem' in store) return reportProblems(context, [store.problem], EXIT.failed)
     context.result({
-      json: { ok: true, problems: [], data_dir: folder },
+      json: { ok: true, problems: [], data_dir: folder, store: store.json },
       quiet: ['ok'],
-      human: [`ok: the configuration is valid and ${folder} is writable`],
+      human: [`ok: the configuration is valid and ${folder} is writable`, ...store.lines],
     })
     return EXIT.ok
   }

@@ -1,6 +1,6 @@
 /**
- * Binary format of backups: one line with format and version, then frames of kind (u8), length (u32, big-endian) and
- * content.
+ * Binary format of backups: one line with the format number of the store, then frames of kind (u8), length (u32,
+ * big-endian) and content.
  *
  *     H  node id, time and software version, JSON          once, first
  *     K  private key of the node, 32 bytes                 at most once, second
@@ -11,8 +11,8 @@
  * compute it, so store backups as securely as the node key.
  */
 import { createHash, type Hash } from 'node:crypto'
-import { TABLES, type Table } from '@rollcall/core'
 import { type JsonObject, parseJsonObject } from '@rollcall/protocol'
+import { ALL_TABLES, type AnyTable, type RawRow, STORE_FORMAT } from '@rollcall/store-level'
 import { VERSION as SOFTWARE } from '../version.ts'
 import { BackupError } from './backup-error.ts'
 import { ByteReader } from './byte-reader.ts'
@@ -25,13 +25,15 @@ export interface BackupHeader {
   readonly software: string
 }
 
-export type Pair = readonly [table: Table, key: Uint8Array, value: Uint8Array]
+export type Pair = RawRow
 
 export interface BackupContent {
   readonly header: BackupHeader
   /** Seed of the node key, if the backup includes it. */
   readonly key: Uint8Array | undefined
   readonly pairs: AsyncIterable<Pair>
+  /** Number with which the store is marked. Default: the current format. */
+  readonly mark?: number
 }
 
 export type BackupPart =
@@ -40,14 +42,15 @@ export type BackupPart =
   | { readonly kind: 'pair'; readonly pair: Pair }
 
 const NAME = 'rollcall backup'
-const VERSION = 1
 const LINE_BYTES_MAX = 64
 /** Far larger than any row. A longer frame means that the file is damaged. */
 const FRAME_BYTES_MAX = 16 * 1024 * 1024
 const SEED_BYTES = 32
 
 const KINDS = { header: 0x48, key: 0x4b, pair: 0x50, end: 0x45 } as const
-const NAMES: ReadonlyMap<number, Table> = new Map(Object.entries(TABLES).map(([name, id]) => [id, name as Table]))
+const NAMES: ReadonlyMap<number, AnyTable> = new Map(
+  Object.entries(ALL_TABLES).map(([name, id]) => [id, name as AnyTable]),
+)
 
 /** Creates the header of a new backup. */
 export const backupHeader = (nodeId: string): BackupHeader => ({
@@ -57,14 +60,19 @@ export const backupHeader = (nodeId: string): BackupHeader => ({
 })
 
 /** Encodes a backup, one chunk per frame. */
-export async function* encodeBackup({ header, key, pairs }: BackupContent): AsyncGenerator<Uint8Array> {
+export async function* encodeBackup({
+  header,
+  key,
+  pairs,
+  mark = STORE_FORMAT,
+}: BackupContent): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256')
   const hashed = (bytes: Uint8Array): Uint8Array => {
     hash.update(bytes)
     return bytes
   }
   const { nodeId, madeAt, software } = header
-  yield hashed(Buffer.from(`${NAME} ${VERSION}\n`))
+  yield hashed(Buffer.from(`${NAME} ${mark}\n`))
   yield hashed(frame(KINDS.header, Buffer.from(JSON.stringify({ node_id: nodeId, made_at: madeAt, software }))))
   if (key !== undefined) yield hashed(frame(KINDS.key, key))
   for await (const pair of pairs) yield hashed(frame(KINDS.pair, pairBytes(pair)))
@@ -80,7 +88,7 @@ const frame = (kind: number, bytes: Uint8Array): Uint8Array => {
 
 const pairBytes = ([table, key, value]: Pair): Uint8Array => {
   const head = Buffer.alloc(5)
-  head.writeUInt8(TABLES[table])
+  head.writeUInt8(ALL_TABLES[table])
   head.writeUInt32BE(key.length, 1)
   return Buffer.concat([head, key, value])
 }
@@ -113,10 +121,13 @@ export async function* decodeBackup(chunks: AsyncIterable<Uint8Array>): AsyncGen
 
 const readName = async (reader: ByteReader, hash: Hash): Promise<void> => {
   const line = await reader.line(LINE_BYTES_MAX)
-  const version = new RegExp(`^${NAME} (\\d{1,6})\n$`).exec(Buffer.from(line ?? []).toString('latin1'))?.[1]
+  const version = new RegExp(`^${NAME} ([1-9]\\d{0,5})\n$`).exec(Buffer.from(line ?? []).toString('latin1'))?.[1]
   if (line === undefined || version === undefined) throw damaged('not a rollcall backup')
-  if (Number(version) !== VERSION) {
-    throw new BackupError('too_new', `unsupported backup format ${version}: expected ${VERSION}`)
+  if (Number(version) > STORE_FORMAT) {
+    throw new BackupError(
+      'too_new',
+      `a newer version of rollcall wrote this backup: it has format ${version}, expected at most ${STORE_FORMAT}`,
+    )
   }
   hash.update(line)
 }

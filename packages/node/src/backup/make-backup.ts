@@ -2,16 +2,16 @@
 import { existsSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Store } from '@rollcall/core'
 import { KEY_FILE, loadNodeKey } from '../key.ts'
 import { BackupError } from './backup-error.ts'
 import { backupHeader, encodeBackup, type Pair } from './format.ts'
 import { type BackupSummary, inspectBackup } from './inspect-backup.ts'
-import { openStopped } from './open-stopped.ts'
+import { readStopped } from './open-stopped.ts'
 import { writeWhole } from './write-file.ts'
 
 /**
- * Writes the store and the private key of a stopped node to `file`, readable only by its owner. @throws BackupError
+ * Writes the store and the private key of a stopped node to `file`, readable only by its owner. The backup has the
+ * format of the store, so the release that wrote the store can restore it. @throws BackupError
  * `not_found` without a store, `in_use`, `not_empty` if the file exists and `overwrite` is not set.
  */
 export const makeBackup = async (
@@ -20,20 +20,25 @@ export const makeBackup = async (
   options: { readonly overwrite: boolean },
 ): Promise<BackupSummary> => {
   if (!options.overwrite) rejectExisting(file)
-  const location = join(dataDir, 'store')
-  if (!existsSync(join(location, 'CURRENT')) || !existsSync(join(dataDir, KEY_FILE))) {
-    throw new BackupError('not_found', `no node in ${dataDir}: the store or the key is missing`)
-  }
-  const store = await openStopped(dataDir)
-  try {
+  return readStopped(dataDir, async (view) => {
+    if (view === undefined || !existsSync(join(dataDir, KEY_FILE))) {
+      throw new BackupError('not_found', `no node in ${dataDir}: the store or the key is missing`)
+    }
     const { seed, nodeId } = await loadNodeKey(dataDir)
-    const counted = new CountingReader(store)
+    let rows = 0
+    async function* pairs(pages: AsyncIterable<readonly Pair[]>): AsyncGenerator<Pair> {
+      for await (const page of pages) {
+        rows += page.length
+        yield* page
+      }
+    }
     const header = backupHeader(nodeId)
-    const bytes = await writeWhole(file, encodeBackup({ header, key: seed, pairs: counted.pairs() }))
-    return { nodeId, madeAt: header.madeAt, hasKey: true, rows: counted.rows, bytes }
-  } finally {
-    await store.close()
-  }
+    const bytes = await writeWhole(
+      file,
+      encodeBackup({ header, key: seed, pairs: pairs(view.pages()), mark: view.mark }),
+    )
+    return { nodeId, madeAt: header.madeAt, hasKey: true, rows, bytes }
+  })
 }
 
 /** Saves a received backup after verifying it. @throws BackupError `damaged`, `too_new`, `not_empty`. */
@@ -57,20 +62,4 @@ export const saveBackup = async (
 const rejectExisting = (file: string): void => {
   if (!existsSync(file)) return
   throw new BackupError('not_empty', `${file} already exists; choose another file or pass --force`)
-}
-
-class CountingReader {
-  readonly #store: Store
-  rows = 0
-
-  constructor(store: Store) {
-    this.#store = store
-  }
-
-  async *pairs(): AsyncGenerator<Pair> {
-    for await (const pair of this.#store.snapshot()) {
-      this.rows++
-      yield pair
-    }
-  }
 }

@@ -1,24 +1,28 @@
 import { join } from 'node:path'
-import { type Store, StoreError } from '@rollcall/core'
-import { createStore } from '../store.ts'
+import { StoreError } from '@rollcall/core'
+import { StoreView } from '@rollcall/store-level'
+import { currentFolder } from '../migration/migrate.ts'
+import { storeSentence } from '../start-error.ts'
 import { BackupError } from './backup-error.ts'
 
-/** Opens the store of a stopped node. @throws BackupError `in_use` if the node is running, `damaged`, `too_new`. */
-export const openStopped = async (dataDir: string): Promise<Store> => {
-  const store = createStore(join(dataDir, 'store'))
+/**
+ * Passes the store of a stopped node to `read`, or undefined if it has none. Never changes the store.
+ * @throws BackupError `in_use` if the node is running, `damaged`, `too_new`.
+ */
+export const readStopped = async <T>(
+  dataDir: string,
+  read: (view: StoreView | undefined) => Promise<T>,
+): Promise<T> => {
   try {
-    await store.open()
-    return store
+    const view = await StoreView.open(currentFolder(join(dataDir, 'store')))
+    return await read(view).finally(() => view?.close())
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
-    if (error.code === 'locked') {
-      const message = `a node is running on ${dataDir}; stop it first`
-      throw new BackupError('in_use', message, { cause: error })
-    }
-    if (error.code === 'corrupt' || error.code === 'too_new') {
-      const code = error.code === 'corrupt' ? 'damaged' : 'too_new'
-      throw new BackupError(code, `cannot open the store in ${dataDir}: ${error.message}`, { cause: error })
-    }
+    const options = { cause: error }
+    if (error.code === 'locked')
+      throw new BackupError('in_use', `a node is running on ${dataDir}; stop it first`, options)
+    if (error.code === 'corrupt') throw new BackupError('damaged', storeSentence(error, dataDir), options)
+    if (error.code === 'too_new') throw new BackupError('too_new', storeSentence(error, dataDir), options)
     throw error
   }
 }

@@ -12,22 +12,25 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { lchown, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { StoreOp } from '@rollcall/core'
+import { StoreError } from '@rollcall/core'
+import { writeRows } from '@rollcall/store-level'
 import { ADMIN_TOKEN_FILE } from '../admin-tokens.ts'
 import { KEY_FILE } from '../key.ts'
 import { CLUSTER_KEY_FILE } from '../membership/cluster-key.ts'
-import { createStore } from '../store.ts'
+import { MEMBERSHIP_FILE } from '../membership/saved-membership.ts'
+import { checkStore } from '../migration/check-store.ts'
 import { BackupError } from './backup-error.ts'
+import type { Pair } from './format.ts'
 import { type BackupSummary, inspectBackup, partsOf } from './inspect-backup.ts'
-import { openStopped } from './open-stopped.ts'
+import { readStopped } from './open-stopped.ts'
 import { syncFolder, writeWhole } from './write-file.ts'
 
 const OWNER_ONLY_FOLDER = 0o700
 const BATCH_OPS = 1_000
-/** Leftovers of file systems and earlier restores. */
-const IGNORED = /^(?:lost\+found|\.restore-[0-9a-f]+|before-restore-[\w-]+)$/
-/** Files that no backup contains. Without them, the restored node could neither invite nodes nor serve its operator. */
-const KEPT: ReadonlySet<string> = new Set([CLUSTER_KEY_FILE, ADMIN_TOKEN_FILE])
+/** Leftovers of file systems, earlier restores and migrations. */
+const IGNORED = /^(?:lost\+found|\.restore-[0-9a-f]+|before-restore-[\w-]+|store\.format-[\d.]+)$/
+/** Files that no backup contains. Without them, the restored node could not invite nodes, serve its operator or find newer members. */
+const KEPT: ReadonlySet<string> = new Set([CLUSTER_KEY_FILE, ADMIN_TOKEN_FILE, MEMBERSHIP_FILE])
 
 export interface RestoreSummary extends BackupSummary {
   /** Directory with the previous data, if there was any. */
@@ -36,7 +39,7 @@ export interface RestoreSummary extends BackupSummary {
 
 /**
  * Restores `file` into `dataDir`, which must be empty. With `replace`, existing data is moved aside and never deleted.
- * The cluster key and the admin tokens stay in place.
+ * The cluster key, the membership file and the admin tokens stay in place.
  * @throws BackupError with any code.
  */
 export const restoreBackup = async (
@@ -46,7 +49,7 @@ export const restoreBackup = async (
 ): Promise<RestoreSummary> => {
   const summary = await inspectBackup(file)
   await mkdir(dataDir, { recursive: true, mode: OWNER_ONLY_FOLDER })
-  if (existsSync(join(dataDir, 'store', 'CURRENT'))) await (await openStopped(dataDir)).close()
+  await rejectRunning(dataDir)
   const seed = await keyOf(file)
   const present = (await readdir(dataDir)).filter((name) => !IGNORED.test(name) && !KEPT.has(name))
   const existing = (await hasKey(dataDir, seed)) ? present.filter((name) => name !== KEY_FILE) : present
@@ -57,8 +60,6 @@ export const restoreBackup = async (
   const draft = join(dataDir, `.restore-${randomBytes(6).toString('hex')}`)
   try {
     await buildStore(file, join(draft, 'store'))
-    // Open it like a node does. This rejects newer schemas and migrates older ones.
-    await (await openStopped(draft)).close()
     const movedTo = existing.length === 0 ? undefined : await moveAside(dataDir, existing)
     if (seed !== undefined) await writeWhole(join(dataDir, KEY_FILE), once(seed))
     await giveToOwner(dataDir, [join(dataDir, KEY_FILE), join(draft, 'store')])
@@ -85,23 +86,36 @@ const hasKey = async (dataDir: string, seed: Uint8Array | undefined): Promise<bo
   return existsSync(path) && (seed === undefined || (await readFile(path)).equals(seed))
 }
 
+/** Writes the rows in their format. The first start migrates them, as it does any store. */
 const buildStore = async (file: string, location: string): Promise<void> => {
   await mkdir(location, { recursive: true, mode: OWNER_ONLY_FOLDER })
-  const store = createStore(location)
-  await store.open()
+  await writeRows(location, pagesOf(file))
   try {
-    let batch: StoreOp[] = []
-    for await (const part of partsOf(file)) {
-      if (part.kind !== 'pair') continue
-      const [table, key, value] = part.pair
-      batch.push({ kind: 'put', table, key, value })
-      if (batch.length < BATCH_OPS) continue
-      await store.write(batch, { durable: false })
-      batch = []
-    }
-    await store.write(batch, { durable: true })
-  } finally {
-    await store.close()
+    await checkStore(location)
+  } catch (error) {
+    if (!(error instanceof StoreError) || (error.code !== 'corrupt' && error.code !== 'too_new')) throw error
+    const code = error.code === 'corrupt' ? 'damaged' : 'too_new'
+    throw new BackupError(code, `no node can start from ${file}: ${error.message}`, { cause: error })
+  }
+}
+
+async function* pagesOf(file: string): AsyncGenerator<readonly Pair[]> {
+  let page: Pair[] = []
+  for await (const part of partsOf(file)) {
+    if (part.kind === 'pair') page.push(part.pair)
+    if (page.length < BATCH_OPS) continue
+    yield page
+    page = []
+  }
+  yield page
+}
+
+/** A store that is damaged or too new is no obstacle: a restore is the remedy for both. */
+const rejectRunning = async (dataDir: string): Promise<void> => {
+  try {
+    await readStopped(dataDir, async () => undefined)
+  } catch (error) {
+    if (!(error instanceof BackupError) || error.code === 'in_use') throw error
   }
 }
 
