@@ -1,0 +1,97 @@
+/** Tests that the data directories and backups of all releases open whole, on real processes. */
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { restoreBackup } from '@rollcall/node'
+import type { JsonObject } from '@rollcall/protocol'
+import { NodeProcess } from '../e2e/support/node-process.ts'
+import { until } from '../e2e/support/wait.ts'
+import { assertAnswers, contentOf, get, unpack } from './fixture.ts'
+import { accepted, Owner } from './owners.ts'
+
+const ROLLCALL = fileURLToPath(new URL('../../packages/cli/bin/rollcall.js', import.meta.url))
+
+const rollcall = (...words: string[]): Promise<{ readonly code: unknown; readonly output: string }> =>
+  new Promise((resolve) => {
+    execFile(process.execPath, [ROLLCALL, ...words], (error, stdout, stderr) =>
+      resolve({ code: error?.code ?? 0, output: stdout + stderr }),
+    )
+  })
+
+const start = async (t: TestContext, dataDir: string, settings: readonly string[]): Promise<NodeProcess> => {
+  const node = await new NodeProcess({ name: 'n1', dataDir, settings, join: [] }).start()
+  t.after(() => node.kill())
+  await node.ready()
+  return node
+}
+
+for (const release of ['b0feae96', '0.2.0']) {
+  test(`a backup of ${release} is restored and answers as before`, async (t) => {
+    const { folder, nodeId, answers } = unpack(t, release)
+    await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })
+    const node = await start(t, join(folder, 'restored'), [])
+    assert.equal(node.nodeId, nodeId)
+    await assertAnswers(node.url, answers)
+    assert.deepEqual(node.faults, [])
+  })
+}
+
+test('a data directory of 6e4ca93 opens whole', async (t) => {
+  const { folder, nodeId, token, answers, links } = unpack(t, '6e4ca93')
+  const dataDir = join(folder, 'n1')
+
+  const before = contentOf(dataDir)
+  const { output } = await rollcall('node', 'check', '--data', dataDir)
+  assert.match(output, /store: format 1, \d+ entries; the next start migrates it to format 3/)
+  assert.match(output, new RegExp(`inherited: ${new Owner('purged').id}: purged deregistration`))
+  assert.deepEqual(contentOf(dataDir), before)
+
+  const keyFile = `mesh.cluster_key_file=${join(folder, 'cluster.key')}`
+  const node = await start(t, dataDir, [
+    keyFile,
+    `security.admin_token_file=${join(folder, 'admin-tokens')}`,
+    'registration.expire_unused_seconds=1',
+  ])
+  const { url } = node
+  assert.equal(node.nodeId, nodeId)
+  assert.deepEqual(node.faults, [])
+  assert.ok(existsSync(join(dataDir, 'store.format-1')))
+  assert.equal((await fetch(`${url}/v1/admin/backup`, { headers: { authorization: `Bearer ${token}` } })).status, 200)
+
+  await t.test('B2: it answers as before, also after a new registration has expired as unused', async () => {
+    const fresh = new Owner('fresh')
+    await accepted(fresh.native(url, 'register', fresh.profile()))
+    await until(30_000, 'expiry', async () => (await get(url, `/v1/entities/${fresh.id}`)).status !== 200)
+    await assertAnswers(url, answers)
+  })
+
+  await t.test('N1: a stranger cannot claim a handle', async () => {
+    const stranger = new Owner('dev-stranger')
+    for (const handle of ['ada', 'zed', 'bare', 'mixed', 'contested']) {
+      const response = await stranger.native(url, 'register_developer', { public_key: stranger.key, name: 'x', handle })
+      assert.equal(response.status, 409, handle)
+    }
+  })
+
+  await t.test('A1: the audit chain keeps its links and continues', async () => {
+    const now = (await get(url, '/v1/audit?limit=1000')).body.links as readonly JsonObject[]
+    assert.deepEqual(
+      now.slice(0, links.length).map(({ hash }) => hash),
+      links.map(({ hash }) => hash),
+    )
+    assert.ok(now.length > links.length)
+    assert.equal((await get(url, '/v1/audit/verify')).body.result, 'tail_unwitnessed')
+  })
+
+  await t.test('an update replaces only the inherited fields that it sets, also after a restart', async () => {
+    const agent = new Owner('native-then-zynd')
+    await accepted(agent.native(url, 'update', { summary: 'later' }))
+    await node.kill('SIGTERM')
+    await (await node.start()).ready()
+    const { summary, tags } = (await get(url, `/v1/entities/${agent.id}`)).body
+    assert.deepEqual({ summary, tags }, { summary: 'later', tags: ['other'] })
+  })
+})

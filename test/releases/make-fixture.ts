@@ -1,0 +1,132 @@
+/** Lets a release write its fixture. See fixtures/README.md. */
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { freePort } from '../e2e/support/free-port.ts'
+import { killWithThisProcess } from '../e2e/support/node-process.ts'
+import { until } from '../e2e/support/wait.ts'
+import { answersOf, archiveOf, get } from './fixture.ts'
+import { LIVE, owner, questions, writeCommon, writeContested, writeFormat1, writePurged } from './fixture-data.ts'
+import { accepted } from './owners.ts'
+
+const [release = '', program = '', laterProgram] = process.argv.slice(2)
+const folder = mkdtempSync(join(tmpdir(), 'rollcall-fixture-'))
+const run = (...words: string[]): string => execFileSync(process.execPath, [program, ...words], { encoding: 'utf8' })
+
+const tokenFile = join(folder, 'admin-tokens')
+const token = run('token', 'mint', '--note', 'fixture', '--file', tokenFile, '--quiet').trim()
+
+const FAST_PURGE = [
+  'heartbeat.interval_seconds=1',
+  'heartbeat.inactive_threshold_seconds=10',
+  'heartbeat.max_clock_skew_seconds=2',
+  'heartbeat.sweep_interval_seconds=2',
+  'heartbeat.restart_grace_seconds=3',
+  'tombstone.retention_seconds=6',
+]
+
+interface Started {
+  readonly child: ChildProcess
+  readonly url: string
+  readonly mesh: string
+  readonly nodeId: string
+  readonly dataDir: string
+}
+
+/** Uses only the flags and routes that all releases have. */
+const start = async (name: string, peer?: Started, settings: string[] = [], command = program): Promise<Started> => {
+  const [http, mesh] = [`127.0.0.1:${await freePort()}`, `/ip4/127.0.0.1/tcp/${await freePort()}/ws`]
+  const [url, dataDir] = [`http://${http}`, join(folder, name)]
+  const options = [
+    '--name',
+    name,
+    '--data',
+    dataDir,
+    '--http',
+    http,
+    '--mesh',
+    mesh,
+    ...(peer ? ['--join', peer.mesh] : []),
+  ]
+  const set = [
+    'log.level=error',
+    `security.admin_token_file=${tokenFile}`,
+    'sync.interval_seconds=2',
+    ...settings,
+  ].flatMap((setting) => ['--set', setting])
+  const child = spawn(process.execPath, [command, 'node', 'start', ...options, ...set], { stdio: 'inherit' })
+  killWithThisProcess(child)
+  await until(30_000, `${name} ready`, async () => child.exitCode !== null || (await fetch(`${url}/ready`)).ok)
+  const nodeId = String((await get(url, '/v1/audit')).body.node_id)
+  return { child, url, mesh: `${mesh}/p2p/${nodeId}`, nodeId, dataDir }
+}
+
+const stop = (...nodes: Started[]): Promise<unknown> =>
+  Promise.all(nodes.map(({ child }) => child.kill('SIGTERM') && once(child, 'exit')))
+
+/** Starts three nodes, of which one was cut off, with graves and with the data that only format 1 has. */
+const firstCluster = async (): Promise<[Started, ...Started[]]> => {
+  const early = await start('n1', undefined, FAST_PURGE)
+  const peers = await Promise.all(['n2', 'n3'].map((name) => start(name, early, FAST_PURGE)))
+  await writePurged(early.url)
+  for (const { url } of [early, ...peers]) {
+    await until(60_000, 'purge', async () => JSON.stringify(await get(url, '/v1/audit')).includes('"purged"'))
+  }
+  await stop(early, ...peers)
+  const [n1, apart] = await Promise.all([start('n1'), start('n3')])
+  await writeCommon(n1.url)
+  await writeFormat1(n1.url)
+  await writeContested(n1.url, apart.url)
+  await stop(apart)
+  const nodes = [n1, ...(await Promise.all([start('n2', n1), start('n3', n1)]))] as const
+  for (const { url } of nodes) {
+    for (const label of ['second', 'first', 'of-bare']) {
+      await until(60_000, 'sync', async () => (await get(url, `/v1/entities/${owner(label).id}`)).status === 200)
+    }
+  }
+  return [...nodes]
+}
+
+const singleNode = async (): Promise<[Started]> => {
+  const early = await start('n1')
+  await writeCommon(early.url)
+  // A restart moves the rows from the log to a table.
+  await stop(early)
+  return [await start('n1')]
+}
+
+const nodes = release === '6e4ca93' ? await firstCluster() : await singleNode()
+const [n1] = nodes
+for (const label of LIVE) {
+  const socket = await owner(label).beat(n1.url)
+  for (const { url } of nodes) {
+    await until(
+      20_000,
+      'beat',
+      async () => (await get(url, `/v1/entities/${owner(label).id}`)).body.status === 'active',
+    )
+  }
+  socket.close()
+}
+const recorded = { nodeId: n1.nodeId, token, answers: await answersOf(n1.url, questions()) }
+const { links } = (await get(n1.url, '/v1/audit?limit=1000')).body
+writeFileSync(join(folder, 'answers.json'), JSON.stringify({ ...recorded, links }, null, 2))
+process.env.ROLLCALL_ADMIN_TOKEN = token
+run('backup', join(folder, 'without-key.backup'), '--online', '--registry', n1.url)
+await stop(...nodes)
+run('backup', join(folder, 'with-key.backup'), '--data', n1.dataDir)
+if (laterProgram !== undefined) {
+  cpSync(n1.dataDir, join(folder, 'reopened'), { recursive: true })
+  const later = await start('reopened', undefined, [], laterProgram)
+  const stranger = owner('dev-stranger')
+  await accepted(
+    stranger.native(later.url, 'register_developer', { public_key: stranger.key, name: 'x', handle: 'ada' }),
+  )
+  await stop(later)
+}
+mkdirSync(join(archiveOf(release), '..'), { recursive: true })
+const anonymous = ['--owner=0', '--group=0', '--numeric-owner', '--exclude=LOG*']
+execFileSync('tar', ['-czf', archiveOf(release), ...anonymous, '-C', folder, '.'])
+rmSync(folder, { recursive: true })
