@@ -46,7 +46,7 @@ export const answersOf = async (url: string, paths: readonly string[]): Promise<
   Object.fromEntries(await Promise.all(paths.map(async (path) => [path, await get(url, path + queryOf(path))])))
 
 /** Members that depend on the date, the node or the clock that ordered the writes, and two whose content was corrected. */
-const VARYING = /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|last_heartbeat|node_id|url|handle_error)$/
+const VARYING = /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|node_id|url|handle_error)$/
 
 /** Returns the members of `value` that `shape` has too, because later releases add members. */
 const stable = (value: Json | undefined, shape: Json | undefined): Json | undefined => {

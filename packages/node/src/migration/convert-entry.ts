@@ -114,8 +114,8 @@ const withUpdates = (registered: Live, updates: readonly Operation[], reasons: S
 }
 
 /**
- * Returns an unsigned registration with only the identity. The overlay adds the rest. It has Zynd's form, so that its
- * owner can replace it by a native registration (M7).
+ * Returns a registration with only the identity, which its signature does not cover. The overlay adds the rest. It has
+ * Zynd's form, so that its owner can replace it by a native registration (M7).
  */
 const standIn = (old: OldRecord, first: TimedOperation | undefined): Live => {
   const { id, kind, publicKey, birth } = old
@@ -127,7 +127,7 @@ const standIn = (old: OldRecord, first: TimedOperation | undefined): Live => {
       form: 'zynd',
       by: kind === 'record' ? 'entity' : 'developer',
       text: JSON.stringify({ public_key: formatKey(publicKey), name: kind === 'record' ? id : '', ...identity }),
-      signature: new Uint8Array(64),
+      signature: first?.operation.signature ?? new Uint8Array(64),
       acceptedAtMs: birth.wallMs,
     },
   ])
