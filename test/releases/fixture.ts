@@ -46,7 +46,8 @@ export const answersOf = async (url: string, paths: readonly string[]): Promise<
   Object.fromEntries(await Promise.all(paths.map(async (path) => [path, await get(url, path + queryOf(path))])))
 
 /** Members that depend on the date, the node or the clock that ordered the writes, and two whose content was corrected. */
-const VARYING = /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|node_id|url|handle_error)$/
+const VARYING =
+  /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|node_id|url|handle_error)$/
 
 /** Returns the members of `value` that `shape` has too, because later releases add members. */
 const stable = (value: Json | undefined, shape: Json | undefined): Json | undefined => {
@@ -56,13 +57,16 @@ const stable = (value: Json | undefined, shape: Json | undefined): Json | undefi
   return Object.fromEntries(names.map((name) => [name, stable(value[name], shape[name]) ?? null]))
 }
 
+/** A tombstone may be purged by now. Without its members, a node cannot say that a developer is unknown. */
+const isAbsent = (path: string, status: number): boolean =>
+  status === 404 || status === 410 || (status === 503 && path.startsWith('/v1/developers/'))
+
 export const assertAnswers = async (url: string, expected: Fixture['answers']): Promise<void> => {
   const actual = await answersOf(url, Object.keys(expected))
   const comparable = (answers: Fixture['answers']): unknown =>
     Object.entries(answers).map(([path, { status, body }]) => [
       path,
-      // A tombstone of a fixture may be purged by now.
-      status === 200 ? stable(body, expected[path]?.body) : [404, 410].includes(status) ? 'absent' : status,
+      status === 200 ? stable(body, expected[path]?.body) : isAbsent(path, status) ? 'absent' : status,
     ])
   assert.deepEqual(comparable(actual), comparable(expected))
 }
