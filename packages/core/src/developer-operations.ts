@@ -3,10 +3,12 @@
  * Merging and tombstones work as for entities. Developers have no heartbeats.
  */
 import {
+  DEVELOPER_UPDATE_MEMBERS,
   type DeveloperId,
   type DeveloperRecord,
   developerFieldsSet,
   developerIn,
+  developerProblem,
   developerRecordWith,
   type Failure,
   fail,
@@ -18,7 +20,7 @@ import {
 } from '@rollcall/protocol'
 import { writeProblem } from './capacity.ts'
 import { handleKey } from './claims.ts'
-import { admit, formProblem, type OperationResult, replaces, withOperationTime } from './operations.ts'
+import { admit, formProblem, type OperationResult, replaces, skippedUpdate, withOperationTime } from './operations.ts'
 import type { StepContext } from './step-context.ts'
 
 interface DeveloperOperation {
@@ -36,7 +38,7 @@ export const developerOperation = (context: StepContext, event: DeveloperOperati
   const check = event.operation.kind === 'register_developer' ? registrationProblem : updateProblem
   const rejected = check(event.operation, id, live)
   if (rejected !== undefined) return rejected
-  const accepted = withOperationTime(context, held, event.operation, content.value)
+  const accepted = withOperationTime(context, held ?? context.dormant.get(id), event.operation, content.value)
   if (!accepted.ok) return accepted
   const operation = accepted.value
   return operation.kind === 'deregister_developer'
@@ -71,6 +73,8 @@ const write = (
   const { content } = known
   // A registration replaces the record completely.
   const before = operation.kind === 'register_developer' ? undefined : known.live
+  const invalid = developerProblem(operation, content.body)
+  if (invalid !== undefined) return invalid
   const next =
     before === undefined
       ? makeDeveloperRecord({ id, publicKey, operations: [operation] })
@@ -78,7 +82,12 @@ const write = (
   if (!next.ok) return next
   const fields = developerFieldsSet(operation, content.body)
   const handle = fields.includes('handle') ? next.value.handle?.text : undefined
-  if (before !== undefined && hasNoEffect(operation, { before, handle, fields }))
+  if (before !== undefined && fields.length === 0) {
+    const skipped = skippedUpdate(context, before, { operation, body: content.body, known: DEVELOPER_UPDATE_MEMBERS })
+    if (skipped !== undefined) return skipped
+  }
+  // A repeated claim has no effect.
+  if (before !== undefined && operation.kind === 'claim_handle' && before.handle?.text === handle)
     return ok({ id, timeMs: before.updatedAtMs })
   const rejected = claimProblem(context, { id, operation, before, handle, content })
   if (rejected !== undefined) return rejected
@@ -87,12 +96,6 @@ const write = (
   context.join(next.value, 'owner', { own: true })
   return ok({ id, timeMs: next.value.updatedAtMs })
 }
-
-/** Detects operations without effect: updates without fields, and repeated claims of the same handle. */
-const hasNoEffect = (
-  operation: Operation,
-  now: { readonly before: DeveloperRecord; readonly handle: string | undefined; readonly fields: readonly string[] },
-): boolean => now.fields.length === 0 || (operation.kind === 'claim_handle' && now.before.handle?.text === now.handle)
 
 /**
  * Rejects handles held by another developer, a second handle, and the release of a handle that is not claimed (N1).

@@ -1,9 +1,19 @@
 /** Results of a step as data. They must be applied in this order: persist, publish, reindex, observe, answer. */
-import type { BeatOutcome, Delta, EntityId, NodeId, Result, SignedDecision, Status } from '@rollcall/protocol'
+import type {
+  BeatOutcome,
+  Delta,
+  EntityId,
+  Entry,
+  Feature,
+  NodeId,
+  Result,
+  SignedDecision,
+  Status,
+} from '@rollcall/protocol'
 import type { Claim } from './claims.ts'
 import type { Token } from './events.ts'
 import type { Shown } from './kinds/entry-rules.ts'
-import type { RegistryEvent, RevocationReason, TransitionKind } from './ports/registry/index.ts'
+import type { RegistryEvent, RevocationReason, TransitionKind, TransitionReason } from './ports/registry/index.ts'
 import type { StoreOp } from './ports/store.ts'
 
 export interface Effects {
@@ -36,7 +46,7 @@ export interface TransitionNote {
   readonly from: Shown | 'unknown'
   /** `deregistered`: the entry was removed and left no tombstone. */
   readonly to: Shown | 'deregistered'
-  readonly reason: string
+  readonly reason: TransitionReason
   readonly homeNode: NodeId | undefined
   /** Time of the latest operation or heartbeat. */
   readonly changedAtMs: number
@@ -67,6 +77,10 @@ export type Notice =
   | { readonly type: 'future_removed'; readonly entries: number }
   /** The node rejects registrations because its capacity is used up, or accepts them again (B3). */
   | { readonly type: 'full' | 'not_full'; readonly units: number }
+  /** Nodes without this feature are refused from now on (V6). */
+  | { readonly type: 'feature_used'; readonly feature: Feature }
+  /** The node has caught up after its start (S4). */
+  | { readonly type: 'ready' }
   | { readonly type: 'late'; readonly lateMs: number }
   /** A sync did not count as complete, because an entry of the peer was rejected as from the future (S4). */
   | { readonly type: 'sync_rejected'; readonly peer: NodeId; readonly ready: boolean }
@@ -89,5 +103,7 @@ export type Answer =
       readonly token: Token
       readonly kind: 'operation'
       readonly result: Result<{ readonly id: EntityId; readonly timeMs: number }>
+      /** Entry as a successful operation left it. A later event of the same step may have replaced it already. */
+      readonly entry?: Entry | undefined
     }
   | { readonly token: Token; readonly kind: 'beat'; readonly outcome: BeatOutcome; readonly status: Status }

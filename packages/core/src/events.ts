@@ -8,6 +8,7 @@ import type {
   NodeId,
   NodeStatus,
   Operation,
+  Report,
   SignedDecision,
 } from '@rollcall/protocol'
 
@@ -67,6 +68,14 @@ export type RegistryInput =
       /** This node has a connection to the origin. */
       readonly isConnected: boolean
     }
+  /** A connected peer sent its report (V4). */
+  | { readonly type: 'report'; readonly peer: NodeId; readonly report: Report }
+  /** A status shows that an earlier process of this node is still running (C8). */
+  | { readonly type: 'duplicate_node'; readonly node: NodeId }
+  /** This node has caught up after its start (S4). */
+  | { readonly type: 'ready' }
+  /** Deletes dormant tombstones at the disk limit (T7). */
+  | { readonly type: 'drop_dormant'; readonly ids: readonly EntityId[] }
   /** A complete sync with a peer has been applied. */
   | { readonly type: 'synced'; readonly peer: NodeId }
   /** A decision of the operator (C3). */

@@ -1,6 +1,8 @@
 /** Periodic work of a node: expiry, clock checks and the flush to disk. */
 import { isFullNow } from './capacity.ts'
+import { purge } from './dormant/purge.ts'
 import { expire, gossipRenewals } from './liveness/beats.ts'
+import type { Member } from './members.ts'
 import { releaseIdle } from './release.ts'
 import { forgetNode, removeVoid } from './removal.ts'
 import { putClock, putMember } from './rows.ts'
@@ -13,6 +15,7 @@ const WORK_PER_TICK_MAX = 32
 
 export const tick = (context: StepContext): void => {
   checkCapacity(context)
+  context.state.members.expireReports(context.monotonicMs)
   context.workDone += removeVoid(context, WORK_PER_TICK_MAX - context.workDone)
   if (context.state.removals.length > 0) context.isUnfinished = true
   detectClockStep(context)
@@ -28,6 +31,7 @@ export const tick = (context: StepContext): void => {
   context.workDone += expireUnused(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += releaseIdle(context, WORK_PER_TICK_MAX - context.workDone)
   if (context.workDone === WORK_PER_TICK_MAX) context.isUnfinished = true
+  purge(context)
 }
 
 /**
@@ -93,12 +97,18 @@ export const flush = (context: StepContext, { isLast }: { readonly isLast: boole
   const { state } = context
   // No tick follows that would gossip the waiting renewals.
   if (isLast) gossipRenewals(context, { beforeMs: Number.POSITIVE_INFINITY, limit: Number.POSITIVE_INFINITY })
-  for (const { id, heardMs, auditHead } of state.members.all()) {
-    const silentMs = context.monotonicMs - heardMs
-    if (silentMs >= state.settings.forgetMs) forgetNode(context, id)
-    else context.store.push(putMember(id, { silentMs, auditHead }))
+  for (const member of state.members.all()) {
+    if (context.monotonicMs - member.heardMs >= state.settings.forgetMs) forgetNode(context, member.id)
+    else saveMember(context, member)
   }
   context.store.push(putClock(Math.max(context.nodeMs, state.run)))
   // One durable batch syncs everything since the last flush, including beats: the store preserves the order of batches.
   context.durable = true
+}
+
+export const saveMember = (
+  { store, monotonicMs }: StepContext,
+  { id, heardMs, auditHead, supported }: Member,
+): void => {
+  store.push(putMember(id, { silentMs: Math.max(0, monotonicMs - heardMs), auditHead, supported }))
 }

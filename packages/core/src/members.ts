@@ -1,8 +1,7 @@
 /**
- * Known nodes of the cluster and their latest status. Used for display and clock comparison. The status of entities
- * does not depend on it.
+ * Known nodes of the cluster and their latest status. The status of entities does not depend on them.
  */
-import { equalBytes, LIMITS, type NodeId, type NodeStatus, type SignedAuditHead } from '@rollcall/protocol'
+import { equalBytes, LIMITS, type NodeId, type NodeStatus, type Report, type SignedAuditHead } from '@rollcall/protocol'
 import type { AuditHead } from './audit.ts'
 
 export interface Member {
@@ -20,10 +19,26 @@ export interface Member {
   auditHead: SignedAuditHead | undefined
   /** Monotonic time of the last report that the chain lost or changed links. */
   rewriteReportedMs?: number
+  /** Latest report, and the monotonic time at which it arrived (V4). */
+  report?: Report | undefined
+  reportMs?: number
+  /** Features of the member; undefined if they are unknown (V5). */
+  supported?: readonly string[] | undefined
+  /** Process that sent reports before the present one. If it sends another, both are running. */
+  formerRun?: number
 }
+
+/** Returns the name of a node for messages. */
+export const nodeName = (id: NodeId, member: Member | undefined): string =>
+  member?.status?.name ?? `node …${id.slice(-6)}`
+
+/** Returns true for the versions that send no reports and have no features. */
+export const isBeforeReports = ({ version }: NodeStatus): boolean => version.startsWith('0.1.')
 
 /** A malicious member could otherwise fill the logs of all others. */
 const REWRITE_REPORT_MS = 3_600_000
+/** Twice the longest pause between two dials. */
+const DUPLICATE_SHOWN_MS = 120_000
 
 /** Values of the system clock and the monotonic clock at the same moment. */
 export interface ClockReadings {
@@ -46,6 +61,7 @@ export class Members {
   readonly #settings: MemberSettings
   /** Peers that sent an entry from the future since the last sync with them. */
   readonly #rejected = new Set<NodeId>()
+  readonly #duplicateMs = new Map<NodeId, number>()
 
   constructor(self: NodeId, settings: MemberSettings) {
     this.self = self
@@ -67,6 +83,7 @@ export class Members {
   forget(id: NodeId): void {
     this.#members.delete(id)
     this.#rejected.delete(id)
+    this.#duplicateMs.delete(id)
   }
 
   /** Returns true if `status` is later than the latest one of `node`, and thus no replay. */
@@ -100,10 +117,60 @@ export class Members {
     if (!this.isNewer(node, status)) return
     const member = this.#members.get(node) ?? this.add(node, now.monotonicMs)
     member.status = status
+    if (member.report?.run !== status.run && isBeforeReports(status)) {
+      member.report = undefined
+      member.supported = []
+    }
     member.heardMs = now.monotonicMs
     // Without a connection, another member could have delayed the status, so its clock value is not reliable.
     member.clockOriginMs = now.isConnected ? status.clockMs - now.monotonicMs : undefined
     if (status.audit.number > (member.auditHead?.number ?? 0)) member.auditHead = status.audit
+  }
+
+  /** Records a report that `node` sent over its connection. */
+  receiveReport(node: NodeId, report: Report, monotonicMs: number): void {
+    if (node === this.self || (!this.#members.has(node) && this.#members.size >= LIMITS.membersMax)) return
+    const member = this.#members.get(node) ?? this.add(node, monotonicMs)
+    const runBefore = member.report?.run ?? member.status?.run
+    if (runBefore !== undefined && runBefore !== report.run) {
+      if (member.formerRun === report.run) this.noteDuplicate(node, monotonicMs)
+      member.formerRun = runBefore
+    }
+    // Unlike a status, a report cannot be replayed. Its process is running, so its statuses must count again.
+    if (member.status !== undefined && member.status.run > report.run)
+      member.status = { ...member.status, run: report.run, sequence: 0 }
+    member.report = report
+    member.reportMs = monotonicMs
+    member.supported = report.supported
+  }
+
+  /** Records that two processes use the key of a node, which may be this one (C8). */
+  noteDuplicate(node: NodeId, monotonicMs: number): void {
+    if (node === this.self || this.#members.has(node)) this.#duplicateMs.set(node, monotonicMs)
+  }
+
+  /** Returns the nodes whose key two processes used recently. The mesh lets them connect only in turns. */
+  duplicates(nowMs: number): NodeId[] {
+    return [...this.#duplicateMs].flatMap(([id, atMs]) => (nowMs - atMs < DUPLICATE_SHOWN_MS ? [id] : []))
+  }
+
+  /** Returns the members with a report, which are those that were connected recently. */
+  reporting(): (Member & { readonly report: Report })[] {
+    return [...this.#members.values()].filter(
+      (member): member is Member & { readonly report: Report } => member.report !== undefined,
+    )
+  }
+
+  /** Returns the nodes that other members miss and that this node does not know. */
+  unheardOf(): NodeId[] {
+    const missing = this.reporting().flatMap(({ report }) => report.missing)
+    return [...new Set(missing)].filter((id) => id !== this.self && !this.#members.has(id))
+  }
+
+  /** Drops the reports of members that are no longer connected. Connected ones renew them before they become suspect. */
+  expireReports(nowMs: number): void {
+    for (const member of this.#members.values())
+      if (nowMs - (member.reportMs ?? nowMs) >= 2 * this.#settings.suspectMs) member.report = undefined
   }
 
   /** Records that an entry of `peer` was rejected as from the future. The current sync is therefore incomplete. */
@@ -131,7 +198,10 @@ export class Members {
 
   /** Excludes a stall of this process from the time since the last status of each member. */
   excludeStall(stallMs: number): void {
-    for (const member of this.#members.values()) member.heardMs += stallMs
+    for (const member of this.#members.values()) {
+      member.heardMs += stallMs
+      if (member.reportMs !== undefined) member.reportMs += stallMs
+    }
   }
 
   /**

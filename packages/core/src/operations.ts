@@ -12,6 +12,7 @@ import {
   fieldsSet,
   identityFieldIn,
   isDeregistration,
+  type JsonObject,
   makeRecord,
   makeTombstone,
   type Operation,
@@ -19,13 +20,17 @@ import {
   ok,
   operationContent,
   operationsOf,
+  parseProfile,
+  profileProblem,
   type Result,
   recordIn,
   recordWith,
   registrant,
+  UPDATE_MEMBERS,
 } from '@rollcall/protocol'
 import { writeProblem } from './capacity.ts'
 import { nameHolder } from './claims.ts'
+import { featureProblem } from './features.ts'
 import { newestOperationMs } from './kinds/index.ts'
 import { standing } from './merge/order.ts'
 import type { StepContext } from './step-context.ts'
@@ -57,8 +62,10 @@ export const register = (context: StepContext, operation: Operation): OperationR
   if (live !== undefined && !replaces(operation, live)) {
     return fail('already_registered', `${id} is already registered; send an update instead`)
   }
-  const accepted = withOperationTime(context, held, operation, content.value)
+  const accepted = withOperationTime(context, held ?? context.dormant.get(id), operation, content.value)
   if (!accepted.ok) return accepted
+  const profile = parseProfile(content.value.body)
+  if (!profile.ok) return profile
   const record = makeRecord({ id, publicKey, operations: [accepted.value] })
   return record.ok ? write(context, record.value, { claimsName: true }) : record
 }
@@ -77,10 +84,28 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
     const fixed = identityFieldIn(fields)
     if (fixed !== undefined) return fail('validation_failed', `${fixed} identifies the entity and cannot be updated`)
   }
-  if (fieldsSet(content.body).length === 0) return ok({ id: record.id, timeMs: record.updatedAtMs })
+  if (fieldsSet(content.body).length === 0) {
+    const skipped = skippedUpdate(context, record, { operation, body: content.body, known: UPDATE_MEMBERS })
+    if (skipped !== undefined) return skipped
+  }
+  const invalid = profileProblem(content.body)
+  if (invalid !== undefined) return invalid
   const next = recordWith(record, [operation])
   const claimsName = next.ok && next.value.name !== record.name
   return next.ok ? write(context, next.value, { claimsName }) : next
+}
+
+/** Returns the result of an update that sets no known field; undefined if the record must carry it (V1, V5). */
+export const skippedUpdate = (
+  { state }: StepContext,
+  { id, updatedAtMs }: { readonly id: EntityId; readonly updatedAtMs: number },
+  update: { readonly operation: Operation; readonly body: JsonObject; readonly known: ReadonlySet<string> },
+): OperationResult | undefined => {
+  const unchanged = ok({ id, timeMs: updatedAtMs })
+  if (Object.keys(update.body).every((member) => update.known.has(member))) return unchanged
+  const problem = featureProblem(state, 'unknown_fields')
+  // Zynd's clients send members that no registry keeps, and do not handle this error.
+  return problem !== undefined && update.operation.form === 'zynd' ? unchanged : problem
 }
 
 /**
@@ -123,7 +148,8 @@ const write = (
  */
 export const admit = (context: StepContext, operation: Operation): Result<OperationContent> => {
   const { ready, settings } = context.state
-  if (!ready) return fail('node_not_ready', 'this node has not completed its first sync; the request was not applied')
+  if (!ready)
+    return fail('node_not_ready', 'this node has not yet synced with the cluster; the request was not applied')
   if (operation.form === 'zynd' && !settings.zyndSignatures) {
     return fail('forbidden', 'this node rejects signatures without time and nonce (security.zynd_signatures = false)')
   }

@@ -23,4 +23,5 @@ export const restoreEntry = (state: RegistryState, { delta, item, beat }: Restor
 export const restoreMember = (state: RegistryState, id: NodeId, row: MemberRow, monotonicMs: number): void => {
   const member = state.members.add(id, monotonicMs - row.silentMs)
   member.auditHead = row.auditHead
+  member.supported = row.supported
 }

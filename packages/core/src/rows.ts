@@ -21,6 +21,7 @@ import {
   type Result,
   readAuditHead,
   readBeat,
+  readFeatures,
   readRecordHead,
   restoreRecord,
   type SignedAuditHead,
@@ -137,6 +138,8 @@ export interface MemberRow {
    */
   readonly silentMs: number
   readonly auditHead: SignedAuditHead | undefined
+  /** Features of the member; absent if they are unknown. */
+  readonly supported?: readonly string[] | undefined
 }
 
 /** Table `member`. */
@@ -147,6 +150,7 @@ export const putMember = (id: NodeId, row: MemberRow): StoreOp =>
     encode([
       Math.round(Math.min(row.silentMs, Number.MAX_SAFE_INTEGER)),
       row.auditHead === undefined ? null : encodeAuditHead(row.auditHead),
+      ...(row.supported === undefined ? [] : [row.supported]),
     ]),
   )
 
@@ -156,6 +160,7 @@ export const readMemberRow = (value: Uint8Array): Result<MemberRow> =>
   decodeWith('member row', value, ROW_BYTES_MAX, (reader) => ({
     silentMs: reader.uint('silence'),
     auditHead: reader.optional(() => reader.nested('audit head', readAuditHead)),
+    ...(reader.isLast() ? { supported: readFeatures(reader, 'features') } : {}),
   }))
 
 /** Table `decision`: the signed bytes. */
@@ -166,3 +171,15 @@ export const putClock = (wallMs: number): StoreOp => put('meta', 'clock', encode
 
 export const readClockRow = (value: Uint8Array): Result<number> =>
   decodeWith('clock row', value, 64, (reader) => reader.uint('wall ms'))
+
+/** Table `meta`, key `features`: the features that data of the cluster depends on (V6). */
+export const putFeatures = (names: readonly string[]): StoreOp => put('meta', 'features', encode([names]))
+
+export const readFeaturesRow = (value: Uint8Array): Result<readonly string[]> =>
+  decodeWith('features row', value, ROW_BYTES_MAX, (reader) => readFeatures(reader, 'features'))
+
+/** Table `meta`, key `synced`: false from the first start of a node that joins others until it has all entries (S4). */
+export const putSynced = (isSynced: boolean): StoreOp => put('meta', 'synced', encode([Number(isSynced)]))
+
+export const readSyncedRow = (value: Uint8Array): Result<boolean> =>
+  decodeWith('synced row', value, 64, (reader) => reader.uint('synced', 1) === 1)

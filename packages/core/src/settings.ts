@@ -24,6 +24,8 @@ export interface CoreSettings {
   /** Capacity for entries (B3). */
   readonly entitiesMax: number
   readonly entitiesPerDeveloperMax: number
+  /** Time after a deregistration until its tombstone is purged (T3, T4). */
+  readonly retentionMs: number
 }
 
 export type HeartbeatTimes = Pick<CoreSettings, 'intervalMs' | 'thresholdMs'>
@@ -41,3 +43,10 @@ export const leaseMs = (settings: CoreSettings): number => settings.thresholdMs 
 
 /** Returns the bucket size for unused registrations: a thousand buckets cover the whole period. */
 export const unusedIntervalMs = ({ expireUnusedMs }: CoreSettings): number => Math.max(1_000, expireUnusedMs / 1_000)
+
+/**
+ * Returns the step in which the cutoff of the purge advances: at most an eighth of the retention. It is a power of two, so
+ * that the cutoff of a node with a longer retention is also a cutoff here.
+ */
+export const purgeIntervalMs = ({ retentionMs }: CoreSettings): number =>
+  2 ** Math.floor(Math.log2(Math.max(1, retentionMs / 8)))

@@ -2,12 +2,21 @@
  * Complete in-memory state of a node. Derived structures (digest, names, counts) change only in `replace` and `remove`,
  * so they always match the entries.
  */
-import { type EntityId, type Entry, type EntryCounts, firstHashByteOf, formatOf, type NodeId } from '@rollcall/protocol'
+import {
+  type EntityId,
+  type Entry,
+  type EntryCounts,
+  type Feature,
+  firstHashByteOf,
+  formatOf,
+  type NodeId,
+} from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 import { type AuditHead, GENESIS } from './audit.ts'
 import { unitsOf } from './capacity.ts'
 import { ClaimIndex } from './claims.ts'
 import { Decisions } from './decisions.ts'
+import { type DormantState, NO_DORMANT } from './dormant/dormant.ts'
 import { Inherited } from './inherited.ts'
 import type { Shown } from './kinds/entry-rules.ts'
 import { claimsOf, rulesOf } from './kinds/index.ts'
@@ -19,7 +28,7 @@ import { Members } from './members.ts'
 import { type Item, itemOf } from './merge/item.ts'
 import { sameRegistration, standing } from './merge/order.ts'
 import { OwnedIndex } from './owned.ts'
-import { type CoreSettings, leaseMs, renewalDelayMs, unusedIntervalMs } from './settings.ts'
+import { type CoreSettings, leaseMs, purgeIntervalMs, renewalDelayMs, unusedIntervalMs } from './settings.ts'
 import { ItemSet } from './sync/item-set.ts'
 
 /** State of one entity or developer: the replicated `entry`, and local data. */
@@ -56,6 +65,11 @@ export class RegistryState {
   readonly earlySilences: TimeBuckets = new TimeBuckets()
   /** Registrations by time, kept until expiry (B2). */
   readonly unused: TimeBuckets
+  /** Tombstones in memory by the time of their deregistration (T4). */
+  readonly tombstones: TimeBuckets
+  readonly dormant: DormantState = { cutoffMs: 0, purgedMs: 0, total: NO_DORMANT }
+  /** Features that data of the cluster depends on (V6). */
+  readonly usedFeatures: Set<Feature> = new Set()
   /** Replicated state in sync order. The fingerprint of all items is the digest (S1a). */
   readonly items: ItemSet<Item> = new ItemSet<Item>()
   /** Claims on handles and names (N1). */
@@ -68,8 +82,12 @@ export class RegistryState {
   readonly removals: EntityId[] = []
   /** Head of the audit chain (A1). */
   auditHead: AuditHead = GENESIS
-  /** True if the node accepts writes. A new node that joins a cluster must complete a sync first (S4). */
+  /** True if the node accepts writes. After a start it must catch up with its peers first (S4). */
   ready: boolean
+  /** True until a node that joins others is ready for the first time. It then accepts no beats either. */
+  isNew: boolean
+  /** Peers with which a sync was complete while this node was not ready. */
+  readonly caughtUpWith: Set<NodeId> = new Set()
   lastStepMs: number
   /** Monotonic time at which the clock was found to be wrong, or undefined (C6). */
   clockWrongSinceMs: number | undefined
@@ -113,6 +131,8 @@ export class RegistryState {
     this.lastStepMs = init.monotonicMs
     this.releaseMs = init.monotonicMs + thresholdMs
     this.ready = init.ready
+    this.isNew = !init.ready
+    this.tombstones = new TimeBuckets(purgeIntervalMs(init.settings))
   }
 
   /** Returns true if a node, by default this one, holds only the entities that send it heartbeats (F3). */
@@ -208,12 +228,14 @@ export class RegistryState {
     this.units += unitsOf(entry)
     this.claims.add(entry.id, claimsOf(entry))
     this.owned.add(entry)
+    if (entry.kind === 'tombstone') this.tombstones.set(entry.id, entry.deregisteredAtMs)
   }
 
   #unindexRecord(entry: Entry): void {
     this.units -= unitsOf(entry)
     this.claims.remove(entry.id, claimsOf(entry))
     this.owned.remove(entry)
+    if (entry.kind === 'tombstone') this.tombstones.delete(entry.id)
   }
 
   #endBeats(id: EntityId): void {

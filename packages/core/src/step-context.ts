@@ -4,36 +4,48 @@
  */
 import {
   type BeatDelta,
+  carriesUnknownFields,
   type Delta,
   type EntityId,
   type Entry,
+  entryDelta,
   isDeveloperId,
   type SignedDecision,
   type SilenceDelta,
+  type Tombstone,
 } from '@rollcall/protocol'
 import { type AuditFact, nextLink, putLink } from './audit.ts'
 import type { Claim } from './claims.ts'
+import type { DormantLookups, DormantTotal } from './dormant/dormant.ts'
+import { putDormantTotal } from './dormant/rows.ts'
 import type { Answer, ClaimChange, Effects, Notice, Revocation, TransitionNote } from './effects.ts'
+import { isUsable, useFeature } from './features.ts'
 import type { Shown } from './kinds/entry-rules.ts'
 import { claimsOf, rulesOf } from './kinds/index.ts'
 import { newestMs } from './liveness/rules.ts'
 import { merge } from './merge/merge.ts'
 import { sameRegistration } from './merge/order.ts'
+import type { TransitionReason } from './ports/registry/index.ts'
 import type { StoreOp } from './ports/store.ts'
 import { delBeat, delEntity, putBeat, putClock, putEntry } from './rows.ts'
 import type { EntityState, RegistryState } from './state.ts'
 import { deltaOf } from './unused.ts'
 
-/** Clock readings at the start of a step. */
+/** Readings of the clocks and the store at the start of a step. */
 export interface StepEnv {
   readonly wallMs: number
   readonly monotonicMs: number
+  /** Dormant tombstones of the ids that `dormantIdsFor` returns. */
+  readonly dormant?: DormantLookups
 }
+
+/** Reasons for removing an entry from memory that are no transition: it still exists on full nodes, or on disk. */
+type Eviction = 'released' | 'purged'
 
 interface Change {
   readonly before: Entry | undefined
   readonly shown: Shown | 'unknown'
-  reason: string
+  reason: TransitionReason | Eviction
   own: boolean
 }
 
@@ -57,6 +69,8 @@ export class StepContext {
   readonly store: StoreOp[] = []
   /** Entities whose home became this node. */
   readonly arrivals: EntityId[] = []
+  /** Dormant tombstones that were read for this step, with the changes of this step. */
+  readonly dormant: Map<EntityId, Tombstone | undefined>
   durable = false
   isUnfinished = false
   /** Number of entities that ticks processed in this step. */
@@ -67,11 +81,15 @@ export class StepContext {
   /** Entities whose beat row must be written. */
   readonly #beats = new Set<EntityId>()
   readonly #claims = new Map<string, AffectedClaim>()
+  readonly #answered = new Set<Tombstone>()
+  readonly #dormantBefore: DormantTotal
 
   constructor(state: RegistryState, env: StepEnv) {
     this.state = state
     this.monotonicMs = env.monotonicMs
     this.nodeMs = env.wallMs
+    this.dormant = new Map(env.dormant)
+    this.#dormantBefore = state.dormant.total
   }
 
   /** Returns true if the system clock differs from those of most members (C6). */
@@ -80,14 +98,17 @@ export class StepContext {
   }
 
   /** Merges an entry. Returns the entity if it changed, otherwise undefined. */
-  join(delta: Entry, reason: string, options: { readonly own: boolean }): EntityState | undefined {
+  join(delta: Entry, reason: TransitionReason, options: { readonly own: boolean }): EntityState | undefined {
     const held = this.state.entities.get(delta.id)
-    const entry = merge(held?.entry, delta)
+    const entry =
+      held === undefined ? delta : merge(held.entry, delta, isUsable(this.state, 'unknown_fields') ? 'all' : 'known')
     if (entry === held?.entry) return undefined
+    if (!this.state.usedFeatures.has('unknown_fields') && carriesUnknownFields(entry))
+      useFeature(this, 'unknown_fields')
     return this.set(delta.id, entry, reason, options)
   }
 
-  set(id: EntityId, replicated: Entry, reason: string, options: { readonly own: boolean }): EntityState {
+  set(id: EntityId, replicated: Entry, reason: TransitionReason, options: { readonly own: boolean }): EntityState {
     const entry = this.state.inherited.apply(replicated)
     this.touch(id, reason, options)
     const before = this.state.entities.get(id)?.entry
@@ -98,7 +119,7 @@ export class StepContext {
   }
 
   /** Removes an entity without informing peers. */
-  remove(id: EntityId, reason: 'removed' | 'unused' | 'from_future' | 'released'): void {
+  remove(id: EntityId, reason: 'removed' | 'unused' | 'from_future' | Eviction): void {
     this.touch(id, reason)
     this.#noteClaims(id, this.state.entities.get(id)?.entry, undefined)
     this.state.remove(id)
@@ -116,7 +137,7 @@ export class StepContext {
   }
 
   /** Records that the displayed status of an entity may change without a change of its entry. */
-  touch(id: EntityId, reason: string, options: { readonly own: boolean } = { own: false }): void {
+  touch(id: EntityId, reason: Change['reason'], options: { readonly own: boolean } = { own: false }): void {
     const change = this.#changes.get(id)
     if (change !== undefined) {
       // An owner's write does not explain a change to active or inactive.
@@ -133,6 +154,11 @@ export class StepContext {
     this.#liveness.set(delta.id, delta)
   }
 
+  /** Gossips a dormant tombstone at the end of the step, because a peer gossiped a record that it ends (T5). */
+  answerWith(tombstone: Tombstone): void {
+    this.#answered.add(tombstone)
+  }
+
   /** Stores the gossiped beat of an entity at the end of the step, and updates its search document. */
   keepBeat(id: EntityId): void {
     this.#beats.add(id)
@@ -140,7 +166,7 @@ export class StepContext {
 
   /** Ends the step and returns its effects. */
   finish(): Effects {
-    const publish: Delta[] = []
+    const publish: Delta[] = [...this.#answered].map((tombstone) => entryDelta(tombstone))
     const transitions: TransitionNote[] = []
     for (const [id, change] of this.#changes) {
       const entity = this.state.entities.get(id)
@@ -166,6 +192,8 @@ export class StepContext {
     for (const notice of this.notices) {
       if (notice.type === 'decision') this.#audit({ ...decisionFact(notice.decision), atMs: this.nodeMs })
     }
+    const { total } = this.state.dormant
+    if (total !== this.#dormantBefore) this.store.push(putDormantTotal(total))
     // Without a change there is nothing to write, but the caller still expects durability. The known state may come
     // from a gossip batch that is not synced yet, and only a durable batch makes earlier ones durable (S5).
     if (this.durable && this.store.length === 0) this.store.push(putClock(Math.max(this.nodeMs, this.state.run)))
@@ -212,7 +240,7 @@ export class StepContext {
     const { id } = before
     this.store.push(...delEntity(id))
     const rules = rulesOf(before)
-    if (rules.isEnd || reason === 'released') return
+    if (rules.isEnd || isEviction(reason)) return
     const note: TransitionNote = {
       kind: isDeveloperId(id) ? 'developer_deregistered' : 'deregistered',
       id,
@@ -275,8 +303,10 @@ const decisionFact = ({ id, kind }: SignedDecision): Omit<AuditFact, 'atMs'> => 
 })
 
 /** Returns the cause of a transition, even if several changes happened in the same step. */
-const reasonOf = (kind: TransitionNote['kind'], { reason }: Change): string =>
-  kind === 'active' || kind === 'inactive' ? reason : 'owner'
+const reasonOf = (kind: TransitionNote['kind'], { reason }: Change): TransitionReason =>
+  isLiveness(kind) && !isEviction(reason) ? reason : 'owner'
+
+const isEviction = (reason: Change['reason']): reason is Eviction => reason === 'released' || reason === 'purged'
 
 const kindOf = ({ entry, shown }: EntityState, change: Change): TransitionNote['kind'] | undefined => {
   const { before } = change

@@ -10,17 +10,26 @@
  * 2. An entity becomes active only by a beat that it signed (I3).
  * 3. All changes of entries, including local ones, go through `merge` (M8).
  */
-import type { Delta, EntryDelta, NodeId, SignedDecision, Status } from '@rollcall/protocol'
+import {
+  carriesUnknownFields,
+  type Delta,
+  type EntryDelta,
+  type NodeId,
+  type SignedDecision,
+  type Status,
+} from '@rollcall/protocol'
 import { developerOperation } from './developer-operations.ts'
+import { dormantEnd, dropDormant, takeDormant } from './dormant/purge.ts'
 import type { Effects } from './effects.ts'
 import type { RegistryInput, Token } from './events.ts'
-import { endWrongClock, flush, tick } from './housekeeping.ts'
+import { isUsable, knownFeatures, useFeature } from './features.ts'
+import { endWrongClock, flush, saveMember, tick } from './housekeeping.ts'
 import { processBeat, receiveBeat, receiveSilence } from './liveness/beats.ts'
 import { nameOperation } from './name-operations.ts'
 import { deregister, type OperationResult, register, update } from './operations.ts'
 import { rejectionOf } from './rejection.ts'
 import { forgetNode, queueRemovals } from './removal.ts'
-import { putDecision } from './rows.ts'
+import { putDecision, putSynced } from './rows.ts'
 import type { RegistryState } from './state.ts'
 import { StepContext, type StepEnv } from './step-context.ts'
 import { noteUse } from './unused.ts'
@@ -63,6 +72,15 @@ const processEvent = (context: StepContext, event: RegistryInput): void => {
       if (context.state.decisions.voids(event.origin, event.certifiedAtMs)) return
       receiveStatus(context, event)
       return endWrongClock(context)
+    case 'report':
+      return receiveReport(context, event)
+    case 'duplicate_node':
+      return context.state.members.noteDuplicate(event.node, context.monotonicMs)
+    case 'ready':
+      return becomeReady(context)
+    case 'drop_dormant':
+      for (const id of event.ids) dropDormant(context, id)
+      return
     case 'synced':
       return completeSync(context, event)
     case 'decision':
@@ -76,12 +94,32 @@ const processEvent = (context: StepContext, event: RegistryInput): void => {
   }
 }
 
-const receiveStatus = ({ state, monotonicMs, notices }: StepContext, event: Input<'status'>): void => {
+const receiveStatus = (context: StepContext, event: Input<'status'>): void => {
+  const { state, monotonicMs, notices } = context
   const { origin, status, isConnected } = event
   const known = state.members.rewrittenHead(origin, status, monotonicMs)
   if (known !== undefined)
     notices.push({ type: 'audit_rewritten', peer: origin, link: status.audit.number, knownLink: known.number })
-  state.members.receiveStatus(origin, status, { monotonicMs, isConnected })
+  changeMember(context, origin, () => state.members.receiveStatus(origin, status, { monotonicMs, isConnected }))
+}
+
+const receiveReport = (context: StepContext, { peer, report }: Input<'report'>): void => {
+  // The report may have waited while the operator removed the node (C3). One that was invited again is added by its status.
+  if (context.state.decisions.voids(peer, 0) && context.state.members.get(peer) === undefined) return
+  changeMember(context, peer, () => context.state.members.receiveReport(peer, report, context.monotonicMs))
+  for (const feature of knownFeatures(report.used)) useFeature(context, feature)
+}
+
+/** Stores a new member, or new features, at once. After a crash this node must still miss it and wait for its upgrade. */
+const changeMember = (context: StepContext, id: NodeId, change: () => void): void => {
+  const featuresOf = (): string | undefined => {
+    const member = context.state.members.get(id)
+    return member === undefined ? undefined : String(member.supported)
+  }
+  const before = featuresOf()
+  change()
+  const member = context.state.members.get(id)
+  if (member !== undefined && featuresOf() !== before) saveMember(context, member)
 }
 
 /**
@@ -108,11 +146,12 @@ const forgetGone = (context: StepContext, node: NodeId): void => {
 /** Returns the result to the caller. Successful operations must be durable first. */
 const answer = (context: StepContext, token: Token, result: OperationResult): void => {
   if (result.ok) context.durable = true
-  context.answers.push({ token, kind: 'operation', result })
+  const entry = result.ok ? context.state.entities.get(result.value.id)?.entry : undefined
+  context.answers.push({ token, kind: 'operation', result, entry })
 }
 
 const processDelta = (context: StepContext, delta: Delta, event: Input<'deltas'>): void => {
-  if (delta.kind === 'entry') return mergeEntry(context, delta, event.from)
+  if (delta.kind === 'entry') return mergeEntry(context, delta, event)
   // A wrong clock cannot determine the age of beats (C6). They are requested again once the clock is correct.
   if (context.isClockWrong()) return
   if (delta.kind === 'beat') receiveBeat(context, delta, event)
@@ -120,13 +159,21 @@ const processDelta = (context: StepContext, delta: Delta, event: Input<'deltas'>
 }
 
 /** Merges an entry of a peer unless it must be rejected. */
-const mergeEntry = (context: StepContext, delta: EntryDelta, from: NodeId): void => {
-  const reason = rejectionOf(context, delta)
+const mergeEntry = (context: StepContext, delta: EntryDelta, { from, source }: Input<'deltas'>): void => {
+  const end = dormantEnd(context, delta.entry)
+  // In a sync, the peer asks for dormant tombstones itself.
+  if (end !== undefined && source === 'gossip') context.answerWith(end)
+  const reason = end === undefined ? rejectionOf(context, delta) : 'deregistered'
+  // A dormant tombstone needs no capacity.
+  if ((reason === undefined || reason === 'full') && takeDormant(context, delta.entry)) return
   if (reason !== undefined) {
     context.notices.push({ type: 'rejected', id: delta.id, from, reason })
     if (reason === 'from_future') context.state.members.markRejected(from)
     return
   }
+  // The sender knows that all members support this. A merge without the feature would drop the update.
+  if (!isUsable(context.state, 'unknown_fields') && carriesUnknownFields(delta.entry))
+    useFeature(context, 'unknown_fields')
   context.join(delta.entry, 'owner', { own: false })
   if (delta.beat !== undefined) noteUse(context, delta.entry, delta.beat)
 }
@@ -134,10 +181,20 @@ const mergeEntry = (context: StepContext, delta: EntryDelta, from: NodeId): void
 const completeSync = (context: StepContext, { peer }: Input<'synced'>): void => {
   // A rejected entry is missing here, so the sync is incomplete and does not make an empty node ready (S4).
   if (context.state.members.takeRejected(peer)) {
+    context.state.caughtUpWith.delete(peer)
     context.notices.push({ type: 'sync_rejected', peer, ready: context.state.ready })
     return
   }
-  context.state.ready = true
+  if (!context.state.ready) context.state.caughtUpWith.add(peer)
+}
+
+const becomeReady = ({ state, store, notices }: StepContext): void => {
+  if (state.ready) return
+  // The store keeps the order of batches, so this row never survives a crash without the entries.
+  if (state.isNew) store.push(putSynced(true))
+  state.ready = true
+  state.isNew = false
+  notices.push({ type: 'ready' })
 }
 
 /**

@@ -294,7 +294,7 @@ describe('a node', () => {
     const end = deregistration(owner, later(node, 1))
     assert.equal(codeOf(node.operation({ type: 'deregister', id: owner.id, operation: end })), 'node_not_ready')
     assert.equal(recordIn(node, owner), record)
-    node.step({ type: 'synced', peer: peer.id })
+    node.step({ type: 'ready' })
     assert.equal(codeOf(updated(node, { summary: 's' })), 'ok')
   })
 

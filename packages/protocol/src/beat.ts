@@ -9,7 +9,7 @@
  * The last two can be replayed within the skew. `security.zynd_signatures = false` rejects them.
  */
 import { type JsonObject, parseJsonObject } from './canonical-json.ts'
-import { type Encodable, type Reader, reject } from './codec.ts'
+import { type Encodable, type Reader, reject, rejectUnknown } from './codec.ts'
 import { equalBytes } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
 import { type EntityId, type NodeId, parseEntityId } from './ids.ts'
@@ -123,7 +123,8 @@ export const encodeBeat = (beat: Beat, sender?: NodeId): Encodable => {
 }
 
 export const readBeat = (reader: Reader, sender?: NodeId): Beat => {
-  const kind = reader.uint('beat kind', BEAT_KINDS.documented)
+  const kind = reader.uint('beat kind')
+  if (kind > BEAT_KINDS.documented) rejectUnknown(`unknown beat kind ${kind}`)
   if (kind === BEAT_KINDS.native || kind === BEAT_KINDS.goodbye) {
     return {
       form: 'native',

@@ -6,7 +6,8 @@
  * lookups find them once it has one.
  */
 
-import type { Json, JsonObject } from './canonical-json.ts'
+import { type Json, type JsonObject, textsIn } from './canonical-json.ts'
+import { Newest } from './effective-operations.ts'
 import type { EntityId } from './ids.ts'
 import { LIMITS } from './limits.ts'
 import { checkedName, nameProblem } from './names.ts'
@@ -57,9 +58,9 @@ export const bindingsOf = (operations: readonly TimedOperation[], id: EntityId):
       version = typeof body.version === 'string' ? body.version : version
       if (body.entity_name !== undefined) names.setByProfile(body.entity_name, { version, timeMs })
     } else if (operation.kind === 'bind_name') {
-      const fields = parseBinding(operation, body, id)
-      if (!fields.ok) return fields
-      names.bind(fields.value, one)
+      if (body.entity_id !== id) return fail('id_mismatch', 'the binding names another entity')
+      const fields = readBinding(body)
+      if (fields !== undefined) names.bind(fields, one)
     } else if (operation.kind === 'release_name') {
       if (operation.form === 'native' && body.entity_id !== id)
         return fail('id_mismatch', 'a release names another entity')
@@ -110,7 +111,13 @@ class Names {
   }
 }
 
-/** Validates the fields of a `bind_name` operation for the entity `id`. */
+/** Reads a binding that some node admitted, possibly with other limits (V2). A name that is invalid here is not shown. */
+const readBinding = ({ entity_name: name, version, capability_tags: tags }: JsonObject): BindingFields | undefined =>
+  typeof name !== 'string' || nameProblem(name) !== undefined
+    ? undefined
+    : { name, handle: '', version: typeof version === 'string' ? version : '', capabilityTags: textsIn(tags) }
+
+/** Validates the fields of a `bind_name` operation that a client sent for the entity `id`. */
 export const parseBinding = (operation: Operation, body: JsonObject, id: EntityId): Result<BindingFields> => {
   if (operation.by !== 'developer') return fail('malformed', 'bind_name must be signed by the developer')
   if (body.entity_id !== id) return fail('id_mismatch', 'the binding names another entity')
@@ -162,20 +169,5 @@ export const nameFields = (): ((operation: TimedOperation) => readonly string[])
     const name = `name ${body.entity_name}`
     const statement = operation.kind === 'release_name' ? `${name} released` : `${name} version ${body.version ?? ''}`
     return [...(names.has(name) ? [name] : []), ...(statements.has(statement) ? [statement] : [])]
-  }
-}
-
-/** Accepts the first `max` distinct texts. */
-class Newest {
-  readonly #texts = new Set<string>()
-  readonly #max: number
-
-  constructor(max: number) {
-    this.#max = max
-  }
-
-  has(text: string): boolean {
-    if (this.#texts.size < this.#max) this.#texts.add(text)
-    return this.#texts.has(text)
   }
 }

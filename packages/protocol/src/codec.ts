@@ -11,7 +11,7 @@
  */
 import { encode as cborEncode } from 'cborg'
 import { type NodeId, parseNodeId } from './ids.ts'
-import { fail, ok, type Result } from './result.ts'
+import { type Failure, fail, ok, type Result } from './result.ts'
 import { fromUtf8 } from './text.ts'
 
 export type Encodable = null | number | string | Uint8Array | readonly Encodable[]
@@ -19,6 +19,16 @@ export type Encodable = null | number | string | Uint8Array | readonly Encodable
 export const encode = (value: Encodable): Uint8Array => cborEncode(value)
 
 class DecodeError extends Error {}
+
+class UnknownKind extends DecodeError {}
+
+/** Aborts the surrounding `decodeWith` at a kind that a later version may have added (V3). Only for use in readers. */
+export const rejectUnknown = (sentence: string): never => {
+  throw new UnknownKind(sentence)
+}
+
+/** Returns true if decoding failed only because this version does not know a kind. */
+export const isUnknownKind = (failure: Failure): boolean => failure.details?.unknown_kind === true
 
 /** Aborts the surrounding `decodeWith` with an error message. Only for use in readers. */
 export const reject = (sentence: string): never => {
@@ -37,6 +47,7 @@ const NULL = 0xf6
 
 /** Maximum UTF-8 bytes per UTF-16 unit. */
 const UNIT_BYTES_MAX = 3
+const KIND_CHARS_MAX = 64
 
 /** Reads an array field by field. Errors name the field. */
 export class Reader {
@@ -60,6 +71,12 @@ export class Reader {
   oneOf<T extends string>(name: string, allowed: readonly T[]): T {
     const value = this.#text(name, Math.max(...allowed.map(({ length }) => length)))
     return allowed.find((candidate) => candidate === value) ?? reject(`${name} is not one of ${allowed.join(', ')}`)
+  }
+
+  /** Like `oneOf`, for a list that later versions may extend. */
+  kind<T extends string>(name: string, known: readonly T[]): T {
+    const value = this.text(name, KIND_CHARS_MAX)
+    return known.find((candidate) => candidate === value) ?? rejectUnknown(`${name} is not one of ${known.join(', ')}`)
   }
 
   bytes(name: string, bytesMax: number): Uint8Array {
@@ -91,6 +108,18 @@ export class Reader {
     this.#take(length ?? reject(`${name} is not a string`))
   }
 
+  /** Skips all unread fields, whatever they contain. For layouts that later versions may extend. */
+  skipRest(): void {
+    while (this.#left > 0) {
+      if (this.optional(() => true) === undefined) continue
+      if (this.#head('field', MAJOR.uint, Number.MAX_SAFE_INTEGER) !== undefined) continue
+      // The items of an array count as further fields, so that deep nesting needs no stack.
+      const items = this.#head('field', MAJOR.array, this.#source.bytes.length)
+      if (items === undefined) this.skip('field')
+      else this.#left += items
+    }
+  }
+
   nodeId(name: string): NodeId {
     return parseNodeId(this.text(name, 64)) ?? reject(`${name} is not a node id`)
   }
@@ -118,6 +147,19 @@ export class Reader {
     const value = read(reader)
     reader.end()
     return value
+  }
+
+  /** Like `nested`, but skips the array and returns undefined if `read` calls `rejectUnknown`. */
+  nestedIfKnown<T>(name: string, read: (reader: Reader) => T): T | undefined {
+    const { at } = this.#source
+    try {
+      return this.nested(name, read)
+    } catch (error) {
+      if (!(error instanceof UnknownKind)) throw error
+      this.#source.at = at
+      new Reader(this.#source, 1).skipRest()
+      return undefined
+    }
   }
 
   optional<T>(read: () => T): T | undefined {
@@ -206,6 +248,9 @@ export const decodeWith = <T>(
     if (source.at < bytes.length) reject('unexpected data after the last field')
     return ok(value)
   } catch (error) {
-    return fail('malformed', `${what}: ${error instanceof Error ? error.message : 'not CBOR'}`)
+    const message = `${what}: ${error instanceof Error ? error.message : 'not CBOR'}`
+    return error instanceof UnknownKind
+      ? fail('malformed', message, { unknown_kind: true })
+      : fail('malformed', message)
   }
 }

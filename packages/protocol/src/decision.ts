@@ -55,7 +55,7 @@ export const decodeDecision = (bytes: Uint8Array): Result<SignedDecision> => {
   if (!sealed.ok) return sealed
   const { payload, signature } = sealed.value
   const content = decodeWith('decision payload', payload, LIMITS.decisionBytesMax, (reader) => ({
-    kind: reader.oneOf('kind', DECISION_KINDS),
+    kind: reader.kind('kind', DECISION_KINDS),
     issuedAtMs: reader.uint('issued at', WALL_MS_MAX),
     subjects: reader.list('subjects', LIMITS.decisionSubjectsMax, readSubject),
   }))

@@ -2,12 +2,19 @@
  * Replicated record of a developer: its registration and the updates in effect, as in the record of an entity. A
  * developer sends no heartbeats. Profile and handle are computed from the operations.
  */
-import { isWellFormedJson, type Json, type JsonObject } from './canonical-json.ts'
+import { isWellFormedJson, type JsonObject } from './canonical-json.ts'
 import { decodeWith, encode, type Reader } from './codec.ts'
 import { equalBytes } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
-import { areEffective, effectiveOperations, followRegistration } from './effective-operations.ts'
+import {
+  areEffective,
+  effectiveOperations,
+  followRegistration,
+  type KeptFields,
+  unknownFields,
+} from './effective-operations.ts'
 import type { EntryFormat } from './entry-format.ts'
+import { type FieldType, httpUrl, limitedText, removable } from './field-types.ts'
 import { type DeveloperId, developerIdOf, parseDeveloperId } from './ids.ts'
 import { PUBLIC_KEY_BYTES, parseKey } from './keys.ts'
 import { LIMITS } from './limits.ts'
@@ -21,7 +28,7 @@ import {
   type TimedOperation,
   timedOperations,
 } from './operation.ts'
-import { fail, ok, type Result } from './result.ts'
+import { type Failure, fail, ok, type Result } from './result.ts'
 import { copyToSlab } from './slab.ts'
 
 export interface DeveloperProfile {
@@ -85,7 +92,7 @@ export const parseDeveloperRecord = (bytes: Uint8Array): Result<DeveloperRecord>
   }
   const current = applyOperations(operations.value, { id, publicKey })
   if (!current.ok) return current
-  if (!areEffective(operations.value, fieldsOf)) {
+  if (!areEffective(operations.value, fieldsOf())) {
     return fail('malformed', 'a record must contain exactly the operations in effect, in order (M2, M4)')
   }
   const { handle, ...profile } = current.value
@@ -124,10 +131,11 @@ export const developerChecks = (record: DeveloperRecord): Result<readonly Signat
 export const developerRecordWith = (
   record: DeveloperRecord,
   operations: readonly Operation[],
+  kept?: KeptFields,
 ): Result<DeveloperRecord> => {
   const all = timedOperations([...developerOperationsOf(record), ...operations])
   if (!all.ok) return all
-  const effective = effectiveOperations(all.value, fieldsOf).map(({ operation }) => operation)
+  const effective = effectiveOperations(all.value, fieldsOf(kept)).map(({ operation }) => operation)
   return makeDeveloperRecord({ id: record.id, publicKey: record.publicKey, operations: effective })
 }
 
@@ -160,7 +168,8 @@ const applyOperation = (
   if (!about.ok) return about
   const withHandle = (before: ClaimedProfile): Result<ClaimedProfile> => {
     const handle = checkedName('handle', body.handle)
-    return handle.ok ? ok({ ...before, handle: { text: handle.value, claimMs: timeMs } }) : handle
+    // A handle that is invalid for this version is not shown (V2).
+    return ok({ ...before, handle: handle.ok ? { text: handle.value, claimMs: timeMs } : undefined })
   }
   switch (operation.kind) {
     case 'register_developer':
@@ -225,37 +234,42 @@ export const developerOf = (body: JsonObject): Result<DeveloperKey> => {
   return ok({ id, publicKey })
 }
 
-/** Field names on the wire and in `DeveloperProfile`. */
-const FIELDS = { name: 'name', profile_url: 'profileUrl', github: 'github' } as const
-const CHARS_MAX = { name: LIMITS.nameCharsMax, profile_url: LIMITS.urlCharsMax, github: LIMITS.githubCharsMax } as const
-type Field = keyof typeof FIELDS
-const FIELD_NAMES = Object.keys(FIELDS) as Field[]
+/** Maps wire fields to members of `DeveloperProfile`. */
+const FIELDS = {
+  name: { key: 'name', ...removable(limitedText(LIMITS.nameCharsMax)) },
+  profile_url: { key: 'profileUrl', ...removable(httpUrl) },
+  github: { key: 'github', ...removable(limitedText(LIMITS.githubCharsMax)) },
+} satisfies Record<string, FieldType & { readonly key: keyof DeveloperProfile }>
+const FIELD_NAMES = Object.keys(FIELDS) as (keyof typeof FIELDS)[]
+
+/** Members of an update of a developer that this version knows. */
+export const DEVELOPER_UPDATE_MEMBERS: ReadonlySet<string> = new Set([
+  ...FIELD_NAMES,
+  'developer_id',
+  'public_key',
+  'signature',
+])
 
 const overlayFields = (current: ClaimedProfile, body: JsonObject): Result<ClaimedProfile> => {
   if (!isWellFormedJson(body)) return fail('malformed', 'a string contains a lone surrogate')
   const changed: Record<string, string> = {}
   for (const field of FIELD_NAMES) {
-    if (body[field] === undefined) continue
-    const value = fieldText(field, body[field])
-    if (!value.ok) return value
-    changed[FIELDS[field]] = value.value
+    const value = body[field]
+    if (value !== undefined) changed[FIELDS[field].key] = FIELDS[field].read(value) ?? ''
   }
   return ok({ ...current, ...changed })
 }
 
-const fieldText = (field: Field, value: Json | undefined): Result<string> => {
-  if (value === null) return ok('')
-  if (typeof value !== 'string') return fail('validation_failed', `${field} is not a string`, { field })
-  const chars = [...value].length
-  if (chars > CHARS_MAX[field]) {
-    return fail('validation_failed', `${field} has ${chars} characters, at most ${CHARS_MAX[field]} are allowed`, {
-      field,
-    })
+/** Returns the reason for rejecting the fields that a client sets in an operation of a developer, or undefined. */
+export const developerProblem = (operation: Operation, body: JsonObject): Failure | undefined => {
+  const setsProfile = operation.kind === 'register_developer' || operation.kind === 'update_developer'
+  for (const field of setsProfile ? FIELD_NAMES : []) {
+    const problem = FIELDS[field].problem(body[field] ?? null, field)
+    if (problem !== undefined) return problem
   }
-  if (field === 'profile_url' && value !== '' && !/^https?:\/\/[^\s/]+/i.test(value)) {
-    return fail('validation_failed', 'profile_url is not an http or https URL', { field })
-  }
-  return ok(value)
+  if (operation.kind !== 'claim_handle' && !claimsHandle(operation, body)) return undefined
+  const handle = checkedName('handle', body.handle)
+  return handle.ok ? undefined : handle
 }
 
 /**
@@ -270,9 +284,14 @@ export const developerFieldsSet = (operation: Operation, body: JsonObject): read
   return claimsHandle(operation, body) ? [...fields, 'handle'] : fields
 }
 
-const fieldsOf = ({ operation, body }: TimedOperation): readonly string[] => {
-  const fields = developerFieldsSet(operation, body)
-  return operation.kind === 'register_developer' ? ['registration', ...fields] : fields
+/** Returns a function that lists the fields set by an operation. Call it from the newest operation to the oldest. */
+const fieldsOf = (kept?: KeptFields): ((operation: TimedOperation) => readonly string[]) => {
+  const unknown = unknownFields(DEVELOPER_UPDATE_MEMBERS, kept)
+  return ({ operation, body }) => {
+    const fields = developerFieldsSet(operation, body)
+    if (operation.kind === 'register_developer') return ['registration', ...fields]
+    return operation.kind === 'update_developer' ? [...fields, ...unknown(body)] : fields
+  }
 }
 
 export const developerFormat: EntryFormat<DeveloperRecord> = {

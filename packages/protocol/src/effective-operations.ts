@@ -1,3 +1,5 @@
+import type { JsonObject } from './canonical-json.ts'
+import { LIMITS } from './limits.ts'
 import { compareOperations, type TimedOperation } from './operation.ts'
 
 /**
@@ -35,3 +37,38 @@ export const areEffective = (
 export const followRegistration = ([registration, ...others]: readonly TimedOperation[]): boolean =>
   registration === undefined ||
   others.every((one) => one.operation.form === registration.operation.form && compareOperations(one, registration) > 0)
+
+/** Accepts the first `max` distinct texts. */
+export class Newest {
+  readonly #texts = new Set<string>()
+  readonly #max: number
+
+  constructor(max: number) {
+    this.#max = max
+  }
+
+  has(text: string): boolean {
+    if (this.#texts.size < this.#max) this.#texts.add(text)
+    return this.#texts.has(text)
+  }
+}
+
+/** Fields for which a merge keeps an update. Nodes without the feature `unknown_fields` accept only `known` (V1). */
+export type KeptFields = 'all' | 'known'
+
+/**
+ * Returns a function that lists the members of an update that are not `known`, if they are among the newest such fields.
+ * Call it from the newest operation to the oldest.
+ */
+export const unknownFields = (
+  known: ReadonlySet<string>,
+  kept: KeptFields = 'all',
+): ((body: JsonObject) => readonly string[]) => {
+  const newest = new Newest(kept === 'all' ? LIMITS.unknownFieldsMax : 0)
+  return (body) =>
+    Object.keys(body)
+      .filter((member) => !known.has(member))
+      .sort()
+      .filter((member) => newest.has(member))
+      .map((member) => `unknown ${member}`)
+}

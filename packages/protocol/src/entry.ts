@@ -3,7 +3,7 @@
  * encoding. Heartbeats and silences are sent alongside entries but are not part of them.
  */
 import { type Beat, encodeBeat, readBeat } from './beat.ts'
-import { decodeWith, type Encodable, encode, type Reader, reject } from './codec.ts'
+import { decodeWith, type Encodable, encode, isUnknownKind, type Reader, reject, rejectUnknown } from './codec.ts'
 import { type DeveloperRecord, developerFormat } from './developer.ts'
 import type { EntryFormat } from './entry-format.ts'
 import { type EntityId, isDeveloperId, type NodeId, packEntryId, parseEntryId, unpackEntryId } from './ids.ts'
@@ -40,6 +40,13 @@ export const developerIn = (entry: Entry | undefined): DeveloperRecord | undefin
 /** Returns the tombstone of a deregistered entity or developer; undefined for all other entries. */
 export const tombstoneIn = (entry: Entry | undefined): Tombstone | undefined =>
   entry?.kind === 'tombstone' ? entry : undefined
+
+/** Returns true if the entry keeps an update only for fields that this version does not know (V1). */
+export const carriesUnknownFields = (entry: Entry): boolean => {
+  if (entry.kind === 'tombstone' || entry.updatedAtMs === entry.registeredAtMs) return false
+  const known = formatOf(entry).merge(entry, [], 'known')
+  return known.ok && entryBytes(known.value).length < entry.bytes.length
+}
 
 /** An entry in a message, with the newest heartbeat known to the sender as proof that a record is in use (B2). */
 export interface EntryDelta {
@@ -92,22 +99,38 @@ export const encodeDelta = (delta: Delta): Uint8Array => encode(deltaLayout(delt
 export const decodeDelta = (bytes: Uint8Array): Result<Delta> =>
   decodeWith('entry', bytes, LIMITS.recordBytesMax + 1024, (reader) => readDeltaFields(reader))
 
-/** Reads a delta from a list, in a message of `sender` if given. */
-export const readDelta = (items: Reader, sender?: NodeId): Delta =>
-  items.nested('entry', (reader) => readDeltaFields(reader, sender))
+/** Deltas of a message. */
+export interface Deltas {
+  readonly deltas: readonly Delta[]
+  /** Number of further ones, whose kind this version does not know (V3). */
+  readonly skipped: number
+}
+
+/** Reads a list of at most `max` deltas, in a message of `sender` if given. */
+export const readDeltas = (reader: Reader, max: number, sender?: NodeId): Deltas => {
+  const all = reader.list('entries', max, (items) =>
+    items.nestedIfKnown('entry', (fields) => readDeltaFields(fields, sender)),
+  )
+  const deltas = all.filter((delta) => delta !== undefined)
+  return { deltas, skipped: all.length - deltas.length }
+}
 
 const readDeltaFields = (reader: Reader, sender?: NodeId): Delta => {
-  const readBeatField = (): Beat => reader.nested('beat', (fields) => readBeat(fields, sender))
-  const code = reader.uint('entry kind', 0xff)
-  if (code === CODES.beat) return { kind: 'beat', id: readPackedId(reader), beat: readBeatField() }
+  const code = reader.uint('entry kind')
+  if (code === CODES.beat)
+    return { kind: 'beat', id: readPackedId(reader), beat: reader.nested('beat', (fields) => readBeat(fields, sender)) }
   if (code === CODES.silence) return { kind: 'silence', id: readPackedId(reader), timeMs: reader.uint('silence time') }
+  const kind = ENTRY_KINDS.find((one) => CODES[one] === code) ?? rejectUnknown(`unknown entry kind ${code}`)
   const id = reader.parsed('entity id', 64, parseEntryId)
-  const kind = ENTRY_KINDS.find((one) => CODES[one] === code) ?? reject(`unknown entry kind ${code}`)
   const { parse, bytesMax, hasBeats } = FORMATS[kind]
   const entry = parse(reader.bytes(kind, bytesMax))
-  if (!entry.ok) return reject(entry.message)
+  if (!entry.ok) return isUnknownKind(entry) ? rejectUnknown(entry.message) : reject(entry.message)
   if (entry.value.id !== id) reject(`the ${kind} has another id`)
-  return entryDelta(entry.value, hasBeats && reader.isLast() ? readBeatField() : undefined)
+  const hasBeat = hasBeats && reader.isLast()
+  return entryDelta(
+    entry.value,
+    hasBeat ? reader.nestedIfKnown('beat', (fields) => readBeat(fields, sender)) : undefined,
+  )
 }
 
 const readPackedId = (reader: Reader): EntityId => {

@@ -18,23 +18,24 @@ export const LIMITS = {
   freeJsonBytesMax: 4 * 1024,
   nonceCharsMax: 64,
   timestampCharsMax: 40,
-  // One registration, and one operation per profile field, per name and per version of a name, each of at most
-  // `updateBytesMax`.
-  operationsMax: 27,
+  // Fields of updates that a node carries without knowing them (V1). Older ones are dropped.
+  unknownFieldsMax: 16,
+  // One registration, and one operation per field, per name and per version of a name, each of at most `updateBytesMax`.
+  operationsMax: 43,
   registrationBytesMax: 16 * 1024,
   updateBytesMax: 8 * 1024,
   deregistrationBytesMax: 512,
-  recordBytesMax: 228 * 1024,
+  recordBytesMax: 360 * 1024,
   // Records of developers: one registration and one operation per field.
-  developerOperationsMax: 5,
-  developerBytesMax: 44 * 1024,
+  developerOperationsMax: 21,
+  developerBytesMax: 176 * 1024,
   githubCharsMax: 100,
   // Names per entity and versions per name. Older ones are dropped.
   namesMax: 8,
   nameVersionsMax: 8,
   tombstoneBytesMax: 20 * 1024,
   // Between nodes
-  gossipBytesMax: 256 * 1024,
+  gossipBytesMax: 384 * 1024,
   // Fits the largest message of silences.
   gossipEntriesMax: 4096,
   statusBytesMax: 64 * 1024,
@@ -47,7 +48,7 @@ export const LIMITS = {
   // Messages requested from their origin after a gap. Wider gaps are repaired by sync.
   repairRangeMax: 128,
   // Maximum size of a request between nodes and of a sync message. Larger sets need several messages.
-  requestBytesMax: 256 * 1024,
+  requestBytesMax: 384 * 1024,
   // Entries per sync message. Encoding or decoding them blocks the event loop for a few milliseconds.
   syncEntriesMax: 64,
   // Beats per response. They are smaller than entries, and there can be hundreds of thousands.

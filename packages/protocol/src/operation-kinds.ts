@@ -10,7 +10,7 @@ import { releasedHandle, releasedName, zyndDeveloperMessages, zyndRegistrationMe
 export interface OperationRules {
   /** True if the operation ends a registration. */
   readonly isEnd: boolean
-  /** Maximum size of the signed text. Records keep one operation per field (M2), and tombstones are kept forever (T2). */
+  /** Maximum size of the signed text. Records keep one operation per field (M2), and tombstones stay on disk (T2). */
   readonly bytesMax: number
   /** Returns the fields set by a text in Zynd's form. */
   readonly body: (text: string) => Result<JsonObject>

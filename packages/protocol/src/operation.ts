@@ -197,9 +197,9 @@ export const readOperationSignature = (reader: Reader): Uint8Array => {
 
 export const readOperation = (reader: Reader): Operation => {
   const operation = {
-    kind: reader.oneOf('operation kind', OPERATION_KINDS),
-    form: reader.oneOf('operation form', OPERATION_FORMS),
-    by: reader.oneOf('operation signer', OPERATION_SIGNERS),
+    kind: reader.kind('operation kind', OPERATION_KINDS),
+    form: reader.kind('operation form', OPERATION_FORMS),
+    by: reader.kind('operation signer', OPERATION_SIGNERS),
     text: reader.text('operation text', LIMITS.registrationBytesMax),
     signature: reader.bytesExactly('operation signature', SIGNATURE_BYTES),
   }

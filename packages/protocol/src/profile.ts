@@ -1,9 +1,16 @@
-import { isJsonObject, isWellFormedJson, type Json, type JsonObject, parseJsonObject } from './canonical-json.ts'
+import {
+  isJsonObject,
+  isWellFormedJson,
+  type Json,
+  type JsonObject,
+  parseJsonObject,
+  textsIn,
+} from './canonical-json.ts'
+import { displayName, type FieldType, freeJson, httpUrl, limitedText, removable, tagList } from './field-types.ts'
 import { type DeveloperId, developerIdOf, type EntityType } from './ids.ts'
 import { parseKey, parseSignature } from './keys.ts'
 import { LIMITS } from './limits.ts'
-import { fail, ok, type Result } from './result.ts'
-import { utf8 } from './text.ts'
+import { type Failure, fail, ok, type Result } from './result.ts'
 
 /** Description of an entity: the fields of its registration, overlaid with those of its updates. */
 export interface Profile {
@@ -55,10 +62,36 @@ export type ProfileField = (typeof PROFILE_FIELDS)[number]
  */
 const IDENTITY_FIELDS = ['public_key', 'entity_type', 'developer_id', 'developer_proof'] as const
 
+/** Members of an update that this version knows. Zynd's clients put a signature into the body. */
+export const UPDATE_MEMBERS: ReadonlySet<string> = new Set([
+  ...PROFILE_FIELDS,
+  ...IDENTITY_FIELDS,
+  'entity_id',
+  'signature',
+])
+
 /**
- * Parses the profile from the body of a registration. Unknown fields are ignored, so that newer clients can register.
+ * Validates the body of a registration that a client sent. Unknown fields are ignored, so that newer clients can register.
  */
 export const parseProfile = (body: JsonObject): Result<Profile> => {
+  const profile = readProfile(body)
+  if (!profile.ok) return profile
+  const missing = profile.value.name === '' ? fail('validation_failed', 'name is missing') : undefined
+  return profileProblem(body) ?? missing ?? profile
+}
+
+/** Returns the reason for rejecting the fields that a client sets in a registration or an update, or undefined. */
+export const profileProblem = (body: JsonObject): Failure | undefined => {
+  for (const field of PROFILE_FIELDS) {
+    const value = body[field]
+    const problem = value === undefined ? undefined : FIELDS[field].problem(value, field)
+    if (problem !== undefined) return problem
+  }
+  return undefined
+}
+
+/** Reads a registration that some node admitted, possibly with other limits (V2). Only the identity must be valid. */
+export const readProfile = (body: JsonObject): Result<Profile> => {
   const type = body.entity_type ?? ''
   if (type !== '' && type !== 'agent' && type !== 'service') {
     return fail('validation_failed', `entity_type is ${JSON.stringify(type)}, expected "agent" or "service"`)
@@ -80,23 +113,16 @@ export const parseProfile = (body: JsonObject): Result<Profile> => {
     type: type === 'service' ? 'service' : 'agent',
     ...(proof.value === undefined ? {} : { developerProof: proof.value }),
   }
-  const profile = overlayProfile(base, body)
-  if (!profile.ok) return profile
-  if (profile.value.name === '') return fail('validation_failed', 'name is missing')
-  return profile
+  return readUpdate(base, body)
 }
 
-/** Applies the fields of an update to `profile`. Null removes an optional field. */
-export const overlayProfile = (profile: Profile, body: JsonObject): Result<Profile> => {
+/** Applies the fields of an admitted update to `profile`. Null removes an optional field. */
+export const readUpdate = (profile: Profile, body: JsonObject): Result<Profile> => {
   if (!isWellFormedJson(body)) return fail('malformed', 'a string contains a lone surrogate')
   const next: Draft = { ...profile }
   for (const field of PROFILE_FIELDS) {
     const value = body[field]
-    if (value === undefined) continue
-    const { key, read } = READERS[field]
-    const found = read(value)
-    if (!found.ok) return found
-    next[key] = found.value
+    if (value !== undefined) next[FIELDS[field].key] = FIELDS[field].read(value)
   }
   return ok(assembleProfile(next))
 }
@@ -129,95 +155,19 @@ export const fieldsSet = (body: JsonObject): ProfileField[] =>
 export const identityFieldIn = (body: JsonObject): string | undefined =>
   IDENTITY_FIELDS.find((field) => body[field] !== undefined)
 
-type FieldReader = (value: Json) => Result<unknown>
-
-const charsOf = (text: string): number => {
-  let chars = 0
-  for (const _ of text) chars++
-  return chars
-}
-
-const text =
-  (field: string, charsMax: number): FieldReader =>
-  (value) => {
-    if (typeof value !== 'string') return fail('validation_failed', `${field} is not a string`, { field })
-    if (value.length > charsMax && charsOf(value) > charsMax) {
-      return fail('validation_failed', `${field} has ${charsOf(value)} characters, at most ${charsMax} are allowed`, {
-        field,
-      })
-    }
-    return ok(value)
-  }
-
-/**
- * Characters that show nothing (N4a). The list is fixed, because Unicode properties depend on the version of Node.js. Nodes with
- * different versions would reject each other's messages.
- */
-const INVISIBLE = [
-  String.raw`\s\p{Cc}\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f\u202a-\u202e\u2060-\u206f`,
-  String.raw`\u2800\u3164\ufe00-\ufe0f\uffa0\ufff0-\ufffb\u{1bca0}-\u{1bca3}\u{1d173}-\u{1d17a}\u{e0000}-\u{e0fff}`,
-].join('')
-const VISIBLE = new RegExp(`[^${INVISIBLE}]`, 'u')
-
-const displayName: FieldReader = (value) => {
-  const read = text('name', LIMITS.nameCharsMax)(value)
-  if (!read.ok || VISIBLE.test(String(value))) return read
-  return fail('validation_failed', 'name has no visible character', { field: 'name' })
-}
-
-const nullable =
-  (read: FieldReader): FieldReader =>
-  (value) =>
-    value === null || value === '' ? ok(undefined) : read(value)
-
-const url = (field: string): FieldReader => {
-  const asText = text(field, LIMITS.urlCharsMax)
-  return (value) => {
-    const read = asText(value)
-    if (!read.ok || value === '' || /^https?:\/\/[^\s/]+/i.test(String(value))) return read
-    return fail('validation_failed', `${field} is not an http or https URL`, { field })
-  }
-}
-
-/** Accepts any JSON value and returns it as text. */
-const freeJson =
-  (field: string): FieldReader =>
-  (value) => {
-    const text = JSON.stringify(value)
-    return utf8(text).length <= LIMITS.freeJsonBytesMax
-      ? ok(text)
-      : fail('validation_failed', `${field} has more than ${LIMITS.freeJsonBytesMax} bytes as JSON`, { field })
-  }
-
-const readTag: FieldReader = text('tags', LIMITS.tagCharsMax)
-
-const tags: FieldReader = (value) => {
-  if (!Array.isArray(value)) return fail('validation_failed', 'tags is not a list', { field: 'tags' })
-  if (value.length > LIMITS.tagsMax) {
-    return fail('validation_failed', `tags has ${value.length} entries, at most ${LIMITS.tagsMax} are allowed`, {
-      field: 'tags',
-    })
-  }
-  for (const tag of value as readonly Json[]) {
-    const read = readTag(tag)
-    if (!read.ok) return read
-  }
-  return ok(value)
-}
-
-/** Maps wire fields to profile members. A reader that returns `undefined` removes the member. */
-const READERS: Record<ProfileField, { readonly key: keyof Profile; readonly read: FieldReader }> = {
-  name: { key: 'name', read: displayName },
-  entity_url: { key: 'url', read: url('entity_url') },
-  category: { key: 'category', read: text('category', LIMITS.categoryCharsMax) },
-  tags: { key: 'tags', read: (value) => (value === null ? ok([]) : tags(value)) },
-  summary: { key: 'summary', read: text('summary', LIMITS.summaryCharsMax) },
-  service_endpoint: { key: 'serviceEndpoint', read: nullable(url('service_endpoint')) },
-  openapi_url: { key: 'openapiUrl', read: nullable(url('openapi_url')) },
-  entity_pricing: { key: 'pricing', read: nullable(freeJson('entity_pricing')) },
-  capability_summary: { key: 'capabilitySummary', read: nullable(freeJson('capability_summary')) },
-  entity_name: { key: 'entityName', read: nullable(text('entity_name', LIMITS.nameCharsMax)) },
-  version: { key: 'version', read: nullable(text('version', LIMITS.versionCharsMax)) },
+/** Maps wire fields to profile members. */
+const FIELDS: Record<ProfileField, FieldType & { readonly key: keyof Profile }> = {
+  name: { key: 'name', ...displayName },
+  entity_url: { key: 'url', ...httpUrl },
+  category: { key: 'category', ...limitedText(LIMITS.categoryCharsMax) },
+  tags: { key: 'tags', ...tagList },
+  summary: { key: 'summary', ...limitedText(LIMITS.summaryCharsMax) },
+  service_endpoint: { key: 'serviceEndpoint', ...removable(httpUrl) },
+  openapi_url: { key: 'openapiUrl', ...removable(httpUrl) },
+  entity_pricing: { key: 'pricing', ...removable(freeJson) },
+  capability_summary: { key: 'capabilitySummary', ...removable(freeJson) },
+  entity_name: { key: 'entityName', ...removable(limitedText(LIMITS.nameCharsMax)) },
+  version: { key: 'version', ...removable(limitedText(LIMITS.versionCharsMax)) },
 }
 
 const parseDeveloperProof = (value: Json | undefined): Result<DeveloperProof | undefined> => {
@@ -263,8 +213,7 @@ export const developerProofBytes = (entityPublicKey: Uint8Array, entityIndex: nu
 /** Returns the protocols that a capability summary (JSON text) names. */
 export const protocolsOf = (summary: string | undefined): readonly string[] => {
   if (summary === undefined || !summary.includes('"protocols"')) return NO_PROTOCOLS
-  const protocols = parseJsonObject(summary)?.protocols
-  return Array.isArray(protocols) ? protocols.filter((one): one is string => typeof one === 'string') : NO_PROTOCOLS
+  return textsIn(parseJsonObject(summary)?.protocols)
 }
 
 const NO_PROTOCOLS: readonly string[] = []

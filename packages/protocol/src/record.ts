@@ -7,7 +7,13 @@ import type { JsonObject } from './canonical-json.ts'
 import { decodeWith, type Encodable, encode, type Reader } from './codec.ts'
 import { equalBytes } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
-import { areEffective, effectiveOperations, followRegistration } from './effective-operations.ts'
+import {
+  areEffective,
+  effectiveOperations,
+  followRegistration,
+  type KeptFields,
+  unknownFields,
+} from './effective-operations.ts'
 import type { EntryFormat } from './entry-format.ts'
 import { type DeveloperId, developerIdOf, type EntityId, entityTypeOf, parseEntityId } from './ids.ts'
 import { PUBLIC_KEY_BYTES } from './keys.ts'
@@ -29,9 +35,10 @@ import {
   developerIdOfProof,
   fieldsSet,
   identityFieldIn,
-  overlayProfile,
   type Profile,
-  parseProfile,
+  readProfile,
+  readUpdate,
+  UPDATE_MEMBERS,
 } from './profile.ts'
 import { fail, ok, type Result } from './result.ts'
 import { StoredBytes } from './slab.ts'
@@ -83,8 +90,8 @@ const readFields = (reader: Reader): RecordFields => ({
 })
 
 /**
- * Decodes and validates a record: structure, limits, id (I1) and profile. It must contain exactly the operations in
- * effect, in order (M2, M3, M4). Signatures are checked separately, see `recordChecks`.
+ * Decodes and validates a record: structure, size and id (I1). It must contain only operations in effect, in order (M2,
+ * M3, M4). Fields were validated where they were admitted (V2). Signatures are checked separately, see `recordChecks`.
  */
 export const parseRecord = (bytes: Uint8Array): Result<EntityRecord> => {
   const fields = decodeWith('record', bytes, LIMITS.recordBytesMax, readFields)
@@ -141,9 +148,8 @@ export const readRecordHead = (reader: Reader): RecordHead => ({
   registeredAtMs: reader.uint('time of the registration'),
   updatedAtMs: reader.uint('time of the latest operation'),
   nameClaimMs: reader.uint('time of the name'),
-  // The limits of a profile count characters; some have two UTF-16 units.
-  name: reader.text('name', 2 * LIMITS.nameCharsMax),
-  category: reader.text('category', 2 * LIMITS.categoryCharsMax),
+  name: reader.text('name', LIMITS.registrationBytesMax),
+  category: reader.text('category', LIMITS.registrationBytesMax),
   developerId: reader.optional(() =>
     reader.nested('developer proof', (fields) => {
       const id = developerIdOf(fields.viewExactly('public key', PUBLIC_KEY_BYTES))
@@ -264,7 +270,7 @@ const profileOf = (fields: RecordFields, [registration, ...updates]: readonly Ti
   if (!equalBytes(identity.value.publicKey, fields.publicKey)) {
     return fail('id_mismatch', 'the record and its registration have different keys')
   }
-  let profile = parseProfile(registration.body)
+  let profile = readProfile(registration.body)
   for (const { operation: update, body } of updates) {
     if (!profile.ok) return profile
     if (update.kind === 'bind_name' || update.kind === 'release_name') {
@@ -286,7 +292,7 @@ const applyUpdate = (profile: Profile, update: Operation, body: JsonObject, id: 
   }
   const field = identityFieldIn(body)
   return field === undefined
-    ? overlayProfile(profile, body)
+    ? readUpdate(profile, body)
     : fail('validation_failed', `updates must not contain ${field}`)
 }
 
@@ -303,20 +309,25 @@ export const recordChecks = (record: EntityRecord): Result<readonly SignatureChe
 }
 
 /** Merges more operations of the same registration into `record` (M2). Fails like `parseRecord`. */
-export const recordWith = (record: EntityRecord, operations: readonly Operation[]): Result<EntityRecord> => {
+export const recordWith = (
+  record: EntityRecord,
+  operations: readonly Operation[],
+  kept?: KeptFields,
+): Result<EntityRecord> => {
   const all = timedOperations([...operationsOf(record), ...operations])
   if (!all.ok) return all
-  const effective = effectiveOperations(all.value, fieldsOf()).map(({ operation }) => operation)
+  const effective = effectiveOperations(all.value, fieldsOf(kept)).map(({ operation }) => operation)
   return makeRecord({ id: record.id, publicKey: record.publicKey, operations: effective })
 }
 
 /** Returns a function that lists the fields set by an operation. Call it from the newest operation to the oldest. */
-const fieldsOf = (): ((operation: TimedOperation) => readonly string[]) => {
+const fieldsOf = (kept?: KeptFields): ((operation: TimedOperation) => readonly string[]) => {
   const ofNames = nameFields()
+  const unknown = unknownFields(UPDATE_MEMBERS, kept)
   return (one) => {
     const { operation, body } = one
     if (operation.kind === 'bind_name' || operation.kind === 'release_name') return ofNames(one)
-    return operation.kind === 'register' ? ['registration', ...fieldsSet(body)] : fieldsSet(body)
+    return [...fieldsSet(body), ...(operation.kind === 'register' ? ['registration'] : unknown(body))]
   }
 }
 

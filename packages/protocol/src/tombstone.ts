@@ -1,4 +1,4 @@
-/** Tombstone of a deregistered entity or developer: the signed deregistration, kept forever (T1, T2). */
+/** Tombstone of a deregistered entity or developer: the signed deregistration (T1, T2). */
 import { decodeWith, encode } from './codec.ts'
 import type { SignatureCheck } from './crypto.ts'
 import type { EntryFormat } from './entry-format.ts'

@@ -3,7 +3,7 @@
  * gaps (G4).
  */
 import { decodeWith, encode } from './codec.ts'
-import { type Delta, deltaLayout, readDelta } from './entry.ts'
+import { type Delta, type Deltas, deltaLayout, readDeltas } from './entry.ts'
 import type { NodeId } from './ids.ts'
 import { LIMITS } from './limits.ts'
 import type { Result } from './result.ts'
@@ -21,10 +21,10 @@ export interface Transitions {
 export const encodeTransitions = ({ run, number, sentAtMs, deltas }: Transitions, sender: NodeId): Uint8Array =>
   encode([run, number, sentAtMs, deltas.map((delta) => deltaLayout(delta, sender))])
 
-export const decodeTransitions = (payload: Uint8Array, sender: NodeId): Result<Transitions> =>
+export const decodeTransitions = (payload: Uint8Array, sender: NodeId): Result<Transitions & Deltas> =>
   decodeWith('transitions', payload, LIMITS.gossipBytesMax, (reader) => ({
     run: reader.uint('run'),
     number: reader.uint('number'),
     sentAtMs: reader.uint('sent at'),
-    deltas: reader.list('entries', LIMITS.gossipEntriesMax, (items) => readDelta(items, sender)),
+    ...readDeltas(reader, LIMITS.gossipEntriesMax, sender),
   }))

@@ -6,6 +6,7 @@ import {
   developerChecks,
   developerIdOf,
   developerOperationsOf,
+  developerProblem,
   developerRecordWith,
   type EntityRecord,
   encodeDelta,
@@ -206,9 +207,11 @@ describe('a developer record', () => {
     const nameless = native('update_developer', { name: 'A' }, 'developer', timeMs + 1)
     assert.equal(codeOf(recordOf(register(), nameless)), 'id_mismatch')
     assert.equal(codeOf(recordOf(register({ public_key: formatKey(other.publicKey) }))), 'id_mismatch')
-    assert.equal(codeOf(recordOf(register({ name: 5 }))), 'validation_failed')
-    assert.equal(codeOf(recordOf(register({ profile_url: 'javascript:alert(1)' }))), 'validation_failed')
-    assert.equal(codeOf(recordOf(register({ handle: 'admin' }))), 'validation_failed')
+    for (const fields of [{ name: 5 }, { profile_url: 'javascript:alert(1)' }, { handle: 'admin' }]) {
+      assert.equal(developerProblem(register(fields), fields)?.code, 'validation_failed')
+      const { profile, handle } = unwrap(recordOf(register({ name: '', ...fields })))
+      assert.deepEqual([profile.name, profile.profileUrl, handle], ['', '', undefined])
+    }
     assert.equal(
       unwrap(recordOf(register({ handle: 'alice' }))).handle?.text,
       'alice',

@@ -115,7 +115,7 @@ describe('an encoded entry', () => {
   })
 
   test('is not decoded above the size limit', () => {
-    assert.equal(codeOf(decodeDelta(new Uint8Array(300_000))), 'payload_too_large')
+    assert.equal(codeOf(decodeDelta(new Uint8Array(400_000))), 'payload_too_large')
   })
 
   test('parses from random bytes without a throw', () => {

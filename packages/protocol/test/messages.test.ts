@@ -69,7 +69,7 @@ describe('G2: signed envelopes', () => {
   })
 
   test('decode exactly the verified bytes', () => {
-    assert.deepEqual(unwrap(decodeTransitions(opened.payload, node)), message)
+    assert.deepEqual(unwrap(decodeTransitions(opened.payload, node)), { ...message, skipped: 0 })
   })
 
   test('remain valid after any number of hops', () => {
@@ -131,7 +131,7 @@ describe('G1a: transitions messages', () => {
       timeMs,
       [
         [6, packEntryId(id), timeMs],
-        [9, id],
+        [1, id],
       ],
     ])
     assert.equal(codeOf(decodeTransitions(bytes, node)), 'malformed')

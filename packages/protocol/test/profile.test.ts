@@ -8,12 +8,16 @@ import {
   type Json,
   type JsonObject,
   LIMITS,
-  overlayProfile,
   type Profile,
   parseProfile,
+  profileProblem,
+  readUpdate,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
 import { codeOf, developer, failureOf, proof, proofBody, registrationBody, unwrap } from './kit.ts'
+
+/** Validates and applies an update, as a node does for a client. */
+const overlayProfile = (profile: Profile, body: JsonObject) => profileProblem(body) ?? readUpdate(profile, body)
 
 const profileWith = (fields: JsonObject): Profile => unwrap(parseProfile(registrationBody(fields)))
 const codeWith = (fields: JsonObject): string => codeOf(parseProfile(registrationBody(fields)))

@@ -185,7 +185,7 @@ describe('a record is rejected', () => {
 
   test('M2: with operations that are not in effect or out of order, so that each state has one encoding', () => {
     assert.equal(code(registration(), update({ summary: 'a' }, 1), update({ summary: 'b' }, 2)), 'malformed')
-    assert.equal(code(registration(), update({ unknown: 'a' })), 'malformed')
+    assert.equal(code(registration(), update({ unknown: 'a' }, 1), update({ unknown: 'b' }, 2)), 'malformed')
     assert.equal(code(registration(), update({ summary: 'a' }, 2), update({ version: 'b' }, 1)), 'malformed')
   })
 
@@ -194,9 +194,7 @@ describe('a record is rejected', () => {
     assert.equal(code(unaccepted), 'malformed')
   })
 
-  test('with an invalid profile in a registration or update', () => {
-    assert.equal(code(registration({ name: '' })), 'validation_failed')
-    assert.equal(code(registration(), update({ name: 'n'.repeat(101) })), 'validation_failed')
+  test('with a body that is not a well-formed JSON object', () => {
     assert.equal(code({ ...registration(), text: '{"body":' }), 'malformed')
     assert.equal(code(zyndRegistered(), { ...zyndUpdate({}), text: 'null' }), 'malformed')
     assert.equal(code(registration({ entity_pricing: ['\ud800'] })), 'malformed')
@@ -246,7 +244,7 @@ describe('M2: merged updates', () => {
     assert.deepEqual(withAll(record, two, one), [first, one, two])
     assert.deepEqual(withAll(record, two, three, one), [first, two, three])
     assert.deepEqual(withAll(record, one, one, first), [first, one])
-    assert.deepEqual(withAll(record, update({ unknown: 1 })), [first])
+    assert.deepEqual(withAll(record, update({})), [first])
   })
 
   test('result in the profile of all operations, and always fit into one record', () => {
@@ -275,8 +273,8 @@ describe('M2: merged updates', () => {
   test('fit into one record with the largest operation for every field and version', () => {
     const pad = (kind: Operation['kind'], body: JsonObject, by: Operation['by'], afterMs: number): Operation => {
       const max = kind === 'register' ? LIMITS.registrationBytesMax : LIMITS.updateBytesMax
-      const bare = native(kind, { ...body, pad: '' }, by, timeMs + afterMs).text.length
-      return native(kind, { ...body, pad: 'x'.repeat(max - bare) }, by, timeMs + afterMs)
+      const bare = native(kind, { ...body, signature: '' }, by, timeMs + afterMs).text.length
+      return native(kind, { ...body, signature: 'x'.repeat(max - bare) }, by, timeMs + afterMs)
     }
     const fields: JsonObject[] = [
       { name: 'a' },
@@ -290,6 +288,7 @@ describe('M2: merged updates', () => {
       { capability_summary: 1 },
       { version: 'a' },
       { entity_name: 'abc' },
+      ...Array.from({ length: LIMITS.unknownFieldsMax }, (_, i) => ({ [`later_${i}`]: 1 })),
     ]
     const names = Array.from({ length: LIMITS.namesMax - 1 }, (_, i) =>
       pad('bind_name', { entity_id: id, entity_name: `abc-${i}` }, 'developer', 1 + i),

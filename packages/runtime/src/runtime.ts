@@ -16,10 +16,13 @@ import { SearchService } from './api/search.ts'
 import { Sessions } from './api/sessions.ts'
 import { Views } from './api/views.ts'
 import { StoredAuditChain } from './engine/audit-chain.ts'
+import { DormantStore } from './engine/dormant-store.ts'
 import { Loop } from './engine/loop.ts'
 import { Observer } from './engine/observer.ts'
 import { restoreState } from './engine/recovery.ts'
 import { Timers } from './engine/timers.ts'
+import { CONNECT_MS } from './replication/catch-up.ts'
+import { ClusterHealth } from './replication/cluster-health.ts'
 import { fullNodeUrls } from './replication/full-nodes.ts'
 import { Membership } from './replication/membership.ts'
 import { Peers } from './replication/peers.ts'
@@ -85,9 +88,6 @@ const FEED_MAX = 10_000
 /** Last characters of a node id that are part of its event cursors. */
 const NODE_CHARS = 6
 
-/** Time that a node gets after a start to connect to its peers, even if intervals are shorter. */
-const CONNECT_MS = 10_000
-
 /** Restores the state from the store and creates the runtime of a node. It is idle until `start`. */
 export const createRuntime = async ({ wordVectors, ...init }: RuntimeInit): Promise<Runtime> => {
   const { settings, store, clock, log, mesh, metrics } = init
@@ -112,6 +112,7 @@ class NodeRuntime implements Runtime {
   readonly #readiness: Readiness
   readonly #engine: EngineClient
   readonly #cluster: ClusterService
+  readonly #health: ClusterHealth
   readonly #timers: Timers
   /** A step left work for the next tick, which is already scheduled. */
   #hasMoreWork = false
@@ -157,6 +158,8 @@ class NodeRuntime implements Runtime {
     const rejectedBeats = new RejectedBeats(init.log)
     const views = new Views({ state, settings, clock, directory, rejectedBeats })
     this.#readiness = new Readiness({ ...init, state, loop: this.#loop, membership })
+    const ownProblem = (): string | undefined => this.#readiness.readProblem()
+    this.#health = new ClusterHealth({ ...init, state, agreement: this.#peers.agreement, ownProblem })
     const { answerTimeoutMs } = settings
     this.#engine = new EngineClient({ ...init, loop: this.#loop, readiness: this.#readiness, answerTimeoutMs })
     const { fetcher } = this.#peers
@@ -166,6 +169,7 @@ class NodeRuntime implements Runtime {
       loop: this.#loop,
       engine: this.#engine,
       readiness: this.#readiness,
+      health: this.#health,
       rejectedBeats,
       signatures,
       fetcher,
@@ -177,7 +181,7 @@ class NodeRuntime implements Runtime {
     this.registry = {
       entities,
       heartbeats: new HeartbeatService({ ...service, sessions: this.#sessions, intervalMs: settings.intervalMs }),
-      developers: new DeveloperService(service),
+      developers: new DeveloperService({ ...service, dormant: new DormantStore(service) }),
       names: new NameService({ ...service, entities }),
       search: new SearchService(service),
       cluster: this.#cluster,
@@ -199,12 +203,10 @@ class NodeRuntime implements Runtime {
     this.#timers.every(settings.tickMs, () => this.#loop.submit({ type: 'tick' }))
     this.#timers.every(settings.statusIntervalMs, () => {
       this.#peers.board.publish()
-      this.#peers.board.measure()
+      this.#health.measure()
       this.#init.metrics.gauge('ready', this.#cluster.readiness().ready ? 1 : 0)
     })
-    this.#timers.every(settings.syncIntervalMs, () => {
-      this.#peers.syncAll()
-    })
+    this.#peers.start()
     this.#timers.every(settings.flushIntervalMs, () => {
       this.#loop.submit({ type: 'flush', isLast: false })
       void this.#audit.prune()
@@ -269,9 +271,10 @@ class NodeRuntime implements Runtime {
   /** Applies the effects of a persisted step in a fixed order: publish, reindex, observe, answer. */
   #applyEffects(effects: Effects): void {
     this.#hasMoreWork ||= effects.isUnfinished
-    if (effects.store.length > 0) this.#peers.board.noteDigest()
+    if (effects.store.length > 0) this.#peers.agreement.noteDigest()
     this.#peers.gossip.announce(effects.publish, { more: this.#hasMoreWork })
     this.#internals.projection.refresh(effects.reindex)
+    this.#peers.earlyBeats.release(effects.reindex)
     for (const id of effects.arrivals) this.#observer.arrival(id)
     for (const note of effects.transitions) {
       this.#observer.transition(note)
@@ -284,6 +287,7 @@ class NodeRuntime implements Runtime {
       if (notice.type === 'late' && notice.lateMs > this.#init.settings.intervalMs) this.#peers.catchUp(notice.lateMs)
       // After a machine resumes from sleep, its nodes dispute each other's clocks until they receive the new time.
       if (notice.type === 'clock_step') this.#peers.board.publish()
+      if (notice.type === 'ready') this.#peers.announceReady()
       if (notice.type === 'clock_right') this.#peers.catchUp(Number.POSITIVE_INFINITY)
     }
     if (effects.notices.some(({ type }) => type === 'decision')) this.#peers.applyDecisions()

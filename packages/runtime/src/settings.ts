@@ -11,16 +11,10 @@ export interface RuntimeSettings extends CoreSettings {
    */
   readonly registryHost: string
   readonly version: string
-  /**
-   * True if the node is configured to join others. With an empty store it then serves requests only after the first
-   * sync (S4).
-   */
+  /** True if the node knows other nodes. It then serves requests only after it has caught up with them (S4). */
   readonly joins: boolean
-  /**
-   * Time during which a deregistered entity is reported as `entity_deregistered`; afterwards as `entity_not_found`
-   * (T3).
-   */
-  readonly retentionMs: number
+  /** Maximum purged tombstones on disk; beyond it the oldest are deleted (T7). Default: no limit. */
+  readonly dormantMax?: number
   /**
    * Window in which transitions share a gossip message (G1). A longer window sends fewer messages but delays
    * transitions.

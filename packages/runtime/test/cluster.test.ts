@@ -172,6 +172,7 @@ test('L5a: with short intervals, too, a restarted node has ten seconds to reach 
 
 test('S4: a new node receives all entries within seconds and rejects writes before that', async () => {
   const cluster = new TestCluster(3)
+  cluster.node(0).settings = { joins: false }
   const [a, b, late] = [cluster.node(0), cluster.node(1), cluster.node(2)]
   await cluster.until(a.start())
   await cluster.until(b.start())

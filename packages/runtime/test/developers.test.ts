@@ -362,6 +362,7 @@ test('N3c: a name is bound by the registration or by the developer, with a versi
 
 test('S1, S4, S5: new and restarted nodes have the same developers, handles and names as the others', async () => {
   const cluster = new TestCluster(3)
+  cluster.node(0).settings = { joins: false }
   const late = cluster.node(2)
   cluster.network.partition([late.id])
   await cluster.start()

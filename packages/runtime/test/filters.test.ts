@@ -91,7 +91,7 @@ test('F2a: filters are not exchanged, so peers cannot make a node fetch and stor
     await cluster.node(1).register(agent)
     await cluster.node(1).beat(agent)
     await cluster.pass(60_000)
-    assert.deepEqual([...requested], ['/rollcall/sync/1'])
+    assert.deepEqual([...requested].sort(), ['/rollcall/report/1', '/rollcall/sync/1'])
   } finally {
     await cluster.stop()
   }

@@ -39,6 +39,7 @@ const receive = async (deltas: readonly Delta[]) => {
     signatures: new SignatureVerifier(inlineVerifier, state),
     fairQueue: { next: () => Promise.resolve() },
     gaps: { arrived: () => undefined },
+    earlyBeats: { add: () => undefined },
     bytesMax: 65_536,
     submit: () => true,
     fetch: (id: string) => void fetched.push(id),

@@ -37,6 +37,7 @@ test('the log of each node has a line per transition', async () => {
   const cluster = new TestCluster(2)
   await cluster.start()
   try {
+    for (const { logged } of cluster.nodes) logged.length = 0
     const agent = new Agent(1)
     // Changes that reach a node together are one transition.
     await cluster.node(0).register(agent)

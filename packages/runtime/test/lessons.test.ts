@@ -87,6 +87,7 @@ test('Liveness that lies: each timeout depends on its own source of activity and
 
 test('A 503 that then ran, L9: requests rejected because the disk fails or the first sync is missing are never applied', async () => {
   const cluster = new TestCluster(3)
+  cluster.node(0).settings = { joins: false }
   const [a, late] = [cluster.node(0), cluster.node(2)]
   cluster.network.partition([late.id])
   for (const node of cluster.nodes) await cluster.until(node.start())
@@ -192,10 +193,8 @@ test('S3: if changes do not arrive, the nodes are exchanging them at first, and 
     await cluster.pass(statusIntervalMs + SECOND)
     assert.deepEqual([node.cluster().converged, node.cluster().reasons], [true, []])
     // Statuses of the other node still arrive, but its changes do not.
-    const other = cluster.node(1)
-    assert.ok(other.runtime)
-    const { items } = other.runtime.inside.state
-    items.fingerprint = () => new Uint8Array(16)
+    node.state.inherited.ends = () => true
+    await cluster.node(1).register(new Agent(2))
     await cluster.pass(statusIntervalMs)
     assert.match(node.cluster().reasons.join(), /^exchanging/)
     assert.equal(node.metrics.gauged('peers_diverged'), 0)

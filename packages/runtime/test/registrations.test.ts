@@ -89,7 +89,7 @@ test('G3b, S4: a restarted node does not deny what it may have missed, and finds
     ]
     assert.deepEqual(await requests(restarted.nowMs()), Array(4).fill('node_not_ready'))
     cluster.network.heal()
-    await cluster.pass(200)
+    await cluster.pass(2_000)
     assert.deepEqual(await requests(restarted.nowMs()), Array(4).fill('ok'))
   })
 })

@@ -113,7 +113,7 @@ test('S1c: a repair includes entries that change while it runs', async () => {
     const before = ended()
     cluster.network.heal()
     // Stops here, because the next repair would hide omissions of the first.
-    for (let ms = 0; ms < 10_000 && ended() === before; ms += 10) await cluster.pass(10)
+    for (let ms = 0; ms < 40_000 && ended() === before; ms += 10) await cluster.pass(10)
     assert.equal(ended(), before + 1)
     assert.ok(held > 0 && held < 700, `${held} entries were transferred`)
     assert.equal((await changing)?.ok, true)
@@ -222,6 +222,7 @@ test('S1b: an own repair that never ends gives way to the next one', async () =>
 
 test('S1b: two peers that request ranges constantly block neither a new node nor other repairs', async () => {
   const cluster = new TestCluster(3)
+  cluster.node(0).settings = { joins: false }
   const [a, b, late] = [cluster.node(0), cluster.node(1), cluster.node(2)]
   for (const node of [a, b]) await cluster.until(node.start())
   const attackers = [201, 202].map((byte) => {

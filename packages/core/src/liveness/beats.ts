@@ -1,6 +1,7 @@
 /** Applies the liveness rules to beats and silences, whether received from clients, by gossip or on request. */
 import { type BeatDelta, type BeatOutcome, type EntityId, formatOf, type SilenceDelta } from '@rollcall/protocol'
 import type { RegistryInput } from '../events.ts'
+import type { TransitionReason } from '../ports/registry/index.ts'
 import type { EntityState } from '../state.ts'
 import type { StepContext } from '../step-context.ts'
 import { noteUse } from '../unused.ts'
@@ -24,7 +25,7 @@ type DeltasEvent = Extract<RegistryInput, { type: 'deltas' }>
 export const processBeat = (context: StepContext, event: BeatEvent): BeatOutcome => {
   const { state } = context
   const { id, beat } = event
-  if (!state.ready || context.isClockWrong()) return 'storage_error'
+  if (state.isNew || context.isClockWrong()) return 'storage_error'
   const entity = state.entities.get(id)
   if (entity === undefined) return 'not_found'
   if (!formatOf(entity.entry).hasBeats) return 'deregistered'
@@ -172,7 +173,7 @@ const gossipBeat = (context: StepContext, { entry, live, shown }: EntityState): 
 const updateState = (
   context: StepContext,
   entity: EntityState,
-  { reason, isAcceptedHere }: { readonly reason: string; readonly isAcceptedHere: boolean },
+  { reason, isAcceptedHere }: { readonly reason: TransitionReason; readonly isAcceptedHere: boolean },
 ): void => {
   const { state } = context
   const { live, entry } = entity

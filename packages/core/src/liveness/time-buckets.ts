@@ -61,17 +61,23 @@ export class TimeBuckets {
     return this.#links.keys()
   }
 
-  /** Removes and returns at most `limit` entities whose bucket has ended at `nowMs`. */
-  takeUpTo(nowMs: number, limit: number): EntityId[] {
-    const taken: EntityId[] = []
+  /** Returns at most `limit` entities whose bucket has ended at `nowMs`. */
+  upTo(nowMs: number, limit: number): EntityId[] {
+    const due: EntityId[] = []
     for (const bucket of this.#buckets.values()) {
       if ((bucket.number + 1) * this.#bucketMs > nowMs) continue
-      while (bucket.first !== undefined) {
-        if (taken.length >= limit) return taken
-        taken.push(bucket.first.id)
-        this.delete(bucket.first.id)
+      for (let link = bucket.first; link !== undefined; link = link.next) {
+        if (due.length >= limit) return due
+        due.push(link.id)
       }
     }
+    return due
+  }
+
+  /** Like `upTo`, and removes them. */
+  takeUpTo(nowMs: number, limit: number): EntityId[] {
+    const taken = this.upTo(nowMs, limit)
+    for (const id of taken) this.delete(id)
     return taken
   }
 

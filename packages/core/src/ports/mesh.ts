@@ -28,7 +28,7 @@ export interface Mesh {
   addresses(): readonly string[]
   /** Adds a peer discovered through other nodes. It is redialed like a configured one. Bounded and idempotent. */
   learn(peer: NodeId, addresses: readonly string[]): void
-  /** Configured addresses that this node cannot reach. */
+  /** Configured and remembered addresses at which this node is connected to no peer. */
   readonly problems: readonly AddressProblem[]
   /** Closes the connection to `peer`, if there is one. The peer may reconnect if `admits` still accepts it. */
   disconnect(peer: NodeId): void
@@ -83,6 +83,10 @@ export const MESH_PROTOCOLS = [
   '/rollcall/audit/1',
   /** Requests decisions of the operator that the caller does not know (C3). */
   '/rollcall/decisions/1',
+  /** Exchanges the reports of two nodes (V4). */
+  '/rollcall/report/1',
+  /** Lists purged tombstones (T6). */
+  '/rollcall/dormant/1',
 ] as const
 export type MeshProtocol = (typeof MESH_PROTOCOLS)[number]
 

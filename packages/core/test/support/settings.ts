@@ -11,6 +11,7 @@ export const SETTINGS: CoreSettings = {
   tickMs: 1_000,
   zyndSignatures: true,
   expireUnusedMs: 86_400_000,
+  retentionMs: 86_400_000,
   entitiesMax: 1_000_000,
   entitiesPerDeveloperMax: 1_000_000,
 }

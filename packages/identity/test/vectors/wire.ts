@@ -100,11 +100,6 @@ const developers = (): WireVector[] => {
     broken('another key', registered.with(1, otherKey.publicKey), 'id_mismatch'),
     broken('another id', registered.with(0, `zns:dev:${otherId.slice('zns:'.length)}`), 'id_mismatch'),
     broken('operation of an entity', developer(registration)),
-    broken(
-      'a handle that is reserved',
-      developer(developerOperation('register_developer', 'admin')),
-      'validation_failed',
-    ),
     broken('one field too few', registered.slice(0, 2)),
     broken('one field too many', [...registered, 1]),
   ]

@@ -11,8 +11,10 @@ import type {
   NodeView,
   RegistryState,
 } from '@rollcall/core'
+import { isRefused } from '@rollcall/core'
 import { decodeDecision, fail, type NodeId, ok, type Result, type SignedDecision } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
+import type { ClusterHealth } from '../replication/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Projection } from '../search/projection.ts'
 import { HomeCounts } from './home-counts.ts'
@@ -25,7 +27,8 @@ export interface ClusterServiceInit {
   readonly loop: Pick<Loop, 'submit' | 'settled'>
   readonly clock: Clock
   readonly url: string
-  readonly peers: Pick<Peers, 'board' | 'decisions' | 'comparer' | 'roundTrips'>
+  readonly peers: Pick<Peers, 'decisions' | 'comparer' | 'roundTrips'>
+  readonly health: ClusterHealth
   readonly history: History
   readonly readiness: Readiness
   readonly projection: Pick<Projection, 'isBuilt'>
@@ -54,20 +57,10 @@ export class ClusterService implements Cluster {
   }
 
   view(): ClusterView {
-    const { peers, views, mesh } = this.#init
-    const disagreements = peers.board.disagreements()
+    const { peers, views, mesh, health } = this.#init
     const { ready } = this.readiness()
     const nodes = views.clusterNodes(mesh, { roundTrips: peers.roundTrips, homes: this.#homes.latest() })
-    const missing = nodes.flatMap(({ id, state }) => (state === 'alive' ? [] : [id]))
-    return {
-      converged: disagreements.length === 0,
-      lagMs: 0,
-      missing,
-      warnings: [],
-      healthy: disagreements.length === 0 && missing.length === 0,
-      reasons: [...disagreements, ...this.#addressProblems()],
-      nodes: nodes.map((node) => (node.id === this.nodeId ? { ...node, ready } : node)),
-    }
+    return { ...health.view(), nodes: nodes.map((node) => (node.id === this.nodeId ? { ...node, ready } : node)) }
   }
 
   compare(): Promise<Comparison> {
@@ -78,12 +71,12 @@ export class ClusterService implements Cluster {
 
   readiness(use: NodeUse = 'everything'): ReturnType<Cluster['readiness']> {
     const { readiness, projection } = this.#init
-    const problem = use === 'reads' ? readiness.readProblem() : readiness.problem()
+    const problem = use === 'reads' ? readiness.readProblem() : readiness.problem(use)
     const requestProblem = (): string | undefined =>
       projection.isBuilt ? readiness.forwardProblem() : INDEX_INCOMPLETE
     const reason = problem ?? (use === 'sessions' ? undefined : requestProblem())
     if (reason === undefined) return { ready: true }
-    const problems = this.#init.state.ready ? [] : this.#addressProblems()
+    const problems = this.#init.state.ready ? [] : this.#init.health.addressProblems().map(({ text }) => text)
     return { ready: false, reason: [reason, ...problems].join('; ') }
   }
 
@@ -98,16 +91,10 @@ export class ClusterService implements Cluster {
     const nowMs = clock.monotonicMs()
     return [...state.members.all()].flatMap((member) => {
       const { status } = member
-      const serves = state.members.state(member, nowMs) === 'alive' && status?.ready === true
+      const serves =
+        state.members.state(member, nowMs) === 'alive' && status?.ready === true && !isRefused(state, member.id)
       return serves && status.url !== '' ? [status.url] : []
     })
-  }
-
-  /** Excludes removed nodes, whose addresses may still be configured. */
-  #addressProblems(): readonly string[] {
-    const { state, mesh } = this.#init
-    const isRemoved = (node: NodeId): boolean => state.decisions.voids(node, 0) && state.members.get(node) === undefined
-    return mesh.problems.flatMap(({ peer, text }) => (peer !== undefined && isRemoved(peer) ? [] : [text]))
   }
 
   async decide(bytes: Uint8Array): Promise<Result<SignedDecision>> {

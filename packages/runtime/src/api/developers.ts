@@ -11,6 +11,7 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
+import type { DormantStore } from '../engine/dormant-store.ts'
 import type { Fetcher } from '../replication/fetcher.ts'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
 import type { Directory } from './directory.ts'
@@ -25,6 +26,7 @@ export interface DeveloperServiceInit {
   readonly signatures: SignatureVerifier
   readonly fetcher: Fetcher
   readonly directory: Directory
+  readonly dormant: Pick<DormantStore, 'lookUp'>
 }
 
 /** Clients request their developer at every start, so a negative answer of all peers is cached briefly. */
@@ -41,7 +43,7 @@ export class DeveloperService implements Developers {
 
   async apply(id: DeveloperId, operation: Operation, context: RequestContext): Promise<Result<DeveloperView>> {
     const written = await this.#write(id, operation, context)
-    return written.ok ? this.#init.directory.developer(id) : written
+    return written.ok ? this.#init.directory.developer(id, written.value.entry) : written
   }
 
   async deregister(
@@ -54,8 +56,8 @@ export class DeveloperService implements Developers {
   }
 
   async get(id: DeveloperId): Promise<Result<DeveloperView>> {
-    const { fetcher, directory, clock, readiness } = this.#init
-    const known = directory.developer(id)
+    const { fetcher, clock, readiness } = this.#init
+    const known = await this.#find(id)
     if (known.ok) return known
     const nowMs = clock.monotonicMs()
     let isCertain = (this.#unknownUntilMs.get(id) ?? 0) > nowMs
@@ -63,8 +65,16 @@ export class DeveloperService implements Developers {
       isCertain = await fetcher.ensure(id)
       if (isCertain) this.#unknownUntilMs.set(id, nowMs + UNKNOWN_FOR_MS)
     }
-    const found = directory.developer(id)
+    const found = await this.#find(id)
     return found.ok ? found : (readiness.rejectsReads({ isCertain }) ?? found)
+  }
+
+  /** The proofs of its entities must not bring back a developer whose tombstone was purged. */
+  async #find(id: DeveloperId): Promise<Result<DeveloperView>> {
+    const { directory, dormant } = this.#init
+    const found = directory.developer(id)
+    if (!found.ok || found.value.record !== undefined) return found
+    return directory.developer(id, (await dormant.lookUp([id])).get(id))
   }
 
   async isSignedBy(id: DeveloperId, message: Uint8Array, signature: Uint8Array): Promise<Result<boolean>> {

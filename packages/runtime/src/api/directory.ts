@@ -18,6 +18,7 @@ import {
   developerIn,
   type EntityId,
   type EntityRecord,
+  type Entry,
   type Failure,
   fail,
   formatFqan,
@@ -42,8 +43,7 @@ export class Directory {
   }
 
   /** Returns a registered developer, or one known only by the proof of a live entity (N2). */
-  developer(id: DeveloperId): Result<DeveloperView> {
-    const entry = this.#state.entities.get(id)?.entry
+  developer(id: DeveloperId, entry: Entry | undefined = this.#state.entities.get(id)?.entry): Result<DeveloperView> {
     const owned = this.#state.owned.entities(id)
     const developer = developerIn(entry)
     if (developer !== undefined) {

@@ -1,6 +1,6 @@
 /** Submits operations and heartbeats to the engine, and resolves with its answers. */
 import type { Answer, Clock, Log, RegistryInput, RequestContext, Token } from '@rollcall/core'
-import { type EntityId, fail, type Result } from '@rollcall/protocol'
+import { type EntityId, type Entry, fail, ok, type Result } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
 import type { Readiness } from './readiness.ts'
 
@@ -12,7 +12,7 @@ export interface EngineClientInit {
   readonly answerTimeoutMs: number
 }
 
-export type Written = Result<{ readonly id: EntityId; readonly timeMs: number }>
+export type Written = Result<{ readonly id: EntityId; readonly timeMs: number; readonly entry: Entry | undefined }>
 
 export class EngineClient {
   readonly #init: EngineClientInit
@@ -34,8 +34,10 @@ export class EngineClient {
     if (answer === 'full') return fail('rate_limited', 'queue full; the request was not applied, retry later')
     if (answer?.kind !== 'operation')
       return fail('timeout', 'no answer in time; read the entity to see if the request was applied')
-    if (answer.result.ok) this.#init.log.debug('operation accepted', { requestId, ...answer.result.value })
-    return answer.result
+    if (!answer.result.ok) return answer.result
+    const { id, timeMs } = answer.result.value
+    this.#init.log.debug('operation accepted', { requestId, id, timeMs })
+    return ok({ id, timeMs, entry: answer.entry })
   }
 
   /** Submits an event. Resolves with undefined if no answer came in time. */

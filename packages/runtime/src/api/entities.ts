@@ -73,7 +73,7 @@ export class EntityService implements Entities {
     // register the entity again with the published signature and another address (G3b).
     if (operation.form === 'zynd') await fetcher.ensure(id, 'registration')
     const written = await engine.write((token) => ({ type: 'register', token, operation }), context)
-    return written.ok ? views.find(id) : written
+    return written.ok ? views.written(id, written.value.entry) : written
   }
 
   async update(id: EntityId, operation: Operation, context: RequestContext): Promise<Result<EntityView>> {
@@ -84,7 +84,7 @@ export class EntityService implements Entities {
       (token) => ({ type: 'update', token, id, operation, ...verified.value }),
       context,
     )
-    return written.ok ? views.find(id) : written
+    return written.ok ? views.written(id, written.value.entry) : written
   }
 
   async deregister(

@@ -1,5 +1,5 @@
 /** Decides in one place whether this node accepts reads and writes, and names the reason if not. */
-import type { Clock, Mesh, RegistryState } from '@rollcall/core'
+import { type Clock, type Mesh, missedFeatures, type NodeUse, type RegistryState } from '@rollcall/core'
 import { type Failure, fail, type MemberSigner } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
 import { fullNodes, fullNodeUrls } from '../replication/full-nodes.ts'
@@ -43,18 +43,22 @@ export class Readiness {
   }
 
   /** Returns why this node does not accept writes; undefined if it does. */
-  problem(): string | undefined {
+  problem(use: NodeUse = 'everything'): string | undefined {
     if (this.#isStopping) return 'this node is stopping'
     if (this.#isDraining) return 'this node is draining'
-    return this.readProblem()
+    return this.readProblem(use)
   }
 
   /** Returns why the answers of this node could be wrong; undefined if they are not. */
-  readProblem(): string | undefined {
+  readProblem(use: NodeUse = 'reads'): string | undefined {
     const { state, loop, clock, membership, signer } = this.#init
     if (membership.isRemoved(state.self, signer.certificate))
       return 'this node was removed from the cluster; ask a member for an invitation'
-    if (!state.ready) return UNSYNCED
+    const missed = missedFeatures(state)
+    if (missed.length > 0)
+      return `the cluster uses features that this version lacks (${missed.join(', ')}); upgrade this node`
+    // The agents of a restarted node must not wait for its peers.
+    if (use === 'sessions' ? state.isNew : !state.ready) return UNSYNCED
     if (this.#isIsolated) return 'this edge node is connected to no full node'
     // The loop waits for the store, so agents that stopped would remain active here.
     if (loop.failing !== undefined) return loop.failing

@@ -6,6 +6,8 @@ import {
   clockOffsetMs,
   type EntityState,
   type EntityView,
+  initialLiveness,
+  itemOf,
   type Mesh,
   type NodeView,
   type RegistryState,
@@ -14,6 +16,7 @@ import {
   base16,
   type EntityId,
   type EntityRecord,
+  type Entry,
   type Failure,
   fail,
   type NodeId,
@@ -22,6 +25,7 @@ import {
   recordIn,
   tombstoneIn,
 } from '@rollcall/protocol'
+import { dormantCount } from '../replication/cluster-health.ts'
 import type { RuntimeSettings } from '../settings.ts'
 import type { Directory } from './directory.ts'
 import type { RejectedBeats } from './rejected-beats.ts'
@@ -63,6 +67,14 @@ export class Views {
     return entity !== undefined && record !== undefined
       ? ok(this.entity(entity, record, name))
       : this.#absent(id, entity)
+  }
+
+  /** Returns the entity after a write. A deregistration that followed at once must not turn the answer into an error. */
+  written(id: EntityId, entry: Entry | undefined): Result<EntityView> {
+    const found = this.find(id)
+    const record = recordIn(entry)
+    if (found.ok || record === undefined) return found
+    return ok(this.entity({ entry: record, item: itemOf(record), live: initialLiveness(), shown: 'inactive' }, record))
   }
 
   entity(entity: EntityState, record: EntityRecord, name?: string): EntityView {
@@ -112,7 +124,7 @@ export class Views {
       version,
       startedAtMs: this.#startedMs,
       counts: this.#state.counts,
-      dormant: this.#state.inherited.graves,
+      dormant: dormantCount(this.#state),
       digest: base16(this.#state.items.fingerprint()),
       full: this.#state.isFull,
     }
@@ -149,7 +161,7 @@ export class Views {
       mode: member.status?.mode ?? 'full',
       version: member.status?.version ?? '',
       counts: member.status?.counts ?? { active: 0, inactive: 0, tombstones: 0 },
-      dormant: 0,
+      dormant: member.report?.dormant ?? 0,
       digest: member.status === undefined ? '' : base16(member.status.digest),
       full: member.status?.full ?? false,
       self: false,

@@ -123,7 +123,11 @@ const queueOf = (event: RegistryInput): Queue => {
     case 'deltas':
       return event.source === 'fetch' ? 'clients' : 'peers'
     case 'status':
+    case 'report':
+    case 'duplicate_node':
     case 'synced':
+    case 'ready':
+    case 'drop_dormant':
       return 'peers'
     case 'tick':
     case 'flush':

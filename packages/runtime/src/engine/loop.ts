@@ -12,6 +12,8 @@
 import {
   type AuditHead,
   type Clock,
+  type DormantLookups,
+  dormantIdsFor,
   type Effects,
   type Log,
   type Metrics,
@@ -20,6 +22,7 @@ import {
   type Store,
   step,
 } from '@rollcall/core'
+import { DormantStore } from './dormant-store.ts'
 import { Inbox, type QueueSelection } from './inbox.ts'
 import { workOf } from './work-of.ts'
 
@@ -37,10 +40,12 @@ export interface LoopInit {
 }
 
 const RETRY_MS = 1_000
+const NO_LOOKUPS: DormantLookups = new Map()
 
 export class Loop {
   readonly #init: LoopInit
   readonly #inbox: Inbox
+  readonly #dormant: DormantStore
   #running: Promise<void> | undefined
   #stopped = false
   /** Reason why no writes are accepted; undefined if the engine works. */
@@ -51,6 +56,7 @@ export class Loop {
   constructor(init: LoopInit) {
     this.#init = init
     this.#inbox = new Inbox(init.inboxMax, (event) => workOf(event, init.state.entities))
+    this.#dormant = new DormantStore(init)
     this.durableAuditHead = init.state.auditHead
   }
 
@@ -85,7 +91,11 @@ export class Loop {
     while (this.#inbox.length > 0) {
       const events = this.#inbox.take()
       this.#init.metrics.gauge('queue_length', this.#inbox.length, { queue: 'inbox' })
-      const effects = this.#decide(events)
+      // Read between two steps, when memory and store agree. A tombstone could otherwise be missed while it is purged.
+      const ids = dormantIdsFor(this.#init.state, events)
+      const dormant = ids.length === 0 ? NO_LOOKUPS : await this.#retried('read', () => this.#dormant.lookUp(ids))
+      if (dormant === undefined) break
+      const effects = this.#decide(events, dormant)
       if (effects === undefined || !(await this.#persist(effects))) break
       this.#init.applyEffects(effects)
       this.#inbox.done(events)
@@ -94,10 +104,10 @@ export class Loop {
   }
 
   /** Returns undefined if the step throws; the loop then stops. */
-  #decide(events: readonly RegistryInput[]): Effects | undefined {
+  #decide(events: readonly RegistryInput[], dormant: DormantLookups): Effects | undefined {
     const { state, clock, log, metrics, onFault } = this.#init
     try {
-      return step(state, events, { wallMs: clock.wallMs(), monotonicMs: clock.monotonicMs() })
+      return step(state, events, { wallMs: clock.wallMs(), monotonicMs: clock.monotonicMs(), dormant })
     } catch (error) {
       log.error('engine step failed; the process must restart from the store', {
         error,
@@ -113,20 +123,29 @@ export class Loop {
 
   async #persist({ store: batch, durable }: Effects): Promise<boolean> {
     if (batch.length === 0) return true
-    const { store, log } = this.#init
+    const isWritten = await this.#retried('write', async () => {
+      await this.#init.store.write(batch, { durable })
+      // The store keeps the order of batches, so a durable batch makes all earlier links durable.
+      if (durable) this.durableAuditHead = this.#init.state.auditHead
+      return true
+    })
+    return isWritten ?? false
+  }
+
+  /** Repeats an access to the store until it succeeds. Resolves with undefined if the loop stops before. */
+  async #retried<T>(access: 'read' | 'write', work: () => Promise<T>): Promise<T | undefined> {
+    const { log, clock } = this.#init
     for (;;) {
       try {
-        await store.write(batch, { durable })
-        // The store keeps the order of batches, so a durable batch makes all earlier links durable.
-        if (durable) this.durableAuditHead = this.#init.state.auditHead
-        if (this.failing !== undefined) log.info('store writes succeed again; accepting new writes')
+        const result = await work()
+        if (this.failing !== undefined) log.info(`store ${access}s succeed again; accepting new writes`)
         this.failing = undefined
-        return true
+        return result
       } catch (error) {
-        if (this.failing === undefined) log.error('store write failed; retrying, rejecting new writes', { error })
-        this.failing = `store write failed: ${error instanceof Error ? error.message : error}`
-        if (this.#stopped) return false
-        await new Promise<void>((resolve) => this.#init.clock.schedule(RETRY_MS, resolve))
+        if (this.failing === undefined) log.error(`store ${access} failed; retrying, rejecting new writes`, { error })
+        this.failing = `store ${access} failed: ${error instanceof Error ? error.message : error}`
+        if (this.#stopped) return undefined
+        await new Promise<void>((resolve) => clock.schedule(RETRY_MS, resolve))
       }
     }
   }

@@ -114,7 +114,7 @@ export class Observer {
     }
     if (type === 'duplicate_instance') metrics.count('duplicate_instances_total')
     if (notice.type === 'decision') return this.#decision(notice.decision)
-    log.warn(NOTICES[type], fields)
+    log[type === 'ready' || type === 'feature_used' ? 'info' : 'warn'](NOTICES[type], fields)
   }
 
   #decision({ kind, subjects, issuedAtMs, id }: SignedDecision): void {
@@ -144,6 +144,8 @@ const TRANSITIONS: Record<TransitionKind, string> = {
 const NOTICES: Record<Notice['type'], string> = {
   decision: 'operator decision',
   duplicate_instance: 'two processes send heartbeats with the same key',
+  ready: 'caught up with the cluster; accepting requests',
+  feature_used: 'feature in use; nodes without it are refused from now on',
   late: 'event loop stalled; deadlines extended',
   clock_step: 'system clock changed',
   clock_wrong: 'clock differs from those of most members; rejecting heartbeats and writes',

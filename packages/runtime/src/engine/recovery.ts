@@ -2,15 +2,22 @@
 import {
   type Clock,
   type CoreSettings,
+  DORMANT_TOTAL_KEY,
+  knownFeatures,
   type Log,
   type MemberRow,
+  NO_DORMANT,
+  putSynced,
   queueVoid,
   RegistryState,
   readBeatRow,
   readClockRow,
+  readDormantTotal,
   readEntryRow,
+  readFeaturesRow,
   readLinkRow,
   readMemberRow,
+  readSyncedRow,
   restoreMember,
   type Store,
 } from '@rollcall/core'
@@ -36,14 +43,16 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
     self: init.self,
     settings: init.settings,
     // Must increase even if the system clock went back.
-    run: Math.max(Math.floor(clock.wallMs()), (await readClock(init)) + 1),
+    run: Math.max(Math.floor(clock.wallMs()), ((await readMeta(init, utf8('clock'), readClockRow)) ?? 0) + 1),
     monotonicMs: clock.monotonicMs(),
-    // An edge node lacks nothing: it fetches the entities that send it heartbeats (F3).
-    ready: !init.joins || init.settings.mode === 'edge',
+    ready: false,
   })
   await restoreInherited(state, init)
   await restoreEntries(state, init)
-  if (state.entities.size > 0) state.ready = true
+  await restoreReadiness(state, init, members.length > 0)
+  state.dormant.total = (await readMeta(init, DORMANT_TOTAL_KEY, readDormantTotal)) ?? NO_DORMANT
+  for (const feature of knownFeatures((await readMeta(init, utf8('features'), readFeaturesRow)) ?? []))
+    state.usedFeatures.add(feature)
   // A member was not silent while this node read its store.
   const monotonicMs = clock.monotonicMs()
   for (const { id, row } of members) restoreMember(state, id, row, monotonicMs)
@@ -57,6 +66,17 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
     if (link !== undefined) state.auditHead = link
   }
   return state
+}
+
+/** Decides what the node must wait for (S4). A first sync that was interrupted leaves entries, but not all of them. */
+const restoreReadiness = async (state: RegistryState, init: RestoreInit, knowsMembers: boolean): Promise<void> => {
+  const stored = await readMeta(init, utf8('synced'), readSyncedRow)
+  // An edge node lacks nothing: it fetches the entities that send it heartbeats (F3).
+  state.ready = state.isEdge() || !(init.joins || knowsMembers)
+  state.isNew = !state.ready && init.joins && !(stored ?? state.entities.size > 0)
+  // The store of an edge node must not pass for complete if the node becomes a full one.
+  const isSynced = !state.isNew && !state.isEdge()
+  if (stored !== isSynced) await init.store.write([putSynced(isSynced)], { durable: true })
 }
 
 /** Restores entries with their heartbeats. If the store exceeds the entry limit, unused entries are left out first (B3). */
@@ -101,9 +121,13 @@ const readMembers = async ({ self, store, log }: RestoreInit): Promise<{ id: Nod
   return members
 }
 
-const readClock = async ({ store, log }: RestoreInit): Promise<number> => {
-  const value = await store.get('meta', utf8('clock'))
-  return (value === undefined ? undefined : okOrLogged(readClockRow(value), log)) ?? 0
+const readMeta = async <T>(
+  { store, log }: RestoreInit,
+  key: Uint8Array,
+  read: (value: Uint8Array) => Result<T>,
+): Promise<T | undefined> => {
+  const value = await store.get('meta', key)
+  return value === undefined ? undefined : okOrLogged(read(value), log)
 }
 
 const okOrLogged = <T>(result: Result<T>, log: Log): T | undefined => {

@@ -12,6 +12,7 @@ import {
   equalBytes,
   fail,
   fromBase16,
+  isUnknownKind,
   LIMITS,
   type NodeId,
   type Result,
@@ -62,8 +63,8 @@ export class DecisionExchange {
     return decision
   }
 
-  /** Requests missing decisions from a peer whose fingerprint differs. Never rejects. */
-  async compare(peer: NodeId, digest: Uint8Array): Promise<void> {
+  /** Requests missing decisions from a peer whose fingerprint differs or is unknown. Never rejects. */
+  async compare(peer: NodeId, digest: Uint8Array = new Uint8Array()): Promise<void> {
     if (this.#running.has(peer) || equalBytes(digest, this.#init.state.decisions.digest)) return
     this.#running.add(peer)
     try {
@@ -106,7 +107,7 @@ export class DecisionExchange {
     const before = state.decisions.size
     for (const bytes of found.value) {
       const taken = await this.take(bytes)
-      if (!taken.ok) throw new Error(taken.message)
+      if (!taken.ok && !isUnknownKind(taken)) throw new Error(taken.message)
     }
     return state.decisions.size - before
   }

@@ -13,7 +13,7 @@ export interface EntryBatchesInit {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly sync: Pick<SyncClient, 'fetch'>
-  /** Resolves when the first peer connects after the start. */
+  /** Resolves when this node is connected to a peer and ready for the first time after its start. */
   readonly firstConnection: Promise<void>
   /** Maximum time for a batch. A failing store would otherwise block all clients that wait. */
   readonly answerTimeoutMs: number
@@ -63,7 +63,7 @@ export class EntryBatches {
 
   async #run(): Promise<void> {
     this.#isRunning = true
-    if (this.#isAlone) await this.#awaitFirstPeer()
+    if (this.#isAlone || !this.#init.state.ready) await this.#awaitFirstPeer()
     while (this.#waiting.size > 0) {
       const batch = new Map<EntityId, readonly Resolve[]>()
       for (const [id, resolves] of this.#waiting) {
@@ -79,7 +79,7 @@ export class EntryBatches {
     this.#isRunning = false
   }
 
-  /** A restarted node is ready before its peers reconnect. Without this wait, new agents would fail during that time (G3c). */
+  /** A restarted node needs a moment to catch up. Without this wait, new agents would fail during that time (G3c). */
   async #awaitFirstPeer(): Promise<void> {
     const { clock, firstConnection } = this.#init
     const leftMs = this.#connectingUntilMs - clock.monotonicMs()

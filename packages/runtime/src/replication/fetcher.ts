@@ -14,7 +14,7 @@ import {
   type NodeId,
   parseEntryId,
   parseJsonObject,
-  readDelta,
+  readDeltas,
 } from '@rollcall/protocol'
 import { EntryBatches, type EntryBatchesInit } from './entry-batches.ts'
 import { keysIn, type SignatureVerifier } from './signature-verifier.ts'
@@ -92,9 +92,7 @@ export class Fetcher {
   async peek(id: EntityId, peer: NodeId, timeoutMs: number = this.#init.askTimeoutMs): Promise<readonly Delta[]> {
     const answer = await this.#request('entry', id, peer, { timeoutMs, maxResponseBytes: ENTRY_BYTES_MAX })
     if (answer.length === 0) return []
-    const deltas = decodeWith('entity', answer, ENTRY_BYTES_MAX, (reader) =>
-      reader.list('entry and beat', 2, readDelta),
-    )
+    const deltas = decodeWith('entity', answer, ENTRY_BYTES_MAX, (reader) => readDeltas(reader, 2).deltas)
     if (!deltas.ok) throw new Error(deltas.message)
     if (deltas.value.some((delta) => delta.id !== id)) throw new Error(`the answer does not describe ${id}`)
     return deltas.value

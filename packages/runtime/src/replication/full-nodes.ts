@@ -1,11 +1,11 @@
 /** Finds the full nodes, which hold all entities (F3). */
-import type { Clock, Member, MemberState, Mesh, RegistryState } from '@rollcall/core'
+import { type Clock, isRefused, type Member, type MemberState, type Mesh, type RegistryState } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
 import { dialable } from './dialable.ts'
 
 /** Returns the connected full nodes, also those that are not ready. */
 export const connectedFullNodes = ({ state, mesh }: { readonly state: RegistryState; readonly mesh: Mesh }): NodeId[] =>
-  mesh.connectedPeers().filter((peer) => !state.isEdge(peer))
+  mesh.connectedPeers().filter((peer) => !state.isEdge(peer) && !isRefused(state, peer))
 
 /** Returns the full nodes that serve requests, connected or not, in the given state. */
 export const fullNodes = (
@@ -16,6 +16,7 @@ export const fullNodes = (
     (member) =>
       member.status?.ready === true &&
       member.status.mode === 'full' &&
+      !isRefused(state, member.id) &&
       state.members.state(member, clock.monotonicMs()) === memberState,
   )
 

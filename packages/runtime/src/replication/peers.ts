@@ -10,22 +10,29 @@ import type {
   Random,
   RegistryInput,
   RegistryState,
+  Store,
 } from '@rollcall/core'
-import { equalBytes, LIMITS, type MemberSigner, type NodeId, type NodeStatus } from '@rollcall/protocol'
+import { equalBytes, LIMITS, type MemberSigner, type NodeId, type NodeStatus, type Report } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import type { StoredAuditChain } from '../engine/audit-chain.ts'
+import { DormantStore } from '../engine/dormant-store.ts'
 import { FairQueue } from '../engine/fair-queue.ts'
 import type { QueueSelection } from '../engine/inbox.ts'
 import type { Timers } from '../engine/timers.ts'
 import type { RuntimeSettings } from '../settings.ts'
+import { Agreement } from './agreement.ts'
+import { CatchUp } from './catch-up.ts'
 import { Comparer } from './comparison.ts'
 import { DecisionExchange } from './decision-exchange.ts'
 import { dialable } from './dialable.ts'
+import { DormantSync } from './dormant-sync.ts'
 import { Fetcher } from './fetcher.ts'
+import { EarlyBeats } from './gossip/early-beats.ts'
 import { GapDetector } from './gossip/gap-detector.ts'
 import { Gossip } from './gossip/gossip.ts'
 import { Retransmission } from './gossip/retransmission.ts'
 import type { Membership } from './membership.ts'
+import { ReportExchange } from './report-exchange.ts'
 import type { SignatureVerifier } from './signature-verifier.ts'
 import { StatusBoard } from './status-board.ts'
 import { BeatCatchUp } from './sync/beat-catch-up.ts'
@@ -38,6 +45,7 @@ export interface PeersInit {
   readonly state: RegistryState
   readonly settings: RuntimeSettings
   readonly mesh: Mesh
+  readonly store: Store
   readonly clock: Clock
   readonly random: Random
   readonly log: Log
@@ -59,6 +67,8 @@ const PATIENCE_WINDOWS = 4
 const GREETING_MS = 1_000
 /** Minimum delay before retrying a sync with a busy peer. */
 const RETRY_MS = 1_000
+/** Interval at which the report of this node is checked for changes. */
+const REPORT_MS = 1_000
 /** Minimum interval between syncs with a peer while one of the two nodes is full. */
 const FULL_SYNC_MS = 300_000
 
@@ -68,6 +78,8 @@ export class Peers {
   readonly board: StatusBoard
   readonly decisions: DecisionExchange
   readonly comparer: Comparer
+  readonly agreement: Agreement
+  readonly earlyBeats: EarlyBeats
   /** Round-trip time of the last sync with each peer, in milliseconds. */
   readonly roundTrips: Map<NodeId, number> = new Map()
   readonly #init: PeersInit
@@ -77,6 +89,9 @@ export class Peers {
   readonly #sync: SyncClient
   readonly #syncServer: SyncServer
   readonly #beats: BeatCatchUp
+  readonly #reports: ReportExchange
+  readonly #catchUp: CatchUp
+  readonly #dormant: DormantSync
   /** Monotonic time of the last sync with each peer while one of the two was full. */
   readonly #fullSyncs = new LruMap<NodeId, number>(LIMITS.membersMax)
   #noteConnection = (): void => {}
@@ -88,8 +103,12 @@ export class Peers {
     this.#fairQueue = fairQueue
     this.decisions = new DecisionExchange(init)
     this.#beats = new BeatCatchUp(init.state)
+    this.agreement = new Agreement(init)
+    this.earlyBeats = new EarlyBeats(init)
     const sync = {
       ...init,
+      agreement: this.agreement,
+      dormant: new DormantStore(init),
       beats: this.#beats,
       fairQueue,
       lock: new SyncLock({ clock, self: init.state.self, isReady: () => init.state.ready }),
@@ -103,6 +122,9 @@ export class Peers {
       onRoundTrip: (peer, ms) => this.roundTrips.set(peer, ms),
       onBusy: (peer) => this.#retrySync(peer),
     })
+    this.#dormant = new DormantSync({ ...sync, sync: this.#sync })
+    this.#reports = new ReportExchange({ ...init, onReport: (peer, report) => this.#onReport(peer, report) })
+    this.#catchUp = new CatchUp({ ...sync, sync: this.#sync, reports: this.#reports, decisions: this.decisions })
     const { askTimeoutMs, answerTimeoutMs } = settings
     const firstConnection = new Promise<void>((resolve) => {
       this.#noteConnection = resolve
@@ -118,6 +140,7 @@ export class Peers {
       ...init,
       fairQueue,
       gaps: this.#gaps,
+      earlyBeats: this.earlyBeats,
       batchWindowMs: settings.batchWindowMs,
       bytesMax: settings.gossipBytesMax,
       fetch: (id, from) => void this.fetcher.fetchFrom(id, from),
@@ -136,10 +159,33 @@ export class Peers {
     this.board = new StatusBoard({
       ...init,
       gossip: this.gossip,
+      agreement: this.agreement,
       onStatus: (origin, status) => {
         this.#onStatus(origin, status)
       },
     })
+  }
+
+  /** Starts the periodic work. */
+  start(): void {
+    const { timers, settings } = this.#init
+    this.#catchUp.start()
+    timers.every(REPORT_MS, () => {
+      this.#reports.refresh()
+      this.#catchUp.continue()
+    })
+    timers.every(settings.syncIntervalMs, () => {
+      this.#syncAll()
+      this.#dormant.run()
+    })
+  }
+
+  /** Tells the peers that this node is ready, and sends them what it could not while it only received. */
+  announceReady(): void {
+    this.#noteConnection()
+    this.board.publish()
+    this.#reports.refresh()
+    for (const peer of this.#init.mesh.connectedPeers()) this.#syncSoon(peer)
   }
 
   handlers(): MeshHandlers {
@@ -153,13 +199,15 @@ export class Peers {
       },
       onRequest: (protocol, body, from) => this.#answer(protocol, body, from),
       onPeerConnected: (peer) => {
-        this.#noteConnection()
+        if (this.#init.state.ready) this.#noteConnection()
         this.#beats.connected(peer)
         this.#shareStatus()
+        void this.#reports.with(peer)
         this.#syncOnConnect(peer)
       },
       onPeerDisconnected: (peer) => {
         this.roundTrips.delete(peer)
+        this.#reports.disconnected(peer)
         this.#beats.disconnected(peer, this.#nodeMs())
       },
     }
@@ -169,13 +217,13 @@ export class Peers {
    * Syncs with every connected peer. If no status of a peer arrives, its gossip is lost too, so its heartbeats
    * are requested as well (L7).
    */
-  syncAll(): void {
+  #syncAll(): void {
     const { mesh, clock, state } = this.#init
     for (const peer of mesh.connectedPeers()) {
       const member = state.members.get(peer)
       const silentMs = member === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - member.heardMs
       if (silentMs >= state.settings.suspectMs) this.#syncBeats(peer, silentMs)
-      else if (this.#isSyncDue(peer)) void this.#sync.with(peer)
+      else if (this.#isSyncDue(peer)) this.#syncWith(peer)
     }
   }
 
@@ -187,7 +235,7 @@ export class Peers {
   /** Syncs with a peer and requests the heartbeats that gossip may have lost in the last `missedMs`. */
   #syncBeats(peer: NodeId, missedMs: number): void {
     this.#beats.missed(peer, this.#nodeMs() - missedMs)
-    void this.#sync.with(peer)
+    this.#syncWith(peer)
   }
 
   /**
@@ -215,6 +263,10 @@ export class Peers {
     this.#gaps.stop()
   }
 
+  #syncWith(peer: NodeId): void {
+    void (this.#init.state.ready ? this.#sync : this.#catchUp).with(peer)
+  }
+
   #nodeMs(): number {
     return this.#init.clock.wallMs()
   }
@@ -225,9 +277,9 @@ export class Peers {
    */
   #syncOnConnect(peer: NodeId): void {
     const { state, timers } = this.#init
-    if (!state.ready) return void this.#sync.with(peer)
+    if (!state.ready) return this.#syncWith(peer)
     timers.once(`connect ${peer}`, state.self < peer ? GREETING_MS / 2 : GREETING_MS, () => {
-      if (state.members.get(peer)?.status?.ready !== false) void this.#sync.with(peer)
+      if (state.members.get(peer)?.status?.ready !== false) this.#syncWith(peer)
     })
   }
 
@@ -237,7 +289,15 @@ export class Peers {
     this.#gaps.announced(origin, status.run, status.number)
     if (!mesh.connectedPeers().includes(origin)) return
     void this.decisions.compare(origin, status.decisions)
-    if (status.ready && this.#differs(status)) this.#syncSoon(origin)
+    if (!status.ready) return
+    if (!this.#init.state.ready) this.#syncWith(origin)
+    else if (this.#needsSync(origin, status)) this.#syncSoon(origin)
+  }
+
+  #onReport(peer: NodeId, { ready }: Report): void {
+    const { state } = this.#init
+    // Not for every report: each attempt begins with another exchange.
+    if (ready && !state.ready && state.members.get(peer)?.report?.ready === false) this.#syncWith(peer)
   }
 
   /** Limits the rate of syncs with a node that is full, which always differs from its peers (B3). */
@@ -256,14 +316,19 @@ export class Peers {
     const patienceMs = PATIENCE_WINDOWS * settings.batchWindowMs * (state.self < peer ? 1 : 2)
     timers.once(`sync ${peer}`, patienceMs, () => {
       const status = state.members.get(peer)?.status
-      if (status !== undefined && this.#differs(status) && this.#isSyncDue(peer)) void this.#sync.with(peer)
+      if (status !== undefined && this.#needsSync(peer, status) && this.#isSyncDue(peer)) this.#syncWith(peer)
     })
   }
 
   /** Compares the entries of two full nodes. Those of an edge node always differ (F3). */
-  #differs({ digest, mode }: NodeStatus): boolean {
+  #needsSync(peer: NodeId, { digest, mode }: NodeStatus): boolean {
     const { state } = this.#init
-    return mode === 'full' && !state.isEdge() && !equalBytes(digest, state.items.fingerprint())
+    if (mode !== 'full' || state.isEdge()) return false
+    if (this.agreement.isFading(peer)) return true
+    const { cutoffMs, purgedMs } = state.dormant
+    // During a purge, a sync would transfer the tombstones that the slower node is about to remove.
+    const isPurging = purgedMs !== cutoffMs || (state.members.get(peer)?.report?.purgedMs ?? purgedMs) !== purgedMs
+    return !isPurging && !equalBytes(digest, state.items.fingerprint())
   }
 
   /**
@@ -273,7 +338,7 @@ export class Peers {
   #retrySync(peer: NodeId): void {
     const { timers, random, mesh } = this.#init
     timers.once(`retry ${peer}`, RETRY_MS * (1 + random.next()), () => {
-      if (mesh.connectedPeers().includes(peer)) void this.#sync.with(peer)
+      if (mesh.connectedPeers().includes(peer)) this.#syncWith(peer)
     })
   }
 
@@ -289,6 +354,10 @@ export class Peers {
         return this.decisions.answer(body)
       case '/rollcall/audit/1':
         return this.#init.audit.answer(from)
+      case '/rollcall/report/1':
+        return this.#reports.answer(body, from)
+      case '/rollcall/dormant/1':
+        return this.#dormant.answer(body)
     }
   }
 }

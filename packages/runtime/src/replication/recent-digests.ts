@@ -13,12 +13,18 @@ export class RecentDigests {
   /** Times at which former digests were replaced. */
   readonly #replacedMs = new LruMap<string, number>(DIGESTS_MAX)
   #present = ''
+  #changedMs = Number.NEGATIVE_INFINITY
 
   note(digest: Uint8Array, nowMs: number): void {
     const text = base16(digest)
     if (text === this.#present) return
     this.#replacedMs.set(this.#present, nowMs)
     this.#present = text
+    this.#changedMs = nowMs
+  }
+
+  changedSince(sinceMs: number): boolean {
+    return this.#changedMs >= sinceMs
   }
 
   /** Returns true if this node had the digest at the given time or later. */

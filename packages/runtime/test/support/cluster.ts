@@ -1,4 +1,4 @@
-import type { Clock, ClusterView, EntityView, Log, Metrics, Registry, Session } from '@rollcall/core'
+import type { Clock, ClusterView, EntityView, Log, Metrics, Registry, RegistryState, Session } from '@rollcall/core'
 import { nativeSigner } from '@rollcall/identity/node'
 import {
   type BeatOutcome,
@@ -52,6 +52,18 @@ export const SETTINGS: RuntimeSettings = {
   inboxMax: 10_000,
   answerTimeoutMs: 10_000,
   askTimeoutMs: 300,
+}
+
+/** Shorter times with the same relations. */
+export const FAST: Partial<RuntimeSettings> = {
+  intervalMs: 1_000,
+  thresholdMs: 10_000,
+  skewMs: 2_000,
+  retentionMs: 8_192,
+  suspectMs: 3_000,
+  statusIntervalMs: 1_000,
+  syncIntervalMs: 2_000,
+  flushIntervalMs: 2_000,
 }
 
 const silent: Log = {
@@ -121,6 +133,11 @@ export class TestNode {
   /** Texts of the log lines of level info, with the entities that they name. */
   readonly logged: (readonly [string, unknown])[] = []
 
+  /** Texts of the log lines of level warn. */
+  readonly warned: string[] = []
+  /** Nodes to dial. Default: all others. */
+  join: readonly TestNode[] | undefined
+
   constructor(cluster: TestCluster, index: number) {
     this.#cluster = cluster
     this.#index = index
@@ -138,7 +155,9 @@ export class TestNode {
   }
 
   async start({ buildsIndex = true }: { readonly buildsIndex?: boolean } = {}): Promise<void> {
-    const join = this.#cluster.nodes.filter((node) => node !== this).map((node) => `/memory/${node.id}`)
+    const join = (this.join ?? this.#cluster.nodes)
+      .filter(({ id }) => id !== this.id)
+      .map((node) => `/memory/${node.id}`)
     this.mesh = this.#cluster.network.createMesh({
       nodeId: this.id,
       certificate: this.#signer().certificate,
@@ -150,7 +169,7 @@ export class TestNode {
     })
     await this.store.open()
     this.runtime = await createRuntime({
-      settings: { ...this.#cluster.settings, ...this.settings, name: `node-${this.#index}`, joins: join.length > 0 },
+      settings: { ...this.#cluster.settings, joins: join.length > 0, ...this.settings, name: `node-${this.#index}` },
       store: this.store,
       mesh: this.mesh,
       clock: this.#process,
@@ -165,7 +184,11 @@ export class TestNode {
         },
       },
       ...(this.savedIndex === undefined ? {} : { savedIndex: this.savedIndex }),
-      log: { ...silent, info: (message, fields) => this.logged.push([message, fields?.entityName]) },
+      log: {
+        ...silent,
+        warn: (message) => this.warned.push(message),
+        info: (message, fields) => this.logged.push([message, fields?.entityName]),
+      },
       metrics: this.metrics as Metrics,
       onFault: (error) => this.faults.push(error),
     })
@@ -180,6 +203,21 @@ export class TestNode {
     await this.mesh?.stop()
     this.runtime = undefined
     this.store = new MemoryStore({ disk: this.store.disk })
+  }
+
+  /** Stops cleanly. `start` continues with the same disk. */
+  async stop(): Promise<void> {
+    await this.#cluster.until(this.runtime?.stop() ?? Promise.resolve())
+    await this.crash()
+  }
+
+  get state(): RegistryState {
+    if (this.runtime === undefined) throw new Error('this node is down')
+    return this.runtime.inside.state
+  }
+
+  get isReady(): boolean {
+    return this.registry.cluster.readiness().ready
   }
 
   /** Makes the next step that renews a lease throw midway. */

@@ -87,7 +87,7 @@ export class SimMesh implements Mesh {
   }
 
   get problems(): Mesh['problems'] {
-    return []
+    return this.#inner.problems
   }
 
   disconnect(peer: NodeId): void {

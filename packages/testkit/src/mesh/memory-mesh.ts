@@ -120,7 +120,11 @@ export class MemoryMesh implements Mesh, WirePeer {
   }
 
   get problems(): Mesh['problems'] {
-    return []
+    return this.#joinAddresses.flatMap((address) => {
+      const peer = this.#wire.nodeAt(address)
+      const isReached = peer !== undefined && (peer === this.nodeId || this.#links.has(peer))
+      return isReached ? [] : [{ peer, text: `not connected to ${address}` }]
+    })
   }
 
   disconnect(peer: NodeId): void {

@@ -113,6 +113,10 @@ export class MemoryMeshNetwork implements MemoryWire {
     }
   }
 
+  nodeAt(address: string): NodeId | undefined {
+    return this.#nodes.get(partsOf(address)[0])?.nodeId
+  }
+
   dial(from: WirePeer, address: string): void {
     const [name, expectedId] = partsOf(address)
     const to = this.#nodes.get(name)

@@ -44,6 +44,8 @@ export interface MemoryWire {
   detach(peer: WirePeer): void
   /** Closes a link for both ends. */
   close(link: Link): void
+  /** Returns the node that is running at `address`, if any. */
+  nodeAt(address: string): NodeId | undefined
   /** Tries to open a link to the node at `address`. Does nothing if there is none. */
   dial(from: WirePeer, address: string): void
   /** Sends a broadcast over an open link. Returns false if it was dropped because the queue of the link is full. */

@@ -14,6 +14,20 @@ export interface Events {
 export type EntityTransitionKind = 'registered' | 'updated' | 'active' | 'inactive' | 'deregistered'
 export type DeveloperTransitionKind = 'developer_registered' | 'developer_updated' | 'developer_deregistered'
 export type TransitionKind = EntityTransitionKind | DeveloperTransitionKind
+/**
+ * Cause of a transition. Active: `beat`. Inactive: `silence`, `goodbye`, `lease_ended`, or `from_future` after the clock of
+ * this node was wrong. Deregistered: `owner`, `removed` by an operator, `unused` without any heartbeat, or `from_future`.
+ * Otherwise `owner`.
+ */
+export type TransitionReason =
+  | 'owner'
+  | 'beat'
+  | 'silence'
+  | 'goodbye'
+  | 'lease_ended'
+  | 'from_future'
+  | 'removed'
+  | 'unused'
 /** Changes of the holder of a handle or name (N1). `*_lost`: an older claim took it from this claimant. */
 export type ClaimEventKind =
   | 'handle_claimed'
@@ -38,12 +52,8 @@ export interface RegistryEvent {
   readonly category?: string
   readonly from?: string
   readonly to?: string
-  /**
-   * Cause. Active: `beat`. Inactive: `silence`, `goodbye`, `lease_ended`, or `from_future` after the clock of this node was
-   * wrong. Deregistered: `owner`, `removed` by an operator, `unused` without any heartbeat, or `from_future`. Otherwise
-   * `owner`.
-   */
-  readonly reason?: string
+  /** Cause of a transition, or of the loss of a claim. */
+  readonly reason?: TransitionReason | 'conflict_duplicate_name'
   readonly homeNode?: NodeId
   /** This node made the change and gossips it. */
   readonly isOwn?: boolean

@@ -28,7 +28,7 @@ export interface Registry {
 }
 
 export type * from './audit.ts'
-export type * from './cluster.ts'
+export * from './cluster.ts'
 export type * from './developers.ts'
 export type * from './entities.ts'
 export type * from './events.ts'

@@ -21,6 +21,7 @@ import type { FairQueue } from '../../engine/fair-queue.ts'
 import type { Membership } from '../membership.ts'
 import { keysIn, type SignatureVerifier, type Verification } from '../signature-verifier.ts'
 import { slices } from '../sync/batches.ts'
+import type { EarlyBeats } from './early-beats.ts'
 import type { GapDetector } from './gap-detector.ts'
 import { Outbox } from './outbox.ts'
 
@@ -35,6 +36,7 @@ export interface GossipInit {
   readonly signatures: SignatureVerifier
   readonly fairQueue: FairQueue
   readonly gaps: GapDetector
+  readonly earlyBeats: Pick<EarlyBeats, 'add'>
   readonly batchWindowMs: number
   readonly bytesMax: number
   readonly submit: (event: RegistryInput) => boolean
@@ -134,6 +136,8 @@ export class Gossip {
     const transitions = decodeTransitions(envelope.value.payload, envelope.value.origin)
     if (!transitions.ok) return 'reject'
     const { origin } = envelope.value
+    const { skipped } = transitions.value
+    if (skipped > 0) this.#init.metrics.count('dropped_total', { queue: 'deltas', reason: 'unknown_kind' }, skipped)
     this.#init.gaps.arrived(origin, transitions.value.run, transitions.value.number)
     if (!this.#init.state.isEdge()) return this.#submitDeltas(envelope.value, transitions.value)
     // An edge node verifies only the entities that it holds, so it must not forward the message (F3).
@@ -143,7 +147,7 @@ export class Gossip {
   }
 
   async #submitDeltas({ origin }: Envelope, { deltas, sentAtMs }: Transitions): Promise<ValidationResult> {
-    const { state, clock, metrics, signatures, fairQueue, submit, fetch, log } = this.#init
+    const { state, clock, metrics, signatures, fairQueue, submit, fetch, log, earlyBeats } = this.#init
     const verifications: Verification[] = []
     const keys = keysIn(deltas)
     for (const slice of slices(deltas, SLICE)) {
@@ -156,10 +160,13 @@ export class Gossip {
       log.warn('rejected a gossip message: an entry has an invalid signature', { origin, id: deltas[invalid]?.id })
       return 'reject'
     }
-    deltas.forEach((delta, i) => {
+    for (const [i, delta] of deltas.entries()) {
+      if (verifications[i] !== 'unknown' || delta.kind !== 'beat') continue
+      earlyBeats.add(delta, origin)
+      const held = state.entities.get(delta.id)?.entry
       // A node that is full could not store the fetched entry (B3).
-      if (verifications[i] === 'unknown' && !state.isFull && !state.entities.has(delta.id)) fetch(delta.id, origin)
-    })
+      if (held === undefined ? !state.isFull : held.kind === 'tombstone') fetch(delta.id, origin)
+    }
     const valid = deltas.filter((_, i) => verifications[i] === 'valid')
     if (valid.length === 0) return 'ignore'
     const ageMs = clock.wallMs() - sentAtMs

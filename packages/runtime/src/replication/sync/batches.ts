@@ -1,8 +1,8 @@
 /** Splits deltas into messages of bounded count and size. */
 import { type Delta, entryBytes, formatOf, LIMITS } from '@rollcall/protocol'
 
-/** Bytes of entries per message. The rest of a request is left for its framing. */
-const BATCH_BYTES = 0.75 * LIMITS.requestBytesMax
+/** Bytes of entries per message, unless one entry is longer. Nodes of version 0.1 accept messages of 256 KiB. */
+const BATCH_BYTES = 192 * 1024
 /** Id and framing of one entry. */
 const FRAME_BYTES = 128
 /** The heartbeat beside a record. */

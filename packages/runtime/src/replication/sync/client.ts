@@ -10,6 +10,7 @@ import {
   deltaOf,
   differencesIn,
   HASH_PREFIX_BYTES,
+  isRefused,
   isSameItem,
   type ListedItem,
   type Log,
@@ -26,11 +27,13 @@ import {
 import { type Delta, type EntityId, LIMITS, type NodeId } from '@rollcall/protocol'
 import type { FairQueue } from '../../engine/fair-queue.ts'
 import type { QueueSelection } from '../../engine/inbox.ts'
+import type { Agreement } from '../agreement.ts'
 import { batches, slices } from './batches.ts'
 import type { BeatCatchUp } from './beat-catch-up.ts'
 import type { Intake } from './intake.ts'
 import { decodeSync, encodeSync, type SyncMessage } from './messages.ts'
 import { allDone, pipeline } from './pipeline.ts'
+import { StuckEntries } from './stuck-entries.ts'
 import { Busy, type SyncLock } from './sync-lock.ts'
 
 export interface SyncClientInit {
@@ -43,6 +46,7 @@ export interface SyncClientInit {
   readonly lock: SyncLock
   readonly intake: Intake
   readonly beats: BeatCatchUp
+  readonly agreement: Pick<Agreement, 'noteSync'>
   readonly submit: (event: RegistryInput) => boolean
   /** Resolves when everything submitted to these queues has been carried out. */
   readonly settled: (queues: QueueSelection) => Promise<void>
@@ -71,6 +75,12 @@ const COMPARED_ROUNDS_MAX = 32
  * former positions of the repaired entries.
  */
 const COLLECTED_MAX = 512
+
+/** One of the two passes of a repair. */
+interface Pass {
+  readonly isSecondPass: boolean
+  readonly stuck: StuckEntries
+}
 
 export class SyncClient {
   readonly #init: SyncClientInit
@@ -113,7 +123,7 @@ export class SyncClient {
   }
 
   /**
-   * Fetches entries that differ on the peer, for clients that wait for them. Returns the ids of valid ones; undefined if the
+   * Fetches entries that differ on the peer, for clients that wait for them. Returns the ids of valid records; undefined if the
    * peer does not answer.
    */
   async fetch(peer: NodeId, ids: readonly EntityId[]): Promise<readonly EntityId[] | undefined> {
@@ -137,10 +147,22 @@ export class SyncClient {
     }
   }
 
+  /** Requests the dormant tombstones of these entities. Rejects if the peer does not answer. */
+  fetchDormant(peer: NodeId, ids: readonly EntityId[]): Promise<void> {
+    return pipeline(slices(ids, LIMITS.syncEntriesMax), (slice) =>
+      this.#transfer(
+        peer,
+        slice.map((id) => ({ id })),
+        (left) => ({ type: 'dormant', wanted: left.map(({ id }) => id) }),
+      ),
+    )
+  }
+
   async #round(peer: NodeId): Promise<boolean> {
     const { log, metrics, state } = this.#init
     // Two edge nodes have nothing for each other: their entities come from full nodes (F3b).
     if (state.isEdge() && state.isEdge(peer)) return true
+    if (isRefused(state, peer)) return false
     try {
       if (state.isEdge()) await this.#refresh(peer)
       else if (state.isEdge(peer)) await this.#catchUp(peer)
@@ -185,16 +207,23 @@ export class SyncClient {
   }
 
   async #exchange(peer: NodeId): Promise<'equal' | 'repaired'> {
-    if (await this.#isEqual(peer)) return 'equal'
-    await this.#init.lock.acquire(peer, async () => {
-      await this.#reconcile(peer, { isCertain: false })
+    const { state, clock, lock, agreement, onRepaired } = this.#init
+    const startedMs = clock.monotonicMs()
+    if (await this.#isEqual(peer)) {
+      agreement.noteSync(peer, { startedMs, isStuck: false })
+      return 'equal'
+    }
+    const stuck = new StuckEntries(state, peer)
+    const isEqual = await lock.acquire(peer, async () => {
+      await this.#reconcile(peer, { isSecondPass: false, stuck })
       // Also releases the lock of the peer.
-      if (await this.#isEqual(peer)) return
+      if (await this.#isEqual(peer)) return true
       // Entries that changed meanwhile moved to the newest end, where this repair began.
-      await this.#reconcile(peer, { isCertain: true })
-      await this.#isEqual(peer)
+      await this.#reconcile(peer, { isSecondPass: true, stuck })
+      return this.#isEqual(peer)
     })
-    this.#init.onRepaired()
+    agreement.noteSync(peer, { startedMs, isStuck: stuck.isAnyStuck && !isEqual })
+    onRepaired()
     return 'repaired'
   }
 
@@ -206,10 +235,10 @@ export class SyncClient {
   }
 
   /**
-   * Finds and repairs the differences. Of two versions only the one that changed later is transferred, unless `isCertain` is
-   * set. The other may hold an update of its own, which the second pass transfers (M2).
+   * Finds and repairs the differences. Of two versions only the one that changed later is transferred in the first
+   * pass. The other may hold an update of its own, which the second pass transfers (M2).
    */
-  async #reconcile(peer: NodeId, options: { readonly isCertain: boolean }): Promise<void> {
+  async #reconcile(peer: NodeId, pass: Pass): Promise<void> {
     const { state, fairQueue } = this.#init
     let next: Range[] | undefined = openingMessage(state.items)
     let found = new Map<EntityId, ListedItem | undefined>()
@@ -222,7 +251,7 @@ export class SyncClient {
       await fairQueue.next(peer)
       next = await fairQueue.run(peer, nextMessage(state.items, answer))
       if (found.size >= COLLECTED_MAX || next === undefined) {
-        for (const part of slices([...found], COLLECTED_MAX)) await this.#repair(peer, new Map(part), options)
+        for (const part of slices([...found], COLLECTED_MAX)) await this.#repair(peer, new Map(part), pass)
         if (next === undefined) return
         found = new Map()
         await fairQueue.next(peer)
@@ -238,11 +267,8 @@ export class SyncClient {
    * peer listed, if any. Entries that both hold are pulled first, so that no outranked version is pushed. A node that is not
    * ready only pulls.
    */
-  async #repair(
-    peer: NodeId,
-    found: ReadonlyMap<EntityId, ListedItem | undefined>,
-    options: { readonly isCertain: boolean },
-  ): Promise<void> {
+  async #repair(peer: NodeId, found: ReadonlyMap<EntityId, ListedItem | undefined>, pass: Pass): Promise<void> {
+    await this.#askForEnds(peer, found)
     const { entities, ready, isFull, members } = this.#init.state
     const isPeerFull = members.get(peer)?.status?.full === true
     const wanted: ListedItem[] = []
@@ -251,9 +277,10 @@ export class SyncClient {
     for (const [id, theirs] of found) {
       const mine = entities.get(id)?.item
       if (theirs !== undefined && mine !== undefined && isSameItem(theirs, mine)) continue
+      pass.stuck.note(id, theirs, pass)
       // A node that is full accepts only changes of entries that it holds (B3).
       if ((isFull && mine === undefined) || (isPeerFull && theirs === undefined)) continue
-      const isOutranked = !options.isCertain && mine !== undefined && (theirs?.timeMs ?? mine.timeMs) < mine.timeMs
+      const isOutranked = !pass.isSecondPass && mine !== undefined && (theirs?.timeMs ?? mine.timeMs) < mine.timeMs
       const isWanted = theirs !== undefined && !isOutranked
       if (isWanted) wanted.push(theirs)
       if (mine !== undefined) (isWanted ? contested : lacking).push(id)
@@ -266,6 +293,13 @@ export class SyncClient {
       pipeline(this.#beyond(ids, found), (deltas) => this.#ask(peer, { type: 'deltas', deltas }, 'deltas'))
     await allDone([pull, push(lacking)])
     await push(contested)
+  }
+
+  /** The peer may lack an entry because it has purged the tombstone that ends it (T5). */
+  async #askForEnds(peer: NodeId, found: ReadonlyMap<EntityId, ListedItem | undefined>): Promise<void> {
+    if ((this.#init.state.members.get(peer)?.report?.dormant ?? 0) === 0) return
+    const unlisted = [...found].flatMap(([id, theirs]) => (theirs === undefined ? [id] : []))
+    await this.fetchDormant(peer, unlisted)
   }
 
   /** Yields messages with the entries that differ from what the peer listed. */
@@ -283,11 +317,11 @@ export class SyncClient {
     }
   }
 
-  /** Requests entries until the peer has answered for each item. Returns the ids of those that it sent. */
-  async #transfer(
+  /** Requests entries until the peer has answered for each item. Returns the ids of the records that it sent. */
+  async #transfer<T extends { readonly id: EntityId }>(
     peer: NodeId,
-    items: readonly ListedItem[],
-    request: (left: readonly ListedItem[]) => SyncMessage,
+    items: readonly T[],
+    request: (left: readonly T[]) => SyncMessage,
     source: 'sync' | 'fetch' = 'sync',
   ): Promise<readonly EntityId[]> {
     const left = [...items]
@@ -302,7 +336,7 @@ export class SyncClient {
       if (deltas.some(({ id }) => !requested.has(id))) throw new Error('the peer sent entries that were not requested')
       const valid = await this.#init.intake.accept(deltas, peer, source)
       // A heartbeat, a silence or a forged entry does not show that the peer has the entry.
-      for (const { kind, id } of valid) if (kind === 'entry') sent.push(id)
+      for (const delta of valid) if (delta.kind === 'entry' && delta.entry.kind !== 'tombstone') sent.push(delta.id)
     }
     return sent
   }

@@ -20,7 +20,7 @@ import {
   parseEntryId,
   type Reader,
   type Result,
-  readDelta,
+  readDeltas,
   reject,
   unpackEntryId,
   WALL_MS_MAX,
@@ -32,6 +32,8 @@ export type SyncMessage =
   | { readonly type: 'hello'; readonly ranges: readonly Range[] }
   | { readonly type: 'ranges'; readonly ranges: readonly Range[] }
   | { readonly type: 'get'; readonly wanted: readonly EntityId[] }
+  /** Requests the dormant tombstones of these entities (T5). */
+  | { readonly type: 'dormant'; readonly wanted: readonly EntityId[] }
   /** Requests those of the listed entries that the peer holds in another version, and the heartbeats that make them active. */
   | { readonly type: 'refresh'; readonly items: readonly ListedItem[] }
   /**
@@ -39,12 +41,12 @@ export type SyncMessage =
    */
   | ({ readonly type: 'beats' } & BeatCursor)
   | { readonly type: 'page'; readonly deltas: readonly Delta[] }
-  /** Answers `get` and `refresh` with as many entries as fit, in order. As a request, it pushes entries. */
+  /** Answers `get`, `dormant` and `refresh` with as many entries as fit, in order. As a request, it pushes entries. */
   | { readonly type: 'deltas'; readonly deltas: readonly Delta[] }
   /** Answers a node while another repair holds the lock. */
   | { readonly type: 'busy' }
 
-const TYPES = ['hello', 'ranges', 'get', 'deltas', 'busy', 'beats', 'page', 'refresh'] as const
+const TYPES = ['hello', 'ranges', 'get', 'deltas', 'busy', 'beats', 'page', 'refresh', 'dormant'] as const
 const CLAIMS = { skip: 0, fingerprint: 1, list: 2 } as const
 
 export const encodeSync = (message: SyncMessage): Uint8Array => {
@@ -53,7 +55,8 @@ export const encodeSync = (message: SyncMessage): Uint8Array => {
     case 'ranges':
       return encode([message.type, message.ranges.map(rangeLayout)])
     case 'get':
-      return encode(['get', message.wanted.map(packEntryId)])
+    case 'dormant':
+      return encode([message.type, message.wanted.map(packEntryId)])
     case 'refresh':
       return encode(['refresh', itemsLayout(message.items)])
     case 'beats':
@@ -74,13 +77,14 @@ export const decodeSync = (bytes: Uint8Array): Result<SyncMessage> =>
       case 'ranges':
         return { type, ranges: readRanges(reader) }
       case 'get':
+      case 'dormant':
         return { type, wanted: reader.list('wanted', LIMITS.syncEntriesMax, readPackedId) }
       case 'refresh':
         return { type, items: readItems(reader) }
       case 'deltas':
-        return { type, deltas: reader.list('entries', LIMITS.syncEntriesMax, readDelta) }
+        return { type, deltas: readDeltas(reader, LIMITS.syncEntriesMax).deltas }
       case 'page':
-        return { type, deltas: reader.list('beats', LIMITS.syncBeatsMax, readDelta) }
+        return { type, deltas: readDeltas(reader, LIMITS.syncBeatsMax).deltas }
       case 'busy':
         return { type }
       case 'beats':
@@ -167,5 +171,5 @@ const readItem = (list: Reader, beforeMs: number): ListedItem =>
     hash: reader.bytesExactly('hash', HASH_PREFIX_BYTES),
   }))
 
-const readPackedId = (reader: Reader): EntityId =>
+export const readPackedId = (reader: Reader): EntityId =>
   unpackEntryId(reader.bytes('id', 17)) ?? reject('id is not an entity or developer id')

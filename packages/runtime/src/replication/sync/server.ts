@@ -1,6 +1,15 @@
 /** Answers the sync requests of peers (S1). */
-import { answerMessage, deltaOf, type EntityState, isSameItem, type Metrics, type RegistryState } from '@rollcall/core'
-import type { Delta, NodeId } from '@rollcall/protocol'
+import {
+  answerMessage,
+  deltaOf,
+  type EntityState,
+  isSameItem,
+  type ListedItem,
+  type Metrics,
+  type RegistryState,
+} from '@rollcall/core'
+import { type Delta, entryDelta, type NodeId, type Tombstone } from '@rollcall/protocol'
+import type { DormantStore } from '../../engine/dormant-store.ts'
 import type { FairQueue } from '../../engine/fair-queue.ts'
 import { batches } from './batches.ts'
 import type { BeatCatchUp } from './beat-catch-up.ts'
@@ -15,6 +24,7 @@ export interface SyncServerInit {
   readonly lock: SyncLock
   readonly intake: Intake
   readonly beats: BeatCatchUp
+  readonly dormant: Pick<DormantStore, 'lookUp'>
   /** A repair that a peer began is over: the state of this node may have changed. */
   readonly onRepaired: () => void
 }
@@ -39,9 +49,10 @@ export class SyncServer {
   }
 
   async #reply(request: SyncMessage, from: NodeId): Promise<SyncMessage> {
-    const { state, lock, fairQueue, intake, beats, onRepaired } = this.#init
+    const { state, lock, fairQueue, intake, beats, dormant, onRepaired } = this.#init
     // The entries of an edge node must not pass for the whole set (S4). Only its heartbeats may be missing elsewhere.
     if (state.isEdge() && request.type !== 'beats') return { type: 'busy' }
+    if (!this.#isAdmitted(from)) return { type: 'busy' }
     switch (request.type) {
       case 'hello':
         if (lock.release(from)) onRepaired()
@@ -59,15 +70,10 @@ export class SyncServer {
           }),
         )
       }
+      case 'dormant':
+        return firstBatch([...(await dormant.lookUp(request.wanted)).values()].flatMap(deltasOf))
       case 'refresh':
-        return firstBatch(
-          request.items.flatMap((item) => {
-            const entity = state.entities.get(item.id)
-            return entity !== undefined && !isSameItem(entity.item, item)
-              ? [deltaOf(entity), ...activeBeat(entity)]
-              : []
-          }),
-        )
+        return this.#refresh(request.items)
       case 'beats':
         return { type: 'page', deltas: beats.page(request) }
       case 'deltas':
@@ -81,10 +87,32 @@ export class SyncServer {
     }
   }
 
+  /** Answers with the entries that differ from the listed ones, dormant tombstones included (T5). */
+  async #refresh(items: readonly ListedItem[]): Promise<SyncMessage> {
+    const { state, dormant } = this.#init
+    const ends = await dormant.lookUp(items.flatMap(({ id }) => (state.entities.has(id) ? [] : [id])))
+    return firstBatch(
+      items.flatMap((item) => {
+        const entity = state.entities.get(item.id)
+        if (entity === undefined) return deltasOf(ends.get(item.id))
+        return isSameItem(entity.item, item) ? [] : [deltaOf(entity), ...activeBeat(entity)]
+      }),
+    )
+  }
+
+  /** A peer receives entries only if it is known to support the features that they depend on (V6). */
+  #isAdmitted(peer: NodeId): boolean {
+    const { usedFeatures, members } = this.#init.state
+    return [...usedFeatures].every((feature) => members.get(peer)?.supported?.includes(feature) === true)
+  }
+
   #isNew(peer: NodeId): boolean {
-    return this.#init.state.members.get(peer)?.status?.ready === false
+    const { report, status } = this.#init.state.members.get(peer) ?? {}
+    return (report ?? status)?.ready === false
   }
 }
+
+const deltasOf = (tombstone: Tombstone | undefined): Delta[] => (tombstone === undefined ? [] : [entryDelta(tombstone)])
 
 /** Returns the heartbeat that makes an entity active, if any. */
 export const activeBeat = ({ entry, live }: EntityState): Delta[] =>

@@ -1,0 +1,88 @@
+/**
+ * Types of the fields of entities and developers. A node validates a value when a client sends it, and only reads it when
+ * a peer does, because the peer may have other limits (V2).
+ */
+import { type Json, textsIn } from './canonical-json.ts'
+import { LIMITS } from './limits.ts'
+import { type Failure, fail } from './result.ts'
+import { utf8 } from './text.ts'
+
+export interface FieldType<T = unknown> {
+  /** Returns the reason for rejecting a value of a client, or undefined. */
+  readonly problem: (value: Json, field: string) => Failure | undefined
+  /** Returns the value to show. A value that this version cannot use shows as empty. */
+  readonly read: (value: Json) => T
+}
+
+const invalid = (field: string, what: string): Failure => fail('validation_failed', `${field} ${what}`, { field })
+
+const charsOf = (text: string): number => {
+  let chars = 0
+  for (const _ of text) chars++
+  return chars
+}
+
+export const limitedText = (charsMax: number): FieldType<string> => ({
+  problem: (value, field) => {
+    if (typeof value !== 'string') return invalid(field, 'is not a string')
+    return value.length > charsMax && charsOf(value) > charsMax
+      ? invalid(field, `has ${charsOf(value)} characters, at most ${charsMax} are allowed`)
+      : undefined
+  },
+  read: (value) => (typeof value === 'string' ? value : ''),
+})
+
+/** Characters that show nothing (N4a). The list is fixed, because Unicode properties depend on the version of Node.js. */
+const INVISIBLE = [
+  String.raw`\s\p{Cc}\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f\u202a-\u202e\u2060-\u206f`,
+  String.raw`\u2800\u3164\ufe00-\ufe0f\uffa0\ufff0-\ufffb\u{1bca0}-\u{1bca3}\u{1d173}-\u{1d17a}\u{e0000}-\u{e0fff}`,
+].join('')
+const VISIBLE = new RegExp(`[^${INVISIBLE}]`, 'u')
+const nameText = limitedText(LIMITS.nameCharsMax)
+
+export const displayName: FieldType<string> = {
+  problem: (value, field) =>
+    nameText.problem(value, field) ??
+    (VISIBLE.test(String(value)) ? undefined : invalid(field, 'has no visible character')),
+  read: nameText.read,
+}
+
+const HTTP_URL = /^https?:\/\/[^\s/]+/i
+const urlText = limitedText(LIMITS.urlCharsMax)
+
+export const httpUrl: FieldType<string> = {
+  problem: (value, field) =>
+    urlText.problem(value, field) ??
+    (value === '' || HTTP_URL.test(String(value)) ? undefined : invalid(field, 'is not an http or https URL')),
+  // Clients and proxies follow these URLs, so no other scheme may reach them.
+  read: (value) => (typeof value === 'string' && HTTP_URL.test(value) ? value : ''),
+}
+
+/** Any JSON value, shown as JSON text. */
+export const freeJson: FieldType<string> = {
+  problem: (value, field) =>
+    utf8(JSON.stringify(value)).length <= LIMITS.freeJsonBytesMax
+      ? undefined
+      : invalid(field, `has more than ${LIMITS.freeJsonBytesMax} bytes as JSON`),
+  read: (value) => JSON.stringify(value),
+}
+
+const tagText = limitedText(LIMITS.tagCharsMax)
+
+export const tagList: FieldType<readonly string[]> = {
+  problem: (value, field) => {
+    if (value === null) return undefined
+    if (!Array.isArray(value)) return invalid(field, 'is not a list')
+    if (value.length > LIMITS.tagsMax)
+      return invalid(field, `has ${value.length} entries, at most ${LIMITS.tagsMax} are allowed`)
+    return value.map((tag: Json) => tagText.problem(tag, field)).find((problem) => problem !== undefined)
+  },
+  // A copy of a list of strings would reserve room for more.
+  read: (value) => (Array.isArray(value) && value.every((tag) => typeof tag === 'string') ? value : textsIn(value)),
+}
+
+/** Returns the type of an optional field, which null and the empty string remove. */
+export const removable = ({ problem, read }: FieldType<string>): FieldType<string | undefined> => ({
+  problem: (value, field) => (value === null || value === '' ? undefined : problem(value, field)),
+  read: (value) => (value === null || value === '' ? undefined : read(value) || undefined),
+})

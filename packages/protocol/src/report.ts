@@ -1,0 +1,108 @@
+/**
+ * What a node tells each connected peer about itself (V4). Unlike the status, a report can grow: it is a list of named
+ * items, and a reader skips those that it does not know. The connection authenticates it.
+ */
+import { decodeWith, type Encodable, encode, type Reader } from './codec.ts'
+import type { NodeId } from './ids.ts'
+import { LIMITS } from './limits.ts'
+import type { Result } from './result.ts'
+
+/** Features of this version that an older node would reject or misread, each with its description. Append only. */
+export const FEATURES = {
+  unknown_fields: 'updates of fields that a node does not know',
+  purge: 'the purge of tombstones',
+} as const
+export type Feature = keyof typeof FEATURES
+export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]
+
+export interface Report {
+  /** Number of the process, as in its status. */
+  readonly run: number
+  readonly ready: boolean
+  /** The node has never synced, and reaches every node that it knows (S4b). */
+  readonly isFounding: boolean
+  /** Features that the node supports, and those that its cluster uses. Both may have names of later versions. */
+  readonly supported: readonly string[]
+  readonly used: readonly string[]
+  /** Settings that must be equal on all nodes, by name, in milliseconds. */
+  readonly settings: readonly (readonly [name: string, ms: number])[]
+  /** The node agrees to purge the tombstones before this time (T4a). */
+  readonly dueMs: number
+  /** The node has purged the tombstones before this time. */
+  readonly purgedMs: number
+  /** Number of purged tombstones. */
+  readonly dormant: number
+  /** Number of other members that the node knows. */
+  readonly members: number
+  /** Members from which the node receives no status. */
+  readonly missing: readonly NodeId[]
+  /** Members whose key two processes use. */
+  readonly duplicates: readonly NodeId[]
+}
+
+export const REPORT_BYTES_MAX: number = 128 * 1024
+const ITEMS_MAX = 256
+const NAME_CHARS_MAX = 64
+
+interface Item<T> {
+  /** Value if a report lacks the item. */
+  readonly absent: T
+  readonly layout: (value: T) => Encodable
+  readonly read: (reader: Reader, name: string) => T
+}
+
+export const readFeatures = (reader: Reader, name: string): readonly string[] =>
+  reader.list(name, ITEMS_MAX, (items) => items.text('feature', NAME_CHARS_MAX))
+
+const number: Item<number> = { absent: 0, layout: (value) => value, read: (reader, name) => reader.uint(name) }
+const flag: Item<boolean> = { absent: false, layout: Number, read: (reader, name) => reader.uint(name, 1) === 1 }
+const features: Item<readonly string[]> = { absent: [], layout: (names) => names, read: readFeatures }
+const nodes: Item<readonly NodeId[]> = {
+  absent: [],
+  layout: (ids) => ids,
+  read: (reader, name) => reader.list(name, LIMITS.membersMax, (items) => items.nodeId('node')),
+}
+const settings: Item<Report['settings']> = {
+  absent: [],
+  layout: (pairs) => pairs,
+  read: (reader, name) =>
+    reader.list(name, ITEMS_MAX, (items) =>
+      items.nested('setting', (pair) => [pair.text('name', NAME_CHARS_MAX), pair.uint('value')] as const),
+    ),
+}
+
+/** The keys are the names of the items on the wire. Append only. */
+const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
+  run: number,
+  ready: flag,
+  isFounding: flag,
+  supported: features,
+  used: features,
+  settings,
+  dueMs: number,
+  purgedMs: number,
+  dormant: number,
+  members: number,
+  missing: nodes,
+  duplicates: nodes,
+}
+const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
+
+const layoutOf = <K extends keyof Report>(report: Report, name: K): Encodable => [
+  name,
+  ITEMS[name].layout(report[name]),
+]
+
+export const encodeReport = (report: Report): Uint8Array => encode([NAMES.map((name) => layoutOf(report, name))])
+
+export const decodeReport = (bytes: Uint8Array): Result<Report> =>
+  decodeWith('report', bytes, REPORT_BYTES_MAX, (reader) => {
+    const items = reader.list('items', ITEMS_MAX, (list) => list.nestedIfKnown('item', readItem))
+    const absent = NAMES.map((name) => [name, ITEMS[name].absent])
+    return Object.fromEntries([...absent, ...items.filter((item) => item !== undefined)]) as Report
+  })
+
+const readItem = (reader: Reader): readonly [keyof Report, unknown] => {
+  const name = reader.kind('item', NAMES)
+  return [name, ITEMS[name].read(reader, name)]
+}

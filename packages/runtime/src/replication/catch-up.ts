@@ -1,0 +1,115 @@
+/** Syncs with the peers after a start, and decides when this node is ready (S4). */
+import type { Clock, Mesh, RegistryInput, RegistryState } from '@rollcall/core'
+import type { NodeId } from '@rollcall/protocol'
+import type { QueueSelection } from '../engine/inbox.ts'
+import type { DecisionExchange } from './decision-exchange.ts'
+import { connectedFullNodes } from './full-nodes.ts'
+import type { ReportExchange } from './report-exchange.ts'
+import type { BeatCatchUp } from './sync/beat-catch-up.ts'
+import type { SyncClient } from './sync/client.ts'
+
+export interface CatchUpInit {
+  readonly state: RegistryState
+  readonly mesh: Mesh
+  readonly clock: Clock
+  readonly reports: Pick<ReportExchange, 'with' | 'own'>
+  readonly decisions: Pick<DecisionExchange, 'compare'>
+  readonly sync: Pick<SyncClient, 'with'>
+  readonly beats: Pick<BeatCatchUp, 'missed'>
+  readonly submit: (event: RegistryInput) => boolean
+  readonly settled: (queues: QueueSelection) => Promise<void>
+}
+
+/** Time that a node gets after a start to connect to its peers, even if intervals are shorter. */
+export const CONNECT_MS = 10_000
+
+export class CatchUp {
+  readonly #init: CatchUpInit
+  #startMs = Number.POSITIVE_INFINITY
+  readonly #running = new Set<NodeId>()
+  /** Peers whose sync failed after the time to connect. They count as unreachable. */
+  readonly #failed = new Set<NodeId>()
+  /** True after a complete sync with a peer that was ready when it began. */
+  #hasReadySource = false
+
+  constructor(init: CatchUpInit) {
+    this.#init = init
+  }
+
+  start(): void {
+    this.#startMs = this.#init.clock.monotonicMs()
+  }
+
+  /** Retries the syncs that are still missing. Call it periodically. */
+  continue(): void {
+    if (this.#init.state.ready) return
+    for (const peer of this.#pending()) void this.with(peer)
+    this.#decide()
+  }
+
+  /** Takes the decisions, entries and heartbeats of a peer. Never rejects. */
+  async with(peer: NodeId): Promise<void> {
+    if (this.#running.has(peer)) return
+    this.#running.add(peer)
+    await this.#take(peer)
+    this.#running.delete(peer)
+    this.#decide()
+  }
+
+  async #take(peer: NodeId): Promise<void> {
+    const { state, reports, decisions, sync, beats, settled } = this.#init
+    const report = await reports.with(peer)
+    // The sync needs the report to know whether the peer has dormant tombstones.
+    await settled('both')
+    const member = state.members.get(peer)
+    const isPeerReady = report?.ready ?? member?.status?.ready ?? false
+    if (state.caughtUpWith.has(peer) && (this.#hasReadySource || !isPeerReady)) return
+    await decisions.compare(peer)
+    beats.missed(peer, 0)
+    const isComplete = await sync.with(peer)
+    if (isComplete && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady
+    else if (this.#waitedMs() >= CONNECT_MS) this.#failed.add(peer)
+  }
+
+  #decide(): void {
+    const { state, submit } = this.#init
+    if (state.ready) return
+    if (state.isNew ? this.#hasReadySource || this.#isNewCluster() : this.#hasCaughtUp()) submit({ type: 'ready' })
+  }
+
+  /** Decides for a node with a store. A peer that answers slowly on purpose must not keep it waiting forever. */
+  #hasCaughtUp(): boolean {
+    const { state, mesh } = this.#init
+    const isLate = this.#waitedMs() >= CONNECT_MS
+    if (this.#pending().length === 0)
+      return isLate || this.#hasReadySource || (mesh.problems.length === 0 && this.#hasSyncedWithAll())
+    return this.#hasReadySource
+      ? isLate
+      : state.caughtUpWith.size > 0 && this.#waitedMs() >= Math.max(CONNECT_MS, state.settings.thresholdMs)
+  }
+
+  /** Returns true if all nodes are new, and none of them knows of a node that could have entries (S4b). */
+  #isNewCluster(): boolean {
+    const { state, reports } = this.#init
+    const own = reports.own()
+    const agrees = [...state.members.all()].every(
+      ({ id, report }) => state.isEdge(id) || (report?.isFounding === true && report.members <= own.members),
+    )
+    return own.isFounding && agrees && this.#pending().length === 0 && this.#hasSyncedWithAll()
+  }
+
+  #hasSyncedWithAll(): boolean {
+    const { state } = this.#init
+    const full = [...state.members.all()].filter(({ id }) => !state.isEdge(id))
+    return full.length > 0 && full.every(({ id }) => state.caughtUpWith.has(id))
+  }
+
+  #pending(): NodeId[] {
+    const { state } = this.#init
+    return connectedFullNodes(this.#init).filter((peer) => !state.caughtUpWith.has(peer) && !this.#failed.has(peer))
+  }
+
+  #waitedMs(): number {
+    return this.#init.clock.monotonicMs() - this.#startMs
+  }
+}

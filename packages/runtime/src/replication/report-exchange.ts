@@ -1,0 +1,127 @@
+/** Exchanges reports with the connected peers (V4): on a new connection, after a change, and before they expire. */
+import {
+  type Clock,
+  dueCutoffMs,
+  isBeforeReports,
+  type Log,
+  type Mesh,
+  type RegistryInput,
+  type RegistryState,
+} from '@rollcall/core'
+import {
+  decodeReport,
+  encodeReport,
+  equalBytes,
+  FEATURE_NAMES,
+  type NodeId,
+  REPORT_BYTES_MAX,
+  type Report,
+} from '@rollcall/protocol'
+import type { RuntimeSettings } from '../settings.ts'
+
+export interface ReportExchangeInit {
+  readonly state: RegistryState
+  readonly settings: RuntimeSettings
+  readonly mesh: Mesh
+  readonly clock: Clock
+  readonly log: Log
+  readonly submit: (event: RegistryInput) => boolean
+  readonly onReport: (peer: NodeId, report: Report) => void
+}
+
+const TIMEOUT_MS = 3_000
+
+/** Returns the settings that must be equal on all nodes, by their names in the configuration. */
+export const sharedSettings = (settings: RuntimeSettings): Report['settings'] =>
+  Object.entries({
+    'heartbeat.interval_seconds': Math.round(settings.intervalMs),
+    'heartbeat.inactive_threshold_seconds': Math.round(settings.thresholdMs),
+    'heartbeat.max_clock_skew_seconds': Math.round(settings.skewMs),
+    'tombstone.retention_seconds': Math.round(settings.retentionMs),
+  })
+
+export class ReportExchange {
+  readonly #init: ReportExchangeInit
+  /** The report that each connected peer received last, and the monotonic time of that exchange. */
+  readonly #sent = new Map<NodeId, { readonly bytes: Uint8Array; readonly atMs: number }>()
+  readonly #running = new Map<NodeId, Promise<Report | undefined>>()
+
+  constructor(init: ReportExchangeInit) {
+    this.#init = init
+  }
+
+  /** Exchanges reports with a peer, or joins the exchange under way. Resolves with undefined if the peer sends none. */
+  with(peer: NodeId): Promise<Report | undefined> {
+    const running = this.#running.get(peer) ?? this.#exchange(peer).finally(() => this.#running.delete(peer))
+    this.#running.set(peer, running)
+    return running
+  }
+
+  /** Exchanges reports with the peers whose copy is outdated or old. */
+  refresh(): void {
+    const { state, mesh, clock } = this.#init
+    const bytes = encodeReport(this.own())
+    for (const peer of mesh.connectedPeers()) {
+      const { status, report } = state.members.get(peer) ?? {}
+      if (report === undefined && status !== undefined && isBeforeReports(status)) continue
+      // Two edge nodes have nothing for each other (F3b).
+      if (state.isEdge() && state.isEdge(peer)) continue
+      const sent = this.#sent.get(peer)
+      const isOld = sent === undefined || clock.monotonicMs() - sent.atMs >= state.settings.suspectMs
+      if (isOld || !equalBytes(sent.bytes, bytes)) void this.with(peer)
+    }
+  }
+
+  disconnected(peer: NodeId): void {
+    this.#sent.delete(peer)
+  }
+
+  /** Throws if the request is malformed; the peer then receives `rejected`. */
+  answer(body: Uint8Array, from: NodeId): Uint8Array {
+    const bytes = encodeReport(this.own())
+    this.#receive(from, body, bytes)
+    return bytes
+  }
+
+  async #exchange(peer: NodeId): Promise<Report | undefined> {
+    const bytes = encodeReport(this.own())
+    try {
+      const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: REPORT_BYTES_MAX }
+      return this.#receive(peer, await this.#init.mesh.request(peer, '/rollcall/report/1', bytes, options), bytes)
+    } catch (error) {
+      this.#init.log.debug('exchanging reports failed', { peer, error })
+      return undefined
+    }
+  }
+
+  #receive(peer: NodeId, body: Uint8Array, sent: Uint8Array): Report {
+    const { clock, submit, onReport } = this.#init
+    const report = decodeReport(body)
+    if (!report.ok) throw new Error(report.message)
+    this.#sent.set(peer, { bytes: sent, atMs: clock.monotonicMs() })
+    submit({ type: 'report', peer, report: report.value })
+    onReport(peer, report.value)
+    return report.value
+  }
+
+  own(): Report {
+    const { state, settings, mesh, clock } = this.#init
+    const nowMs = clock.monotonicMs()
+    const members = [...state.members.all()]
+    const connected = mesh.connectedPeers().length
+    return {
+      run: state.run,
+      ready: state.ready,
+      isFounding: state.isNew && connected > 0 && mesh.problems.length === 0,
+      supported: FEATURE_NAMES,
+      used: [...state.usedFeatures],
+      settings: sharedSettings(settings),
+      dueMs: dueCutoffMs(state, clock.wallMs()),
+      purgedMs: state.dormant.purgedMs,
+      dormant: state.dormant.total.count,
+      members: Math.max(members.length, connected),
+      missing: members.flatMap((member) => (state.members.state(member, nowMs) === 'alive' ? [] : [member.id])),
+      duplicates: state.members.duplicates(nowMs),
+    }
+  }
+}

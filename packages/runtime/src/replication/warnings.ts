@@ -1,0 +1,108 @@
+/** Finds conditions of the cluster that no node can repair, and that its operator must know of. */
+import {
+  type ClockReadings,
+  type ClusterWarning,
+  clockOffsetMs,
+  nodeName,
+  nodesWithout,
+  type RegistryState,
+  refusalOf,
+} from '@rollcall/core'
+import { FEATURE_NAMES, FEATURES, type NodeId } from '@rollcall/protocol'
+import type { RuntimeSettings } from '../settings.ts'
+import { sharedSettings } from './report-exchange.ts'
+
+interface Node {
+  readonly state: RegistryState
+  readonly settings: RuntimeSettings
+  readonly now: ClockReadings
+}
+
+export const warningsOf = (node: Node): readonly ClusterWarning[] =>
+  [duplicateNodes, otherSettings, otherClocks, refusedNodes, waitingFeatures, localData].flatMap((find) => find(node))
+
+const named = ({ state, settings }: Node, id: NodeId): string =>
+  id === state.self ? settings.name : nodeName(id, state.members.get(id))
+
+const seconds = (ms: number): number => Math.round(ms) / 1_000
+
+/** A process does not hear its twin, so it learns of it from its peers (C8). */
+const duplicateNodes = (node: Node): ClusterWarning[] => {
+  const { members } = node.state
+  const reported = members.reporting().flatMap(({ report }) => report.duplicates)
+  return [...new Set([...members.duplicates(node.now.monotonicMs), ...reported])].map((id) => ({
+    kind: 'duplicate_node',
+    nodes: [id],
+    text: `two processes use the key of ${named(node, id)}, as after copying a data directory; stop one, and invite it with an empty directory`,
+  }))
+}
+
+const otherSettings = (node: Node): ClusterWarning[] => {
+  const own = new Map(sharedSettings(node.settings))
+  return node.state.members.reporting().flatMap(({ id, report }) => {
+    const differences = [...new Map(report.settings)].flatMap(([name, ms]) => {
+      const ownMs = own.get(name) ?? ms
+      return ms === ownMs
+        ? []
+        : [`${name} is ${seconds(ms)} on ${named(node, id)} and ${seconds(ownMs)} on ${node.settings.name}`]
+    })
+    if (differences.length === 0) return []
+    return [
+      { kind: 'settings_differ', nodes: [id], text: `${differences.join(', ')}; use the same values on all nodes` },
+    ]
+  })
+}
+
+/** Two nodes cannot tell whose clock is wrong, so both keep serving (C6) and both warn. */
+const otherClocks = (node: Node): ClusterWarning[] => {
+  const { state, now } = node
+  return [...state.members.all()].flatMap((member) => {
+    const offsetMs = clockOffsetMs(member, now) ?? 0
+    if (Math.abs(offsetMs) <= state.settings.skewMs || state.members.state(member, now.monotonicMs) !== 'alive')
+      return []
+    const offset = `${Math.round(Math.abs(offsetMs) / 1_000)} s ${offsetMs > 0 ? 'ahead of' : 'behind'}`
+    const text = `the clock of ${named(node, member.id)} is ${offset} that of ${node.settings.name}; synchronize the clocks, for example with NTP`
+    return [{ kind: 'clock_differs', nodes: [member.id], text }]
+  })
+}
+
+const refusedNodes = (node: Node): ClusterWarning[] =>
+  [...node.state.members.all()].flatMap((member) => {
+    const lacked = refusalOf(node.state, member).map((feature) => FEATURES[feature])
+    if (lacked.length === 0) return []
+    const version = member.status === undefined ? 'its version' : `its version ${member.status.version}`
+    const text = `${named(node, member.id)} is refused: ${version} does not support ${lacked.join(' and ')}, which this cluster uses; upgrade it`
+    return [{ kind: 'node_refused', nodes: [member.id], text }]
+  })
+
+const waitingFeatures = (node: Node): ClusterWarning[] => {
+  const { members } = node.state
+  const isOld = (id: NodeId): boolean => {
+    const member = members.get(id)
+    // A member that has just arrived sends its report in a moment.
+    return (
+      member === undefined || member.supported !== undefined || members.state(member, node.now.monotonicMs) !== 'alive'
+    )
+  }
+  return FEATURE_NAMES.flatMap((feature) => {
+    const nodes = nodesWithout(node.state, feature).filter(isOld)
+    if (nodes.length === 0) return []
+    const names = nodes.map((id) => named(node, id)).join(', ')
+    const text = `the cluster cannot use ${FEATURES[feature]} yet; start ${names} with a newer version, or forget nodes that are gone`
+    return [{ kind: 'feature_waiting', nodes, text }]
+  })
+}
+
+const localData = ({ state, settings }: Node): ClusterWarning[] => {
+  const { self, inherited, dormant } = state
+  const warnings: ClusterWarning[] = []
+  if (inherited.size > 0) {
+    const text = `${inherited.size} entities or developers on ${settings.name} have data of an earlier release that other nodes do not receive; \`rollcall node check\` lists them`
+    warnings.push({ kind: 'inherited_data', nodes: [self], text })
+  }
+  if (dormant.total.count >= (settings.dormantMax ?? Number.POSITIVE_INFINITY)) {
+    const text = `${settings.name} deletes its oldest purged tombstones, so a node with very old data could bring entities back; raise limits.dormant_tombstones`
+    warnings.push({ kind: 'dormant_limit', nodes: [self], text })
+  }
+  return warnings
+}
