@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { areEqual } from '../e2e/support/cluster-view.ts'
 import { listed } from '../e2e/support/many-agents.ts'
-import { metricsOf } from '../e2e/support/metrics.ts'
+import { metricsText } from '../e2e/support/metrics.ts'
 import { Cluster, type NodeProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
@@ -41,12 +41,15 @@ interface Sample {
   readonly dormant: number
 }
 
+const metricIn = (metrics: string, name: string): number =>
+  Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(metrics)?.[1])
+
 const sampleOf = async (nodes: readonly NodeProcess[], gone: number): Promise<Sample> => {
   for (const node of nodes) process.kill(node.pid, 'SIGUSR2')
   // The signal is handled by the time of the second answer.
   await Promise.all(nodes.map(({ url }) => call(`${url}/health`)))
-  const all = await Promise.all(nodes.map(({ url }) => metricsOf(url)))
-  const most = (name: string): number => Math.max(...all.map((metrics) => metrics.get(name) ?? Number.NaN))
+  const all = await Promise.all(nodes.map(({ url }) => metricsText(url)))
+  const most = (name: string): number => Math.max(...all.map((metrics) => metricIn(metrics, name)))
   return {
     gone,
     residentMiB: most('process_resident_memory_bytes') / 2 ** 20,
@@ -73,7 +76,7 @@ const dormantFigures = (nodes: readonly NodeProcess[]): Promise<Figure[]> =>
   Promise.all(
     nodes.map(async ({ name, url }) => ({
       what: `dormant tombstones of ${name} at the end`,
-      value: (await metricsOf(url)).get('rollcall_dormant_tombstones') ?? Number.NaN,
+      value: metricIn(await metricsText(url), 'rollcall_dormant_tombstones'),
       unit: '',
     })),
   )
