@@ -45,6 +45,7 @@ export const runtimeSettings = (
     expireUnusedMs: config.registration.expireUnusedSeconds * MS,
     entitiesMax: config.limits.entities || entitiesThatFit(getHeapStatistics().heap_size_limit),
     entitiesPerDeveloperMax: config.limits.entitiesPerDeveloper || Number.POSITIVE_INFINITY,
+    dormantMax: config.limits.dormantTombstones,
     zyndSignatures: config.security.zyndSignatures,
     batchWindowMs: config.gossip.batchWindowMs,
     gossipBytesMax: config.gossip.maxMessageBytes,

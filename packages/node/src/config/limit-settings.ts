@@ -25,6 +25,16 @@ export const LIMIT_SETTINGS = [
     reason: 'Maximum number of registered entities per developer. 0: no limit.',
   },
   {
+    key: 'limits.dormant_tombstones',
+    kind: 'integer',
+    unit: 'tombstones',
+    min: 1,
+    max: 10_000_000_000,
+    default: 50_000_000,
+    reason:
+      'Maximum number of purged tombstones kept on disk, about 400 bytes each. Beyond it the oldest are deleted, and a node that was away since then could bring those entities back.',
+  },
+  {
     key: 'limits.body_bytes',
     kind: 'integer',
     unit: 'bytes',
