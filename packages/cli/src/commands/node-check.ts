@@ -25,7 +25,7 @@ export const nodeCheck = (command: Command) => {
     const store = await storeCheck(folder)
     if ('problem' in store) return reportProblems(context, [store.problem], EXIT.failed)
     context.result({
-      json: { ok: true, problems: [], data_dir: folder, store: store.json },
+      json: { ok: true, problems: [], data_dir: folder, ...(store.json === null ? {} : { store: store.json }) },
       quiet: ['ok'],
       human: [`ok: the configuration is valid and ${folder} is writable`, ...store.lines],
     })
