@@ -78,12 +78,37 @@ test('a data directory of 6e4ca93 opens whole', async (t) => {
 
   await t.test('A1: the audit chain keeps its links and continues', async () => {
     const now = (await get(url, '/v1/audit?limit=1000')).body.links as readonly JsonObject[]
-    assert.deepEqual(
-      now.slice(0, links.length).map(({ hash }) => hash),
-      links.map(({ hash }) => hash),
-    )
+    const oldMembers = now.slice(0, links.length).map(({ home_node, changed_at, ...link }) => link)
+    assert.deepEqual(oldMembers, links)
+    assert.match((await rollcall('audit', 'verify', '--registry', url)).output, /all links are valid/)
     assert.ok(now.length > links.length)
     assert.equal((await get(url, '/v1/audit/verify')).body.result, 'tail_unwitnessed')
+  })
+
+  await t.test('B2: a node that joins later gets unused entities, and no entry without a signature', async (inner) => {
+    const settings = [keyFile, 'registration.expire_unused_seconds=1', 'sync.interval_seconds=2']
+    const later = await new NodeProcess({
+      name: 'n4',
+      dataDir: join(folder, 'n4'),
+      settings,
+      join: [node.mesh],
+    }).start()
+    inner.after(() => later.kill())
+    const digestOf = async (at: string): Promise<unknown> => {
+      const nodes = (await get(at, '/v1/cluster')).body.nodes as readonly JsonObject[]
+      return nodes.find(({ self }) => self)?.digest ?? assert.fail('no digest')
+    }
+    await until(60_000, 'equal digests', async () => (await digestOf(later.url)) === (await digestOf(url)))
+    await later.ready()
+    const statusOf = async (label: string): Promise<number> =>
+      (await get(later.url, `/v1/entities/${new Owner(label).id}`)).status
+    assert.equal(await statusOf('unused'), 200)
+    assert.notEqual(await statusOf('large'), 200)
+    assert.equal((await new Owner('large').zynd(url, 'update', { summary: 'local' })).ok, false)
+    assert.deepEqual(
+      later.log.filter((line) => /signature/.test(line)),
+      [],
+    )
   })
 
   await t.test('an update replaces only the inherited fields that it sets, also after a restart', async () => {

@@ -33,6 +33,9 @@ export const registrationProblem = (state: RegistryState, id: EntityId): Failure
 export const writeProblem = (state: RegistryState, entry: Entry): Failure | undefined => {
   const decided = decisionProblem(state, entry)
   if (decided !== undefined) return decided
+  if (state.inherited.isLocal(entry)) {
+    return fail('form_mismatch', 'this registration is from an earlier release and cannot be changed; register again')
+  }
   const isNew = state.entities.get(entry.id)?.entry.kind !== entry.kind
   if (isBeyondCapacity(state, entry, isNew ? CLIENT_SHARE : 1)) return registryFull()
   const developer = developerOf(entry)

@@ -166,7 +166,7 @@ export class RegistryState {
     const item = itemOf(entry)
     const held = this.entities.get(id)
     if (held === undefined) {
-      this.items.insert(item)
+      this.#addItem(entry, item)
       return this.add(entry, item, livenessFor(entry))
     }
     this.items.remove(held.item)
@@ -179,7 +179,7 @@ export class RegistryState {
     }
     held.entry = entry
     held.item = item
-    this.items.insert(item)
+    this.#addItem(entry, item)
     this.#indexRecord(entry)
     return held
   }
@@ -196,7 +196,9 @@ export class RegistryState {
 
   /** Completes `items` after a start, in steps. */
   restoreItems(): Iterable<void> {
-    return this.items.fill(Array.from(this.entities.values(), ({ item }) => item))
+    const items: Item[] = []
+    for (const { entry, item } of this.entities.values()) if (!this.inherited.isLocal(entry)) items.push(item)
+    return this.items.fill(items)
   }
 
   /** Removes an entity and all data derived from it. */
@@ -208,6 +210,12 @@ export class RegistryState {
     this.#counts[entity.shown]--
     this.entities.delete(id)
     this.#endBeats(id)
+  }
+
+  /** Returns the entity if peers may receive its entry. */
+  shared(id: EntityId): EntityState | undefined {
+    const entity = this.entities.get(id)
+    return entity === undefined || this.inherited.isLocal(entity.entry) ? undefined : entity
   }
 
   /** Returns the current status of an entity on this node (L1). */
@@ -224,11 +232,16 @@ export class RegistryState {
     return before
   }
 
+  #addItem(entry: Entry, item: Item): void {
+    if (!this.inherited.isLocal(entry)) this.items.insert(item)
+  }
+
   #indexRecord(entry: Entry): void {
     this.units += unitsOf(entry)
     this.claims.add(entry.id, claimsOf(entry))
     this.owned.add(entry)
-    if (entry.kind === 'tombstone') this.tombstones.set(entry.id, entry.deregisteredAtMs)
+    if (entry.kind === 'tombstone' && !this.inherited.isLocal(entry))
+      this.tombstones.set(entry.id, entry.deregisteredAtMs)
   }
 
   #unindexRecord(entry: Entry): void {

@@ -176,7 +176,7 @@ export class StepContext {
       }
       this.state.show(entity)
       this.#persist(entity, change)
-      if (change.own && entity.entry !== change.before) publish.push(deltaOf(entity))
+      if (change.own && entity.entry !== change.before && this.state.shared(id)) publish.push(deltaOf(entity))
       const note = this.#note(entity, change)
       if (note !== undefined) this.#report(note, transitions)
       if (note?.kind === 'deregistered') this.revoke.push({ id, reason: 'deregistered' })

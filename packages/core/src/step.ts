@@ -32,7 +32,7 @@ import { forgetNode, queueRemovals } from './removal.ts'
 import { putDecision, putSynced } from './rows.ts'
 import type { RegistryState } from './state.ts'
 import { StepContext, type StepEnv } from './step-context.ts'
-import { noteUse } from './unused.ts'
+import { keepUntil, noteUse } from './unused.ts'
 
 type Input<T extends RegistryInput['type']> = Extract<RegistryInput, { type: T }>
 
@@ -107,6 +107,7 @@ const receiveReport = (context: StepContext, { peer, report }: Input<'report'>):
   // The report may have waited while the operator removed the node (C3). One that was invited again is added by its status.
   if (context.state.decisions.voids(peer, 0) && context.state.members.get(peer) === undefined) return
   changeMember(context, peer, () => context.state.members.receiveReport(peer, report, context.monotonicMs))
+  keepUntil(context, report.keepsUntilMs)
   for (const feature of knownFeatures(report.used)) useFeature(context, feature)
 }
 

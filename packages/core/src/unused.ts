@@ -1,5 +1,6 @@
 /** Removes registrations of entities that never sent a heartbeat (B2). */
 import { type Beat, type Entry, type EntryDelta, entryDelta, formatOf } from '@rollcall/protocol'
+import { putKeepsUntil } from './inherited-row.ts'
 import { KeptBeat } from './liveness/kept-beat.ts'
 import { beatOfUse } from './liveness/rules.ts'
 import { sameRegistration, standing } from './merge/order.ts'
@@ -41,6 +42,13 @@ export const noteUse = ({ state, store }: StepContext, entry: Entry, beat: Beat)
   if (held === undefined || !sameRegistration(held.entry, entry) || beatOfUse(held.live) !== undefined) return
   held.live.proofOfUse = new KeptBeat(beat)
   store.push(putEntry(deltaOf(held)))
+}
+
+/** Adopts from a member the time up to which registrations are from store format 1 and never expire. */
+export const keepUntil = ({ state, store, nodeMs }: StepContext, reportedMs: number): void => {
+  if (reportedMs <= state.inherited.keepsUntilMs || reportedMs > nodeMs + 2 * state.settings.skewMs) return
+  state.inherited.keepsUntilMs = reportedMs
+  store.push(putKeepsUntil(reportedMs))
 }
 
 /** Removes registrations that were never used, at most `limit`. Returns the number of checked ones. */

@@ -30,6 +30,8 @@ export interface Report {
   readonly dueMs: number
   /** The node has purged the tombstones before this time. */
   readonly purgedMs: number
+  /** Registrations up to this time are from store format 1 and never expire as unused (B2). */
+  readonly keepsUntilMs: number
   /** Number of purged tombstones. */
   readonly dormant: number
   /** Number of other members that the node knows. */
@@ -81,6 +83,7 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
   settings,
   dueMs: number,
   purgedMs: number,
+  keepsUntilMs: number,
   dormant: number,
   members: number,
   missing: nodes,

@@ -90,6 +90,7 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     settings: [['heartbeat.interval_seconds', 30_000]],
     dueMs: 8,
     purgedMs: 4,
+    keepsUntilMs: 7,
     dormant: 3,
     members: 2,
     missing: [node],

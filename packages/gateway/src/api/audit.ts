@@ -125,5 +125,5 @@ const linkJson = ({ number, previous, hash, fact }: AuditLink): Static<typeof Li
   home_node: fact.homeNode,
   changed_at: isoTime(fact.changedAtMs),
   attendant: fact.homeNode,
-  stamp: stampOf(fact.changedAtMs),
+  stamp: fact.stamp === undefined ? stampOf(fact.changedAtMs) : fact.stamp,
 })

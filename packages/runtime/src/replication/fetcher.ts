@@ -140,7 +140,7 @@ export class Fetcher {
       id: reader.parsed('id', 64, parseEntryId),
     }))
     if (!request.ok) throw new Error(request.message)
-    const entity = this.#init.state.entities.get(request.value.id)
+    const entity = this.#init.state.shared(request.value.id)
     if (entity === undefined) return new Uint8Array()
     if (request.value.kind === 'entry') {
       return encode([[deltaOf(entity), ...activeBeat(entity)].map((delta) => deltaLayout(delta))])

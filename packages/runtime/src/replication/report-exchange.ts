@@ -118,6 +118,7 @@ export class ReportExchange {
       settings: sharedSettings(settings),
       dueMs: dueCutoffMs(state, clock.wallMs()),
       purgedMs: state.dormant.purgedMs,
+      keepsUntilMs: state.inherited.keepsUntilMs,
       dormant: state.dormant.total.count,
       members: Math.max(members.length, connected),
       missing: members.flatMap((member) => (state.members.state(member, nowMs) === 'alive' ? [] : [member.id])),

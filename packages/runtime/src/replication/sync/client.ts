@@ -309,7 +309,7 @@ export class SyncClient {
   ): Generator<readonly Delta[]> {
     for (const slice of slices(ids, LIMITS.syncEntriesMax)) {
       const deltas = slice.flatMap((id) => {
-        const entity = this.#init.state.entities.get(id)
+        const entity = this.#init.state.shared(id)
         const other = theirs.get(id)
         return entity === undefined || (other !== undefined && isSameItem(entity.item, other)) ? [] : [deltaOf(entity)]
       })

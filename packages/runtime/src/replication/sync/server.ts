@@ -65,7 +65,7 @@ export class SyncServer {
         if (!this.#isNew(from)) lock.admit(from)
         return firstBatch(
           request.wanted.flatMap((id) => {
-            const entity = state.entities.get(id)
+            const entity = state.shared(id)
             return entity === undefined ? [] : [deltaOf(entity)]
           }),
         )
@@ -93,7 +93,7 @@ export class SyncServer {
     const ends = await dormant.lookUp(items.flatMap(({ id }) => (state.entities.has(id) ? [] : [id])))
     return firstBatch(
       items.flatMap((item) => {
-        const entity = state.entities.get(item.id)
+        const entity = state.shared(item.id)
         if (entity === undefined) return deltasOf(ends.get(item.id))
         return isSameItem(entity.item, item) ? [] : [deltaOf(entity), ...activeBeat(entity)]
       }),
