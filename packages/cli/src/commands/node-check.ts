@@ -18,6 +18,7 @@ export const nodeCheck = (command: Command) => {
     const { loadConfig, openTls, PinoLog } = await import('@rollcall/node')
     const loaded = loadConfig(options, context.environment)
     if (!loaded.ok) return reportProblems(context, loaded.problems)
+    for (const warning of loaded.warnings) context.note(warning)
     const { http, log, node } = loaded.config
     const folder = node.dataDir
     const problem = tlsProblem(() => openTls(http, new PinoLog(log))) ?? (await writeProblem(folder))

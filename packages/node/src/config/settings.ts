@@ -191,7 +191,8 @@ export const SETTINGS = [
     kind: 'integer',
     unit: 'bytes',
     min: 4096,
-    max: LIMITS.gossipBytesMax,
+    // Nodes of version 0.1 reject longer messages.
+    max: 256 * 1024,
     default: 65_536,
     reason:
       'Maximum size of a gossip message. Larger messages save signatures, smaller ones keep connections responsive.',
