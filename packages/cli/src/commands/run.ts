@@ -8,8 +8,8 @@ import { Agent } from '../agent/agent.ts'
 import { startChild } from '../agent/child.ts'
 import { nameOf, reportFirstHeartbeat } from '../agent/first-heartbeat.ts'
 import type { Context } from '../context.ts'
+import { entityKey } from '../entity-key.ts'
 import { UsageError } from '../failure.ts'
-import { proofFor } from '../identity.ts'
 import { type ProfileOptions, profileFields, withProfileOptions } from '../options.ts'
 import { VERSION } from '../version.ts'
 
@@ -20,26 +20,27 @@ import { VERSION } from '../version.ts'
 export const run = (command: Command) => {
   withProfileOptions(
     command
-      .description('register the entity if needed and send heartbeats until stopped')
+      .description('register the entity if needed and send heartbeats until stopped; creates a missing key')
       .argument('[command...]', 'after --: command to run while sending heartbeats')
       .option('--check <url>', 'send heartbeats only while this URL answers; a2a or mcp checks the URL of the entity'),
   )
   withTokenOption(command)
   return async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
-    const pair = await context.key()
-    const developerProof = await proofFor(context, pair, options)
+    const fields = profileFields(options)
+    const target = options.check === undefined ? undefined : checkTarget(options.check, options.url)
+    const { urls } = context.registries
+    const token = registrationToken(context, options)
+    const { pair, developerProof } = await entityKey(context, options)
     const signer = nativeSigner(pair.seed)
     const type = options.type ?? 'agent'
     const id = entityIdOf(type, pair.publicKey)
     const client = context.client(signer)
-    const fields = profileFields(options)
     const log = logOf(context, words.length > 0)
-    const target = options.check === undefined ? undefined : checkTarget(options.check, options.url)
     let check: EndpointCheck | undefined
     const makeSession = (): HeartbeatSession => {
       const session = new HeartbeatSession({
         // Prefer the node that just answered: gossip may not have reached the others yet.
-        registries: [client.registry, ...context.registries.urls],
+        registries: [client.registry, ...urls],
         entities: [{ signer, type }],
         client: `rollcall-cli/${VERSION}`,
         WebSocket: nodeWebSocket,
@@ -52,7 +53,7 @@ export const run = (command: Command) => {
     }
     const variables = async () => ({
       ROLLCALL_ENTITY_ID: id,
-      ROLLCALL_NAME: fields.name ?? (await nameOf(context, context.registries.urls, id)),
+      ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, id)),
     })
     return new Agent({
       registration: {
@@ -62,7 +63,7 @@ export const run = (command: Command) => {
         options: {
           type,
           ...(developerProof === undefined ? {} : { developerProof }),
-          ...registrationToken(context, options),
+          ...token,
         },
         onRetry: (error, retryInMs) => context.printError(retryLine(error, retryInMs)),
       },
