@@ -18,9 +18,10 @@ FROM ${NODE_IMAGE} AS build
 ARG NPM_CONFIG_REGISTRY
 WORKDIR /app
 COPY --from=manifests /app ./
-RUN npm ci --no-audit --no-fund
+# The script `prepare` is not among the manifests, and all native modules come with binaries.
+RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-RUN npx tsc -b packages/cli && npm prune --omit=dev --no-audit --no-fund \
+RUN npx tsc -b packages/cli && npm prune --ignore-scripts --omit=dev --no-audit --no-fund \
   && rm -rf deploy packages/*/src packages/*/*.tsbuildinfo tsconfig.base.json packages/*/tsconfig.json \
   && find node_modules/sodium-native/prebuilds -mindepth 1 -maxdepth 1 ! -name 'linux-*' -exec rm -r {} +
 

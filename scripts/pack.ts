@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { stageLibrary } from './pack/library.ts'
 import { stageProgram } from './pack/program.ts'
+import { stageReadme } from './pack/readme.ts'
 import { repoRoot } from './repo.ts'
 
 const products = [
@@ -25,7 +26,7 @@ for (const { workspace, stage } of products) {
   try {
     await stage(folder)
     copyFileSync(join(repoRoot, 'LICENSE'), join(folder, 'LICENSE'))
-    copyFileSync(join(repoRoot, 'packages', workspace, 'README.md'), join(folder, 'README.md'))
+    stageReadme(`packages/${workspace}`, folder)
     const args = ['pack', '--silent', '--pack-destination', destination]
     const name = execFileSync('npm', args, { cwd: folder, encoding: 'utf8', shell: process.platform === 'win32' })
     console.log(join(destination, name.trim()))

@@ -1,11 +1,21 @@
-/** Tests of scripts/bootstrap.mjs in a small checkout with a fake npm. */
+/** Tests of scripts/bootstrap.mjs and scripts/prepare.mjs in a small checkout with a fake npm. */
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { after, test } from 'node:test'
 import { repoRoot } from '../scripts/repo.ts'
 
@@ -15,7 +25,7 @@ after(() => {
 })
 
 /** Fake npm and compiler that record their calls. `tsx` is an empty module, so scripts are plain JavaScript here. */
-const fakeNpm = `
+const fakeNpm = `#!/usr/bin/env node
   import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
   appendFileSync('calls', 'npm ' + process.argv[2] + '\\n')
   console.log('npm warn something old')
@@ -23,12 +33,13 @@ const fakeNpm = `
   mkdirSync('node_modules/tsx', { recursive: true })
   writeFileSync('node_modules/tsx/package.json', '{"main":"index.js"}')
   writeFileSync('node_modules/tsx/index.js', '')
+  writeFileSync('node_modules/.package-lock.json', '{}')
   writeFileSync('node_modules/typescript/bin/tsc',
     "require('node:fs').appendFileSync('calls', 'tsc ' + process.argv.slice(2).join(' ') + '\\\\n')")
 `
 
 function makeCheckout(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'rollcall-bootstrap-'))
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'rollcall-bootstrap-')))
   folders.push(folder)
   mkdirSync(join(folder, 'scripts'))
   mkdirSync(join(folder, 'packages', 'core'), { recursive: true })
@@ -39,7 +50,7 @@ function makeCheckout(): string {
   writeFileSync(join(folder, 'packages/core/package.json'), '{}')
   writeFileSync(join(folder, 'packages/core/tsconfig.json'), '{}')
   writeFileSync(join(folder, 'fake/package.json'), '{"type":"module"}')
-  writeFileSync(join(folder, 'fake/npm-cli.js'), fakeNpm)
+  writeFileSync(join(folder, 'fake/npm'), fakeNpm, { mode: 0o755 })
   writeFileSync(
     join(folder, 'scripts/hello.mjs'),
     "console.log('hello', ...process.argv.slice(2)); process.exitCode = 7",
@@ -49,14 +60,14 @@ function makeCheckout(): string {
 
 type Ended = { code: number | null; out: string; err: string }
 
-function start(
-  folder: string,
-  args: string[],
-  network: NodeJS.ProcessEnv = { npm_config_proxy: 'http://proxy.invalid' },
-): { child: ChildProcess; ended: Promise<Ended> } {
+const withFakeNpm = (folder: string): NodeJS.ProcessEnv => ({
+  PATH: [join(folder, 'fake'), process.env.PATH].join(delimiter),
+})
+
+function start(folder: string, args: string[]): { child: ChildProcess; ended: Promise<Ended> } {
   const child = spawn(process.execPath, ['scripts/bootstrap.mjs', ...args], {
     cwd: folder,
-    env: { ...process.env, ...network, npm_execpath: join(folder, 'fake/npm-cli.js') },
+    env: withFakeNpm(folder),
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   let out = ''
@@ -84,25 +95,33 @@ test('a fresh checkout is installed and built; arguments and exit code of the sc
   const first = await start(folder, ['scripts/hello.mjs', '--nodes', '3']).ended
   assert.deepEqual({ code: first.code, out: first.out }, { code: 7, out: 'hello --nodes 3\n' })
   assert.match(first.err, /installing …/)
-  assert.deepEqual(takeCalls(folder), ['npm install', 'tsc -b packages/core'])
+  assert.deepEqual(takeCalls(folder), ['npm install', 'tsc -b packages/core/tsconfig.json'])
 
   await start(folder, ['scripts/hello.mjs']).ended
-  assert.deepEqual(takeCalls(folder), ['tsc -b packages/core'], 'an unchanged lockfile is not installed again')
+  assert.deepEqual(
+    takeCalls(folder),
+    ['tsc -b packages/core/tsconfig.json'],
+    'an unchanged lockfile is not installed again',
+  )
 
-  writeFileSync(join(folder, 'package-lock.json'), '{"changed":true}')
+  utimesSync(join(folder, 'node_modules/.package-lock.json'), 1, 1)
   await start(folder, ['scripts/hello.mjs']).ended
-  assert.deepEqual(takeCalls(folder), ['npm install', 'tsc -b packages/core'], 'a changed lockfile is installed')
+  assert.deepEqual(
+    takeCalls(folder),
+    ['npm install', 'tsc -b packages/core/tsconfig.json'],
+    'a changed lockfile is installed',
+  )
 })
 
 test('a failed installation or build ends the run with an error message', async () => {
   const folder = makeCheckout()
-  writeFileSync(join(folder, 'fake/npm-cli.js'), 'process.exitCode = 3')
+  writeFileSync(join(folder, 'fake/npm'), '#!/bin/sh\nexit 3')
   const noInstall = await start(folder, ['scripts/hello.mjs']).ended
   assert.deepEqual({ code: noInstall.code, out: noInstall.out }, { code: 3, out: '' })
   assert.match(noInstall.err, /npm install failed/)
 
   writeFileSync(
-    join(folder, 'fake/npm-cli.js'),
+    join(folder, 'fake/npm'),
     fakeNpm.replace("require('node:fs')", "process.exitCode = 2; require('node:fs')"),
   )
   const noBuild = await start(folder, ['scripts/hello.mjs']).ended
@@ -110,39 +129,23 @@ test('a failed installation or build ends the run with an error message', async 
   assert.match(noBuild.err, /the build failed/)
 })
 
-test('without a network, only packages that npm has already are installed, and a failure says so', async () => {
+test('prepare builds the package for another project, and does nothing after an installation in the checkout', () => {
   const folder = makeCheckout()
-  const [npm, offline] = [join(folder, 'fake/npm-cli.js'), { npm_config_registry: 'http://127.0.0.1:1' }]
-  writeFileSync(npm, "process.exitCode = process.argv.includes('--offline') ? 1 : 0")
-  const failed = await start(folder, ['scripts/hello.mjs'], offline).ended
-  assert.equal(failed.code, 1)
-  assert.match(failed.err, /^npm install failed: cannot reach 127\.0\.0\.1 \(ECONNREFUSED\); connect to the network/m)
-  writeFileSync(npm, fakeNpm)
-  assert.equal((await start(folder, ['scripts/hello.mjs'], offline).ended).out, 'hello\n')
+  copyFileSync(join(repoRoot, 'scripts/prepare.mjs'), join(folder, 'scripts/prepare.mjs'))
+  writeFileSync(join(folder, 'scripts/bootstrap.mjs'), 'process.exitCode = 7')
+  const prepare = (npm_command: string, npm_config_local_prefix: string): number | null =>
+    spawnSync(process.execPath, ['scripts/prepare.mjs'], { cwd: folder, env: { npm_command, npm_config_local_prefix } })
+      .status
+  assert.deepEqual([prepare('ci', folder), prepare('ci', tmpdir()), prepare('pack', folder)], [0, 7, 7])
 })
 
-test('invalid options of a script are rejected before the installation', async () => {
-  const folder = makeCheckout()
-  mkdirSync(join(folder, 'scripts/cluster'))
-  copyFileSync(join(repoRoot, 'scripts/cluster/options.mjs'), join(folder, 'scripts/cluster/options.mjs'))
-  writeFileSync(join(folder, 'scripts/cluster.ts'), '')
-  const wrong = await start(folder, ['scripts/cluster.ts', '--nodez']).ended
-  assert.equal(wrong.code, 2)
-  assert.match(wrong.err, /^Unknown option '--nodez'/)
-  const help = await start(folder, ['scripts/cluster.ts', '--help']).ended
-  assert.deepEqual([help.code, help.err], [0, ''])
-  assert.match(help.out, /^usage: /)
-  assert.deepEqual(takeCalls(folder), [])
-})
-
-test('an old Node version, a missing script and a missing argument are rejected with an error message', async () => {
+test('an old Node version and a missing argument are rejected with an error message', async () => {
   const folder = makeCheckout()
   assert.match((await start(folder, []).ended).err, /^usage: /)
-  assert.match((await start(folder, ['scripts/none.ts']).ended).err, /script scripts\/none\.ts not found/)
-  writeFileSync(join(folder, 'package.json'), '{"engines":{"node":">=999.1"}}')
+  writeFileSync(join(folder, 'package.json'), '{"engines":{"node":">=100.1"}}')
   const old = await start(folder, ['scripts/hello.mjs']).ended
   assert.equal(old.code, 1)
-  assert.match(old.err, /^rollcall requires Node 999\.1 or newer; this is Node \d/)
+  assert.match(old.err, /^rollcall requires Node 100\.1 or newer; this is Node \d/)
   assert.deepEqual(takeCalls(folder), [])
 })
 
@@ -160,14 +163,3 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     assert.deepEqual({ code, out }, { code: 5, out: 'ready\nstopped\n' })
   })
 }
-
-test('concurrent runs install once, and the lock of a dead process is ignored', async () => {
-  const folder = makeCheckout()
-  mkdirSync(join(folder, '.data'))
-  const dead = spawn(process.execPath, ['--version'])
-  await once(dead, 'close')
-  writeFileSync(join(folder, '.data/bootstrap.pid'), String(dead.pid))
-  const [a, b] = [start(folder, ['scripts/hello.mjs', 'a']), start(folder, ['scripts/hello.mjs', 'b'])]
-  assert.deepEqual([(await a.ended).out, (await b.ended).out], ['hello a\n', 'hello b\n'])
-  assert.deepEqual(takeCalls(folder).sort(), ['npm install', 'tsc -b packages/core', 'tsc -b packages/core'])
-})

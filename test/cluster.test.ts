@@ -1,4 +1,4 @@
-/** Unit tests of `npm run cluster`; test/e2e/cluster.test.ts runs it. */
+/** Unit tests of `rollcall dev`; test/e2e/cluster.test.ts runs it. */
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -7,56 +7,38 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
-import { Child } from '../scripts/cluster/child.ts'
-import { parseOptions, usage } from '../scripts/cluster/options.mjs'
-import { busyPorts, optionsBeside } from '../scripts/cluster/ports.ts'
-import { areActiveEverywhere, type NodeReport, Screen, tableLines } from '../scripts/cluster/view.ts'
+import { Child } from '../packages/cli/src/dev/child.ts'
+import { busyPorts, optionsBeside } from '../packages/cli/src/dev/ports.ts'
+import { areActiveEverywhere, type NodeReport, Screen, tableLines } from '../packages/cli/src/dev/view.ts'
+import { atDesk } from '../packages/cli/test/command.ts'
 import { until } from './e2e/support/wait.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-cluster-'))
 after(() => rmSync(folder, { recursive: true }))
 
 describe('options', () => {
-  test('have the documented defaults', () => {
-    assert.deepEqual(parseOptions([]), {
-      nodes: 3,
-      agents: 3,
-      dataDir: '.data/cluster',
-      fresh: false,
-      httpPort: 8081,
-      meshPort: 9001,
-      fast: false,
-      open: true,
-    })
-  })
+  test('have the documented defaults', () =>
+    atDesk(async (desk) => {
+      const { stdout } = await desk.call(['dev', '--help'])
+      const defaults = [...stdout.matchAll(/\(default:\s+([^)\s]+)\)/g)].map(([, value]) => value)
+      assert.deepEqual(defaults, ['3', '3', '".data/cluster"', '8081', '9001'])
+    }))
 
-  test('are all parsed', () => {
-    const words = '--nodes 5 --agents 0 --data /d --fresh --http-port 80 --mesh-port 90 --fast --no-open'
-    assert.deepEqual(parseOptions(words.split(' ')), {
-      nodes: 5,
-      agents: 0,
-      dataDir: '/d',
-      fresh: true,
-      httpPort: 80,
-      meshPort: 90,
-      fast: true,
-      open: false,
-    })
-  })
-
-  test('are rejected with the value and the allowed range, or with the usage', () => {
-    assert.match(
-      String(parseOptions(['--nodes', '21'])),
-      /^invalid --nodes 21: expected an integer from 1 to 20\n\nusage:/,
-    )
-    assert.match(
-      String(parseOptions(['--http-port', '65534'])),
-      /^invalid --http-port 65534: expected an integer from 1 to 65533\n/,
-    )
-    assert.match(String(parseOptions(['--agents=-1'])), /^invalid --agents -1:/)
-    assert.match(String(parseOptions(['--nodez'])), /Unknown option '--nodez'.*\n\nusage:/s)
-    assert.equal(parseOptions(['--help']), usage)
-  })
+  test('are rejected with the value and the allowed range', () =>
+    atDesk(async (desk) => {
+      for (const [words, message] of [
+        ['--nodes 21', /'21' is invalid. Expected an integer from 1 to 20/],
+        ['--agents=-1', /'-1' is invalid/],
+        ['--http-port 65534', /invalid --http-port 65534: expected at most 65533 for 3 nodes/],
+        ['--http-port 9003', /--http-port 9003 and --mesh-port 9001 overlap/],
+        ['--data=', /invalid --data/],
+        ['--nodez', /unknown option '--nodez'/],
+      ] as const) {
+        const { code, stderr } = await desk.call(['dev', ...words.split(' ')])
+        assert.equal(code, 2, words)
+        assert.match(stderr, message)
+      }
+    }))
 })
 
 test('optionsBeside names free ports and another data directory', async () => {

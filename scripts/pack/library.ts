@@ -17,8 +17,22 @@ const entriesOf = (workspace: string): Entries => readManifest(`packages/${works
 /** `./dist/node.js` of the workspace `client` → `client/node.js` */
 const placeOf = (workspace: string, built: string): string => posix.join(workspace, built.replace(/^\.\/dist\//, ''))
 
+interface Library {
+  readonly exports: Readonly<Record<string, object>>
+  readonly dependencies: Readonly<Record<string, string>>
+}
+
 /** Writes the package into the empty folder `target`. */
 export const stageLibrary = (target: string): void => {
+  const fields = { name: '@rollcall/client', files: ['dist', 'manual'], ...copyLibrary(target) }
+  writeFileSync(
+    join(target, 'package.json'),
+    `${JSON.stringify(publishedManifest('packages/client', fields), null, 2)}\n`,
+  )
+}
+
+/** Writes the modules into `dist` of `target`, and returns the fields of package.json that they need. */
+export const copyLibrary = (target: string): Library => {
   const dependencies = new Set<string>()
   const written = new Set<string>()
 
@@ -61,13 +75,7 @@ export const stageLibrary = (target: string): void => {
     exports[name] = { types: `./dist/${types}`, default: `./dist/${code}` }
   }
   const workspaces = [...new Set([...written].map((path) => `packages/${path.split('/')[0]}`))]
-  const manifest = publishedManifest('packages/client', {
-    name: '@rollcall/client',
-    exports,
-    files: ['dist'],
-    dependencies: rangesOf(dependencies, workspaces),
-  })
-  writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+  return { exports, dependencies: rangesOf(dependencies, workspaces) }
 }
 
 const packageOf = (specifier: string): string =>

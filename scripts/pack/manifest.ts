@@ -9,13 +9,19 @@ type Json = Readonly<Record<string, unknown>>
 export const readManifest = (folder: string): Json & { readonly dependencies?: Readonly<Record<string, string>> } =>
   JSON.parse(readFileSync(join(repoRoot, folder, 'package.json'), 'utf8'))
 
+/** Returns the public address of the repository, which only the release job knows. */
+export const repositoryUrl = (): string | undefined => {
+  const { GITHUB_SERVER_URL: server = 'https://github.com', GITHUB_REPOSITORY: repository } = process.env
+  return repository ? `${server}/${repository}` : undefined
+}
+
 /**
  * Adds the fields that every published package has. The repository address comes from the release job: npm compares it with the
  * provenance of the job, and forks publish under their own address.
  */
 export const publishedManifest = (folder: string, fields: Json): Json => {
   const { version, description, keywords, license, type } = readManifest(folder)
-  const { GITHUB_SERVER_URL: server = 'https://github.com', GITHUB_REPOSITORY: repository } = process.env
+  const repository = repositoryUrl()
   return {
     ...fields,
     version,
@@ -24,7 +30,7 @@ export const publishedManifest = (folder: string, fields: Json): Json => {
     license,
     type,
     engines: readManifest('.').engines,
-    ...(repository && { repository: { type: 'git', url: `git+${server}/${repository}.git`, directory: folder } }),
+    ...(repository && { repository: { type: 'git', url: `git+${repository}.git`, directory: folder } }),
   }
 }
 

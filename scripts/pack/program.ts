@@ -1,12 +1,14 @@
 /**
  * Stages `rollcall`: the command and the node in one bundle with the tested version of each dependency. npm ignores the
  * `overrides` of installed packages, so users would otherwise get other versions, some of which require a newer Node.
+ * The package also contains the client as `rollcall/client`.
  */
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { loadDashboard } from '@rollcall/dashboard'
 import { build, type Metafile, type Plugin } from 'esbuild'
 import { repoRoot } from '../repo.ts'
+import { copyLibrary } from './library.ts'
 import { publishedManifest, rangesOf } from './manifest.ts'
 
 /** Contain platform-specific binaries, so npm must install them. */
@@ -54,13 +56,15 @@ export const stageProgram = async (target: string): Promise<void> => {
     metafile: true,
     logLevel: 'warning',
   })
+  const client = copyLibrary(target)
   const manifest = publishedManifest('packages/cli', {
     name: 'rollcall',
     bin: { rollcall: 'bin/rollcall.js' },
-    files: ['assets', 'bin', 'dist', 'THIRD-PARTY-LICENSES.txt'],
-    // The package is a program and exports nothing.
-    exports: {},
-    dependencies: rangesOf(EXTERNAL, ['packages/store-level', 'packages/node']),
+    files: ['assets', 'bin', 'dist', 'manual', 'THIRD-PARTY-LICENSES.txt'],
+    exports: Object.fromEntries(
+      Object.entries(client.exports).map(([name, entry]) => [`./client${name.slice(1)}`, entry]),
+    ),
+    dependencies: { ...client.dependencies, ...rangesOf(EXTERNAL, ['packages/store-level', 'packages/node']) },
   })
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   writeFileSync(join(target, 'THIRD-PARTY-LICENSES.txt'), licensesOf(metafile))

@@ -1,4 +1,4 @@
-/** End-to-end tests of `npm run cluster`. */
+/** End-to-end tests of `rollcall dev`, which `npm run cluster` starts. */
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { busyPorts } from '../../scripts/cluster/ports.ts'
 import { repoRoot } from '../../scripts/repo.ts'
+import { freePortRange } from './support/free-port-range.ts'
 import { until } from './support/wait.ts'
 
 const SHOWN_MS = 60_000
@@ -22,20 +22,8 @@ after(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/**
- * Finds six consecutive free ports, three for the API and three for the mesh, and returns the first. Linux uses ports from
- * 32 768 on for outgoing connections, which could take one of them.
- */
-const freePorts = async (): Promise<number> => {
-  for (;;) {
-    const first = 12_000 + Math.floor(Math.random() * 20_000)
-    const six = Array.from({ length: 6 }, (_, index) => first + index)
-    if ((await busyPorts(six)).length === 0) return first
-  }
-}
-
 const startCluster = (port: number, ...more: string[]) => {
-  const flags = ['--import', 'tsx', '--conditions=@rollcall/source', 'scripts/cluster.ts']
+  const flags = ['packages/cli/bin/rollcall.js', 'dev']
   const options = ['--fast', '--no-open', '--data', data, '--http-port', `${port}`, '--mesh-port', `${port + 3}`]
   const child = spawn(process.execPath, [...flags, ...options, ...more], { cwd: repoRoot })
   started.push(child)
@@ -66,7 +54,7 @@ const isRunning = (pid: number): boolean => {
 const pidsIn = (text: string): number[] => [...text.matchAll(/\(pid (\d+)\)/g)].map(([, pid]) => Number(pid))
 
 test('three agents are active on all three nodes, and Ctrl-C stops every process', async () => {
-  const port = await freePorts()
+  const port = await freePortRange(6)
   const { child, seen, ended, shown } = startCluster(port)
   await shown(/^all 3 agents are active on all 3 nodes$/m)
   await shown(/^all nodes have converged$/m)
@@ -85,7 +73,7 @@ test('three agents are active on all three nodes, and Ctrl-C stops every process
 })
 
 test('a restart reuses the agents; a killed node is reported and makes the exit code 1', async () => {
-  const { child, seen, ended, shown } = startCluster(await freePorts())
+  const { child, seen, ended, shown } = startCluster(await freePortRange(6))
   await shown(/^all 3 agents are active on all 3 nodes$/m)
   const [second] = pidsIn(seen.text).slice(1)
   assert.ok(second !== undefined)
@@ -99,15 +87,17 @@ test('a restart reuses the agents; a killed node is reported and makes the exit 
 })
 
 test('the error lists busy ports and options for a second cluster, and --fresh removes only the data of earlier runs', async () => {
-  const port = await freePorts()
+  const port = await freePortRange(6)
   const only = startCluster(port, '--nodes', '1', '--agents', '0', '--fresh')
   writeFileSync(join(data, 'mine.txt'), 'kept')
+  mkdirSync(join(data, 'logs'), { recursive: true })
+  writeFileSync(join(data, 'logs/mine.log'), 'kept')
   mkdirSync(join(data, 'node-9'), { recursive: true })
   await only.shown(/^all nodes have converged$/m)
   const other = startCluster(port, '--nodes', '1')
   assert.equal(await other.ended, 1)
-  assert.match(other.seen.text, new RegExp(`^ports ${port}, ${port + 3} already in use, perhaps by another cluster`))
-  const [advice] = /--http-port .*$/m.exec(other.seen.text) ?? assert.fail(other.seen.text)
+  assert.match(other.seen.text, new RegExp(`: ports ${port}, ${port + 3} already in use, perhaps by another cluster`))
+  const [advice] = /--http-port [^`]*/.exec(other.seen.text) ?? assert.fail(other.seen.text)
   const beside = startCluster(port, '--nodes', '1', '--agents', '0', ...advice.split(' '))
   await beside.shown(/^all nodes have converged$/m)
   beside.child.kill('SIGINT')
@@ -118,5 +108,9 @@ test('the error lists busy ports and options for a second cluster, and --fresh r
   await again.shown(/^all nodes have converged$/m)
   again.child.kill('SIGINT')
   assert.equal(await again.ended, 0)
-  assert.deepEqual([existsSync(join(data, 'mine.txt')), existsSync(join(data, 'node-9'))], [true, false])
+  assert.deepEqual(
+    ['mine.txt', 'logs/mine.log', 'node-9'].map((name) => existsSync(join(data, name))),
+    [true, true, false],
+  )
+  assert.ok(!existsSync(join(data, '.gitignore')), 'a folder of the user stays visible to git')
 })

@@ -2,13 +2,15 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { access, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
+import { stageReadme } from '../../scripts/pack/readme.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { freePort } from './support/free-port.ts'
+import { assertFirstRun, assertLinksWork } from './support/installed.ts'
 import { NodeProcess } from './support/node-process.ts'
 import { stretched } from './support/wait.ts'
 
@@ -65,6 +67,28 @@ after(async () => {
 
 test('the packages install without engine warnings', () => {
   assert.doesNotMatch(installed.stderr, /EBADENGINE/)
+})
+
+test('rollcall dev starts a cluster whose third node finds a new agent', () => assertFirstRun(folder))
+
+test('the links of a released README lead to files of the repository at its tag', async () => {
+  for (const name of ['rollcall', '@rollcall/client']) {
+    const page = await readFile(join(folder, 'node_modules', name, 'README.md'), 'utf8')
+    for (const link of page.match(/(?<=\]\()[^)#]+/g) ?? assert.fail(name)) {
+      const [, path] = /^https:\/\/github\.com\/example\/rollcall\/blob\/v[\d.]+\/(.+)/.exec(link) ?? assert.fail(link)
+      await access(join(repoRoot, String(path)))
+    }
+  }
+})
+
+test('without a public repository, a package contains the pages that its README links to', () => {
+  delete process.env.GITHUB_REPOSITORY
+  for (const workspace of ['packages/cli', 'packages/client']) {
+    const target = join(folder, workspace)
+    stageReadme(workspace, target)
+    assertLinksWork(join(target, 'README.md'))
+    assertLinksWork(join(target, 'manual/README.md'))
+  }
 })
 
 test('the node serves its dashboard', async () => {

@@ -16,6 +16,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'context use': ['rollcall context use production'],
   'audit verify': ['rollcall audit verify --all-nodes'],
   'keys new': ['rollcall keys new', 'rollcall keys new --key ./agent.json'],
+  dev: ['rollcall dev', 'rollcall dev --nodes 5 --agents 0 --fast --fresh'],
   register: ['rollcall register --name weather --url http://127.0.0.1:5000 --tags weather,forecast'],
   update: [
     'rollcall update --summary "Forecasts by city"',

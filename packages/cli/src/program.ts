@@ -12,6 +12,7 @@ import { contextList } from './commands/context-list.ts'
 import { contextRemove } from './commands/context-remove.ts'
 import { contextUse } from './commands/context-use.ts'
 import { deregister } from './commands/deregister.ts'
+import { dev } from './commands/dev.ts'
 import { developerRegister } from './commands/developer-register.ts'
 import { developerShow } from './commands/developer-show.ts'
 import { doctor } from './commands/doctor.ts'
@@ -92,6 +93,7 @@ const GROUPS: Readonly<Record<string, { readonly about: string; readonly verbs: 
 }
 
 const VERBS: Readonly<Record<string, Verb>> = {
+  dev,
   status: nodeStatus,
   whoami,
   register,

@@ -1,40 +1,44 @@
 /**
  * Starts a local cluster of nodes and demo agents, and shows the status of each agent as seen by each node.
  *
- *   npm run cluster -- [--nodes N] [--agents N] [--fast] [--fresh] …      (--help lists them all)
- *
  * Each node (`rollcall node start`) and agent (`rollcall run`) is a separate process, which can be killed, paused or restarted
  * by hand to observe failure detection. Ctrl-C stops all of them. The exit code is 1 if a process ended unexpectedly.
  */
 
 import { spawn } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { generateSeed, keyPairOf, writeKeyFile } from '@rollcall/identity/node'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
-import { Child } from './cluster/child.ts'
-import { type ClusterOptions, requireOptions } from './cluster/options.mjs'
-import { busyPorts, optionsBeside } from './cluster/ports.ts'
-import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './cluster/view.ts'
-import { repoRoot } from './repo.ts'
+import { CommandError, EXIT } from '../failure.ts'
+import { onStopSignal } from '../signals.ts'
+import { Child } from './child.ts'
+import { busyPorts, optionsBeside } from './ports.ts'
+import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './view.ts'
 
-const command = join(repoRoot, 'packages/cli/bin/rollcall.js')
+export interface ClusterOptions {
+  readonly nodes: number
+  readonly agents: number
+  readonly data: string
+  readonly fresh?: boolean
+  readonly httpPort: number
+  readonly meshPort: number
+  readonly fast?: boolean
+  readonly open: boolean
+}
+
 const REDRAW_MS = 1_000
-/** Exit code of `rollcall run` after a final rejection. A restart cannot help. */
-const REJECTED = 4
 const READY_MS = 60_000
 /** Time after the start in which nodes that have not converged are shown as joining. */
 const JOINING_MS = 30_000
 const STOP_AGENT_MS = 5_000
 const STOP_NODE_MS = 15_000
 
-/** An error that the user can fix; printed without a stack trace. */
-class FatalError extends Error {}
+const failure = (code: string, message: string): CommandError => new CommandError({ code, exit: EXIT.failed, message })
 
 type NodePlan = { name: string; http: number; mesh: number; url: string; dir: string }
 
-class Cluster {
+export class Cluster {
   readonly #options: ClusterOptions
   readonly #dataDir: string
   readonly #plans: NodePlan[]
@@ -46,7 +50,7 @@ class Cluster {
 
   constructor(options: ClusterOptions) {
     this.#options = options
-    this.#dataDir = resolve(repoRoot, options.dataDir)
+    this.#dataDir = resolve(options.data)
     this.#plans = Array.from({ length: options.nodes }, (_, index) => {
       const http = options.httpPort + index
       const name = `node-${index + 1}`
@@ -62,7 +66,7 @@ class Cluster {
     try {
       for (const plan of this.#plans) this.#nodes.push(this.#startNode(plan))
       await this.#waitUntilReady()
-      for (let number = 1; number <= this.#options.agents; number++) this.#agents.push(await this.#startAgent(number))
+      for (let number = 1; number <= this.#options.agents; number++) this.#agents.push(this.#startAgent(number))
       this.#printSummary()
       await this.#watch()
     } finally {
@@ -74,20 +78,20 @@ class Cluster {
   async #prepare(): Promise<void> {
     const busy = await busyPorts(this.#plans.flatMap(({ http, mesh }) => [http, mesh]))
     if (busy.length > 0) {
-      throw new FatalError(
-        `${busy.length === 1 ? 'port' : 'ports'} ${busy.join(', ')} already in use, perhaps by another cluster. Stop it, or add these options to run another one beside it:\n  ${await optionsBeside(this.#options)}`,
+      const beside = await optionsBeside({ ...this.#options, dataDir: this.#options.data })
+      throw failure(
+        'port_in_use',
+        `${busy.length === 1 ? 'port' : 'ports'} ${busy.join(', ')} already in use, perhaps by another cluster. Stop it, or add \`${beside}\` to run another one beside it.`,
       )
     }
-    if (this.#options.fresh) this.#removeData()
+    // The folder gets private keys, and it is often inside a project of the user.
+    if (mkdirSync(this.#dataDir, { recursive: true }) !== undefined)
+      writeFileSync(join(this.#dataDir, '.gitignore'), '*\n')
     mkdirSync(join(this.#dataDir, 'logs'), { recursive: true })
-  }
-
-  /** Removes the data of earlier runs and leaves all other files in the folder. */
-  #removeData(): void {
-    mkdirSync(this.#dataDir, { recursive: true })
-    for (const name of readdirSync(this.#dataDir)) {
-      if (/^(?:(?:node|agent)-\d+|logs|cluster\.key)$/.test(name))
-        rmSync(join(this.#dataDir, name), { recursive: true })
+    if (this.#options.fresh) {
+      // Other files in the folder belong to the user.
+      removeMatches(this.#dataDir, /^(?:(?:node|agent)-\d+|cluster\.key)$/)
+      removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent)-\d+\.log$/)
     }
   }
 
@@ -106,10 +110,9 @@ class Cluster {
   }
 
   /** Starts an agent. Agents are spread over the nodes; each has the other nodes as fallbacks. */
-  async #startAgent(number: number): Promise<Child> {
+  #startAgent(number: number): Child {
     const name = `agent-${number}`
     const key = join(this.#dataDir, name, 'key.json')
-    if (!existsSync(key)) await makeKey(key)
     const first = (number - 1) % this.#plans.length
     const registries = [...this.#plans.slice(first), ...this.#plans.slice(0, first)].map(({ url }) => url)
     return this.#start(name, [
@@ -123,7 +126,7 @@ class Cluster {
   #start(name: string, args: readonly string[]): Child {
     return new Child({
       name,
-      args: [command, ...args],
+      args: [...process.argv.slice(1, 2), ...args],
       env: process.env,
       logFile: join(this.#dataDir, 'logs', `${name}.log`),
       onUnexpectedExit: (child) => {
@@ -135,7 +138,7 @@ class Cluster {
           for (const line of child.tail()) this.#screen.print(`  | ${line}`)
         }
         // The nodes rejected it for good, for example because it was banned.
-        if (child.ended === `exit code ${REJECTED}`) return
+        if (child.ended === `exit code ${EXIT.rejected}`) return
         this.#screen.print(`To restart it: npx rollcall ${args.map(shellQuote).join(' ')}`)
       },
     })
@@ -146,10 +149,13 @@ class Cluster {
     const waiting = new Set(this.#plans)
     this.#screen.print(`starting ${this.#plans.length} nodes …`)
     while (waiting.size > 0 && !this.#stopping.signal.aborted) {
-      if (this.#childDied) throw new FatalError('a node failed to start; see its log above')
+      if (this.#childDied) throw failure('start_failed', 'a node failed to start; see its log above')
       if (Date.now() > deadline) {
         const names = [...waiting].map(({ name }) => name).join(', ')
-        throw new FatalError(`not ready after ${READY_MS / 1000} s: ${names}; see the logs in ${this.#dataDir}/logs`)
+        throw failure(
+          'start_failed',
+          `not ready after ${READY_MS / 1000} s: ${names}; see the logs in ${this.#dataDir}/logs`,
+        )
       }
       for (const plan of waiting) if (await isReady(plan.url)) waiting.delete(plan)
       if (waiting.size > 0) await this.#pause(100)
@@ -164,7 +170,7 @@ class Cluster {
       this.#screen.print(
         "agents with Zynd's SDKs send a heartbeat every 30 s; start the cluster without --fast for them",
       )
-    this.#screen.print(`to remove or ban agents: npx rollcall ban agent-1 --data ${shellQuote(this.#options.dataDir)}`)
+    this.#screen.print(`to remove or ban agents: npx rollcall ban agent-1 --data ${shellQuote(this.#options.data)}`)
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.\n`)
     const [first] = this.#plans
     if (this.#options.open && process.stdout.isTTY === true && first !== undefined) openBrowser(first.url, this.#screen)
@@ -207,11 +213,11 @@ class Cluster {
       if (this.#stopping.signal.aborted) kill()
       this.#stopping.abort()
     }
-    process.on('SIGINT', stop).on('SIGTERM', stop).on('SIGHUP', stop)
+    onStopSignal(stop)
     // Leave no child process behind, even after an uncaught exception.
     process.on('exit', kill)
-    // Stop when the reader of a pipe has exited, as with `| head`.
-    process.stdout.on('error', () => this.#stopping.abort())
+    // Stop when the reader of a pipe has exited, as with `| head`. The handler of `main` would exit without a shutdown.
+    process.stdout.removeAllListeners('error').on('error', () => this.#stopping.abort())
   }
 
   /** Stops the agents first, so that they can still send a goodbye. */
@@ -231,9 +237,8 @@ class Cluster {
 
 const shellQuote = (word: string): string => (/^[\w./:=,-]+$/.test(word) ? word : `'${word}'`)
 
-async function makeKey(path: string): Promise<void> {
-  const written = await writeKeyFile(path, keyPairOf(generateSeed()))
-  if (!written.ok) throw new FatalError(`${written.message}`)
+function removeMatches(folder: string, pattern: RegExp): void {
+  for (const name of readdirSync(folder)) if (pattern.test(name)) rmSync(join(folder, name), { recursive: true })
 }
 
 async function isReady(url: string): Promise<boolean> {
@@ -251,16 +256,3 @@ function openBrowser(url: string, screen: Screen): void {
   browser.once('error', () => screen.print(`dashboard: ${url}`))
   browser.unref()
 }
-
-async function main(args: readonly string[]): Promise<number> {
-  try {
-    return await new Cluster(requireOptions(args)).run()
-  } catch (error) {
-    if (!(error instanceof FatalError)) throw error
-    console.error(error.message)
-    return 1
-  }
-}
-
-// Exit explicitly: connections kept alive for polling would delay it.
-process.exit(await main(process.argv.slice(2)))

@@ -1,0 +1,46 @@
+import { type Command, InvalidArgumentError } from 'commander'
+import type { Context } from '../context.ts'
+import type { ClusterOptions } from '../dev/cluster.ts'
+import { UsageError } from '../failure.ts'
+
+const NODES_MAX = 20
+const AGENTS_MAX = 100
+const PORT_MAX = 65_535
+
+const integer =
+  (min: number, max: number) =>
+  (text: string): number => {
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
+    throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`)
+  }
+
+/** `rollcall dev`: runs a cluster on this machine until it is stopped. `npm run cluster` starts it in a checkout. */
+export const dev = (command: Command) => {
+  command
+    .description('run a cluster with demo agents on this machine until it is stopped')
+    .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
+    .option('--agents <n>', 'number of demo agents', integer(0, AGENTS_MAX), 3)
+    .option('--data <dir>', 'directory for stores, keys and logs', '.data/cluster')
+    .option('--fresh', 'start with empty stores')
+    .option('--http-port <port>', 'HTTP port of the first node; the others follow', integer(1, PORT_MAX), 8081)
+    .option('--mesh-port <port>', 'mesh port of the first node; the others follow', integer(1, PORT_MAX), 9001)
+    .option('--fast', "heartbeats every second, inactive after 10 s; too fast for Zynd's SDKs")
+    .option('--no-open', 'do not open the dashboard in a browser')
+  return async (_: Context, options: ClusterOptions): Promise<number> => {
+    checkOptions(options)
+    // Imported on demand: other commands start faster without the mesh.
+    const { Cluster } = await import('../dev/cluster.ts')
+    return new Cluster(options).run()
+  }
+}
+
+const checkOptions = ({ nodes, data, httpPort, meshPort }: ClusterOptions): void => {
+  if (data === '') throw new UsageError('invalid --data: expected a directory.')
+  const firstMax = PORT_MAX - nodes + 1
+  for (const [flag, port] of Object.entries({ '--http-port': httpPort, '--mesh-port': meshPort })) {
+    if (port > firstMax)
+      throw new UsageError(`invalid ${flag} ${port}: expected at most ${firstMax} for ${nodes} nodes.`)
+  }
+  if (Math.abs(httpPort - meshPort) < nodes)
+    throw new UsageError(`--http-port ${httpPort} and --mesh-port ${meshPort} overlap: each needs ${nodes} ports.`)
+}
