@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { type ServerSentEvent, SseParser } from '../src/http/sse.ts'
 
@@ -31,6 +32,7 @@ test('the events are independent of chunk sizes and line endings', () => {
       const pieces = at.slice(1).map((stop, i) => text.slice(at[i], stop))
       assert.deepEqual(parse(pieces), parse([lines.map((one) => `${one}\n`).join('')]))
     }),
+    cases(100),
   )
 })
 

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, test } from 'node:test'
 import { canonicalJson, entityIdOf, type Json } from '@rollcall/protocol'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { isPublicAddress } from '../src/cards/addresses.ts'
 import { createCardCache } from '../src/cards/card-cache.ts'
@@ -21,6 +22,7 @@ describe('canonical text (zynd-wire §2)', () => {
         const text = JSON.stringify(value, null, indent)
         assert.equal(canonicalText(text, []), canonicalJson(JSON.parse(text) as Json))
       }),
+      cases(100),
     )
   })
 

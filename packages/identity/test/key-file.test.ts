@@ -5,6 +5,7 @@ import { join as joinPath } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { formatKeyFile, keyPairOf, parseKeyFile } from '@rollcall/identity'
 import { readKeyFile, writeKeyFile } from '@rollcall/identity/node'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { base64, developerKey, entityKey, join, otherKey } from './vectors/ground.ts'
 
@@ -84,6 +85,7 @@ describe('a key file in the format of Zynd', () => {
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         assert.equal(typeof parseKeyFile(text).ok, 'boolean')
       }),
+      cases(100),
     )
     const wrong = parseKeyFile(file({ public_key: base64(otherKey.publicKey) }))
     assert.ok(!JSON.stringify(wrong).includes(privateText))

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { describe, test } from 'node:test'
 import { NobleVerifier, nobleSigner, strictEncoding } from '@rollcall/identity'
 import { NativeVerifier, nativeSigner } from '@rollcall/identity/node'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { vectorsFolder } from './make-vectors.ts'
 import { fromHex, join } from './vectors/ground.ts'
@@ -89,7 +90,7 @@ test('I2b: both verifiers agree after any mutation', async () => {
         if (steps.length === 0) assert.equal(answers[0], true)
       },
     ),
-    { numRuns: 500 },
+    cases(500),
   )
 })
 

@@ -17,6 +17,7 @@ import {
 } from '@rollcall/node'
 import { utf8 } from '@rollcall/protocol'
 import { LevelStore } from '@rollcall/store-level'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 
 const HEADER = { nodeId: 'a node', madeAt: '2026-01-01T00:00:00.000Z', software: '0.1.0' }
@@ -62,7 +63,7 @@ test('a backup round-trips for any chunk size', async () => {
         assert.deepEqual(parts, [...expected, ...pairs.map((one) => ({ kind: 'pair', pair: one }))])
       },
     ),
-    { numRuns: 50 },
+    cases(50),
   )
 })
 

@@ -4,6 +4,7 @@ import { after, before, test } from 'node:test'
 import type { Log } from '@rollcall/core'
 import { NativeVerifier, nativeSigner } from '@rollcall/identity/node'
 import { fromBase16 } from '@rollcall/protocol'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { ThreadVerifier } from '../src/signatures/thread-verifier.ts'
 
@@ -63,7 +64,7 @@ test('I2b: libsodium and OpenSSL agree after any mutation', async () => {
       const altered = check.with(part, other) as unknown as Check
       assert.equal(await verifier.verify(...altered), await openssl.verify(...altered))
     }),
-    { numRuns: 1_000 },
+    cases(1_000),
   )
 })
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BloomFilter } from '@rollcall/search'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 
 function* numbered(prefix: string, count: number): Generator<string> {
@@ -46,7 +47,10 @@ test('F2: hashes above 2^31, where signed arithmetic would go wrong, lose no ter
 })
 
 test('F2: any term is found', () => {
-  fc.assert(fc.property(fc.array(fc.string({ unit: 'binary' })), (terms) => assertNoneMissing(filterOf(terms), terms)))
+  fc.assert(
+    fc.property(fc.array(fc.string({ unit: 'binary' })), (terms) => assertNoneMissing(filterOf(terms), terms)),
+    cases(100),
+  )
 })
 
 test('F2: repeated terms count once', () => {

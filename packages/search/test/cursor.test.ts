@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SearchIndex } from '@rollcall/search'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { documentOf, idOf, queryOf } from './documents.ts'
 
@@ -44,7 +45,7 @@ test('F1: no cursor makes search throw', () => {
         assert.ok(problem === 'cursor_invalid' || hits.length <= 10)
       },
     ),
-    { numRuns: 1000 },
+    cases(1000),
   )
 })
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { type Kernel, newKernel } from '../src/kernel.ts'
 import { VectorColumn } from '../src/meaning/vector-column.ts'
@@ -40,7 +41,7 @@ test('finds the vectors within a distance, and their similarities', () => {
         near.map((slot) => dot(own[slot] as Int8Array, asked)),
       )
     }),
-    { numRuns: 50 },
+    cases(50),
   )
 })
 
@@ -141,6 +142,7 @@ test('finds the matches beyond a distance whose sum and standing are large enoug
         kernel.run.clearSums(slots.length)
       },
     ),
+    cases(100),
   )
 })
 
@@ -170,6 +172,7 @@ test('adds a word in some of the fields, whether its slots follow each other or 
         kernel.run.clearSums(61)
       },
     ),
+    cases(100),
   )
 })
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type EntityId, utf8 } from '@rollcall/protocol'
 import { SearchIndex, type SearchQuery } from '@rollcall/search'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { DIMENSIONS, EQUAL, WordVectors } from '../src/meaning/word-vectors.ts'
 import { COMPARED, distanceOf } from '../src/relevance.ts'
@@ -97,7 +98,7 @@ test('F1: cursors visit each match once, by words and by meaning, while others c
       )
       assert.equal(new Set(read).size, read.length)
     }),
-    { numRuns: 200 },
+    cases(200),
   )
 })
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { CellPool } from '../src/cell-pool.ts'
 import { PostingLists, payloadOf, slotOf } from '../src/posting-lists.ts'
@@ -42,7 +43,7 @@ test('F1: postings are the slots put and not removed, in order, with the last pa
         }
       }
     }),
-    { numRuns: 300 },
+    cases(300),
   )
 })
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type SavedPart, SearchIndex } from '@rollcall/search'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { answerOf, changes, documentOf, queries, queryOf, stateAfter } from './documents.ts'
 
@@ -34,7 +35,7 @@ test('F1: a restored index answers like one that was built from the same documen
       assert.equal(restored.search(queryOf({ text: 'alpha' })).totalFound, 1)
       assert.equal(restored.search(queryOf()).totalFound, 1)
     }),
-    { numRuns: 300 },
+    cases(300),
   )
 })
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseEntityId } from '@rollcall/protocol'
 import { fold, type SearchDocument, SearchIndex } from '@rollcall/search'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { stem } from '../src/stem.ts'
 import { queryTokens } from '../src/tokenizer.ts'
@@ -34,7 +35,7 @@ test('F1: the same documents give the same result, whatever the history', () => 
         for (const query of asked) assert.deepEqual(answerOf(index, query), answerOf(other, query))
       },
     ),
-    { numRuns: 500 },
+    cases(500),
   )
 })
 
@@ -63,7 +64,7 @@ test('F1: search finds the documents that hold a word and pass the filters, and 
       assert.deepEqual(hits.map(({ id }) => id).sort(), expected.map(({ id }) => id).sort())
       assert.equal(totalFound, expected.length)
     }),
-    { numRuns: 1000 },
+    cases(1000),
   )
 })
 
@@ -80,7 +81,7 @@ test('F4: each change is seen by the next search', () => {
         assert.deepEqual(new Set(hits.map((hit) => hit.id)), new Set(active.map((it) => it.id)))
       }
     }),
-    { numRuns: 100 },
+    cases(100),
   )
 })
 
@@ -105,7 +106,7 @@ test('F1: following cursors visits every match once, in the order of one long pa
         whole.map((hit) => hit.id),
       )
     }),
-    { numRuns: 300 },
+    cases(300),
   )
 })
 
@@ -140,6 +141,6 @@ test('F1: a reader who follows cursors misses and repeats nothing while other do
           .sort()
       assert.deepEqual(untouched(read), untouched(whole))
     }),
-    { numRuns: 300 },
+    cases(300),
   )
 })

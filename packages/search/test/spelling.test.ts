@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { COMPARED_CHARS_MAX, mistakesFrom } from '../src/spelling.ts'
 
@@ -41,6 +42,6 @@ test('agrees with the definition for words of any length', () => {
     fc.property(word(1, COMPARED_CHARS_MAX), word(0, COMPARED_CHARS_MAX + 4), (a, b) => {
       assert.equal(mistakesFrom(a)(b), distance(a, b))
     }),
-    { numRuns: 500 },
+    cases(500),
   )
 })

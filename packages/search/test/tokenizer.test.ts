@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fold } from '@rollcall/search'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { TOKEN_CODE_POINTS_MAX, VALUE_CHARS_MAX } from '../src/limits.ts'
 import { foldLabel, queryTokens } from '../src/tokenizer.ts'
@@ -9,7 +10,7 @@ import { documentTokens } from './documents.ts'
 const anyText = fc.oneof(fc.string(), fc.string({ unit: 'grapheme' }), fc.string({ unit: 'binary' }))
 
 test('F1: words are runs of letters and digits, without regard to case', () => {
-  const cases: [string, string[]][] = [
+  const samples: [string, string[]][] = [
     ['GPT-4 get_weather', ['gpt', '4', 'get', 'weather']],
     ['Straße, CAFÉ!', ['strasse', 'cafe']],
     ['ＦＵＬＬ ①ﬁ', ['full', '1fi']],
@@ -20,7 +21,7 @@ test('F1: words are runs of letters and digits, without regard to case', () => {
     ['São Łódź cafe\u0301', ['sao', 'lodz', 'cafe']],
     ['🤖 … ---', []],
   ]
-  for (const [text, words] of cases) {
+  for (const [text, words] of samples) {
     assert.deepEqual(queryTokens(text), words)
     assert.deepEqual(documentTokens(text), words)
   }
@@ -42,6 +43,7 @@ test('F1: the words of ASCII text are its runs of letters and digits', () => {
         assert.deepEqual(queryTokens(text), cut)
       },
     ),
+    cases(100),
   )
 })
 
@@ -59,7 +61,7 @@ test('F1: every word of a query for a document’s text is a word of the documen
       const indexed = new Set(documentTokens(text))
       for (const word of queryTokens(text)) assert.ok(indexed.has(word))
     }),
-    { numRuns: 2000 },
+    cases(2000),
   )
 })
 
@@ -70,7 +72,7 @@ test('F1: case and composition do not matter, and folding twice is folding once'
       assert.deepEqual(queryTokens(text.normalize('NFD')), queryTokens(text))
       for (const word of queryTokens(text)) assert.deepEqual(queryTokens(word), [word])
     }),
-    { numRuns: 5000 },
+    cases(5000),
   )
 })
 

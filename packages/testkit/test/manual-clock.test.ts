@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { ManualClock } from '@rollcall/testkit'
+import { cases, ManualClock } from '@rollcall/testkit'
 import fc from 'fast-check'
 
 describe('ManualClock', () => {
@@ -126,6 +126,7 @@ describe('ManualClock', () => {
         )
         assert.equal(clock.pending, 0)
       }),
+      cases(100),
     )
   })
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StoreError } from '@rollcall/core'
-import { MemoryStore, storeCompliance } from '@rollcall/testkit'
+import { cases, MemoryStore, storeCompliance } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { bytes, durable, FREE_TABLES, getText, notDurable, put, scanAll } from '../src/store/compliance-kit.ts'
 import { batch, StoreModel } from '../src/store/compliance-model.ts'
@@ -71,6 +71,7 @@ test('a crash leaves the result of the batches before the lost ones', async () =
       const again = await openStore(store)
       for (const table of FREE_TABLES) assert.deepEqual(await scanAll(again, table), model.scan(table))
     }),
+    cases(100),
   )
 })
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { cases } from '@rollcall/testkit'
 import { LruMap } from '@rollcall/utils'
 import fc from 'fast-check'
 
@@ -66,5 +67,6 @@ test('any sequence of calls keeps the entries that were used last', () => {
         assert.equal(map.size, kept.length)
       }
     }),
+    cases(100),
   )
 })

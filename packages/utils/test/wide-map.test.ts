@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { WideMap } from '../src/wide-map.ts'
 
@@ -23,6 +24,7 @@ test('a wide map is a map', () => {
       assert.deepEqual([...wide.keys()].sort(), [...map.keys()].sort())
       assert.deepEqual([...wide.values()].sort(), [...map.values()].sort())
     }),
+    cases(100),
   )
 })
 
