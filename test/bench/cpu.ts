@@ -19,13 +19,6 @@ const statFields = (pid: number): readonly string[] | undefined => {
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')
 }
 
-/** Returns the CPU time of a process in seconds, user and system, for all threads; undefined without /proc. */
-export const cpuSecondsOf = (pid: number): number | undefined => {
-  // Fields 14 and 15 of proc(5).
-  const fields = statFields(pid)
-  return fields && (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
-}
-
 /** Returns the ids of a process and its descendants. */
 const treeOf = (pid: number): number[] => {
   const children = readProc(`${pid}/task/${pid}/children`) ?? ''

@@ -33,21 +33,8 @@ export const startAll = async (nodes: readonly BenchNode[], options: { readonly 
   )
 }
 
-/** Partitions the halves. The dialing node closes each connection. */
-export const cutHalves = async (nodes: readonly BenchNode[]): Promise<void> => {
-  await Promise.all(nodes.map((node, at) => node.cut(cutFor(nodes, at))))
-}
-
 const linksOf = async (nodes: readonly BenchNode[]): Promise<number[]> =>
   Promise.all(nodes.map(async (node) => (await node.state()).connected))
-
-/** Waits until all nodes are connected and have equal digests. */
-export const untilOne = async (nodes: readonly BenchNode[]): Promise<void> => {
-  await until(60_000, 'links between all', async () =>
-    (await linksOf(nodes)).every((links) => links === nodes.length - 1),
-  )
-  await untilEqual(nodes, 60_000)
-}
 
 /** Waits until the nodes of each half are connected only to each other and have equal digests. */
 export const untilHalvesAreWhole = async (nodes: readonly BenchNode[]): Promise<void> => {

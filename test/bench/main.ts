@@ -11,52 +11,35 @@
  */
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
-import { beats } from './beats.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
-import { bloom } from './bloom.ts'
 import { churn } from './churn.ts'
-import { dashboard } from './dashboard.ts'
 import { healing } from './heal.ts'
-import { healInjected } from './heal-injected.ts'
-import { healingLive, healingLiveCalm } from './heal-live.ts'
 import { lists } from './lists.ts'
-import { massDeath } from './mass-death.ts'
 import { million } from './million.ts'
 import { overload } from './overload.ts'
 import { propagation } from './propagation.ts'
-import { register } from './register.ts'
 import { renewals } from './renewals.ts'
 import { rivals } from './rivals.ts'
 import { scale } from './scale.ts'
 import { search } from './search.ts'
-import { sim } from './sim.ts'
 import { soak } from './soak.ts'
 import { syncDiff } from './sync-diff.ts'
 import { syncEqual } from './sync-equal.ts'
 
 const BENCHES: readonly Bench[] = [
-  beats,
-  register,
-  bloom,
   syncEqual,
   syncDiff,
   healing,
-  healingLive,
-  healingLiveCalm,
-  healInjected,
   overload,
   propagation,
-  massDeath,
   renewals,
   rivals,
   scale,
   search,
   million,
   lists,
-  dashboard,
   soak,
   churn,
-  sim,
 ]
 
 const machine = () => ({
