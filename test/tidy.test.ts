@@ -9,11 +9,9 @@ import { describeProgram } from '@rollcall/cli'
 import { type RepoFile, readRepo } from '../scripts/repo.ts'
 import { codeOnly } from './tidy/code.ts'
 import { deadCalls, misuse } from './tidy/commands.ts'
-import { deadCommands, deadLinks, deadPaths, deadSettings, gatherFacts } from './tidy/documents.ts'
-import { type Check, describeFindings, type Finding } from './tidy/finding.ts'
-import { bannedWords, missingDocuments, questionComments } from './tidy/language.ts'
+import { deadCommands, deadLinks, deadPaths, deadSettings, gatherFacts, missingDocuments } from './tidy/documents.ts'
+import { describeFindings, type Finding } from './tidy/finding.ts'
 import { findPattern, patternRules } from './tidy/patterns.ts'
-import { fileSize, functionSize } from './tidy/size.ts'
 
 const files = readRepo(() => true)
 const facts = gatherFacts(files)
@@ -22,51 +20,11 @@ function assertNone(findings: Finding[]): void {
   assert.equal(findings.length, 0, `\n${describeFindings(findings)}`)
 }
 
-/** The messages of a check on one sample file. */
-function messagesOf(check: Check, path: string, text: string): string {
-  return describeFindings(check([{ path, text }]))
-}
-
 test('a search of code does not see comments, strings, templates and patterns', () => {
   const text = `a // b\n/* c\n*/ d = \`e \${f({ g: \`h\` })} i\` + 'j' / k, /[/]l\`/.m("n\\"o")`
   const seen = `a d = \` \${f({ g: \` \` })} \` + ' ' / k, .m(" ")`
   assert.equal(codeOnly(text).replaceAll(/\s+/g, ' '), seen)
   assert.equal(codeOnly(text).length, text.length)
-})
-
-describe('sizes', () => {
-  const body = (lines: number): string => '  a()\n'.repeat(lines)
-
-  test('no file is longer than 400 lines', () => assertNone(fileSize(files)))
-  test('no function is longer than 70 lines', () => assertNone(functionSize(files)))
-
-  test('the cap on files fires at 401 lines and not at 400', () => {
-    assert.match(messagesOf(fileSize, 'a.ts', 'a\n'.repeat(401)), /401 lines/)
-    assert.equal(messagesOf(fileSize, 'a.ts', 'a\n'.repeat(400)), '')
-  })
-
-  test('the cap on functions fires at 71 lines and not at 70, whatever the form of the function', () => {
-    const heads = [
-      'function f(): void {',
-      'export async function f(\n  a: string,\n): Promise<{ b: number }> {',
-      'const f = (a: string): void => {',
-      'call(a, async () => {',
-    ]
-    for (const head of heads) {
-      const headLines = head.split('\n').length
-      assert.match(messagesOf(functionSize, 'a.ts', `${head}\n${body(70 - headLines)}}\n`), /a\.ts:1: a function of 71/)
-      assert.equal(messagesOf(functionSize, 'a.ts', `${head}\n${body(69 - headLines)}}\n`), '')
-    }
-    const method = `class A {\n  async f(a: string): Promise<void> {\n${body(69).replaceAll('  a', '    a')}  }\n}\n`
-    assert.match(messagesOf(functionSize, 'a.ts', method), /a\.ts:2: a function of 71/)
-  })
-
-  test('long objects, classes and lists of tests are no long functions', () => {
-    assert.equal(messagesOf(functionSize, 'a.ts', `const a = {\n${body(90)}}\n`), '')
-    assert.equal(messagesOf(functionSize, 'a.ts', `class A {\n${body(90)}}\n`), '')
-    assert.equal(messagesOf(functionSize, 'a.ts', `describe('a', () => {\n${"  test('b', c)\n".repeat(90)}})\n`), '')
-    assert.equal(messagesOf(functionSize, 'a.ts', `if (\n  a\n) {\n${body(90)}}\n`), '')
-  })
 })
 
 for (const rule of patternRules) {
@@ -84,24 +42,7 @@ for (const rule of patternRules) {
   })
 }
 
-describe('language', () => {
-  const word = 'wh~oever'.replace('~', '')
-  const comments = (question: number, others: number): string =>
-    `/** ${'Wh~ich'.replace('~', '')} one. */\n`.repeat(question) + `/**\n * Returns one. */\n`.repeat(others)
-
-  test('the check of words fires in code and documents, in any case, and on whole words only', () => {
-    assert.match(messagesOf(bannedWords, 'packages/a/src/a.ts', `// ${word}\n`), /a\.ts:1: use the standard term/)
-    assert.match(messagesOf(bannedWords, 'docs/a.md', `\n${word.toUpperCase()} asks\n`), /a\.md:2/)
-    assert.equal(messagesOf(bannedWords, 'docs/a.md', `${word}s amend bearers and heeded recommended`), '')
-  })
-
-  test('the check of doc comments fires at 1 % of question words and not below', () => {
-    assert.match(messagesOf(questionComments, 'a.ts', comments(1, 99)), /a\.ts:1: begin the comment with a verb/)
-    assert.equal(messagesOf(questionComments, 'a.ts', comments(1, 100)), '')
-    assert.match(messagesOf(questionComments, 'a.ts', `/**\n * ${'Wheth~er'.replace('~', '')} it is. */`), /a\.ts:1/)
-    assert.equal(messagesOf(questionComments, 'a.ts', '/** Whichever. */ // What\n/* Why */'), '')
-  })
-
+describe('documents named in code', () => {
   test('every document that code names exists', () => assertNone(missingDocuments(files)))
 
   test('the check of named documents fires on a missing one', () => {

@@ -1,7 +1,7 @@
 /** Checks statements of the Markdown files about the repository. */
 
 import type { RepoFile } from '../../scripts/repo.ts'
-import type { Finding } from './finding.ts'
+import { type Finding, isCode } from './finding.ts'
 
 const settingsPath = /^packages\/node\/src\/config\/(?:\w+-)?settings\.ts$/
 
@@ -89,4 +89,20 @@ export function deadSettings(files: readonly RepoFile[], facts: Facts): Finding[
   return mentions(files, new RegExp(`\`((?:${sections.join('|')})\\.[a-z_]+)(?: = [^\`]*)?\``, 'g'))
     .filter(({ name }) => !facts.settings.has(name) && !/\.(?:ts|mjs|json|toml)$/.test(name))
     .map(({ path, line, name }) => ({ path, line, message: `there is no setting ${name}` }))
+}
+
+/** Documents named in code that the repository does not have. */
+export function missingDocuments(files: readonly RepoFile[]): Finding[] {
+  const names = new Set(files.map(({ path }) => path.split('/').at(-1)))
+  return files
+    .filter(({ path }) => isCode(path))
+    .flatMap(({ path, text }) =>
+      [...text.matchAll(/(?<![\w*$}'"`/.-])(?:[\w-]+\/)*([\w-]+\.md)\b/g)]
+        .filter(([, name]) => !names.has(name))
+        .map((match) => ({
+          path,
+          line: text.slice(0, match.index).split('\n').length,
+          message: `there is no document ${match[1]}`,
+        })),
+    )
 }

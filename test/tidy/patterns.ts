@@ -20,6 +20,9 @@ export type PatternRule = {
 
 const isPure = (path: string): boolean => /^packages\/(?:protocol|core|search)\/src\//.test(path)
 
+/** Files with messages that cite rules. Do not add to the list. */
+const CITING_RULES = /\/(?:operations|metrics|settings|profiles|developer|errors|record)\.ts$/
+
 export const patternRules: readonly PatternRule[] = [
   {
     name: 'nothing is left for later',
@@ -92,6 +95,18 @@ export const patternRules: readonly PatternRule[] = [
     sees: 'code',
     pattern: /\bconsole\./g,
     sample: { path: 'packages/node/src/a.ts', bad: ['console.log(1)'], good: ['log.info("console.log")'] },
+  },
+  {
+    name: 'messages for users cite no rule',
+    message: 'say it in words, and cite the rule in a comment',
+    applies: (path) => isSource(path) && !/^packages\/(?:simulator|testkit)\//.test(path) && !CITING_RULES.test(path),
+    sees: 'text',
+    pattern: /^(?!\s*(?:\/?\*|\/\/)).*\([A-Z]\d{1,2}[a-z]?(?:, [A-Z]\d{1,2}[a-z]?)*\)\.?['"`]/gm,
+    sample: {
+      path: 'packages/core/src/a.ts',
+      bad: ["fail('register again (M7)')", "help: 'Operations in order (M2, L8a).',"],
+      good: ["/** Sorts 'a' (M7)`. */", "fail('register again') // (M7)"],
+    },
   },
   {
     name: 'tests do not sleep',
