@@ -1,13 +1,13 @@
 /**
- * Reporter for `node --test` that counts the tests and writes the totals as JSON, as defined by `Totals` in test-totals.ts.
- *
- * Node's own totals are unusable because a file without tests counts as one passed test. Plain JavaScript, because Node 20
- * loads reporters before TypeScript support.
+ * Reporter for `node:test` that sends each result to the parent process, as defined by `Report` in test-process.ts.
+ * Plain JavaScript, because Node 20 loads reporters before TypeScript support.
  */
 
-import { relative, resolve } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
+import { inspect } from 'node:util'
 
 const REASON_MAX = 400
+const NODE_TOTALS = /^(?:tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/
 
 /** Returns the reason of a failure on one line. It is repeated after the run, where a truncated log still shows it. */
 function reasonOf({ cause, message }) {
@@ -15,22 +15,33 @@ function reasonOf({ cause, message }) {
   return text.length > REASON_MAX ? `${text.slice(0, REASON_MAX)}…` : text
 }
 
-/** Adds a test runner event to the totals. A suite counts only if it fails itself, as with a failing hook. */
-function count(totals, { type, data }) {
-  if (type !== 'test:pass' && type !== 'test:fail') return
-  const isFile = data.nesting === 0 && resolve(data.name) === data.file
-  if (data.skip !== undefined || data.todo !== undefined) totals.skipped += 1
-  else if (type === 'test:fail') {
-    if (data.details.type === 'suite' && data.details.error.failureType === 'subtestsFailed') return
-    totals.failed += 1
-    const path = relative('.', data.file ?? 'unknown file')
-    totals.failures.push(`${isFile ? path : `${data.name} (${path})`}: ${reasonOf(data.details.error)}`)
-  } else if (isFile) totals.emptyFiles.push(relative('.', data.file))
-  else if (data.details.type !== 'suite') totals.passed += 1
+/** Returns the CPU time of this process. On Linux, it includes the child processes that have ended. */
+function cpuMs() {
+  const { user, system } = process.cpuUsage()
+  const stat = existsSync('/proc/self/stat') ? readFileSync('/proc/self/stat', 'utf8') : ''
+  const [childUser = 0, childSystem = 0] = stat.slice(stat.lastIndexOf(')')).split(' ').slice(14, 16)
+  return (user + system) / 1000 + (Number(childUser) + Number(childSystem)) * 10
+}
+
+/** Returns the report on a test. A suite has one only if it is skipped or fails itself, as with a failing hook. */
+function reportOf({ name: title, skip, todo, details: { type, error } }) {
+  const skipped = skip ?? todo
+  if (skipped !== undefined) return { kind: 'skipped', title, reason: skipped === true ? 'no reason' : String(skipped) }
+  if (type === 'suite' && (error === undefined || error.failureType === 'subtestsFailed')) return undefined
+  if (error === undefined) return { kind: 'passed', title }
+  return { kind: 'failed', title, reason: reasonOf(error), detail: inspect(error.cause ?? error) }
 }
 
 export default async function* report(events) {
-  const totals = { passed: 0, failed: 0, skipped: 0, failures: [], emptyFiles: [] }
-  for await (const event of events) count(totals, event)
-  yield JSON.stringify(totals)
+  for await (const { type, data } of events) {
+    if (type === 'test:diagnostic' && !NODE_TOTALS.test(data.message))
+      process.send({ kind: 'note', text: data.message })
+    if (type !== 'test:pass' && type !== 'test:fail') continue
+    const result = reportOf(data)
+    if (result !== undefined) process.send(result)
+    if (data.nesting === 0)
+      process.send({ kind: 'ended', title: data.name, cpuMs: cpuMs(), memoryBytes: process.memoryUsage.rss() })
+  }
+  process.send({ kind: 'ended', title: '', cpuMs: cpuMs(), memoryBytes: 0 })
+  yield ''
 }

@@ -1,132 +1,93 @@
 /**
- * Runs `npm test`: types, format and lint, rules, tests, end-to-end tests, in this order.
+ * Runs the checks (types, format and lint, rules) and the tests.
  *
- *   npm test                     everything
- *   npm test -- gossip e2e/      only the test files whose path contains one of these words
- *   npm run test:watch -- gossip the same for unit tests, rerun after each change
+ *   npm test                     the checks and the quick tests; test-files.ts selects them
+ *   npm test -- gossip e2e/      all test files whose path contains one of these words, without the checks
+ *   npm run test:all             the checks and all tests, with more cases of property tests and more simulator seeds
+ *   npm run test:all -- --rest   the same without what `npm test` has already shown
+ *   npm run test:watch -- gossip unit tests, rerun after each change
  *
  * Every step runs even if an earlier one fails, so that one run shows all failures. The last line is
- * `tests: N passed, N failed, N skipped`. A run or a test file without tests fails. Files are listed explicitly, because
- * `node --test` reports success when a pattern matches nothing.
+ * `tests: N passed, N failed, N skipped`. A run or a test file without tests fails. With `--no-skips`, as in CI, so does a
+ * skipped test that test-files.ts does not list.
  */
 
 import { spawn } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { constants, tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
-import { listRepo, repoRoot } from './repo.ts'
-import { addTotals, conclude, noTotals, type Totals } from './test-totals.ts'
+import { constants } from 'node:os'
+import { parseArgs } from 'node:util'
+import { readRepo, repoRoot } from './repo.ts'
+import { hasDepth, inStartOrder, isAllowedSkip, isAlone, isPure, isQuick, isTestFile } from './test-files.ts'
+import { type Lane, runLane, sources } from './test-process.ts'
+import { conclude, describeFile, describeSlowest, type FileResult } from './test-totals.ts'
 
-const sources = ['--import', 'tsx', '--conditions=@rollcall/source']
-const reporter = new URL('./test-reporter.mjs', import.meta.url)
+const FILE_TIMEOUT_MS = 600_000
+const FULL_DEPTH = '5'
 
-/**
- * Passes over the test files, run one after the other. The last two start whole processes but spend most of their time waiting,
- * so two files run at once. Node 20 applies `--test-timeout` to a whole file.
- */
-const passes = [
-  { name: 'tests', kind: 'test', concurrency: 2, fileTimeoutMs: 400_000 },
-  { name: "tests of Zynd's contract", kind: 'zynd', concurrency: 2, fileTimeoutMs: 400_000 },
-  { name: 'end-to-end tests', kind: 'e2e', concurrency: 2, fileTimeoutMs: 600_000 },
-] as const
-
-/** Returns true for the test files of `npm test`. Container tests and benchmarks have separate commands. */
-export function isTestFile(path: string): boolean {
-  return /^(packages\/[^/]+\/)?test\/(?!compose\/|bench\/)(.+\/)?[^/]+\.test\.ts$/.test(path)
+const CHECKS = {
+  types: ['node_modules/typescript/bin/tsc', '-b'],
+  'format and lint': ['node_modules/@biomejs/biome/bin/biome', 'check', '.'],
+  rules: [...sources, 'scripts/rules.ts'],
 }
 
-/** Returns the pass of a test file. */
-export function kindOf(path: string): (typeof passes)[number]['kind'] {
-  if (path.startsWith('test/zynd/')) return 'zynd'
-  return /^test\/(e2e|browser|clients|deploy|nemesis|releases)\//.test(path) ? 'e2e' : 'test'
-}
-
-/** Runs a Node program and resolves with its exit code. Forwards SIGINT and SIGTERM to it, then exits. */
+/** Runs a Node program and resolves with its exit code. The program ends with this process. */
 function run(args: string[]): Promise<number> {
   return new Promise((done, fail) => {
     const child = spawn(process.execPath, args, { cwd: repoRoot, stdio: 'inherit' })
-    const stop = (signal: NodeJS.Signals): void => {
-      child.kill(signal)
-      process.exit(128 + constants.signals[signal])
-    }
-    process.on('SIGINT', stop).on('SIGTERM', stop)
-    child.once('error', fail)
-    child.once('close', (code) => {
-      process.off('SIGINT', stop).off('SIGTERM', stop)
-      done(code ?? 1)
-    })
+    process.once('exit', () => child.kill())
+    child.once('error', fail).once('close', (code) => done(code ?? 1))
   })
 }
 
-async function check(name: string, args: string[]): Promise<string[]> {
-  console.log(`▶ ${name}`)
-  return (await run(args)) === 0 ? [] : [name]
-}
-
-/** Runs one pass. A test runner that crashes writes no totals, which counts as one failure. */
-async function runPass(pass: (typeof passes)[number], files: string[]): Promise<Totals> {
-  if (files.length === 0) return noTotals()
-  console.log(`▶ ${pass.name}: ${files.length} files`)
-  const folder = mkdtempSync(join(tmpdir(), 'rollcall-test-'))
-  const totalsFile = join(folder, 'totals.json')
-  const code = await run([
-    ...sources,
-    '--test',
-    `--test-concurrency=${pass.concurrency}`,
-    `--test-timeout=${pass.fileTimeoutMs}`,
-    '--test-reporter=spec',
-    '--test-reporter-destination=stdout',
-    `--test-reporter=${reporter}`,
-    `--test-reporter-destination=${totalsFile}`,
-    ...files,
-  ])
-  const text = readFileSync(totalsFile, { encoding: 'utf8', flag: 'a+' })
-  rmSync(folder, { recursive: true })
-  const totals: Totals = text === '' ? noTotals() : JSON.parse(text)
-  if (code === 0 || totals.failed > 0) return totals
-  return addTotals(totals, {
-    ...noTotals(),
-    failed: 1,
-    failures: [`the test runner of ${pass.name} exited with code ${code}`],
-  })
-}
-
-/** Lists the test files whose path contains one of the filters; all of them without filters. */
-function filesFor(filters: string[]): string[] {
-  const wanted = (path: string): boolean => filters.length === 0 || filters.some((part) => path.includes(part))
-  return listRepo((path) => isTestFile(path) && wanted(path))
-}
-
-/** Runs until it is stopped. */
-function watch(filters: string[]): Promise<number> {
-  const files = filesFor(filters).filter((path) => kindOf(path) === 'test')
-  return run([...sources, '--test', '--watch', ...files])
-}
-
-async function main(filters: string[]): Promise<boolean> {
+/** Returns the names of the checks that failed. */
+async function runChecks(): Promise<string[]> {
   const failed: string[] = []
-  if (filters.length === 0) {
-    failed.push(...(await check('types', ['node_modules/typescript/bin/tsc', '-b'])))
-    failed.push(...(await check('format and lint', ['node_modules/@biomejs/biome/bin/biome', 'check', '.'])))
-    failed.push(...(await check('rules', [...sources, 'scripts/rules.ts'])))
+  for (const [name, args] of Object.entries(CHECKS)) {
+    console.log(`▶ ${name}`)
+    if ((await run(args)) !== 0) failed.push(name)
   }
-  const files = filesFor(filters)
-  let totals = noTotals()
-  for (const pass of passes) {
-    totals = addTotals(
-      totals,
-      await runPass(
-        pass,
-        files.filter((path) => kindOf(path) === pass.kind),
-      ),
-    )
-  }
-  return conclude(totals, failed, console.log)
+  return failed
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
-  const [first, ...filters] = process.argv.slice(2)
-  if (first === '--watch') process.exitCode = await watch(filters)
-  else process.exitCode = (await main(process.argv.slice(2))) ? 0 : 1
+/** Runs two files at a time. While both wait for real processes, a third lane computes in the background. */
+async function runFiles(files: string[], withPassed: boolean): Promise<FileResult[]> {
+  console.log(`▶ tests: ${files.length} files`)
+  const queue = inStartOrder(files)
+  const lane: Lane = { next: () => queue.shift(), isAlone, fileTimeoutMs: FILE_TIMEOUT_MS }
+  const nextPure = (): string | undefined => {
+    const index = queue.findIndex(isPure)
+    return index >= 0 && queue.some(isAlone) ? queue.splice(index, 1)[0] : undefined
+  }
+  const background: Lane = { next: nextPure, isAlone, fileTimeoutMs: 3 * FILE_TIMEOUT_MS, isBackground: true }
+  const results: FileResult[] = []
+  const onResult = (result: FileResult): void => {
+    results.push(result)
+    console.log(describeFile(result, withPassed))
+  }
+  await Promise.all([lane, lane, background].map((one) => runLane(one, onResult)))
+  return results
 }
+
+async function main(): Promise<number> {
+  const flag = { type: 'boolean' } as const
+  const { values, positionals: words } = parseArgs({
+    allowPositionals: true,
+    options: { all: flag, rest: flag, watch: flag, 'no-skips': flag },
+  })
+  const hasWords = words.length > 0
+  const files = readRepo((path) => isTestFile(path) && (!hasWords || words.some((word) => path.includes(word))))
+    .filter(({ path, text }) => !values.rest || !isQuick(path) || hasDepth(path, text))
+    .map(({ path }) => path)
+    .filter((path) => values.all || hasWords || isQuick(path))
+  if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => !isAlone(path))])
+  if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
+  const failedChecks = hasWords || values.rest ? [] : await runChecks()
+  const results = await runFiles(files, hasWords)
+  if (!hasWords) console.log(describeSlowest(results))
+  return conclude({ results, failedChecks, maySkip: values['no-skips'] ? isAllowedSkip : () => true }, console.log)
+    ? 0
+    : 1
+}
+
+for (const signal of ['SIGINT', 'SIGTERM'] as const)
+  process.on(signal, () => process.exit(128 + constants.signals[signal]))
+process.exitCode = await main()

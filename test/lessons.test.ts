@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { readRepo } from '../scripts/repo.ts'
-import { isTestFile } from '../scripts/test.ts'
+import { isTestFile } from '../scripts/test-files.ts'
 
 const LESSONS: readonly string[] = [
   'Liveness that lies',

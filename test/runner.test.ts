@@ -1,92 +1,115 @@
-/** Checks that `npm test` does not report success for tests that did not run. */
+/** Checks that `npm test` does not report success for tests that did not run, and blames the right file. */
 
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { after, test } from 'node:test'
-import { pathToFileURL } from 'node:url'
-import { repoRoot } from '../scripts/repo.ts'
-import { isTestFile, kindOf } from '../scripts/test.ts'
-import { conclude, noTotals, type Totals } from '../scripts/test-totals.ts'
+import { inStartOrder, isAllowedSkip, isQuick, isTestFile } from '../scripts/test-files.ts'
+import { runLane } from '../scripts/test-process.ts'
+import { conclude, type FileResult, type MaySkip } from '../scripts/test-totals.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'rollcall-runner-'))
-after(() => rmSync(folder, { recursive: true }))
+const root = mkdtempSync(join(tmpdir(), 'rollcall-runner-'))
+const folder = join(root, 'test')
+mkdirSync(folder)
+after(() => rmSync(root, { recursive: true }))
 
-/** Returns the totals that the reporter writes for a test file with this content. */
-function totalsOf(name: string, content: string): Totals {
-  const file = join(folder, name)
-  const totals = join(folder, 'totals.json')
-  writeFileSync(file, `import { before, describe, test } from 'node:test'\n${content}`)
-  const { NODE_TEST_CONTEXT: _, ...env } = process.env
-  const reporter = pathToFileURL(join(repoRoot, 'scripts/test-reporter.mjs'))
-  const reporting = [`--test-reporter=${reporter}`, `--test-reporter-destination=${totals}`]
-  const done = spawnSync(process.execPath, ['--test', ...reporting, file], { env })
-  assert.equal(done.stderr.toString(), '')
-  return JSON.parse(readFileSync(totals, 'utf8'))
+const HEAD = `import assert from 'node:assert'; import { after, afterEach, before, describe, test } from 'node:test'\n`
+
+function conclusionOf(results: FileResult[], failedChecks: string[] = [], maySkip: MaySkip = () => true) {
+  const lines: string[] = []
+  const print = (line: string): number => lines.push(line.replaceAll(`${folder}/`, ''))
+  return { succeeded: conclude({ results, failedChecks, maySkip }, print), lines }
 }
 
-test('the reporter counts passed, failed and skipped tests but not suites, and records the reason of a failure', () => {
-  const totals = totalsOf(
-    'mixed.test.mjs',
-    `describe('a', () => { test('b', () => {}); test('c', () => { throw new Error('no,\\n not so') }) })
-     test('d', { skip: 'later' }, () => {})
-     test('e', async (t) => { await t.test('f', () => {}) })`,
-  )
-  assert.deepEqual(
-    { ...totals, failures: totals.failures.length },
-    { ...noTotals(), passed: 3, failed: 1, skipped: 1, failures: 1 },
-  )
-  assert.match(totals.failures.join(), /^c \(.*mixed.test.mjs\): no, not so$/)
-})
-
-test('the reporter detects a file without tests, a file that fails to load and a failing hook', () => {
-  assert.equal(totalsOf('empty.test.mjs', '').emptyFiles.length, 1)
-  assert.equal(totalsOf('broken.test.mjs', "throw new Error('no')").failed, 1)
-  const hook = "describe('a', () => { before(() => { throw new Error('no') }); test('b', () => {}) })"
-  assert.match(totalsOf('hook.test.mjs', hook).failures.join(), /^b .*a /)
-})
-
-test('the last line contains the totals, and a run succeeds only with tests and without failures', () => {
-  const conclusionOf = (
-    totals: Partial<Totals>,
-    failedChecks: string[] = [],
-  ): { succeeded: boolean; lines: string[] } => {
-    const lines: string[] = []
-    const succeeded = conclude({ ...noTotals(), ...totals }, failedChecks, (line) => lines.push(line))
-    return { succeeded, lines }
-  }
-  assert.deepEqual(conclusionOf({ passed: 3, skipped: 1 }), {
-    succeeded: true,
-    lines: ['tests: 3 passed, 0 failed, 1 skipped'],
+/** Runs files with these contents in one lane, and returns the closing lines. */
+async function linesOf(contents: Record<string, string>, fileTimeoutMs = 120_000): Promise<string[]> {
+  const queue = Object.entries(contents).map(([name, content]) => {
+    writeFileSync(join(folder, `${name}.mjs`), HEAD + content)
+    return join(folder, `${name}.mjs`)
   })
-  assert.deepEqual(conclusionOf({}), {
+  const results: FileResult[] = []
+  const isAlone = (path: string): boolean => basename(path).startsWith('alone')
+  await runLane({ next: () => queue.shift(), isAlone, fileTimeoutMs }, (result) => results.push(result))
+  return conclusionOf(results).lines
+}
+
+test('files share a process, but not their hooks or the state of their helpers', async () => {
+  writeFileSync(join(folder, 'helper.mjs'), 'export const calls = []')
+  const lines = await linesOf({
+    first: `import { calls } from './helper.mjs'
+      globalThis.log = []; calls.push(1)
+      await new Promise(setImmediate)
+      before(() => log.push('before')); afterEach(() => log.push('each')); after(() => log.push('after'))
+      test('a', () => log.push('a'))`,
+    second: `import { calls } from './helper.mjs'
+      test('b', () => assert.deepEqual(calls, []))
+      test('c', () => assert.deepEqual(log, ['before', 'a', 'each', 'after']))`,
+    alone: `test('d', () => assert.equal(globalThis.log, undefined))`,
+  })
+  assert.deepEqual(lines, ['tests: 4 passed, 0 failed, 0 skipped'])
+})
+
+test('each kind of failure names its file, and the following files still run', async () => {
+  const lines = await linesOf({
+    empty: '',
+    mixed: `describe('a', () => { test('b', () => {}); test('c', () => { throw new Error('no,\\n not so') }) })
+      test('d', { skip: 'later' }, () => {})
+      test('e', async (t) => { await t.test('f', () => {}) })`,
+    broken: `throw new Error('unloadable')`,
+    hook: `after(() => { throw new Error('in a hook') }); test('g', () => {})`,
+    exits: `test('h', () => process.exit(0))`,
+    aloneBroken: `process.exitCode = 3`,
+    late: `test('i', () => { setImmediate(() => setImmediate(() => { throw new Error('too late') })) })`,
+  })
+  assert.deepEqual(lines.slice(0, 6), [
+    'file without tests: empty.mjs',
+    'failed test: c (mixed.mjs): no, not so',
+    'failed test: broken.mjs: unloadable',
+    'failed test: hook.mjs: in a hook',
+    'failed test: exits.mjs: the process exited with 0',
+    'failed test: aloneBroken.mjs: the process exited with 3',
+  ])
+  assert.match(lines.slice(6).join('\n'), /^failed test: late\.mjs .*too late.*\ntests: 5 passed, 6 failed, 1 skipped$/)
+})
+
+test('a file that hangs fails after its timeout', async () => {
+  const lines = await linesOf({ hangs: `test('a', () => { for (;;); })` }, 500)
+  assert.match(lines[0] ?? '', /^failed test: hangs\.mjs: did not end within 0\.5 s/)
+})
+
+test('a run succeeds only with tests, without failed checks and without skipped tests that are not listed', () => {
+  const path = 'packages/node/test/backup.test.ts'
+  const skipping = (reason: string): FileResult[] => [
+    {
+      path,
+      outcomes: [
+        { kind: 'passed', title: 'a' },
+        { kind: 'skipped', title: 'b', reason },
+      ],
+      wallMs: 0,
+      cpuMs: 0,
+    },
+  ]
+  assert.deepEqual(conclusionOf(skipping('later')), {
+    succeeded: true,
+    lines: ['tests: 1 passed, 0 failed, 1 skipped'],
+  })
+  assert.deepEqual(conclusionOf([]), {
     succeeded: false,
     lines: ['no tests ran', 'tests: 0 passed, 0 failed, 0 skipped'],
   })
-  assert.equal(conclusionOf({ skipped: 5 }).succeeded, false)
-  assert.equal(conclusionOf({ passed: 1, failed: 1 }).succeeded, false)
-  assert.equal(conclusionOf({ passed: 1, emptyFiles: ['a.test.ts'] }).succeeded, false)
-  assert.equal(conclusionOf({ passed: 1 }, ['types']).succeeded, false)
+  assert.equal(conclusionOf(skipping('later'), ['types']).succeeded, false)
+  assert.equal(conclusionOf(skipping('later'), [], isAllowedSkip).succeeded, false)
+  assert.equal(conclusionOf(skipping('only root can change owners'), [], isAllowedSkip).succeeded, true)
 })
 
-test('isTestFile accepts the tests of packages and of test/, except container tests and benchmarks', () => {
-  const files = [
-    'packages/core/test/a.test.ts',
-    'packages/core/test/deep/a.test.ts',
-    'test/a.test.ts',
-    'test/e2e/a.test.ts',
-    'test/deploy/a.test.ts',
-    'test/zynd/a.test.ts',
-  ]
-  const others = [
-    'test/compose/a.test.ts',
-    'test/bench/a.test.ts',
-    'packages/core/src/a.test.ts',
-    'test/a.ts',
-    'scripts/test.ts',
-  ]
-  assert.deepEqual(files.concat(others).filter(isTestFile), files)
-  assert.deepEqual(files.map(kindOf), ['test', 'test', 'test', 'e2e', 'e2e', 'zynd'])
+test('the quick suite has the tests of packages and the main job, and the full suite starts with real processes', () => {
+  const quick = ['packages/utils/test/a.test.ts', 'packages/core/test/deep/a.test.ts', 'test/e2e/main-job.test.ts']
+  const slow = ['packages/simulator/test/pinned.test.ts', 'test/deploy/a.test.ts']
+  const others = ['test/compose/a.test.ts', 'test/bench/a.test.ts', 'packages/core/src/a.test.ts', 'test/a.ts']
+  const all = [...quick, ...slow]
+  assert.deepEqual([...all, ...others].filter(isTestFile), all)
+  assert.deepEqual(all.filter(isQuick), quick)
+  assert.deepEqual(inStartOrder(all), [quick[2], slow[1], slow[0], quick[1], quick[0]])
 })

@@ -13,42 +13,24 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  checks:
-    runs-on: ubuntu-latest
-    timeout-minutes: 10
-    steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-node@v6
-        with:
-          node-version-file: .nvmrc
-          cache: npm
-      - run: npm ci
-      - run: npm run lint
-      - run: npm run typecheck
-
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 15
     strategy:
       fail-fast: false
       matrix:
         node: [20, 22, 24]
-    env:
-      CHROMIUM: /usr/bin/google-chrome
     steps:
       - uses: actions/checkout@v6
-        with:
-          # Tests build earlier releases from the history.
-          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
           node-version: ${{ matrix.node }}
           cache: npm
       # Fails when a dependency does not support this version of Node.
       - run: npm ci --engine-strict
-      - run: npm test
+      - run: npm test -- --no-skips
 
-  # Network namespaces need root, so `npm test` above skips this run.
+  # Network namespaces need root, so `.ci/run` below skips this run.
   faults:
     runs-on: ubuntu-latest
     timeout-minutes: 15
@@ -62,14 +44,20 @@ jobs:
       - run: npm ci
       - run: sudo env "PATH=$PATH" npm run nemesis
 
-  container:
+  all:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 60
+    env:
+      CHROMIUM: /usr/bin/google-chrome
     steps:
       - uses: actions/checkout@v6
+        with:
+          # Tests build earlier releases from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
           node-version-file: .nvmrc
           cache: npm
+      - uses: mamba-org/setup-micromamba@v2
       - run: npm ci
-      - run: npm run test:container
+      - run: .ci/run

@@ -25,7 +25,7 @@ jobs:
       - run: npm ci
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(node -p "require('./package.json').version")"
-      - run: npm test
+      - run: npm run test:all
       - run: npm run pack
       # PyPI does not resolve relative links.
       - name: Build the Python package

@@ -1,0 +1,75 @@
+/** Decides which test files belong to which suite, in which order they start, and which tests CI may skip. */
+
+/** Folders whose tests drive real processes and mostly wait for them. */
+const PROCESS_TESTS = /^test\/[^/]+\//
+/** Packages whose tests only compute, so that a lack of CPU time cannot fail them. */
+const PURE_TESTS = /^packages\/(core|protocol|simulator)\//
+
+/** Files of `PROCESS_TESTS` that `npm test` runs. */
+const QUICK = ['test/e2e/main-job.test.ts']
+
+/** Beginnings of the other paths that are too slow for `npm test`. */
+const SLOW = [
+  'packages/simulator/test/findings',
+  'packages/simulator/test/healing',
+  'packages/simulator/test/mutations',
+  'packages/simulator/test/pinned',
+  'packages/simulator/test/scale',
+  'packages/simulator/test/scenarios-',
+  'packages/simulator/test/zero-resurrections',
+  'test/bootstrap.test.ts',
+  'test/cluster.test.ts',
+  'test/python-checks.test.ts',
+  'test/sim-worker.test.ts',
+]
+
+/** Beginnings of the paths that start first, so that no long file runs alone at the end. */
+const LONG = [
+  'test/releases/',
+  'test/nemesis/',
+  'test/zynd/',
+  'test/browser/dashboard',
+  'test/e2e/',
+  'packages/simulator/',
+  'packages/core/',
+  'packages/mesh-libp2p/',
+  'packages/node/',
+]
+
+/** Tests that CI may skip, by file and by the reason that the test gives. Any other skipped test fails the run. */
+const ALLOWED_SKIPS: readonly { path: string; reason: RegExp }[] = [
+  // CI need not run as root.
+  { path: 'packages/node/test/admin-tokens.test.ts', reason: /^only root can change owners$/ },
+  { path: 'packages/node/test/backup.test.ts', reason: /^only root can change owners$/ },
+  { path: 'test/nemesis/short-run.test.ts', reason: /^network namespaces need root on Linux$/ },
+]
+
+const rankIn = (beginnings: readonly string[], path: string): number =>
+  beginnings.findIndex((beginning) => path.startsWith(beginning))
+
+/** Returns true for the files of `npm run test:all`. Container tests and benchmarks have separate commands. */
+export function isTestFile(path: string): boolean {
+  return /^(packages\/[^/]+\/)?test\/(?!compose\/|bench\/)(.+\/)?[^/]+\.test\.ts$/.test(path)
+}
+
+/** Returns true for the files of `npm test`. */
+export const isQuick = (path: string): boolean =>
+  PROCESS_TESTS.test(path) ? QUICK.includes(path) : rankIn(SLOW, path) < 0
+
+/** Returns true for a file that needs a process of its own: the helpers of these tests keep state for one file. */
+export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
+
+export const isPure = (path: string): boolean => PURE_TESTS.test(path)
+
+/** Returns true for a file that may run more cases under `ROLLCALL_TEST_DEPTH`. */
+export const hasDepth = (path: string, text: string): boolean =>
+  path.startsWith('packages/simulator/') || text.includes("from 'fast-check'")
+
+export const isAllowedSkip = (path: string, reason: string): boolean =>
+  ALLOWED_SKIPS.some((allowed) => allowed.path === path && allowed.reason.test(reason))
+
+/** Sorts files into the order in which they start: those with real processes, the long ones, the rest. */
+export function inStartOrder(paths: readonly string[]): string[] {
+  const rank = (path: string): number => (rankIn(LONG, path) < 0 ? LONG.length : rankIn(LONG, path))
+  return paths.toSorted((a, b) => Number(isAlone(b)) - Number(isAlone(a)) || rank(a) - rank(b))
+}
