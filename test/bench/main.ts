@@ -15,6 +15,7 @@ import { type Bench, type Figure, isReached } from './bench.ts'
 import { churn } from './churn.ts'
 import { healing } from './heal.ts'
 import { lists } from './lists.ts'
+import { lookup } from './lookup.ts'
 import { million } from './million.ts'
 import { overload } from './overload.ts'
 import { propagation } from './propagation.ts'
@@ -38,6 +39,7 @@ const BENCHES: readonly Bench[] = [
   search,
   million,
   lists,
+  lookup,
   soak,
   churn,
 ]

@@ -5,51 +5,23 @@
  * they never run. It sends native sessions the URLs of other nodes, closes every socket with 1001 and completes the
  * requests in progress.
  */
+
+import { ANONYMOUS, type Registry } from '@rollcall/core'
 import type { FastifyInstance } from 'fastify'
-import { adminRoutes } from './api/admin.ts'
-import { auditRoutes } from './api/audit.ts'
-import { cardRoutes } from './api/card.ts'
-import { clusterRoutes } from './api/cluster.ts'
-import { decisionsRoutes } from './api/decisions.ts'
-import { developersRoutes } from './api/developers.ts'
-import { entitiesRoutes } from './api/entities.ts'
-import { entityRoutes } from './api/entity.ts'
-import { eventsRoutes } from './api/events.ts'
-import { handlesRoutes } from './api/handles.ts'
-import { healthRoutes } from './api/health.ts'
-import { historyRoutes } from './api/history.ts'
-import { jwksRoutes } from './api/jwks.ts'
-import { namesRoutes } from './api/names.ts'
-import { searchRoutes } from './api/search.ts'
-import { socketRoutes } from './api/sockets.ts'
-import { tombstoneRoutes } from './api/tombstones.ts'
-import { type FeedContext, makeContext } from './context.ts'
-import { ardRoutes } from './discovery/ard.ts'
-import { consulRoutes } from './discovery/consul.ts'
-import { consulAgentRoutes } from './discovery/consul-agent.ts'
-import { mcpRoutes } from './discovery/mcp.ts'
-import { mcpRegistryRoutes } from './discovery/mcp-registry.ts'
-import { prometheusRoutes } from './discovery/prometheus.ts'
-import { ServiceIndex } from './discovery/service-index.ts'
-import { traefikRoutes } from './discovery/traefik.ts'
+import { makeContexts, makeSharedContext } from './context.ts'
 import { EventFeeds } from './feeds/event-feeds.ts'
+import { Forwarder } from './forward/forwarder.ts'
 import { makeApp } from './http/app.ts'
 import { followRenewals } from './http/https-server.ts'
+import { makeTransport, type Transport } from './http/transport.ts'
 import type { Gateway, GatewayInit } from './init.ts'
-import { assetRoute } from './pages/asset.ts'
-import { dashboardRoutes } from './pages/dashboard.ts'
-import { describeRoutes, openapiRoutes } from './pages/openapi.ts'
+import { describeRoutes } from './pages/openapi.ts'
+import { gatewayRoutes } from './routes.ts'
+import { mountRoute } from './routing/mount.ts'
 import { NativeSocket } from './sockets/native-socket.ts'
-import type { SocketContext } from './sockets/server-socket.ts'
 import { SocketTable } from './sockets/socket-table.ts'
 import { Sweeper } from './sockets/sweeper.ts'
 import { UpgradeHandler } from './sockets/upgrade-handler.ts'
-import { approveRoutes } from './zynd/approve.ts'
-import { identityProofRoutes } from './zynd/identity-proof-route.ts'
-import { networkRoutes } from './zynd/network.ts'
-import { onboardingRoutes } from './zynd/onboarding.ts'
-import { peersRoutes } from './zynd/peers.ts'
-import { taxonomyRoutes } from './zynd/taxonomy-routes.ts'
 
 /**
  * Connections that the system accepts before the node does. Thousands of agents reconnect at once after a failure, and those
@@ -60,31 +32,47 @@ const BACKLOG = 4_096
 /** Creates a gateway. Throws a RangeError if the settings contradict one another (L11). */
 export const createGateway = (init: GatewayInit): Gateway => {
   let isStopping = false
-  const base = makeContext(init, () => isStopping)
-  const table = new SocketTable(base.metrics, base.settings.socketsPerAddressMax)
-  const sweeper = new Sweeper(base.clock, table, base.settings)
-  const context = { ...base, feeds: new EventFeeds(base), table, sweeper }
-  const app = makeApp(base)
-  registerRoutes(app, context)
-  const upgrades = new UpgradeHandler(context, app.server)
+  const shared = makeSharedContext(init, () => isStopping)
+  const { settings, clock, metrics } = shared
+  const contextOf = makeContexts(shared, init.registry)
+  const transport = makeTransport(shared, init)
+  const forwarder = init.fullNodeUrls && new Forwarder({ ...init, fullNodeUrls: init.fullNodeUrls })
+  const table = new SocketTable(metrics, settings.socketsPerAddressMax)
+  const sweeper = new Sweeper(clock, table, settings)
+  const feeds = new EventFeeds(shared)
+  const extension = init.extension?.(shared)
+  const routes = [...gatewayRoutes({ init, shared, feeds, unread: transport.unread }), ...(extension?.routes ?? [])]
+  const app = makeApp(transport)
+  app.addHook('preClose', async () => extension?.stop())
+  app.register(async (scope) => {
+    await describeRoutes(scope, shared)
+    scope.register(async (described) => {
+      for (const declared of routes) mountRoute(described, declared, { contextOf, forwarder })
+    })
+  })
+  const upgrades = new UpgradeHandler({ ...transport, contextOf, routes, feeds, table, sweeper }, app.server)
+  // The statistics and the URLs of other nodes are public.
+  const { registry } = contextOf(ANONYMOUS)
 
   let endCounting: (() => void) | undefined
   let endRenewals: (() => void) | undefined
   let stopped: Promise<void> | undefined
   return {
+    routes,
+
     async start({ host, port }) {
       await app.listen({ host, port, backlog: BACKLOG })
       sweeper.start()
-      base.unread.start()
+      transport.unread.start()
       endRenewals = init.tls && followRenewals(app.server, init.tls)
-      endCounting = base.registry.events.subscribe({ listener: () => base.hourly.transitions.add() })
+      endCounting = registry.events.subscribe({ listener: () => shared.hourly.transitions.add() })
       const address = app.server.address()
       if (address === null || typeof address === 'string') throw new Error('the server has no TCP address')
-      base.log.info('gateway listening', { host: address.address, port: address.port })
+      shared.log.info('gateway listening', { host: address.address, port: address.port })
       return { host: address.address, port: address.port }
     },
     stop() {
-      stopped ??= stopGateway(app, { ...context, upgrades }, () => {
+      stopped ??= stopGateway(app, { ...transport, registry, table, sweeper, feeds, upgrades, forwarder }, () => {
         isStopping = true
         endCounting?.()
         endRenewals?.()
@@ -95,54 +83,16 @@ export const createGateway = (init: GatewayInit): Gateway => {
   }
 }
 
-const registerRoutes = (app: FastifyInstance, context: FeedContext): void => {
-  const services = new ServiceIndex(context)
-  app.addHook('preClose', async () => services.stop())
-  app.register(async (scope) => {
-    await describeRoutes(scope, context)
-    scope.register(async (routes) => {
-      healthRoutes(routes, context)
-      entitiesRoutes(routes, context)
-      entityRoutes(routes, context)
-      cardRoutes(routes, context)
-      jwksRoutes(routes, context)
-      prometheusRoutes(routes, context)
-      traefikRoutes(routes, context, services)
-      consulRoutes(routes, context, services)
-      consulAgentRoutes(routes, context)
-      mcpRegistryRoutes(routes, context)
-      ardRoutes(routes, context)
-      if (context.settings.hasMcp) mcpRoutes(routes, context)
-      searchRoutes(routes, context)
-      taxonomyRoutes(routes, context)
-      clusterRoutes(routes, context)
-      networkRoutes(routes, context)
-      peersRoutes(routes, context)
-      decisionsRoutes(routes, context)
-      identityProofRoutes(routes, context)
-      onboardingRoutes(routes, context)
-      approveRoutes(routes, context)
-      assetRoute(routes, '/pages/page.css', 'page.css')
-      auditRoutes(routes, context)
-      developersRoutes(routes, context)
-      handlesRoutes(routes, context)
-      namesRoutes(routes, context)
-      eventsRoutes(routes, context)
-      historyRoutes(routes, context)
-      tombstoneRoutes(routes, context)
-      adminRoutes(routes, context)
-      socketRoutes(routes)
-      openapiRoutes(routes)
-      dashboardRoutes(routes)
-    })
-  })
+interface Running extends Transport {
+  readonly registry: Registry
+  readonly table: SocketTable
+  readonly sweeper: Sweeper
+  readonly feeds: EventFeeds
+  readonly upgrades: UpgradeHandler
+  readonly forwarder: Forwarder | undefined
 }
 
-const stopGateway = async (
-  app: FastifyInstance,
-  context: FeedContext & SocketContext & { readonly upgrades: UpgradeHandler },
-  begin: () => void,
-): Promise<void> => {
+const stopGateway = async (app: FastifyInstance, context: Running, begin: () => void): Promise<void> => {
   begin()
   const { table, sweeper, feeds, upgrades, registry, settings, clock, log } = context
   log.info('gateway stopping', { sockets: table.size })

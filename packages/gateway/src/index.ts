@@ -1,12 +1,31 @@
 /**
  * HTTP API, heartbeat sockets and event feed in front of the `Registry` port.
  *
+ * It also exports the parts from which `discovery` builds its routes.
+ *
  * @example
  * const gateway = createGateway({ registry, clock, random, log, metrics, info: { name: 'node-a', version: '0.1.0', url: '' } })
  * const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })
  * await gateway.stop()
  */
-export { domainOf } from './discovery/host.ts'
+export { AddressCounts } from './address-counts.ts'
+export { entityInPath, FILTER_CHARS_MAX, LIST_FILTERS, listFilterOf } from './api/request-parts.ts'
+export { Cards } from './cards/cards.ts'
+export { type EntityProtocol, type HeldCards, protocolOf, protocolsSpokenBy } from './cards/protocols.ts'
+export type { GatewayContext, GatewayInfo, SharedContext } from './context.ts'
+export { withDeadline } from './deadline.ts'
 export { createGateway } from './gateway.ts'
-export type { Gateway, GatewayInfo, GatewayInit, TlsCredentials, TlsSource, TokenScope } from './init.ts'
+export { bodyText } from './http/body.ts'
+export { rateLimited } from './http/errors.ts'
+export type { Extension, Gateway, GatewayInit, TlsCredentials, TlsSource } from './init.ts'
+export { countOf, type EntityFilter, entityPages, liveEntities } from './paging/entity-pages.ts'
+export { jsonText, nextIteration, PAGE, pagesOf } from './paging/pages.ts'
+export { payForList } from './request-cost.ts'
+export type { TokenScope } from './routing/access.ts'
+export { type Field, field, type Values, withoutEmpty } from './routing/fields.ts'
+export { filtersInQuery, type Input, inBody, inPath, inQuery } from './routing/input.ts'
+export { type Call, jsonAnswer, mapResult, type Route, type RouteDocs, route } from './routing/route.ts'
 export { GATEWAY_DEFAULTS, type GatewaySettings, gatewaySettings, REGISTRATION_POLICIES } from './settings.ts'
+export { isoTime } from './views/entity-view.ts'
+export { safeUrl } from './views/safe-url.ts'
+export { AnyObject } from './views/schemas.ts'

@@ -1,11 +1,15 @@
 /** Dependencies of a gateway, and its interface to the node. */
-import type { Clock, Log, Metrics, Random, Registry } from '@rollcall/core'
+
+import type { Clock, GuardedRegistry, Log, Metrics, Random } from '@rollcall/core'
 import type { NodeId, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { InjectOptions, LightMyRequestResponse } from 'fastify'
+import type { GatewayInfo, SharedContext } from './context.ts'
+import type { ScopeOf } from './routing/access.ts'
+import type { Route } from './routing/route.ts'
 import type { GatewaySettings } from './settings.ts'
 
 export interface GatewayInit {
-  readonly registry: Registry
+  readonly registry: GuardedRegistry
   /** Overrides of `GATEWAY_DEFAULTS`. */
   readonly settings?: Partial<GatewaySettings>
   readonly clock: Clock
@@ -21,8 +25,8 @@ export interface GatewayInit {
   readonly info: GatewayInfo
   /** Certificate of the API. Absent without TLS. */
   readonly tls?: TlsSource | undefined
-  /** Returns the scope of a bearer token, or undefined if it is invalid. If absent, no token is accepted. */
-  readonly scopeOf?: (token: string) => TokenScope | undefined
+  /** If absent, no token is accepted. */
+  readonly scopeOf?: ScopeOf
   /** Makes the node dial this multiaddr until it stops. If absent, `POST /v1/network/peers` returns 404. */
   readonly addPeer?: (address: string) => Result<NodeId>
   /**
@@ -36,17 +40,14 @@ export interface GatewayInit {
   readonly resume?: () => void
   /** Streams a copy of the store without the node key. If absent, `GET /v1/admin/backup` returns 404. */
   readonly backup?: () => AsyncIterable<Uint8Array>
+  /** Creates further routes. */
+  readonly extension?: (shared: SharedContext) => Extension
 }
 
-/** Description of this node in `GET /v1/info` and in the OpenAPI document. */
-/** `admin` allows all operator requests, `read` only those that change nothing and copy no data: the metrics. */
-export type TokenScope = 'admin' | 'read'
-
-export interface GatewayInfo {
-  readonly name: string
-  readonly version: string
-  /** Public URL of the HTTP API; empty if there is none. */
-  readonly url: string
+export interface Extension {
+  readonly routes: readonly Route[]
+  /** Ends waiting requests and subscriptions when the gateway stops. */
+  stop(): void
 }
 
 /** Certificate that can be renewed while the gateway runs. */
@@ -65,6 +66,8 @@ export interface TlsCredentials {
 }
 
 export interface Gateway {
+  /** All routes that it serves. */
+  readonly routes: readonly Route[]
   /**
    * Starts listening and resolves with the bound address. Port 0 selects a free port. Rejects if the address is
    * unavailable.

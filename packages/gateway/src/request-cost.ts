@@ -1,7 +1,8 @@
 /** Counts requests that take longer than others several times, so that the limits of an address bound the work of a node. */
+
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
 import { limitKeyOf } from './address.ts'
-import type { GatewayContext } from './context.ts'
+import type { GatewayContext, SharedContext } from './context.ts'
 import { rateLimited } from './http/errors.ts'
 
 /** Reading 50 entities of a list takes about as long as another request. */
@@ -9,7 +10,7 @@ const ENTITIES_PER_READ = 50
 /** Signed text whose processing takes about as long as another write. Most entities have less than 1,000 bytes. */
 const BYTES_PER_WRITE = 4 * 1024
 
-type Limited = Pick<GatewayContext, 'limits' | 'metrics'>
+type Limited = Pick<SharedContext, 'limits' | 'metrics'>
 
 /** Counts the entities of a list as reads of the caller. Fails if they exceed the limit of the address. */
 export const payForList = (context: Limited, address: string, entities: number): Result<undefined> =>

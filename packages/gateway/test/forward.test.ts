@@ -1,36 +1,14 @@
 /** An edge node passes requests to full nodes (F3). */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { get, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
-import { type TestContext, test } from 'node:test'
-import { startAgent } from './support/agent.ts'
+import { get, type RequestListener } from 'node:http'
+import { test } from 'node:test'
+import { answer, edgeStarter, hang } from './support/edge.ts'
 import { EventStream } from './support/event-stream.ts'
 import { postJson, SIGNATURE, startGateway } from './support/harness.ts'
 import { within } from './support/within.ts'
 
-/** Starts an edge gateway between two full nodes. `listeners` handle the requests in the order of arrival at either. */
-const startEdge = async (t: TestContext, ...listeners: readonly RequestListener[]) => {
-  const received: IncomingMessage[] = []
-  const nodes = await Promise.all([startAgent(t), startAgent(t)])
-  for (const node of nodes) {
-    node.serve((request, response) => {
-      const listener = listeners[received.length] ?? listeners.at(-1) ?? answer('{}')
-      received.push(request)
-      listener(request, response)
-    })
-  }
-  // A member can announce an invalid URL.
-  const urls = ['nowhere', ...nodes.map(({ url }) => url)]
-  const edge = await startGateway(t, {}, { fullNodeUrls: () => urls })
-  return { ...edge, nodes, received }
-}
-
-const answer =
-  (text: string, status = 200) =>
-  (_request: IncomingMessage, response: ServerResponse): void => {
-    response.writeHead(status, { 'content-type': 'application/json' }).end(text)
-  }
-const hang: RequestListener = () => undefined
+const startEdge = edgeStarter(startGateway)
 /** Ends the connection after the request arrived. */
 const reset: RequestListener = (request) => request.socket.destroy()
 
@@ -129,23 +107,6 @@ test('a slow read is sent to a second node', async (t) => {
   // The node that answered is asked first from now on.
   assert.equal(await (await fetch(`${url}/v1/search`)).json(), 'second')
   assert.equal(received.length, 3)
-})
-
-test('a slow read of a Consul client is sent to a second node, unless it is a blocking query', async (t) => {
-  const plain = await startEdge(t, hang, answer('"second"'))
-  assert.equal(await (await within('the answer', fetch(`${plain.url}/v1/catalog/services`), 15_000)).json(), 'second')
-
-  const blocking = await startEdge(
-    t,
-    (request, response) => {
-      // Waits until a later search has been sent to a second node.
-      void fetch(`${blocking.url}/v1/search`).then(() => answer('"first"')(request, response))
-    },
-    hang,
-    answer('"later"'),
-  )
-  assert.equal(await (await fetch(`${blocking.url}/v1/catalog/services?index=7`)).json(), 'first')
-  assert.equal(blocking.received.filter(({ url }) => url?.includes('index=7')).length, 1)
 })
 
 test('an invalid status is not passed on, and a broken response is followed by requests to another node', async (t) => {

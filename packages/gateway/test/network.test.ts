@@ -52,15 +52,6 @@ test('GET /v1/cluster/differences lists the state of an entity on each compared 
   ])
 })
 
-test('/v1/info tells whether the node answers at /mcp', async (t) => {
-  for (const hasMcp of [true, false]) {
-    const { url } = await startGateway(t, { hasMcp })
-    const { mcp } = await (await fetch(`${url}/v1/info`)).json()
-    const { status } = await postJson(`${url}/mcp`, {})
-    assert.deepEqual([mcp, status !== 404], [hasMcp, hasMcp])
-  }
-})
-
 test('/v1/info and /v1/network have the fields that Zynd reads (zynd-wire §4.4)', async (t) => {
   const clock = new ManualClock(WALL_MS)
   const { url, registry } = await startGateway(t, {}, { clock })

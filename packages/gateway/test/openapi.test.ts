@@ -47,7 +47,7 @@ test('the OpenAPI document names each operation and its security requirements', 
   const operations = await describedOperations(t)
   const ids = operations.map(({ operationId }) => operationId)
   assert.ok(ids.length > 50)
-  assert.ok(!ids.includes(undefined), 'add the new route to src/pages/operation-ids.ts')
+  assert.ok(!ids.includes(undefined))
   assert.equal(new Set(ids).size, ids.length)
   assert.ok(operations.every(({ security }) => security !== undefined))
 })

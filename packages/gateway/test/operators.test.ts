@@ -40,6 +40,8 @@ test('A1 the audit chain is listed in pages', async (t) => {
     reason: 'beat',
     home_node: NODE,
     changed_at: new Date(WALL_MS).toISOString(),
+    attendant: NODE,
+    stamp: `${WALL_MS}.0.owner`,
   })
   const rest = await (await fetch(`${url}/v1/audit?after=${first.next_after}&limit=2`)).json()
   assert.deepEqual([rest.links.length, rest.links[0].number, 'next_after' in rest], [1, 3, false])

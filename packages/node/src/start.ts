@@ -9,12 +9,12 @@
  */
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Log, Registry, Store } from '@rollcall/core'
-import { type DnsInit, startDns } from '@rollcall/dns'
-import { createGateway, domainOf } from '@rollcall/gateway'
+import { ANONYMOUS, type Log, type Registry, type Store } from '@rollcall/core'
+import { type DnsInit, discoveryRoutes, domainOf, InstanceIndexes, startDns } from '@rollcall/discovery'
+import { createGateway } from '@rollcall/gateway'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import type { Verifier } from '@rollcall/protocol'
-import { createRuntime, type Runtime, type RuntimeInit } from '@rollcall/runtime'
+import { createRuntime, EVERYONE, guardRegistry, type Runtime, type RuntimeInit } from '@rollcall/runtime'
 import { addPeer } from './add-peer.ts'
 import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { backupHeader, encodeBackup } from './backup/index.ts'
@@ -147,9 +147,12 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('http.listen')
   const tokens = new AdminTokens({ file: adminTokenFile(config), log })
+  const registry = guardRegistry(runtime.registry, EVERYONE)
+  const indexes = new InstanceIndexes(clock)
   const gateway = createGateway({
     ...common,
-    registry: runtime.registry,
+    registry,
+    extension: discoveryRoutes(indexes),
     signer: key.signer,
     settings: gatewaySettings(config),
     info: { name, version: VERSION, url },
@@ -170,7 +173,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const about = { version: VERSION, node_id: key.nodeId }
   metrics.gauge('build_info', 1, { ...about, nodejs_version: process.version, node: name, mode: config.node.mode })
   await openMetrics(config, { log, stack, metrics, at })
-  await openDns(config, { ...common, registry: runtime.registry, stack, at })
+  await openDns(config, { ...common, registry, principal: ANONYMOUS, indexes, stack, at })
   log.info(`node ${name} started: API ${url}, mesh ${mesh.addresses().join(' ')}`, about)
   const stop = once(() => {
     runtime.drain()

@@ -1,17 +1,15 @@
 /** Audit chain of this node (A1): `GET /v1/audit` lists its links and `GET /v1/audit/verify` verifies all of it. */
-import type { AuditLink, AuditReport } from '@rollcall/core'
-import { base16 } from '@rollcall/protocol'
+
+import type { AuditChain, AuditLink, AuditReport, Clock } from '@rollcall/core'
+import { base16, ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
-import type { FastifyInstance } from 'fastify'
-import type { GatewayContext } from '../context.ts'
+import type { SharedContext } from '../context.ts'
+import { field } from '../routing/fields.ts'
+import { inQuery } from '../routing/input.ts'
+import { type Route, route } from '../routing/route.ts'
 import { deprecated, stampOf } from '../views/deprecated.ts'
 import { isoTime } from '../views/entity-view.ts'
-import { responseSchemas } from '../views/schemas.ts'
-import { countField, parsePage } from './parse-search.ts'
-import { queryFields } from './query.ts'
-import { sendResult } from './send-result.ts'
-
-const LINKS = { defaultLimit: 100, maxLimit: 1_000 }
+import { pageLimit } from './request-parts.ts'
 
 const LinkSchema = Type.Object({
   number: Type.Integer({ description: 'Sequence number; the first link has 1.' }),
@@ -47,42 +45,16 @@ const ReportSchema = Type.Object({
 /** Time for which a report is reused, in durations of its run. */
 const REUSE_FACTOR = 9
 
-export const auditRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  const { registry, clock } = context
-  app.get<{ Querystring: Record<string, string | string[]> }>(
-    '/v1/audit',
-    {
-      schema: {
-        summary: 'Links of the audit chain, oldest first',
-        tags: ['node'],
-        querystring: Type.Object({
-          after: Type.Optional(Type.Integer()),
-          limit: Type.Optional(Type.Integer({ maximum: LINKS.maxLimit })),
-        }),
-        response: responseSchemas({ 200: LinksSchema }),
-      },
-    },
-    async (request, reply) => {
-      const fields = queryFields(request.query)
-      const after = countField(fields, ['after'])
-      if (!after.ok) return sendResult(reply, after, () => undefined)
-      const page = parsePage(fields, LINKS)
-      if (!page.ok) return sendResult(reply, page, () => undefined)
-      const { limit } = page.value
-      const links = await registry.audit.links({ after: after.value, limit })
-      const last = links.at(-1)
-      const next = last === undefined || links.length < limit ? {} : { next_after: last.number }
-      return { node_id: registry.cluster.nodeId, links: links.map(linkJson), ...next }
-    },
-  )
-
-  // Verification reads the whole chain, which takes half a minute for a million links. Requests share one run and its
-  // report, so that all of them together use at most a tenth of the time.
+/**
+ * Verification reads the whole chain, which takes half a minute for a million links. Requests share one run and its report, so
+ * that all of them together use at most a tenth of the time. The report names no entity.
+ */
+const sharedVerification = (clock: Clock): ((audit: AuditChain) => Promise<AuditReport>) => {
   let latest: { readonly report: Promise<AuditReport>; reusedUntilMs: number } | undefined
-  const verify = (): Promise<AuditReport> => {
+  return (audit) => {
     const startedMs = clock.monotonicMs()
     if (latest !== undefined && startedMs < latest.reusedUntilMs) return latest.report
-    const run = { report: registry.audit.verify(), reusedUntilMs: Number.POSITIVE_INFINITY }
+    const run = { report: audit.verify(), reusedUntilMs: Number.POSITIVE_INFINITY }
     latest = run
     const end = (): void => {
       const endedMs = clock.monotonicMs()
@@ -91,25 +63,48 @@ export const auditRoutes = (app: FastifyInstance, context: GatewayContext): void
     run.report.then(end, end)
     return run.report
   }
-  app.get(
-    '/v1/audit/verify',
-    {
-      schema: {
-        summary: 'Verify the audit chain, and that peers confirm its head',
-        tags: ['node'],
-        response: responseSchemas({ 200: ReportSchema }),
+}
+
+export const auditRoutes = ({ clock }: SharedContext): readonly Route[] => {
+  const verify = sharedVerification(clock)
+  return [
+    route({
+      id: 'listAuditLinks',
+      endpoint: 'GET /v1/audit',
+      access: 'everyone',
+      cost: 'read',
+      served: 'local',
+      query: inQuery({ after: field.count(), limit: pageLimit(100, 1_000) }),
+      docs: { summary: 'Links of the audit chain, oldest first', tag: 'node', responses: { 200: LinksSchema } },
+      handler: async ({ context: { registry }, query }) => {
+        const links = await registry.audit.links(query)
+        const last = links.at(-1)
+        const next = last === undefined || links.length < query.limit ? {} : { next_after: last.number }
+        return ok({ node_id: registry.cluster.nodeId, links: links.map(linkJson), ...next })
       },
-    },
-    async () => {
-      const { firstBrokenId, ...report } = await verify()
-      return {
-        node_id: registry.cluster.nodeId,
-        ok: report.result === 'ok',
-        ...report,
-        ...(firstBrokenId === undefined ? {} : { first_broken_id: firstBrokenId }),
-      }
-    },
-  )
+    }),
+    route({
+      id: 'verifyAudit',
+      endpoint: 'GET /v1/audit/verify',
+      access: 'everyone',
+      cost: 'read',
+      served: 'local',
+      docs: {
+        summary: 'Verify the audit chain, and that peers confirm its head',
+        tag: 'node',
+        responses: { 200: ReportSchema },
+      },
+      handler: async ({ context: { registry } }) => {
+        const { firstBrokenId, ...report } = await verify(registry.audit)
+        return ok({
+          node_id: registry.cluster.nodeId,
+          ok: report.result === 'ok',
+          ...report,
+          ...(firstBrokenId === undefined ? {} : { first_broken_id: firstBrokenId }),
+        })
+      },
+    }),
+  ]
 }
 
 const linkJson = ({ number, previous, hash, fact }: AuditLink): Static<typeof LinkSchema> => ({

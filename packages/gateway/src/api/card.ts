@@ -5,16 +5,15 @@
  * describe the card: `X-Card-Signature` is `verified`, `unverified` or `unsigned`, `Age` is in seconds, and
  * `X-Card-Stale: true` marks an expired card of an agent that could not be reached.
  */
+
 import { createHash } from 'node:crypto'
 import type { EntityView } from '@rollcall/core'
-import type { Result } from '@rollcall/protocol'
-import { type TSchema, Type } from '@sinclair/typebox'
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { GatewayContext } from '../context.ts'
-import { protocolsSpokenBy } from '../discovery/endpoint.ts'
-import { responseSchemas } from '../views/schemas.ts'
-import { entityOfPath } from './names.ts'
-import { idOfPath, sendResult } from './send-result.ts'
+import { type EntityId, ok, type Result } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import { protocolsSpokenBy } from '../cards/protocols.ts'
+import { type Call, jsonAnswer, notModified, type Route, type RouteDocs, route } from '../routing/route.ts'
+import { namedEntityInPath } from './names.ts'
+import { entityInPath } from './request-parts.ts'
 
 const CardSchema = Type.Object({}, { additionalProperties: true, description: 'An A2A agent card.' })
 const DESCRIPTION =
@@ -27,77 +26,84 @@ const CheckSchema = Type.Object({
   message: Type.Optional(Type.String()),
   reason: Type.Optional(Type.String({ description: 'Cause of card_unavailable, such as timeout or status.' })),
 })
-const WELL_KNOWN = '.well-known/agent-card.json'
-const schemaOf = (summary: string) => ({
+const docsOf = (summary: string): RouteDocs => ({
   summary,
   description: DESCRIPTION,
-  tags: ['entities'],
-  response: responseSchemas({ 200: CardSchema }),
+  tag: 'entities',
+  responses: { 200: CardSchema },
 })
 
-interface IdRoute {
-  Params: { readonly id: string }
-}
-interface NameRoute {
-  Params: { readonly handle: string; readonly name: string }
+const sendCardOfId = async (call: Call<{ readonly id: EntityId }>): Promise<Result<unknown>> => {
+  const entity = await call.context.lookup.find(call.params.id, 'local')
+  return entity.ok ? sendCard(call, entity.value) : entity
 }
 
-export const cardRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  const params = Type.Object({ id: Type.String({ description: 'Colons may be percent-encoded.' }) })
-  const summaries = {
-    '/v1/entities/:id/card': 'Get the card of an entity, as its agent serves it',
-    [`/v1/entities/:id/${WELL_KNOWN}`]: 'Get the card of an entity, for clients that are given /v1/entities/{id}/',
-  }
-  for (const [path, summary] of Object.entries(summaries)) {
-    app.get<IdRoute>(path, { schema: { ...schemaOf(summary), params } }, async (request, reply) => {
-      const id = idOfPath(request.params.id)
-      return sendCard(context, request, reply, id.ok ? await context.lookup.find(id.value, 'local') : id)
-    })
-  }
-  checkRoute(app, context, params)
-  const summary = 'Get the card of a named entity, for clients that are given /a2a/{handle}/{name}/'
-  const schema = { ...schemaOf(summary), params: Type.Object({ handle: Type.String(), name: Type.String() }) }
-  app.get<NameRoute>(`/a2a/:handle/:name/${WELL_KNOWN}`, { schema }, async (request, reply) =>
-    sendCard(context, request, reply, entityOfPath(context, request.params)),
-  )
-}
+export const cardRoutes: readonly Route[] = [
+  route({
+    id: 'getCard',
+    endpoint: 'GET /v1/entities/:id/card',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: entityInPath,
+    docs: docsOf('Get the card of an entity, as its agent serves it'),
+    handler: sendCardOfId,
+  }),
+  route({
+    id: 'getAgentCard',
+    endpoint: 'GET /v1/entities/:id/.well-known/agent-card.json',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: entityInPath,
+    docs: docsOf('Get the card of an entity, for clients that are given /v1/entities/{id}/'),
+    handler: sendCardOfId,
+  }),
+  // Lets clients ask whether there is a card without an error status, which browsers report to their console.
+  route({
+    id: 'checkCard',
+    endpoint: 'GET /v1/entities/:id/card/check',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: entityInPath,
+    docs: {
+      summary: 'Check the card of an entity',
+      description: 'Also answers with 200 if there is no valid card. `error` then has the code.',
+      tag: 'entities',
+      responses: { 200: CheckSchema },
+    },
+    handler: async ({ context: { lookup, cards }, request, params }) => {
+      const entity = await lookup.find(params.id, 'local')
+      if (!entity.ok) return entity
+      const found = await cards.get(entity.value, request.callerAddress)
+      // A card that was fetched just now counts.
+      const protocols = protocolsSpokenBy(entity.value, cards)
+      if (!found.ok) return ok({ protocols, error: found.code, message: found.message, reason: found.details?.reason })
+      return ok({ protocols, signature: found.value.signature, stale: found.value.isStale })
+    },
+  }),
+  route({
+    id: 'getAgentCardByName',
+    endpoint: 'GET /a2a/:handle/:name/.well-known/agent-card.json',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: namedEntityInPath,
+    docs: docsOf('Get the card of a named entity, for clients that are given /a2a/{handle}/{name}/'),
+    handler: (call) => sendCard(call, call.params.entity),
+  }),
+]
 
-/** Lets clients ask whether there is a card without an error status, which browsers report to their console. */
-const checkRoute = (app: FastifyInstance, context: GatewayContext, params: TSchema): void => {
-  const schema = {
-    summary: 'Check the card of an entity',
-    description: 'Also answers with 200 if there is no valid card. `error` then has the code.',
-    tags: ['entities'],
-    params,
-    response: responseSchemas({ 200: CheckSchema }),
-  }
-  app.get<IdRoute>('/v1/entities/:id/card/check', { schema }, async (request, reply) => {
-    const id = idOfPath(request.params.id)
-    const entity = id.ok ? await context.lookup.find(id.value, 'local') : id
-    if (!entity.ok) return sendResult(reply, entity, () => undefined)
-    const found = await context.cards.get(entity.value, request.callerAddress)
-    // A card that was fetched just now counts.
-    const protocols = protocolsSpokenBy(entity.value, context.cards)
-    if (!found.ok) return { protocols, error: found.code, message: found.message, reason: found.details?.reason }
-    const { signature, isStale } = found.value
-    return { protocols, signature, stale: isStale }
-  })
-}
+const sendCard = async ({ context, request, reply }: Call, entity: EntityView): Promise<Result<unknown>> => {
+  const found = await context.cards.get(entity, request.callerAddress)
+  if (!found.ok) return found
 
-const sendCard = async (
-  { cards }: GatewayContext,
-  request: FastifyRequest,
-  reply: FastifyReply,
-  entity: Result<EntityView>,
-): Promise<FastifyReply> => {
-  if (!entity.ok) return sendResult(reply, entity, () => undefined)
-  const found = await cards.get(entity.value, request.callerAddress)
-  if (!found.ok) return sendResult(reply, found, () => undefined)
   const { text, signature, ageSeconds, isStale } = found.value
   const etag = `"${createHash('sha256').update(text).digest('base64url')}"`
   reply.header('cache-control', 'max-age=60').header('etag', etag)
   reply.header('age', ageSeconds).header('x-card-signature', signature)
   if (isStale) reply.header('x-card-stale', 'true')
-  if (request.headers['if-none-match']?.includes(etag)) return reply.code(304).send()
-  return reply.type('application/json; charset=utf-8').send(text)
+  if (request.headers['if-none-match']?.includes(etag)) return notModified(reply)
+  return jsonAnswer(reply, text)
 }

@@ -1,13 +1,16 @@
 /**
  * `GET /v1/cluster` lists the nodes of the cluster, `GET /v1/cluster/differences` the entities on which they differ. `GET /v1/info` describes this node and its settings.
  */
+
+import { ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FastifyRequest } from 'fastify'
 import { isLoopbackAddress, isLoopbackHost } from '../address.ts'
 import type { GatewayContext } from '../context.ts'
+import { type Route, route } from '../routing/route.ts'
 import { registryId } from '../views/entity-view.ts'
 import { clusterJson, comparisonJson, registeredOn } from '../views/node-view.ts'
-import { ClusterNodeSchema, ComparisonSchema, responseSchemas } from '../views/schemas.ts'
+import { AnyObject, ClusterNodeSchema, ComparisonSchema } from '../views/schemas.ts'
 
 const ClusterSchema = Type.Object({
   converged: Type.Boolean({ description: 'True if the reachable nodes agree. Also true on each side of a split.' }),
@@ -28,57 +31,69 @@ const ClusterSchema = Type.Object({
   node_id: Type.String(),
   nodes: Type.Array(ClusterNodeSchema),
 })
-const Anything = Type.Object({}, { additionalProperties: true })
-const describe = (summary: string, schema = Anything) => ({
-  schema: { summary, tags: ['node'], response: responseSchemas({ 200: schema }) },
-})
-
-export const clusterRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  const { registry, info } = context
-
-  app.get(
-    '/v1/cluster',
-    describe('List all nodes and report whether their data has converged', ClusterSchema),
-    async () => clusterJson(registry.cluster),
-  )
-
-  app.get(
-    '/v1/cluster/differences',
-    {
-      schema: {
-        summary: 'List entities on which the nodes differ',
-        description:
-          'Compares this node with up to 16 connected ones: the records of all entities and developers, and the status of the 50 entities whose status changed last. Lists at most 50 different records. Changes that reach the other nodes within a second are no differences.',
-        tags: ['node'],
-        response: responseSchemas({ 200: ComparisonSchema }),
-      },
+export const clusterRoutes: readonly Route[] = [
+  route({
+    id: 'getCluster',
+    endpoint: 'GET /v1/cluster',
+    access: 'everyone',
+    cost: 'read',
+    served: 'local',
+    docs: {
+      summary: 'List all nodes and report whether their data has converged',
+      tag: 'node',
+      responses: { 200: ClusterSchema },
     },
-    async () => comparisonJson(await registry.cluster.compare()),
-  )
+    handler: ({ context }) => ok(clusterJson(context.registry.cluster)),
+  }),
+  route({
+    id: 'listDifferences',
+    endpoint: 'GET /v1/cluster/differences',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    docs: {
+      summary: 'List entities on which the nodes differ',
+      description:
+        'Compares this node with up to 16 connected ones: the records of all entities and developers, and the status of the 50 entities whose status changed last. Lists at most 50 different records. Changes that reach the other nodes within a second are no differences.',
+      tag: 'node',
+      responses: { 200: ComparisonSchema },
+    },
+    handler: async ({ context }) => ok(comparisonJson(await context.registry.cluster.compare())),
+  }),
+  route({
+    id: 'getInfo',
+    endpoint: 'GET /v1/info',
+    access: 'everyone',
+    cost: 'read',
+    served: 'local',
+    docs: { summary: 'Describe this node', tag: 'node', responses: { 200: AnyObject } },
+    handler: ({ context, request }) => ok(infoJson(context, request)),
+  }),
+]
 
-  app.get('/v1/info', describe('Describe this node'), async (request) => {
-    const onboarding = onboardingOf(context, request)
-    const node = registry.cluster.self()
-    return {
-      registry_id: registryId(registry.cluster.nodeId),
-      node_id: registry.cluster.nodeId,
-      name: info.name,
-      version: info.version,
-      url: info.url,
-      mode: node.mode,
-      developer_onboarding: onboarding,
-      onboarding_mode: onboarding.mode,
-      entity_count: registeredOn(node),
-      peer_count: registry.cluster.view().nodes.length - 1,
-      zynd_signatures: context.settings.zyndSignatures,
-      mcp: context.settings.hasMcp,
-      heartbeat: {
-        interval_seconds: context.settings.intervalSeconds,
-        inactive_threshold_seconds: context.settings.inactiveThresholdSeconds,
-        max_clock_skew_seconds: context.settings.maxClockSkewSeconds,
-      },
-    }
-  })
+const infoJson = (context: GatewayContext, request: FastifyRequest): object => {
+  const { registry, info } = context
+  const onboarding = onboardingOf(context, request)
+  const node = registry.cluster.self()
+  return {
+    registry_id: registryId(registry.cluster.nodeId),
+    node_id: registry.cluster.nodeId,
+    name: info.name,
+    version: info.version,
+    url: info.url,
+    mode: node.mode,
+    developer_onboarding: onboarding,
+    onboarding_mode: onboarding.mode,
+    entity_count: registeredOn(node),
+    peer_count: registry.cluster.view().nodes.length - 1,
+    zynd_signatures: context.settings.zyndSignatures,
+    mcp: context.settings.hasMcp,
+    heartbeat: {
+      interval_seconds: context.settings.intervalSeconds,
+      inactive_threshold_seconds: context.settings.inactiveThresholdSeconds,
+      max_clock_skew_seconds: context.settings.maxClockSkewSeconds,
+    },
+  }
 }
 
 /**

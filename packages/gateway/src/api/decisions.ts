@@ -1,67 +1,68 @@
-/** Applies operator decisions about nodes, entities and developers (C3), and lists the bans. */
-import { fail, fromBase64, parseJsonObject } from '@rollcall/protocol'
+import { fail, fromBase64, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { FastifyInstance } from 'fastify'
-import type { GatewayContext } from '../context.ts'
-import { bodyText } from '../http/body.ts'
-import { sendFailure } from '../http/errors.ts'
+import type { Field } from '../routing/fields.ts'
+import { inBody } from '../routing/input.ts'
+import { mapResult, type Route, route } from '../routing/route.ts'
 import { isoTime } from '../views/entity-view.ts'
-import { responseSchemas } from '../views/schemas.ts'
-import { sendResult } from './send-result.ts'
 
 const BANS_MAX = 1_000
 
-export const decisionsRoutes = (app: FastifyInstance, { registry }: GatewayContext): void => {
-  app.get(
-    '/v1/cluster/bans',
-    {
-      schema: {
-        summary: 'List banned nodes, entities and developers, newest first',
-        description: `Returns at most ${BANS_MAX} bans.`,
-        tags: ['node'],
-        response: responseSchemas({
-          200: Type.Object({
-            bans: Type.Array(Type.Object({ id: Type.String(), banned_at: Type.String({ format: 'date-time' }) })),
-            total: Type.Integer(),
-          }),
-        }),
-      },
+const BansSchema = Type.Object({
+  bans: Type.Array(Type.Object({ id: Type.String(), banned_at: Type.String({ format: 'date-time' }) })),
+  total: Type.Integer(),
+})
+
+const DecidedSchema = Type.Object({ kind: Type.String(), subjects: Type.Integer(), decision_id: Type.String() })
+
+const DECISION: Field<Uint8Array> = {
+  schema: Type.String({ description: 'Base64.' }),
+  read: (text) => {
+    const decision = typeof text === 'string' ? fromBase64(text) : undefined
+    return decision === undefined ? fail('malformed', 'invalid body: expected {"decision": base64}') : ok(decision)
+  },
+}
+
+export const decisionsRoutes: readonly Route[] = [
+  route({
+    id: 'listBans',
+    endpoint: 'GET /v1/cluster/bans',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    docs: {
+      summary: 'List banned nodes, entities and developers, newest first',
+      description: `Returns at most ${BANS_MAX} bans.`,
+      tag: 'node',
+      responses: { 200: BansSchema },
     },
-    async () => {
-      const bans = registry.cluster.bans()
+    handler: ({ context }) => {
+      const bans = context.registry.cluster.bans()
       const newest = bans.slice(0, BANS_MAX)
-      return {
+      return ok({
         bans: newest.map(({ subject, bannedAtMs }) => ({ id: subject, banned_at: isoTime(bannedAtMs) })),
         total: bans.length,
-      }
+      })
     },
-  )
-
-  app.post(
-    '/v1/cluster/decisions',
-    {
-      schema: {
-        summary: 'Remove or ban nodes, entities or developers',
-        description:
-          'The cluster key signs the decision, so no token is required. `rollcall cluster remove`, `rollcall ban` and `rollcall unban` create one. Gossip carries it to every node.',
-        tags: ['node'],
-        body: Type.Object({ decision: Type.String({ description: 'Base64.' }) }),
-        response: responseSchemas({
-          200: Type.Object({ kind: Type.String(), subjects: Type.Integer(), decision_id: Type.String() }),
-        }),
-      },
+  }),
+  route({
+    id: 'submitDecision',
+    endpoint: 'POST /v1/cluster/decisions',
+    access: 'signed_body',
+    cost: 'read',
+    served: 'forwarded',
+    body: inBody({ decision: DECISION }, 'empty'),
+    docs: {
+      summary: 'Remove or ban nodes, entities or developers',
+      description:
+        'The cluster key signs the decision, so no token is required. `rollcall cluster remove`, `rollcall ban` and `rollcall unban` create one. Gossip carries it to every node.',
+      tag: 'node',
+      responses: { 200: DecidedSchema },
     },
-    async (request, reply) => {
-      const text = parseJsonObject(bodyText(request))?.decision
-      const decision = typeof text === 'string' ? fromBase64(text) : undefined
-      if (decision === undefined)
-        return sendFailure(reply, fail('malformed', 'invalid body: expected {"decision": base64}'))
-      const applied = await registry.cluster.decide(decision)
-      return sendResult(reply, applied, ({ kind, subjects, id }) => ({
+    handler: async ({ context, body }) =>
+      mapResult(await context.registry.cluster.decide(body.decision), ({ kind, subjects, id }) => ({
         kind,
         subjects: subjects.length,
         decision_id: id,
-      }))
-    },
-  )
-}
+      })),
+  }),
+]

@@ -1,7 +1,3 @@
-/**
- * Parses signed operations of developers from HTTP requests. A native body has the form `{payload, signature}`. Zynd's
- * forms have the signature in the body (zynd-wire S4, S6, S9) or in the Authorization header (S7, S8, S10, S11).
- */
 import {
   copyOf,
   type DeveloperId,
@@ -22,7 +18,9 @@ import {
 import type { FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
-import { zyndSignaturesDisabled } from './authorization.ts'
+import { signedRequestSchema } from '../pages/signed-requests.ts'
+import type { Input } from '../routing/input.ts'
+import { zyndSignaturesDisabled } from './entity-operations.ts'
 
 /** Signed operation with its parsed content. */
 export interface ParsedOperation {
@@ -31,7 +29,12 @@ export interface ParsedOperation {
 }
 
 /** Parses an operation whose Zynd form has the signature in the body. */
-export const operationInBody = (
+export const signedInBody = (kind: OperationKind): Input<ParsedOperation> => ({
+  schema: () => signedRequestSchema(kind),
+  read: (request, context) => operationInBody(context, request, kind),
+})
+
+const operationInBody = (
   context: GatewayContext,
   request: FastifyRequest,
   kind: OperationKind,
@@ -51,10 +54,21 @@ export const operationInBody = (
 }
 
 /**
- * Parses an operation whose Zynd form has the signature in the Authorization header. `text` is the signed text of that
- * form.
+ * Parses an operation whose Zynd form has the signature in the Authorization header. `textOf` returns the signed text of
+ * that form.
  */
-export const operationInHeader = (
+export const signedInHeader = (
+  kind: OperationKind,
+  textOf: (request: FastifyRequest, context: GatewayContext) => Result<string>,
+): Input<ParsedOperation> => ({
+  schema: () => signedRequestSchema(kind),
+  read: (request, context) => {
+    const text = textOf(request, context)
+    return text.ok ? operationInHeader(context, request, { kind, text: text.value }) : text
+  },
+})
+
+const operationInHeader = (
   context: GatewayContext,
   request: FastifyRequest,
   zynd: { readonly kind: OperationKind; readonly text: string },

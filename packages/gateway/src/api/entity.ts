@@ -1,26 +1,20 @@
 /** `GET`, `PUT` and `DELETE /v1/entities/{id}`: reads, updates and deregisters one entity. */
+
 import type { EntityView } from '@rollcall/core'
-import type { EntityId, Operation, Result } from '@rollcall/protocol'
+import { type EntityId, type Operation, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
-import { bodyText } from '../http/body.ts'
 import { payForEntity } from '../request-cost.ts'
+import type { Field } from '../routing/fields.ts'
+import { inQuery } from '../routing/input.ts'
+import { type Call, mapResult, type Route, route } from '../routing/route.ts'
 import { stampOf, stampSchema } from '../views/deprecated.ts'
 import { entityJson, isoTime } from '../views/entity-view.ts'
-import { type EntityJson, EntityRef, responseSchemas } from '../views/schemas.ts'
-import { operationsOfCall, tryOperations } from './authorization.ts'
-import { withKeyLimit } from './entities.ts'
-import { idOfPath, requestContext, sendResult } from './send-result.ts'
+import { type EntityJson, EntityRef } from '../views/schemas.ts'
+import { entityOperations, tryOperations } from './entity-operations.ts'
+import { entityInPath, requestContext } from './request-parts.ts'
+import { withKeyLimit } from './write-limits.ts'
 
-interface EntityRoute {
-  Params: { readonly id: string }
-  Querystring: { readonly consistency?: string }
-}
-
-type Show = (view: EntityView) => EntityJson
-
-const params = Type.Object({ id: Type.String({ description: 'Colons may be percent-encoded.' }) })
 const signedBody = 'Body: a native signed request {payload, signature}; or Authorization: Bearer with'
 const DeregisteredSchema = Type.Object({
   entity_id: Type.String(),
@@ -29,108 +23,91 @@ const DeregisteredSchema = Type.Object({
   stamp: stampSchema('deregistered_at'),
 })
 
-export const entityRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  const { inactiveThresholdSeconds: ttlSeconds } = context.settings
-  const show = (view: EntityView): EntityJson =>
-    entityJson(view, { ttlSeconds, nodeId: context.registry.cluster.nodeId })
-  showRoute(app, context, show)
-  updateRoute(app, context, show)
-  deregisterRoute(app, context)
+const CONSISTENCY: Field<'local' | 'fresh'> = {
+  schema: Type.Optional(Type.String({ enum: ['local', 'fresh'] })),
+  read: (value) => ok(value === 'local' ? 'local' : 'fresh'),
 }
 
-const showRoute = (app: FastifyInstance, context: GatewayContext, show: Show): void => {
-  app.get<EntityRoute>(
-    '/v1/entities/:id',
-    {
-      schema: {
-        summary: 'Get an entity',
-        description:
-          'Requests the latest heartbeat from the home node. ?consistency=local reads the state of this node only.',
-        tags: ['entities'],
-        params,
-        querystring: Type.Object({ consistency: Type.Optional(Type.String({ enum: ['local', 'fresh'] })) }),
-        response: responseSchemas({ 200: EntityRef }),
-      },
-    },
-    async (request, reply) => {
-      const id = idOfPath(request.params.id)
-      if (!id.ok) return sendResult(reply, id, () => undefined)
-      const isLocal = request.query.consistency === 'local'
-      const found = isLocal
-        ? await context.registry.entities.get(id.value, 'local')
-        : await context.lookup.find(id.value, 'fresh')
-      return sendResult(reply, found, show)
-    },
-  )
-}
+export const shownEntity = ({ settings, registry }: GatewayContext, view: EntityView): EntityJson =>
+  entityJson(view, { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId })
 
-const updateRoute = (app: FastifyInstance, context: GatewayContext, show: Show): void => {
-  app.put<EntityRoute>(
-    '/v1/entities/:id',
-    {
-      schema: {
-        summary: 'Update an entity',
-        description: `${signedBody} a signature over the raw body, by the entity or its developer.`,
-        tags: ['entities'],
-        params,
-        body: Type.Object({}, { additionalProperties: true }),
-        response: responseSchemas({ 200: EntityRef }),
-      },
+export const entityRoutes: readonly Route[] = [
+  route({
+    id: 'getEntity',
+    endpoint: 'GET /v1/entities/:id',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: entityInPath,
+    query: inQuery({ consistency: CONSISTENCY }),
+    docs: {
+      summary: 'Get an entity',
+      description:
+        'Requests the latest heartbeat from the home node. ?consistency=local reads the state of this node only.',
+      tag: 'entities',
+      responses: { 200: EntityRef },
     },
-    async (request, reply) =>
-      sendResult(
-        reply,
-        await signedCall(context, request, 'update', (id, operation) =>
-          context.registry.entities.update(id, operation, requestContext(request)),
-        ),
-        show,
-      ),
-  )
-}
-
-const deregisterRoute = (app: FastifyInstance, context: GatewayContext): void => {
-  app.delete<EntityRoute>(
-    '/v1/entities/:id',
-    {
-      schema: {
-        summary: 'Deregister an entity',
-        description: `${signedBody} a signature over the entity id, by the entity or its developer.`,
-        tags: ['entities'],
-        params,
-        response: responseSchemas({ 200: DeregisteredSchema }),
-      },
+    handler: async ({ context, params: { id }, query: { consistency } }) => {
+      const found =
+        consistency === 'local' ? context.registry.entities.get(id, 'local') : context.lookup.find(id, 'fresh')
+      return mapResult(await found, (view) => shownEntity(context, view))
     },
-    async (request, reply) =>
-      sendResult(
-        reply,
-        await signedCall(context, request, 'deregister', (id, operation) =>
-          context.registry.entities.deregister(id, operation, requestContext(request)),
-        ),
-        ({ id, deregisteredAtMs }) => ({
-          entity_id: id,
-          message: 'deregistered',
-          deregistered_at: isoTime(deregisteredAtMs),
-          stamp: stampOf(deregisteredAtMs),
-        }),
-      ),
-  )
-}
+  }),
+  route({
+    id: 'updateEntity',
+    endpoint: 'PUT /v1/entities/:id',
+    access: 'signed',
+    cost: 'write',
+    served: 'forwarded',
+    params: entityInPath,
+    body: entityOperations('update'),
+    docs: {
+      summary: 'Update an entity',
+      description: `${signedBody} a signature over the raw body, by the entity or its developer.`,
+      tag: 'entities',
+      responses: { 200: EntityRef },
+    },
+    handler: async (call) => {
+      const { context, request, params } = call
+      const written = await write(call, (operation) =>
+        context.registry.entities.update(params.id, operation, requestContext(request)),
+      )
+      return mapResult(written, (view) => shownEntity(context, view))
+    },
+  }),
+  route({
+    id: 'deregisterEntity',
+    endpoint: 'DELETE /v1/entities/:id',
+    access: 'signed',
+    cost: 'write',
+    served: 'forwarded',
+    params: entityInPath,
+    body: entityOperations('deregister'),
+    docs: {
+      summary: 'Deregister an entity',
+      description: `${signedBody} a signature over the entity id, by the entity or its developer.`,
+      tag: 'entities',
+      responses: { 200: DeregisteredSchema },
+    },
+    handler: async (call) => {
+      const { context, request, params } = call
+      const ended = await write(call, (operation) =>
+        context.registry.entities.deregister(params.id, operation, requestContext(request)),
+      )
+      return mapResult(ended, ({ id, deregisteredAtMs }) => ({
+        entity_id: id,
+        message: 'deregistered',
+        deregistered_at: isoTime(deregisteredAtMs),
+        stamp: stampOf(deregisteredAtMs),
+      }))
+    },
+  }),
+]
 
-const signedCall = async <T>(
-  context: GatewayContext,
-  request: FastifyRequest<EntityRoute>,
-  kind: 'update' | 'deregister',
-  call: (id: EntityId, operation: Operation) => Promise<Result<T>>,
+const write = async <T>(
+  { context, request, params: { id }, body }: Call<{ readonly id: EntityId }, undefined, readonly Operation[]>,
+  attempt: (operation: Operation) => Promise<Result<T>>,
 ): Promise<Result<T>> => {
-  const id = idOfPath(request.params.id)
-  if (!id.ok) return id
-  const { zyndSignatures } = context.settings
-  const { authorization } = request.headers
-  const operations = operationsOfCall({ kind, body: bodyText(request), authorization, zyndSignatures })
-  if (!operations.ok) return operations
-  const paid = await payForEntity(context, request.callerAddress, id.value)
-  if (!paid.ok) return paid
-  return withKeyLimit(context, id.value, () =>
-    tryOperations(operations.value, (operation) => call(id.value, operation)),
-  )
+  const paid = await payForEntity(context, request.callerAddress, id)
+  return paid.ok ? withKeyLimit(context, id, () => tryOperations(body, attempt)) : paid
 }

@@ -5,35 +5,22 @@
 import type { DeveloperView } from '@rollcall/core'
 import { fail, handleProblem, LIMITS, ok, parseJsonObject, type Result, releaseText, utf8 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
+import { field } from '../routing/fields.ts'
+import { converted, inPath, inQuery } from '../routing/input.ts'
+import { readyOr503 } from '../routing/readiness.ts'
+import { type Call, mapResult, type Route, route } from '../routing/route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { BindingRef, HandleAnswerSchema, HandleAvailableSchema, HandleSchema } from '../views/naming-schemas.ts'
 import { bindingJson, handleJson } from '../views/naming-view.ts'
-import { responseSchemas } from '../views/schemas.ts'
-import { developerOfBody, operationInBody, operationInHeader, signatureInHeader } from './developer-operations.ts'
-import { withKeyLimit } from './entities.ts'
-import { parsePage, textField } from './parse-search.ts'
-import { queryFields, readyOr503 } from './query.ts'
-import { requestContext, sendResult } from './send-result.ts'
+import { AnyObject } from '../views/schemas.ts'
+import { developerOfBody, signatureInHeader, signedInBody, signedInHeader } from './developer-operations.ts'
+import { PAGE_OFFSET, pageLimit, requestContext } from './request-parts.ts'
+import { withKeyLimit } from './write-limits.ts'
 
-interface HandleRoute {
-  Params: { readonly handle: string }
-  Querystring: Record<string, string | string[]>
-}
-
-const params = Type.Object({ handle: Type.String() })
-const anyBody = Type.Object({}, { additionalProperties: true })
-const tags = ['developers']
-
-export const handlesRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  claimRoute(app, context)
-  showRoutes(app, context)
-  releaseRoute(app, context)
-  verifyRoute(app, context)
-  namesRoutes(app, context)
-}
+const params = inPath({ handle: field.segment() })
+const tag = 'developers'
 
 /** Returns the developer that holds a handle. */
 export const holderOf = (context: GatewayContext, handle: string): Result<DeveloperView> => {
@@ -43,148 +30,143 @@ export const holderOf = (context: GatewayContext, handle: string): Result<Develo
   return holder === undefined ? fail('not_found', `handle ${handle.slice(0, 80)} is not claimed`) : ok(holder)
 }
 
-const claimRoute = (app: FastifyInstance, context: GatewayContext): void => {
-  app.post(
-    '/v1/handles',
-    {
-      config: { limit: 'write' },
-      schema: {
-        summary: 'Claim a handle',
-        description:
-          'Body: a native signed request with developer_id and handle, or {handle, developer_id, public_key, signature} as Zynd signs it. A developer has one handle. If two developers claim the same handle, every node assigns it to the older claim.',
-        tags,
-        body: anyBody,
-        response: responseSchemas({ 201: HandleAnswerSchema }),
-      },
-    },
-    async (request, reply) => {
-      const read = operationInBody(context, request, 'claim_handle')
-      if (!read.ok) return sendResult(reply, read, () => undefined)
-      const id = developerOfBody(read.value.body)
-      if (!id.ok) return sendResult(reply, id, () => undefined)
-      const written = await withKeyLimit(context, id.value, () =>
-        context.registry.developers.apply(id.value, read.value.operation, requestContext(request)),
-      )
-      return sendResult(
-        reply,
-        written,
-        (view) => ({ handle: view.handle, developer_id: view.id, message: 'claimed' }),
-        201,
-      )
-    },
-  )
-}
+const namesRoute = (id: string, what: 'entities' | 'agents'): Route =>
+  route({
+    id,
+    endpoint: `GET /v1/handles/:handle/${what}`,
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params,
+    query: inQuery({
+      limit: pageLimit(LIST_LIMIT_MAX, LIST_LIMIT_MAX),
+      offset: PAGE_OFFSET,
+      after: field.text(LIMITS.nameCharsMax, { description: 'Last name of the previous page.' }),
+    }),
+    docs: { summary: 'List the names under a handle', tag, responses: { 200: Type.Array(BindingRef) } },
+    handler: ({ context, params: { handle }, query }) =>
+      mapResult(holderOf(context, handle), (holder) => context.registry.names.under(holder.id, query).map(bindingJson)),
+  })
 
-const showRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  app.get<HandleRoute>(
-    '/v1/handles/:handle',
-    {
-      schema: {
-        summary: 'Get the developer that holds a handle',
-        tags,
-        params,
-        response: responseSchemas({ 200: HandleSchema }),
-      },
+export const handlesRoutes: readonly Route[] = [
+  route({
+    id: 'claimHandle',
+    endpoint: 'POST /v1/handles',
+    access: 'signed_body',
+    cost: 'write',
+    served: 'forwarded',
+    body: converted(signedInBody('claim_handle'), ({ operation, body }) =>
+      mapResult(developerOfBody(body), (id) => ({ id, operation })),
+    ),
+    docs: {
+      summary: 'Claim a handle',
+      description:
+        'Body: a native signed request with developer_id and handle, or {handle, developer_id, public_key, signature} as Zynd signs it. A developer has one handle. If two developers claim the same handle, every node assigns it to the older claim.',
+      tag,
+      responses: { 201: HandleAnswerSchema },
     },
-    async (request, reply) => {
-      const { handle } = request.params
-      return sendResult(reply, holderOf(context, handle), (holder) => handleJson(handle, holder))
+    handler: async ({ context, request, body: { id, operation } }) => {
+      const written = await withKeyLimit(context, id, () =>
+        context.registry.developers.apply(id, operation, requestContext(request)),
+      )
+      return mapResult(written, (view) => ({ handle: view.handle, developer_id: view.id, message: 'claimed' }))
     },
-  )
-  app.get<HandleRoute>(
-    '/v1/handles/:handle/available',
-    {
-      schema: {
-        summary: 'Check if a handle can be claimed',
-        tags,
-        params,
-        response: responseSchemas({ 200: HandleAvailableSchema }),
-      },
-    },
-    async (request, reply) => {
-      const { handle } = request.params
-      const ready = readyOr503(context)
-      if (!ready.ok) return sendResult(reply, ready, () => undefined)
+  }),
+  route({
+    id: 'getHandle',
+    endpoint: 'GET /v1/handles/:handle',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params,
+    docs: { summary: 'Get the developer that holds a handle', tag, responses: { 200: HandleSchema } },
+    handler: ({ context, params: { handle } }) =>
+      mapResult(holderOf(context, handle), (holder) => handleJson(handle, holder)),
+  }),
+  route({
+    id: 'checkHandle',
+    endpoint: 'GET /v1/handles/:handle/available',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    needsReady: true,
+    params,
+    docs: { summary: 'Check if a handle can be claimed', tag, responses: { 200: HandleAvailableSchema } },
+    handler: ({ context, params: { handle } }) => {
       const reason = handleProblem(handle) ?? heldReason(context.registry.names.holderOf(handle))
-      return { handle, available: reason === undefined, ...(reason === undefined ? {} : { reason }) }
+      return ok({ handle, available: reason === undefined, ...(reason === undefined ? {} : { reason }) })
     },
-  )
-}
-
-const heldReason = (holder: DeveloperView | undefined): string | undefined =>
-  holder === undefined ? undefined : `held by ${holder.id}`
-
-const releaseRoute = (app: FastifyInstance, context: GatewayContext): void => {
-  app.delete<HandleRoute>(
-    '/v1/handles/:handle',
-    {
-      schema: {
-        summary: 'Release a handle',
-        description:
-          'Body: a native signed request with developer_id and handle, or Authorization: Bearer with a signature over "release:" and the handle. The next claim then holds it.',
-        tags,
-        params,
-        response: responseSchemas({ 200: HandleAnswerSchema }),
-      },
+  }),
+  route({
+    id: 'releaseHandle',
+    endpoint: 'DELETE /v1/handles/:handle',
+    access: 'signed',
+    cost: 'write',
+    served: 'forwarded',
+    params,
+    body: signedInHeader('release_handle', (request, context) =>
+      mapResult(params.read(request, context), ({ handle }) => releaseText(handle)),
+    ),
+    docs: {
+      summary: 'Release a handle',
+      description:
+        'Body: a native signed request with developer_id and handle, or Authorization: Bearer with a signature over "release:" and the handle. The next claim then holds it.',
+      tag,
+      responses: { 200: HandleAnswerSchema },
     },
-    async (request, reply) => {
-      const { handle } = request.params
-      const read = operationInHeader(context, request, { kind: 'release_handle', text: releaseText(handle) })
-      if (!read.ok) return sendResult(reply, read, () => undefined)
-      const { operation, body } = read.value
+    handler: async ({ context, request, params: { handle }, body: { operation, body } }) => {
       if (body.handle !== handle)
-        return sendResult(
-          reply,
-          fail('validation_failed', 'the handle in the body differs from the handle in the path'),
-          () => undefined,
-        )
+        return fail('validation_failed', 'the handle in the body differs from the handle in the path')
       // A developer that lost the handle to an older claim can release its own claim too. Only the native form names
       // the developer.
-      const id = operation.form === 'native' ? developerOfBody(body) : idOf(holderOf(context, handle))
-      if (!id.ok) return sendResult(reply, id, () => undefined)
+      const id =
+        operation.form === 'native' ? developerOfBody(body) : mapResult(holderOf(context, handle), ({ id }) => id)
+      if (!id.ok) return id
       const written = await withKeyLimit(context, id.value, () =>
         context.registry.developers.apply(id.value, operation, requestContext(request)),
       )
-      return sendResult(reply, written, () => ({ handle, developer_id: id.value, message: 'released' }))
+      return mapResult(written, () => ({ handle, developer_id: id.value, message: 'released' }))
     },
-  )
-}
-
-const idOf = (view: Result<DeveloperView>) => (view.ok ? ok(view.value.id) : view)
-
-const verifyRoute = (app: FastifyInstance, context: GatewayContext): void => {
-  app.post<HandleRoute>(
-    '/v1/handles/:handle/verify',
-    {
-      config: { limit: 'write' },
-      schema: {
-        summary: 'Verify a handle by external evidence',
-        description:
-          'Body: {method, proof}, with the signature of the holder over its raw bytes in Authorization: Bearer. No verification method is supported yet, because nodes could disagree on the result. The response is validation_failed.',
-        tags,
-        params,
-        body: anyBody,
-        response: responseSchemas({}),
-      },
+  }),
+  route({
+    id: 'verifyHandle',
+    endpoint: 'POST /v1/handles/:handle/verify',
+    access: 'zynd_signed',
+    cost: 'write',
+    served: 'forwarded',
+    params: converted(params, ({ handle }, context) => holderOf(context, handle)),
+    body: { schema: () => AnyObject, read: (request, context) => signatureInHeader(context, request) },
+    docs: {
+      summary: 'Verify a handle by external evidence',
+      description:
+        'Body: {method, proof}, with the signature of the holder over its raw bytes in Authorization: Bearer. No verification method is supported yet, because nodes could disagree on the result. The response is validation_failed.',
+      tag,
+      responses: {},
     },
-    async (request, reply) => sendResult(reply, await verify(context, request), () => undefined),
-  )
-}
+    handler: (call) => verify(call),
+  }),
+  namesRoute('listNamesOfHandle', 'entities'),
+  namesRoute('listAgentNamesOfHandle', 'agents'),
+]
+
+const heldReason = (holder: DeveloperView | undefined): string | undefined =>
+  holder === undefined ? undefined : `held by ${holder.id}`
 
 /**
  * Authenticates the request, then rejects every method. A DNS or GitHub lookup by one node proves nothing to the others
  * (I3).
  */
-const verify = async (context: GatewayContext, request: FastifyRequest<HandleRoute>): Promise<Result<never>> => {
-  const holder = holderOf(context, request.params.handle)
-  if (!holder.ok) return holder
-  const signature = signatureInHeader(context, request)
-  if (!signature.ok) return signature
+const verify = async ({
+  context,
+  request,
+  params: holder,
+  body: signature,
+}: Call<DeveloperView, undefined, Uint8Array>): Promise<Result<never>> => {
   const body = bodyText(request)
-  const signed = await context.registry.developers.isSignedBy(holder.value.id, utf8(body), signature.value)
+  const signed = await context.registry.developers.isSignedBy(holder.id, utf8(body), signature)
   if (!signed.ok) return signed
   if (!signed.value)
-    return fail('signature_invalid', `invalid signature: expected one by ${holder.value.id}, which holds the handle`)
+    return fail('signature_invalid', `invalid signature: expected one by ${holder.id}, which holds the handle`)
   const method = parseJsonObject(body)?.method
   const known = method === 'dns' || method === 'github'
   return fail(
@@ -194,35 +176,4 @@ const verify = async (context: GatewayContext, request: FastifyRequest<HandleRou
       : 'invalid method: expected "dns" or "github"',
     { field: 'method' },
   )
-}
-
-const namesRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  for (const what of ['entities', 'agents']) {
-    app.get<HandleRoute>(
-      `/v1/handles/:handle/${what}`,
-      {
-        schema: {
-          summary: 'List the names under a handle',
-          tags,
-          params,
-          querystring: Type.Object({
-            after: Type.Optional(Type.String({ description: 'Last name of the previous page.' })),
-            limit: Type.Optional(Type.Integer({ maximum: LIST_LIMIT_MAX })),
-            offset: Type.Optional(Type.Integer()),
-          }),
-          response: responseSchemas({ 200: Type.Array(BindingRef) }),
-        },
-      },
-      async (request, reply) => {
-        const fields = queryFields(request.query)
-        const page = parsePage(fields, { defaultLimit: LIST_LIMIT_MAX, maxLimit: LIST_LIMIT_MAX })
-        if (!page.ok) return sendResult(reply, page, () => undefined)
-        const after = textField(fields, ['after'], LIMITS.nameCharsMax)
-        if (!after.ok) return sendResult(reply, after, () => undefined)
-        return sendResult(reply, holderOf(context, request.params.handle), (holder) =>
-          context.registry.names.under(holder.id, { ...page.value, after: after.value }).map(bindingJson),
-        )
-      },
-    )
-  }
 }

@@ -2,80 +2,77 @@
  * Probes: `GET /health` reports that the process runs, `GET /ready` that it serves requests. `GET /metrics` exports
  * metrics.
  */
-import { fail } from '@rollcall/protocol'
+
+import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { FastifyInstance } from 'fastify'
-import type { GatewayContext } from '../context.ts'
-import { sendFailure } from '../http/errors.ts'
-import { responseSchemas } from '../views/schemas.ts'
-import { readersOnly } from './authorization.ts'
+import type { GatewayInit } from '../init.ts'
+import { readyOr503 } from '../routing/readiness.ts'
+import { mapResult, type Route, route } from '../routing/route.ts'
 
-const config = { limit: 'none' } as const
+const HealthSchema = Type.Object({
+  status: Type.Literal('ok'),
+  not_ready: Type.Optional(Type.String()),
+  full: Type.Optional(Type.Literal(true)),
+})
 
-export const healthRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  app.get(
-    '/health',
-    {
-      config,
-      schema: {
-        summary:
-          'Liveness probe. not_ready holds the reason if the node is not ready; full is true if it rejects registrations',
-        tags: ['node'],
-        response: {
-          200: Type.Object({
-            status: Type.Literal('ok'),
-            not_ready: Type.Optional(Type.String()),
-            full: Type.Optional(Type.Literal(true)),
-          }),
-        },
-      },
+export const healthRoutes = ({ metricsText }: GatewayInit): readonly Route[] => [
+  route({
+    id: 'getHealth',
+    endpoint: 'GET /health',
+    access: 'everyone',
+    cost: 'probe',
+    served: 'local',
+    docs: {
+      summary:
+        'Liveness probe. not_ready holds the reason if the node is not ready; full is true if it rejects registrations',
+      tag: 'node',
+      responses: { 200: HealthSchema },
     },
-    async () => {
-      const readiness = context.registry.cluster.readiness()
-      return {
+    handler: ({ context }) => {
+      const { cluster } = context.registry
+      const readiness = cluster.readiness()
+      return ok({
         status: 'ok',
         ...(readiness.ready ? {} : { not_ready: readiness.reason }),
-        ...(context.registry.cluster.self().full ? { full: true as const } : {}),
-      }
+        ...(cluster.self().full ? { full: true } : {}),
+      })
     },
-  )
-
-  app.get(
-    '/ready',
-    {
-      config,
-      schema: {
-        summary: 'Readiness probe: state loaded, mesh joined and synced',
-        tags: ['node'],
-        response: responseSchemas({ 200: Type.Object({ ready: Type.Literal(true) }) }),
-      },
+  }),
+  route({
+    id: 'getReadiness',
+    endpoint: 'GET /ready',
+    access: 'everyone',
+    cost: 'probe',
+    served: 'local',
+    docs: {
+      summary: 'Readiness probe: state loaded, mesh joined and synced',
+      tag: 'node',
+      responses: { 200: Type.Object({ ready: Type.Literal(true) }) },
     },
-    async (_request, reply) => {
-      if (context.isStopping()) return sendFailure(reply, fail('node_not_ready', 'the node is stopping'))
-      const readiness = context.registry.cluster.readiness()
-      return readiness.ready ? { ready: true } : sendFailure(reply, fail('node_not_ready', readiness.reason))
+    handler: ({ context }) => {
+      if (context.isStopping()) return fail('node_not_ready', 'the node is stopping')
+      return mapResult(readyOr503(context, 'everything'), () => ({ ready: true }))
     },
-  )
-
-  app.get(
-    '/metrics',
-    {
-      config: { limit: 'none', hasCors: false },
-      schema: {
-        summary: 'Prometheus metrics',
-        description: 'Requires a token of the scope read or admin in Authorization: Bearer.',
-        tags: ['node'],
-        produces: ['text/plain'],
-        response: responseSchemas({ 200: Type.String() }),
-      },
+  }),
+  route({
+    id: 'getMetrics',
+    endpoint: 'GET /metrics',
+    access: 'token',
+    cost: 'probe',
+    served: 'local',
+    hasCors: false,
+    disabled: metricsText === undefined ? 'metrics are not enabled on this node' : undefined,
+    docs: {
+      summary: 'Prometheus metrics',
+      description: 'Requires a token of the scope read or admin in Authorization: Bearer.',
+      tag: 'node',
+      produces: 'text/plain',
+      responses: { 200: Type.String() },
     },
-    async (request, reply) => {
-      const { metricsText } = context
-      if (metricsText === undefined)
-        return sendFailure(reply, fail('not_found', 'metrics are not enabled on this node'))
-      const reader = readersOnly(context, request)
-      if (!reader.ok) return sendFailure(reply, reader)
-      return reply.type('text/plain; version=0.0.4; charset=utf-8').send(await metricsText())
+    handler: async ({ reply }) => {
+      const text = await metricsText?.()
+      reply.type('text/plain; version=0.0.4; charset=utf-8')
+      return ok(text)
     },
-  )
-}
+  }),
+]

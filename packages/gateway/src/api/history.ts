@@ -1,14 +1,13 @@
 /** `GET /v1/history`: recent transitions, newest first. */
+
 import type { EntityView } from '@rollcall/core'
-import { fail, type JsonObject, LIMITS, ok, type Result } from '@rollcall/protocol'
+import { LIMITS, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { FastifyInstance } from 'fastify'
-import type { GatewayContext } from '../context.ts'
-import { nextIteration, PAGE } from '../discovery/pages.ts'
-import { sendFailure } from '../http/errors.ts'
+import { nextIteration, PAGE } from '../paging/pages.ts'
+import { commaSeparated, type Field, field, invalidField, withoutEmpty } from '../routing/fields.ts'
+import { inQuery } from '../routing/input.ts'
+import { type Route, route } from '../routing/route.ts'
 import { isoTime } from '../views/entity-view.ts'
-import { responseSchemas } from '../views/schemas.ts'
-import { countField, textField } from './parse-search.ts'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 1_000
@@ -30,39 +29,52 @@ const TransitionSchema = Type.Object({
   last_heartbeat: Type.String({ format: 'date-time', description: 'Latest heartbeat or operation at that time.' }),
 })
 
-export const historyRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  app.get<{ Querystring: JsonObject }>(
-    '/v1/history',
-    {
-      schema: {
-        summary: 'Recent transitions of entities, newest first',
-        description:
-          'Covers up to 24 hours and 50,000 transitions. Transitions may be missing before `complete_since`, for example if more than `limit` match, and while the node did not run.',
-        tags: ['events'],
-        querystring: Type.Object({
-          entity_id: Type.Optional(Type.String({ description: `Up to ${IDS_MAX} ids, separated by commas.` })),
-          type: Type.Optional(Type.String({ description: 'Transition types, separated by commas.' })),
-          since: Type.Optional(Type.String({ format: 'date-time' })),
-          limit: Type.Optional(Type.Integer({ maximum: LIMIT_MAX, default: LIMIT_DEFAULT })),
-        }),
-        response: responseSchemas({
-          200: Type.Object({
-            complete_since: Type.String({ format: 'date-time' }),
-            transitions: Type.Array(TransitionSchema),
-          }),
-        }),
-      },
+const HistorySchema = Type.Object({
+  complete_since: Type.String({ format: 'date-time' }),
+  transitions: Type.Array(TransitionSchema),
+})
+
+const valueSet = (description: string): Field<ReadonlySet<string> | undefined> =>
+  field.convert(field.text(LIST_CHARS_MAX, { description }), (text, name) => {
+    const values = commaSeparated(text)
+    if (values.length > IDS_MAX) return invalidField(name, `at most ${IDS_MAX} values, got ${values.length}`)
+    return ok(values.length === 0 ? undefined : new Set(values))
+  })
+
+const SINCE_MS = field.convert(field.text(LIMITS.nameCharsMax, { format: 'date-time' }), (text, name) => {
+  const sinceMs = text === '' ? 0 : Date.parse(text)
+  return Number.isNaN(sinceMs) ? invalidField(name, 'an RFC 3339 time') : ok(sinceMs)
+})
+
+export const historyRoutes: readonly Route[] = [
+  route({
+    id: 'listPastEvents',
+    endpoint: 'GET /v1/history',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    query: inQuery({
+      entity_id: valueSet(`Up to ${IDS_MAX} ids, separated by commas.`),
+      type: valueSet('Transition types, separated by commas.'),
+      since: SINCE_MS,
+      limit: field.limit(LIMIT_DEFAULT, LIMIT_MAX),
+    }),
+    docs: {
+      summary: 'Recent transitions of entities, newest first',
+      description:
+        'Covers up to 24 hours and 50,000 transitions. Transitions may be missing before `complete_since`, for example if more than `limit` match, and while the node did not run.',
+      tag: 'events',
+      responses: { 200: HistorySchema },
     },
-    async (request, reply) => {
-      const filter = parseFilter(request.query)
-      if (!filter.ok) return sendFailure(reply, filter)
-      const { transitions, completeSinceMs } = context.registry.history.find(filter.value)
+    handler: async ({ context, query: { entity_id: ids, type: kinds, since: sinceMs, limit } }) => {
+      const filter = { ...withoutEmpty({ ids, kinds }), sinceMs, limit }
+      const { transitions, completeSinceMs } = context.registry.history.find(filter)
       const entities: Result<EntityView>[] = []
       for (const { id } of transitions) {
         entities.push(await context.registry.entities.get(id, 'local'))
         if (entities.length % PAGE === 0) await nextIteration()
       }
-      return {
+      return ok({
         complete_since: isoTime(completeSinceMs),
         transitions: transitions.map((transition, i) => {
           const entity = entities[i]
@@ -79,37 +91,7 @@ export const historyRoutes = (app: FastifyInstance, context: GatewayContext): vo
             last_heartbeat: isoTime(transition.changedAtMs),
           }
         }),
-      }
+      })
     },
-  )
-}
-
-const parseFilter = (query: JsonObject): Result<Parameters<GatewayContext['registry']['history']['find']>[0]> => {
-  const ids = listOf(query, 'entity_id')
-  if (!ids.ok) return ids
-  const kinds = listOf(query, 'type')
-  if (!kinds.ok) return kinds
-  const since = textField(query, ['since'], LIMITS.nameCharsMax)
-  if (!since.ok) return since
-  const sinceMs = since.value === '' ? 0 : Date.parse(since.value)
-  if (Number.isNaN(sinceMs))
-    return fail('validation_failed', 'invalid since: expected an RFC 3339 time', { field: 'since' })
-  const limit = countField(query, ['limit'])
-  if (!limit.ok) return limit
-  return ok({
-    ...(ids.value.size === 0 ? {} : { ids: ids.value }),
-    ...(kinds.value.size === 0 ? {} : { kinds: kinds.value }),
-    sinceMs,
-    limit: Math.min(limit.value === 0 ? LIMIT_DEFAULT : limit.value, LIMIT_MAX),
-  })
-}
-
-const listOf = (query: JsonObject, field: string): Result<ReadonlySet<string>> => {
-  const text = textField(query, [field], LIST_CHARS_MAX)
-  if (!text.ok) return text
-  const values = text.value.split(',').flatMap((value) => (value.trim() === '' ? [] : [value.trim()]))
-  if (values.length <= IDS_MAX) return ok(new Set(values))
-  return fail('validation_failed', `invalid ${field}: expected at most ${IDS_MAX} values, got ${values.length}`, {
-    field,
-  })
-}
+  }),
+]

@@ -1,4 +1,5 @@
 /** `/v1/names` and `/v1/resolve`: fully qualified names of entities under their developers (N3). */
+
 import type { EntityView } from '@rollcall/core'
 import {
   type EntityId,
@@ -11,9 +12,10 @@ import {
   releaseText,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { GatewayContext } from '../context.ts'
 import { payForEntity } from '../request-cost.ts'
+import { field } from '../routing/fields.ts'
+import { converted, inPath } from '../routing/input.ts'
+import { type Call, mapResult, type Route, route } from '../routing/route.ts'
 import {
   BindingAnswerSchema,
   BindingRef,
@@ -23,81 +25,151 @@ import {
   VersionSchema,
 } from '../views/naming-schemas.ts'
 import { bindingJson, resolvedJson, versionsJson } from '../views/naming-view.ts'
-import { responseSchemas } from '../views/schemas.ts'
-import { operationInBody, operationInHeader } from './developer-operations.ts'
-import { withKeyLimit } from './entities.ts'
+import { type ParsedOperation, signedInBody, signedInHeader } from './developer-operations.ts'
 import { holderOf } from './handles.ts'
-import { requestContext, sendResult } from './send-result.ts'
+import { requestContext } from './request-parts.ts'
+import { withKeyLimit } from './write-limits.ts'
 
-interface NameRoute {
-  Params: { readonly handle: string; readonly name: string }
-}
-
-const params = Type.Object({ handle: Type.String(), name: Type.String() })
-const anyBody = Type.Object({}, { additionalProperties: true })
+const tag = 'developers'
 const NAME_DIFFERS = fail('validation_failed', 'the name in the body differs from the name in the path')
-const tags = ['developers']
 const SIGNED_BINDING =
   'Body: a native signed request, or {developer_handle, entity_name, entity_id, version, capability_tags, signature} as Zynd signs it. The signer must be the developer in the proof of the entity.'
 
-export const namesRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  bindRoutes(app, context)
-  showRoutes(app, context)
-  availableRoute(app, context)
-  releaseRoute(app, context)
-}
+const nameInPath = inPath({ handle: field.segment(), name: field.segment() })
 
-const bindRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  app.post(
-    '/v1/names',
-    {
-      config: { limit: 'write' },
-      schema: {
-        summary: 'Bind a name to an entity',
-        description: `${SIGNED_BINDING} Idempotent. A new version is appended to the list of versions.`,
-        tags,
-        body: anyBody,
-        response: responseSchemas({ 201: BindingAnswerSchema }),
-      },
+/** Adds the entity that holds the name in the path. */
+export const namedEntityInPath = converted(nameInPath, ({ handle, name }, context) => {
+  const holder = holderOf(context, handle)
+  if (!holder.ok) return holder
+  const entity = context.registry.names.resolve({ handle, name })
+  return entity?.fqan === undefined
+    ? fail('not_found', `name ${`${handle}/${name}`.slice(0, 100)} is not bound`)
+    : ok({ handle, name, entity, fqan: entity.fqan })
+})
+
+export const namesRoutes: readonly Route[] = [
+  route({
+    id: 'bindName',
+    endpoint: 'POST /v1/names',
+    access: 'signed_body',
+    cost: 'write',
+    served: 'forwarded',
+    body: signedInBody('bind_name'),
+    docs: {
+      summary: 'Bind a name to an entity',
+      description: `${SIGNED_BINDING} Idempotent. A new version is appended to the list of versions.`,
+      tag,
+      responses: { 201: BindingAnswerSchema },
     },
-    async (request, reply) => sendResult(reply, await bind(context, request, () => undefined), boundJson, 201),
-  )
-  app.put<NameRoute>(
-    '/v1/names/:handle/:name',
-    {
-      schema: {
-        summary: 'Bind a new version of a name',
-        description: SIGNED_BINDING,
-        tags,
-        params,
-        body: anyBody,
-        response: responseSchemas({ 200: BindingAnswerSchema }),
-      },
+    handler: async (call) => mapResult(await bind(call), boundJson),
+  }),
+  route({
+    id: 'bindNameVersion',
+    endpoint: 'PUT /v1/names/:handle/:name',
+    access: 'signed_body',
+    cost: 'write',
+    served: 'forwarded',
+    params: namedEntityInPath,
+    body: signedInBody('bind_name'),
+    docs: {
+      summary: 'Bind a new version of a name',
+      description: SIGNED_BINDING,
+      tag,
+      responses: { 200: BindingAnswerSchema },
     },
-    async (request, reply) => {
-      const held = entityOfPath(context, request.params)
-      if (!held.ok) return sendResult(reply, held, () => undefined)
-      const { handle, name } = request.params
-      const isMismatch = (body: JsonObject) =>
-        body.entity_name !== name || (body.developer_handle !== undefined && body.developer_handle !== handle)
-      const bound = await bind(context, request, (body) => (isMismatch(body) ? NAME_DIFFERS : undefined))
-      return sendResult(reply, bound, boundJson)
+    handler: async (call) => {
+      const { entity_name: name, developer_handle: handle = call.params.handle } = call.body.body
+      if (name !== call.params.name || handle !== call.params.handle) return NAME_DIFFERS
+      return mapResult(await bind(call), boundJson)
     },
-  )
-}
+  }),
+  route({
+    id: 'getName',
+    endpoint: 'GET /v1/names/:handle/:name',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: namedEntityInPath,
+    docs: { summary: 'Get the binding of a name', tag, responses: { 200: BindingRef } },
+    handler: ({ params }) => ok(bindingJson(params.entity)),
+  }),
+  route({
+    id: 'listNameVersions',
+    endpoint: 'GET /v1/names/:handle/:name/versions',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: namedEntityInPath,
+    docs: { summary: 'List the versions of a name, newest first', tag, responses: { 200: Type.Array(VersionSchema) } },
+    handler: ({ params }) => ok(versionsJson(params.entity)),
+  }),
+  route({
+    id: 'resolveName',
+    endpoint: 'GET /v1/resolve/:handle/:name',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: namedEntityInPath,
+    docs: { summary: 'Resolve a name to its entity', tag, responses: { 200: ResolvedSchema } },
+    handler: ({ context, params }) => {
+      context.activity.nameResolved(params.entity)
+      return ok(resolvedJson(params.entity))
+    },
+  }),
+  route({
+    id: 'checkName',
+    endpoint: 'GET /v1/names/:handle/:name/available',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: nameInPath,
+    docs: { summary: 'Check if a name can be bound under a handle', tag, responses: { 200: NameAvailableSchema } },
+    handler: ({ context, params: { handle, name } }) => {
+      const fields = { developer: handle, entity_name: name }
+      const problem = nameProblem(name)
+      if (problem !== undefined) return ok({ ...fields, available: false, reason: problem })
+      const holder = holderOf(context, handle)
+      if (!holder.ok)
+        return holder.code === 'not_found' ? ok({ ...fields, available: false, reason: holder.message }) : holder
+      const existing = context.registry.names.resolve({ handle, name })
+      if (existing === undefined) return ok({ ...fields, available: true })
+      return ok({ ...fields, available: false, reason: `held by ${existing.id}`, existing_entity_id: existing.id })
+    },
+  }),
+  route({
+    id: 'releaseName',
+    endpoint: 'DELETE /v1/names/:handle/:name',
+    access: 'signed',
+    cost: 'write',
+    served: 'forwarded',
+    params: namedEntityInPath,
+    body: signedInHeader('release_name', (request, context) =>
+      mapResult(namedEntityInPath.read(request, context), ({ fqan }) => releaseText(fqan)),
+    ),
+    docs: {
+      summary: 'Release a name',
+      description:
+        'Body: a native signed request with entity_id and entity_name, or Authorization: Bearer with a signature over "release:" and the fully qualified name.',
+      tag,
+      responses: { 200: NameReleasedSchema },
+    },
+    handler: async ({ context, request, params: { name, entity, fqan }, body: { operation, body } }) => {
+      if (operation.form === 'native' && body.entity_name !== name) return NAME_DIFFERS
+      const released = await withKeyLimit(context, entity.id, () =>
+        context.registry.names.apply(entity.id, operation, requestContext(request)),
+      )
+      return mapResult(released, () => ({ fqan, entity_id: entity.id, message: 'released' }))
+    },
+  }),
+]
 
 const boundJson = (view: EntityView) => ({ ...bindingJson(view), message: 'bound' })
 
-const bind = async (
-  context: GatewayContext,
-  request: FastifyRequest,
-  check: (body: JsonObject) => ReturnType<typeof fail> | undefined,
-): Promise<Result<EntityView>> => {
-  const read = operationInBody(context, request, 'bind_name')
-  if (!read.ok) return read
-  const { operation, body } = read.value
-  const mismatch = check(body)
-  if (mismatch !== undefined) return mismatch
+const bind = async ({
+  context,
+  request,
+  body: { operation, body },
+}: Call<unknown, undefined, ParsedOperation>): Promise<Result<EntityView>> => {
   const id = entityOf(body)
   if (!id.ok) return id
   const paid = await payForEntity(context, request.callerAddress, id.value)
@@ -114,98 +186,4 @@ const entityOf = (body: JsonObject): Result<EntityId> => {
   const text = typeof body.entity_id === 'string' ? body.entity_id : ''
   const id = parseEntityId(text)
   return id === undefined ? fail('entity_not_found', `${text.slice(0, 80)} is not a valid entity id`) : ok(id)
-}
-
-/** Returns the entity that holds the name in the path. */
-export const entityOfPath = (context: GatewayContext, of: NameRoute['Params']): Result<EntityView> => {
-  const holder = holderOf(context, of.handle)
-  if (!holder.ok) return holder
-  const view = context.registry.names.resolve(of)
-  return view?.fqan === undefined
-    ? fail('not_found', `name ${`${of.handle}/${of.name}`.slice(0, 100)} is not bound`)
-    : ok(view)
-}
-
-const showRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  const routes = [
-    { url: '/v1/names/:handle/:name', summary: 'Get the binding of a name', schema: BindingRef, show: bindingJson },
-    {
-      url: '/v1/names/:handle/:name/versions',
-      summary: 'List the versions of a name, newest first',
-      schema: Type.Array(VersionSchema),
-      show: versionsJson,
-    },
-    {
-      url: '/v1/resolve/:handle/:name',
-      summary: 'Resolve a name to its entity',
-      schema: ResolvedSchema,
-      show: (view: EntityView) => {
-        context.activity.nameResolved(view)
-        return resolvedJson(view)
-      },
-    },
-  ]
-  for (const { url, summary, schema, show } of routes) {
-    app.get<NameRoute>(
-      url,
-      { schema: { summary, tags, params, response: responseSchemas({ 200: schema }) } },
-      async (request, reply) => sendResult<EntityView>(reply, entityOfPath(context, request.params), show),
-    )
-  }
-}
-
-const availableRoute = (app: FastifyInstance, context: GatewayContext): void => {
-  app.get<NameRoute>(
-    '/v1/names/:handle/:name/available',
-    {
-      schema: {
-        summary: 'Check if a name can be bound under a handle',
-        tags,
-        params,
-        response: responseSchemas({ 200: NameAvailableSchema }),
-      },
-    },
-    async (request, reply) => {
-      const { handle, name } = request.params
-      const fields = { developer: handle, entity_name: name }
-      const problem = nameProblem(name)
-      if (problem !== undefined) return { ...fields, available: false, reason: problem }
-      const holder = holderOf(context, handle)
-      if (!holder.ok && holder.code !== 'not_found') return sendResult(reply, holder, () => undefined)
-      if (!holder.ok) return { ...fields, available: false, reason: holder.message }
-      const existing = context.registry.names.resolve({ handle, name })
-      if (existing === undefined) return { ...fields, available: true }
-      return { ...fields, available: false, reason: `held by ${existing.id}`, existing_entity_id: existing.id }
-    },
-  )
-}
-
-const releaseRoute = (app: FastifyInstance, context: GatewayContext): void => {
-  app.delete<NameRoute>(
-    '/v1/names/:handle/:name',
-    {
-      schema: {
-        summary: 'Release a name',
-        description:
-          'Body: a native signed request with entity_id and entity_name, or Authorization: Bearer with a signature over "release:" and the fully qualified name.',
-        tags,
-        params,
-        response: responseSchemas({ 200: NameReleasedSchema }),
-      },
-    },
-    async (request, reply) => {
-      const held = entityOfPath(context, request.params)
-      if (!held.ok) return sendResult(reply, held, () => undefined)
-      const { id, fqan = '' } = held.value
-      const read = operationInHeader(context, request, { kind: 'release_name', text: releaseText(fqan) })
-      if (!read.ok) return sendResult(reply, read, () => undefined)
-      if (read.value.operation.form === 'native' && read.value.body.entity_name !== request.params.name) {
-        return sendResult(reply, NAME_DIFFERS, () => undefined)
-      }
-      const released = await withKeyLimit(context, id, () =>
-        context.registry.names.apply(id, read.value.operation, requestContext(request)),
-      )
-      return sendResult(reply, released, () => ({ fqan, entity_id: id, message: 'released' }))
-    },
-  )
 }

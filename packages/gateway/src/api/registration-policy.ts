@@ -1,3 +1,4 @@
+import type { Principal } from '@rollcall/core'
 import {
   type DeveloperId,
   developerIdOfProof,
@@ -8,19 +9,14 @@ import {
   parseProfile,
   type Result,
 } from '@rollcall/protocol'
-import type { FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
-import { adminOnly } from './authorization.ts'
+import { denialOf } from '../routing/access.ts'
 
 /** Applies the registration policy to an entity. The registry verifies the developer proof. */
-export const mayRegister = (
-  context: GatewayContext,
-  request: FastifyRequest,
-  operation: Operation,
-): Result<undefined> => {
+export const mayRegister = (context: GatewayContext, principal: Principal, operation: Operation): Result<undefined> => {
   const { registrationPolicy, registrationDevelopers } = context.settings
   if (registrationPolicy === 'open') return ok(undefined)
-  if (registrationPolicy === 'token') return withToken(context, request)
+  if (registrationPolicy === 'token') return withToken(principal)
   const content = operationContent(operation)
   if (!content.ok) return content
   const profile = parseProfile(content.value.body)
@@ -37,7 +33,7 @@ export const mayRegister = (
  */
 export const mayRegisterDeveloper = async (
   context: GatewayContext,
-  request: FastifyRequest,
+  principal: Principal,
   id: DeveloperId,
 ): Promise<Result<undefined>> => {
   const { registrationPolicy, registrationDevelopers } = context.settings
@@ -46,15 +42,15 @@ export const mayRegisterDeveloper = async (
   const known = await context.registry.developers.get(id)
   if (known.ok) return ok(undefined)
   return registrationPolicy === 'token'
-    ? withToken(context, request)
+    ? withToken(principal)
     : fail('forbidden', 'this node accepts only listed developers', { setting: 'registration.policy' })
 }
 
 /** Names the setting in the failure, because the sender signed the request and may not expect that it needs a token. */
-const withToken = (context: GatewayContext, request: FastifyRequest): Result<undefined> => {
-  const allowed = adminOnly(context, request)
-  if (allowed.ok) return allowed
-  return fail(allowed.code, `${allowed.message}; this node requires one for registrations`, {
+const withToken = (principal: Principal): Result<undefined> => {
+  const denial = denialOf('admin', principal)
+  if (denial === undefined) return ok(undefined)
+  return fail(denial.code, `${denial.message}; this node requires one for registrations`, {
     setting: 'registration.policy',
   })
 }

@@ -1,72 +1,48 @@
 /** `POST /v1/search` and `GET /v1/search`. */
+
 import type { EntityView, SearchAnswer, SearchAnswerHit } from '@rollcall/core'
-import { type EntityId, fail, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
-import { Type } from '@sinclair/typebox'
-import type { FastifyInstance } from 'fastify'
+import { type EntityId, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
 import type { CardResult } from '../cards/cards.ts'
 import type { GatewayContext } from '../context.ts'
 import { withDeadline } from '../deadline.ts'
 import { bodyText } from '../http/body.ts'
+import { queryOf } from '../routing/input.ts'
+import { readyOr503 } from '../routing/readiness.ts'
+import { type Route, type RouteDocs, route } from '../routing/route.ts'
 import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
-import { responseSchemas, type SearchAnswerJson, SearchAnswerSchema } from '../views/schemas.ts'
-import { flagField, ignoredFields, parseSearch, SEARCH_FIELDS, type SearchInput } from './parse-search.ts'
-import { queryFields, readyOr503 } from './query.ts'
-import { sendResult } from './send-result.ts'
+import { type SearchAnswerJson, SearchAnswerSchema } from '../views/schemas.ts'
+import { type ParsedSearch, SEARCH_FIELDS, type SearchInput, searchIn } from './parse-search.ts'
 
 /** Maximum total length of the cards in one response, characters. */
 const CARD_CHARS_MAX = 512 * 1024
 
-const text = (description: string) => Type.Optional(Type.String({ description }))
-const fields = {
-  query: text('Search terms; empty lists all entities. An entity id matches that entity with any status.'),
-  status: text('online or active (default), offline or inactive, or any.'),
-  category: text('Matches entities of any of these categories, separated by commas.'),
-  entity_type: text('agent or service.'),
-  name: text('Matches entities with this name, ignoring case.'),
-  developer_id: text(''),
-  developer_handle: text('Handle of the developer.'),
-  fqan: text('Fully qualified name in any notation, or an entity id. Matches entities with any status.'),
-  cursor: text('next_cursor of the previous response.'),
-  offset: Type.Optional(Type.Integer()),
-  enrich: Type.Optional(
-    Type.Boolean({ description: 'Includes the cards that are cached or arrive within the time limit.' }),
-  ),
-}
-const words = (description: string) => Type.Optional(Type.Array(Type.String(), { description }))
-const PostSchema = Type.Object({
-  ...fields,
-  tags: words('Matches entities with any of these tags, ignoring case.'),
-  skills: words('Raises the score of entities with these skills.'),
-  max_results: Type.Optional(Type.Integer()),
-  include_inactive: Type.Optional(Type.Boolean()),
-})
-const GetSchema = Type.Object({
-  ...fields,
-  q: text('Alias of query.'),
-  tag: words('Matches entities with any of these tags, ignoring case. Repeatable.'),
-  limit: Type.Optional(Type.Integer()),
-})
+const docs: RouteDocs = { summary: 'Search entities', tag: 'search', responses: { 200: SearchAnswerSchema } }
 
-export const searchRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  const response = responseSchemas({ 200: SearchAnswerSchema })
-  app.post(
-    '/v1/search',
-    { schema: { summary: 'Search entities', tags: ['search'], body: PostSchema, response } },
-    async (request, reply) => {
+export const searchRoutes: readonly Route[] = [
+  route({
+    id: 'search',
+    endpoint: 'POST /v1/search',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    body: searchIn((request) => {
       const body = bodyText(request)
-      const read = body === '' ? {} : (parseJsonObject(body) ?? formFields(body))
-      if (read === undefined)
-        return sendResult(reply, fail('malformed', 'invalid body: expected a JSON object'), () => undefined)
-      return sendResult(reply, await search(context, read, request.callerAddress), (found) => found)
-    },
-  )
-  app.get<{ Querystring: Record<string, string | string[]> }>(
-    '/v1/search',
-    { schema: { summary: 'Search entities', tags: ['search'], querystring: GetSchema, response } },
-    async (request, reply) =>
-      sendResult(reply, await search(context, queryFields(request.query), request.callerAddress), (found) => found),
-  )
-}
+      return body === '' ? {} : (parseJsonObject(body) ?? formFields(body))
+    }),
+    docs,
+    handler: ({ context, request, body }) => search(context, body, request.callerAddress),
+  }),
+  route({
+    id: 'searchByQuery',
+    endpoint: 'GET /v1/search',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    query: searchIn(queryOf),
+    docs,
+    handler: ({ context, request, query }) => search(context, query, request.callerAddress),
+  }),
+]
 
 /**
  * Parses a URL-encoded form, as sent by `curl -d query=weather`. Returns undefined for other bodies. Reads the body in
@@ -86,26 +62,27 @@ const formFields = (body: string): JsonObject | undefined => {
   )
 }
 
-const search = async (context: GatewayContext, read: JsonObject, caller: string): Promise<Result<SearchAnswerJson>> => {
+const search = async (
+  context: GatewayContext,
+  { input, hasCards, ignored }: ParsedSearch,
+  caller: string,
+): Promise<Result<SearchAnswerJson>> => {
   const { clock, settings, hourly } = context
   const startedMs = clock.monotonicMs()
   hourly.searches.add()
-  const input = parseSearch(read, { defaultLimit: settings.searchDefaultLimit, maxLimit: settings.searchMaxLimit })
-  if (!input.ok) return input
-  const found = await withDeadline(clock, settings.searchTimeoutMs, find(context, input.value))
+  const found = await withDeadline(clock, settings.searchTimeoutMs, find(context, input))
   if (!found.ok) return found
   const latencyMs = clock.monotonicMs() - startedMs
-  context.activity.searched({ query: queryOf(input.value), found: found.value.totalFound, latencyMs })
-  const cards = flagField(read, 'enrich') ? await cardsOf(context, found.value, caller) : undefined
-  const ignored = ignoredFields(read)
+  context.activity.searched({ query: textOf(input), found: found.value.totalFound, latencyMs })
+  const cards = hasCards ? await cardsOf(context, found.value, caller) : undefined
   return ok({
-    ...answerJson(context, input.value, { cards, latencyMs: clock.monotonicMs() - startedMs, ...found.value }),
-    ...(ignored.length === 0 ? {} : { ignored_fields: ignored }),
+    ...answerJson(context, input, { cards, latencyMs: clock.monotonicMs() - startedMs, ...found.value }),
+    ...(ignored.length === 0 ? {} : { ignored_fields: [...ignored] }),
   })
 }
 
 /** Returns the query text for the activity feed. */
-const queryOf = (input: SearchInput): string => {
+const textOf = (input: SearchInput): string => {
   if (input.kind === 'search') return input.request.text
   return input.kind === 'id' ? input.id : input.kind === 'name' ? `${input.handle}/${input.name}` : ''
 }

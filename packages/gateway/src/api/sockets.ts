@@ -1,68 +1,68 @@
 /**
- * Describes the WebSocket endpoints in OpenAPI, and responds to plain GET requests with 426. Upgrade requests never
- * reach these routes; `sockets/upgrade-handler.ts` handles them.
+ * Declares the WebSocket endpoints, and responds to plain GET requests with 426. `sockets/upgrade-handler.ts` handles
+ * upgrade requests, with the access that is declared here.
  */
+
 import { CLOSE_CODES, fail } from '@rollcall/protocol'
-import type { FastifyInstance } from 'fastify'
-import { sendFailure } from '../http/errors.ts'
-import { OUTCOMES_TEXT, responseSchemas } from '../views/schemas.ts'
+import { type Route, route } from '../routing/route.ts'
+import { OUTCOMES_TEXT } from '../views/schemas.ts'
 
 const CLOSES = Object.entries(CLOSE_CODES)
   .map(([reason, { code, meaning }]) => `${code} ${reason}: ${meaning}`)
   .join(' ')
 
-export const SOCKET_ROUTES = [
+const SOCKETS = [
   {
-    url: '/v1/entities/:id/ws',
+    id: 'openEntitySocket',
+    endpoint: 'GET /v1/entities/:id/ws',
+    access: 'everyone',
     summary: 'Heartbeats of one entity, as sent by Zynd SDKs',
     description: 'Frames {timestamp, signature}. The node sends data frames only if the URL has ?ack=1.',
     tag: 'heartbeat',
   },
   {
-    url: '/v1/heartbeat',
+    id: 'openHeartbeatSocket',
+    endpoint: 'GET /v1/heartbeat',
+    access: 'everyone',
     summary: 'Heartbeats of many entities, as documented by Zynd',
     description: 'Frames {type: "heartbeat", agent_id, timestamp, signature}. Each gets an ack or an error.',
     tag: 'heartbeat',
   },
   {
-    url: '/v1/session',
+    id: 'openSession',
+    endpoint: 'GET /v1/session',
+    access: 'everyone',
     summary: 'Heartbeats of one or many entities, bound to this session',
     description: 'challenge → hello → welcome, then heartbeat and goodbye frames. Each gets an ack or an error.',
     tag: 'heartbeat',
   },
   {
-    url: '/v1/ws/activity',
+    id: 'openActivitySocket',
+    endpoint: 'GET /v1/ws/activity',
+    access: 'everyone',
     summary: 'Registry events in the format of Zynd',
     description: 'The node sends {type, timestamp, data}. The first frame has the type connected.',
     tag: 'events',
   },
 ] as const
 
-export const socketRoutes = (app: FastifyInstance): void => {
-  for (const { url, summary, description, tag } of SOCKET_ROUTES) {
-    const outcomes = tag === 'heartbeat' ? ` Outcomes of a heartbeat: ${OUTCOMES_TEXT}.` : ''
-    app.get(
-      url,
-      {
-        exposeHeadRoute: false,
-        schema: {
-          summary,
-          description: `WebSocket. ${description}${outcomes} Close codes: ${CLOSES}`,
-          tags: [tag],
-          response: responseSchemas({}),
+export const socketRoutes: readonly Route[] = SOCKETS.map(({ summary, description, tag, ...rules }) => {
+  const outcomes = tag === 'heartbeat' ? ` Outcomes of a heartbeat: ${OUTCOMES_TEXT}.` : ''
+  return route({
+    ...rules,
+    cost: 'read',
+    served: 'forwarded',
+    hasHead: false,
+    docs: { summary, description: `WebSocket. ${description}${outcomes} Close codes: ${CLOSES}`, tag, responses: {} },
+    handler: ({ request, reply }) => {
+      reply.headers({ upgrade: 'websocket', connection: 'Upgrade' })
+      return fail(
+        'protocol_incompatible',
+        'expected a WebSocket upgrade; proxies must forward the Upgrade and Connection headers',
+        {
+          missing_headers: request.headers.upgrade === undefined ? ['Upgrade'] : ['Connection'],
         },
-      },
-      async (request, reply) => {
-        reply.headers({ upgrade: 'websocket', connection: 'Upgrade' })
-        return sendFailure(
-          reply,
-          fail(
-            'protocol_incompatible',
-            'expected a WebSocket upgrade; proxies must forward the Upgrade and Connection headers',
-            { missing_headers: request.headers.upgrade === undefined ? ['Upgrade'] : ['Connection'] },
-          ),
-        )
-      },
-    )
-  }
-}
+      )
+    },
+  })
+})

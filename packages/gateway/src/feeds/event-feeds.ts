@@ -2,18 +2,18 @@
  * Streams registry events to HTTP clients. Each stream has a bounded buffer. A slow client receives a gap event and is
  * disconnected; it can reconnect with the id of its last event. One shared timer writes the keep-alive comments.
  */
+
 import type { ServerResponse } from 'node:http'
 import type { Clock, Log, Metrics, Registry, RegistryEvent } from '@rollcall/core'
 import type { Failure } from '@rollcall/protocol'
 import { AddressCounts } from '../address-counts.ts'
 import { rateLimited } from '../http/errors.ts'
-import type { GatewaySettings } from '../settings.ts'
-import { FEED_COMMENT_MS } from '../settings.ts'
+import { perRegistry } from '../per-registry.ts'
+import { FEED_COMMENT_MS, type GatewaySettings } from '../settings.ts'
 import { eventJson } from '../views/event-view.ts'
 import { clusterJson } from '../views/node-view.ts'
 
 interface FeedsInit {
-  readonly registry: Registry
   readonly clock: Clock
   readonly log: Log
   readonly metrics: Metrics
@@ -27,6 +27,8 @@ const RETRY_SECONDS = 30
 const CLUSTER_MS = 2_000
 
 export interface FeedStart {
+  /** The registry as the client may see it. */
+  readonly registry: Registry
   /** Address of the client. */
   readonly address: string
   readonly since: string | undefined
@@ -75,7 +77,7 @@ export class EventFeeds {
     feed.subscribe()
     this.#cancelTick ??= this.#init.clock.schedule(FEED_COMMENT_MS, () => this.#tick())
     if (!start.hasCluster) return
-    feed.send(this.#clusterMessage())
+    feed.send(clusterMessage(start.registry))
     this.#cancelCluster ??= this.#init.clock.schedule(CLUSTER_MS, () => this.#sendCluster())
   }
 
@@ -87,18 +89,14 @@ export class EventFeeds {
     for (const feed of this.#feeds) feed.end()
   }
 
-  /** Sends the cluster state to all clients that requested it. The message is serialized once. */
+  /** Sends the cluster state to all clients that requested it. The message is serialized once for each view. */
   #sendCluster(): void {
     this.#cancelCluster = undefined
     const readers = [...this.#feeds].filter((feed) => feed.hasCluster)
     if (readers.length === 0) return
-    const message = this.#clusterMessage()
-    for (const reader of readers) reader.send(message)
+    const messageFor = perRegistry(clusterMessage)
+    for (const reader of readers) reader.send(messageFor(reader.registry))
     this.#cancelCluster = this.#init.clock.schedule(CLUSTER_MS, () => this.#sendCluster())
-  }
-
-  #clusterMessage(): string {
-    return `event: cluster\ndata: ${JSON.stringify(clusterJson(this.#init.registry.cluster))}\n\n`
   }
 
   #tick(): void {
@@ -107,6 +105,9 @@ export class EventFeeds {
     if (this.#feeds.size > 0) this.#cancelTick = this.#init.clock.schedule(FEED_COMMENT_MS, () => this.#tick())
   }
 }
+
+const clusterMessage = ({ cluster }: Registry): string =>
+  `event: cluster\ndata: ${JSON.stringify(clusterJson(cluster))}\n\n`
 
 let latest: { readonly event: RegistryEvent; readonly message: string } | undefined
 
@@ -133,6 +134,10 @@ class EventFeed {
     response.on('error', (error) => init.log.debug('event feed failed', { requestId: start.requestId, error }))
   }
 
+  get registry(): Registry {
+    return this.#start.registry
+  }
+
   get hasCluster(): boolean {
     return this.#start.hasCluster && !this.#hasEnded
   }
@@ -141,9 +146,9 @@ class EventFeed {
     const { since } = this.#start
     this.#response.write(': connected\n\n')
     // An id without data is not an event. It lets a client that disconnects before the first event resume from here.
-    if (since === undefined) this.#response.write(`id: ${this.#init.registry.events.cursor}\n\n`)
+    if (since === undefined) this.#response.write(`id: ${this.#start.registry.events.cursor}\n\n`)
     const listener = (event: RegistryEvent): void => this.#write(event)
-    this.#unsubscribe = this.#init.registry.events.subscribe(since === undefined ? { listener } : { since, listener })
+    this.#unsubscribe = this.#start.registry.events.subscribe(since === undefined ? { listener } : { since, listener })
     // `subscribe` delivers the first past events synchronously, which can close the feed.
     if (this.#hasEnded) this.#unsubscribe()
   }

@@ -5,34 +5,16 @@
  * node only if the first one has not executed it. The responses need no verification that a client of a full node would
  * not need: owners sign their writes.
  */
+
 import { type Failure, fail, ok, type Result } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { AddressCounts } from '../address-counts.ts'
-import type { GatewayContext } from '../context.ts'
+import type { SharedContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { sendFailure } from '../http/errors.ts'
 import { Connections, type ForwardedRequest } from './connections.ts'
 import { requestHeaders, responseHeaders, VIA } from './headers.ts'
 import { type Answer, Relay } from './relay.ts'
-
-/** Routes that describe or control this node. */
-const OWN_ROUTES = new Set([
-  '/health',
-  '/ready',
-  '/metrics',
-  '/v1/info',
-  '/v1/cluster',
-  '/v1/cluster/nodes/:id',
-  '/v1/network/peers',
-  '/v1/admin/drain',
-  '/v1/admin/backup',
-  '/v1/admin/developers/approve',
-  '/v1/audit',
-  '/v1/audit/verify',
-  '/.well-known/zynd-registry.json',
-  // Creates a private key. No other node may see it.
-  '/onboard',
-])
 
 /** Time after which a second node gets the same read. */
 const SLOW_MS = 300
@@ -43,7 +25,7 @@ const RUNNING_MAX = 2_048
 /** Keeps a client with many streams from excluding the others. */
 const RUNNING_PER_ADDRESS_MAX = 512
 
-type ForwarderInit = Pick<GatewayContext, 'clock' | 'random' | 'log' | 'metrics'> & {
+type ForwarderInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics'> & {
   /** Returns the URLs of the full nodes that serve requests. */
   readonly fullNodeUrls: () => readonly string[]
 }
@@ -58,14 +40,6 @@ export class Forwarder {
 
   constructor(init: ForwarderInit) {
     this.#init = init
-  }
-
-  /**
-   * Returns true if a full node must answer the request. Pages are hidden from OpenAPI and come from this node: operators
-   * enter its token there, which the script of a malicious full node could steal.
-   */
-  takes({ is404, routeOptions }: FastifyRequest): boolean {
-    return !is404 && routeOptions.schema?.hide !== true && !OWN_ROUTES.has(routeOptions.url ?? '')
   }
 
   async forward(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
@@ -151,14 +125,13 @@ export class Forwarder {
 }
 
 /** Returns true for streams and blocking queries, which are slow by design. */
-const isEndless = ({ routeOptions, query }: FastifyRequest): boolean => {
-  const { endless, waitsWith } = routeOptions.config
-  return endless === true && (waitsWith === undefined || waitsWith in (query as object))
+const isEndless = ({ declared, query }: FastifyRequest): boolean => {
+  const endless = declared?.endless
+  return endless === true || (endless !== undefined && endless.with in (query as object))
 }
 
 /** Returns true for requests that can run twice. */
-const isRead = ({ method, routeOptions }: FastifyRequest): boolean =>
-  method !== 'PUT' && method !== 'DELETE' && routeOptions.config.limit !== 'write'
+const isRead = ({ declared }: FastifyRequest): boolean => declared?.cost !== 'write'
 
 /** Removes the host of a full URL (RFC 9112 §3.2.2). A proxy of the full node would prefer it to the Host header. */
 const pathOf = (url: string): string => url.replace(/^https?:\/\/.*?(?=\/)/i, '')

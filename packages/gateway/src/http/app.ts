@@ -1,16 +1,16 @@
 /**
  * Creates the Fastify application with the hooks that apply to every route.
  *
- * A request passes: request id → pipeline order → common headers → preflight → stop check → rate limit → overload check →
- * body → turn → route, or full node (F3a) → metrics. JSON schemas only describe the routes in OpenAPI. The routes validate
- * their input themselves, with the error codes of this API.
+ * A request passes: request id → pipeline order → common headers → preflight → stop check → rate limit → principal →
+ * overload check → body → turn → route → metrics.
  */
+
 import { type Failure, fail } from '@rollcall/protocol'
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { addressOf, limitKeyOf } from '../address.ts'
-import { hasToken } from '../api/authorization.ts'
-import type { GatewayContext } from '../context.ts'
 import { requestIdOf } from '../request-id.ts'
+import { principalOf } from '../routing/access.ts'
+import { pathOfRoute } from '../routing/route.ts'
 import { takeRawBodies } from './body.ts'
 import { handleClientError } from './client-errors.ts'
 import { sendPreflight, setCommonHeaders } from './cors.ts'
@@ -18,33 +18,11 @@ import { failureOf, rateLimited, sendFailure } from './errors.ts'
 import { httpsFactory } from './https-server.ts'
 import { handleUnknownRoutes } from './not-found.ts'
 import type { RequestKind } from './request-queue.ts'
-
-declare module 'fastify' {
-  interface FastifyRequest {
-    /** Network address of the caller. */
-    callerAddress: string
-    /** Monotonic time of arrival, milliseconds. */
-    arrivedMs: number
-  }
-  interface FastifyContextConfig {
-    /** Rate limit of the route. Defaults to the limit for the HTTP method. */
-    limit?: 'none' | 'write'
-    /** True for streams, whose duration is not recorded in metrics. */
-    endless?: boolean
-    /** Query parameter without which an endless route answers at once. */
-    waitsWith?: string
-    /** False hides the response from web pages of other origins. */
-    hasCors?: boolean
-    /** True for web pages and their files, which an overloaded node still serves. */
-    isPage?: boolean
-    /** True if the query contains a secret, which must not be logged. */
-    secretQuery?: boolean
-  }
-}
+import type { Transport } from './transport.ts'
 
 const MIN_CHECK_MS = 25
 
-export const makeApp = (context: GatewayContext): FastifyInstance => {
+export const makeApp = (context: Transport): FastifyInstance => {
   const { settings, log } = context
   // By default, Node allows 60 s for the headers and checks for timeouts only every 30 s.
   const http = {
@@ -72,29 +50,31 @@ export const makeApp = (context: GatewayContext): FastifyInstance => {
   // By default, Node drops headers after the first 2,000. Without its Content-Length, the body of a reinjected request
   // would be read as another request. `maxHeaderSize` still limits their total size.
   app.server.maxHeadersCount = 0
-  app.setValidatorCompiler(() => () => true)
-  app.setSerializerCompiler(() => (value) => JSON.stringify(value))
   app.decorateRequest('callerAddress', '')
   app.decorateRequest('arrivedMs', 0)
+  app.decorateRequest('principal')
+  app.decorateRequest('declared')
+  app.addHook('onRoute', ({ method, url, config }) => {
+    if (config?.declared === undefined) throw new Error(`${method} ${url} is not declared; use route()`)
+  })
   handleUnknownRoutes(app)
 
   app.addHook('onRequest', async (request, reply) => {
     const { socket } = request.raw
+    request.declared = request.routeOptions.config.declared
     await context.order.enter(socket, reply.raw)
     if (socket.destroyed) return reply.hijack()
     request.arrivedMs = context.clock.monotonicMs()
     request.callerAddress = addressOf(request.raw, settings.trustProxy)
     setCommonHeaders(request, reply, settings.corsOrigins)
     if (request.method === 'OPTIONS') return sendPreflight(reply)
-    const rejection = rejectionOf(context, request)
+    const rejection = admit(context, request)
     return rejection === undefined ? undefined : sendFailure(reply, rejection)
   })
   app.addHook('preHandler', async (request, reply) => {
-    // Probes must not wait.
-    if (request.routeOptions.config.limit === 'none') return
+    if (request.declared?.cost === 'probe') return
     await context.queue.turn()
     if (request.raw.socket.destroyed) return reply.hijack()
-    if (context.forwarder?.takes(request) === true) return context.forwarder.forward(request, reply)
   })
   takeRawBodies(app)
   app.addHook('onSend', async (request, reply, payload) => {
@@ -110,39 +90,42 @@ export const makeApp = (context: GatewayContext): FastifyInstance => {
     log.error('request failed', { requestId: request.id, method: request.method, path: loggedPath(request), error })
     return sendFailure(reply, fail('internal_error', 'internal error; see the node log for this request id'))
   })
-  app.addHook('onResponse', async (request, reply) => observe(context, request, reply))
+  app.addHook('onResponse', (request, reply, done) => {
+    observe(context, request, reply)
+    done()
+  })
   return app
 }
 
-/** Returns the failure for a request that must not reach its route. */
-const rejectionOf = (context: GatewayContext, request: FastifyRequest): Failure | undefined => {
-  if (request.routeOptions.config.limit === 'none') return undefined
-  if (context.isStopping()) return fail('node_not_ready', 'the node is stopping; the request was not executed')
-  const isWrite = request.method === 'PUT' || request.method === 'DELETE' || isWritingPost(request)
-  const kind: RequestKind = isWrite ? 'writes' : 'reads'
-  const waitSeconds = context.limits[kind].take(limitKeyOf(request.callerAddress))
+/** Sets the principal of a request. Returns the failure for a request that must not reach its route. */
+const admit = (context: Transport, request: FastifyRequest): Failure | undefined => {
+  const cost = request.declared?.cost ?? (request.method === 'PUT' || request.method === 'DELETE' ? 'write' : 'read')
+  if (cost !== 'probe' && context.isStopping())
+    return fail('node_not_ready', 'the node is stopping; the request was not executed')
+  const kind: RequestKind = cost === 'write' ? 'writes' : 'reads'
+  const waitSeconds = cost === 'probe' ? 0 : context.limits[kind].take(limitKeyOf(request.callerAddress))
   if (waitSeconds > 0) {
     context.metrics.count('dropped_total', { queue: 'http', reason: kind })
     return rateLimited(`too many ${kind} from your address`, waitSeconds)
   }
+  request.principal = principalOf(request.raw, context.scopeOf)
+  if (cost === 'probe') return undefined
   // Operators need the dashboard and their requests most while a node is overloaded. A page without one of its files is empty.
-  if (!context.queue.rejects(kind) || request.routeOptions.config.isPage === true || hasToken(context, request)) {
+  if (!context.queue.rejects(kind) || cost === 'page' || request.principal.scope !== 'none') {
     return undefined
   }
   context.metrics.count('dropped_total', { queue: 'http', reason: 'overload' })
   return fail('overloaded', 'this node has more requests than it can process; the request was not executed')
 }
 
-const loggedPath = ({ url, routeOptions }: FastifyRequest): string =>
-  routeOptions.config?.secretQuery === true ? (url.split('?')[0] ?? '') : url
+const loggedPath = ({ url, declared }: FastifyRequest): string =>
+  declared?.hasSecretQuery === true ? (url.split('?')[0] ?? '') : url
 
-/** Returns true for POST routes that declare a write. Most POST requests are searches. */
-const isWritingPost = (request: FastifyRequest): boolean => request.routeOptions.config.limit === 'write'
-
-const observe = (context: GatewayContext, request: FastifyRequest, reply: FastifyReply): void => {
-  const { url = 'unknown', config } = request.routeOptions
+const observe = (context: Transport, request: FastifyRequest, reply: FastifyReply): void => {
+  const { declared } = request
+  const url = declared === undefined ? 'unknown' : pathOfRoute(declared)
   const seconds = (context.clock.monotonicMs() - request.arrivedMs) / 1000
-  if (config?.endless !== true) {
+  if (declared?.endless === undefined) {
     context.metrics.observe('http_request_seconds', seconds, { route: url, code: String(reply.statusCode) })
   }
   context.log.debug('request completed', {

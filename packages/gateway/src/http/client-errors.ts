@@ -1,14 +1,15 @@
 /** Responds to requests that Node cannot parse, in the common error format. */
+
 import type { Duplex } from 'node:stream'
 import { fail } from '@rollcall/protocol'
-import type { GatewayContext } from '../context.ts'
+import type { SharedContext } from '../context.ts'
 import { makeRequestId } from '../request-id.ts'
 import { writeFailure } from './raw-response.ts'
 
 const STATUS: Readonly<Record<string, number>> = { HPE_HEADER_OVERFLOW: 431, ERR_HTTP_REQUEST_TIMEOUT: 408 }
 
 export const handleClientError =
-  (context: GatewayContext) =>
+  (context: SharedContext) =>
   (error: Error & { readonly code?: string }, socket: Duplex): void => {
     // The client is gone.
     if (error.code === 'ECONNRESET' || !socket.writable) {

@@ -13,7 +13,7 @@ export const setCommonHeaders = (request: FastifyRequest, reply: FastifyReply, o
   reply.header('x-content-type-options', 'nosniff')
   reply.header('referrer-policy', 'no-referrer')
   reply.header('cache-control', 'no-store')
-  if (request.routeOptions?.config?.hasCors === false) return
+  if (request.declared?.hasCors === false) return
   if (origins.includes('*')) reply.header('access-control-allow-origin', '*')
   else {
     const { origin } = request.headers

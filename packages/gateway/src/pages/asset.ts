@@ -1,8 +1,11 @@
 /** Serves the files of the folder `assets`. The pages load no resources from other hosts. */
+
 import { readFileSync } from 'node:fs'
 import { extname } from 'node:path'
-import type { FastifyInstance, FastifyReply } from 'fastify'
+import { ok, type Result } from '@rollcall/protocol'
+import type { FastifyReply } from 'fastify'
 import { ASSETS_URL } from '../assets-url.ts'
+import type { Route } from '../routing/route.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -29,22 +32,31 @@ const POLICY = contentPolicy()
 
 export const typeOf = (name: string): string => TYPES[extname(name)] ?? 'text/plain; charset=utf-8'
 
-export interface Asset {
-  readonly send: (reply: FastifyReply) => FastifyReply
-}
-
-/** Reads an asset. Throws if the file is missing. */
-export const loadAsset = (name: string): Asset => {
+/** Returns a function that sets the headers of an asset and returns its text. Throws if the file is missing. */
+export const loadAsset = (name: string): ((reply: FastifyReply) => Result<string>) => {
   const text = readFileSync(new URL(name, ASSETS_URL), 'utf8')
   const type = typeOf(name)
-  return { send: (reply) => reply.header('content-security-policy', POLICY).type(type).send(text) }
+  return (reply) => {
+    reply.header('content-security-policy', POLICY).type(type)
+    return ok(text)
+  }
 }
 
-/** Options of routes for pages and their files, which OpenAPI does not list. */
-export const PAGE_ROUTE = { schema: { hide: true }, config: { isPage: true } }
+/**
+ * Declares a page or one of its files. Edge nodes serve pages themselves: operators enter their token there, which the script
+ * of a malicious full node could steal.
+ */
+export const pageRoute = (path: string, handler: Route['handler']): Route => ({
+  id: `page ${path}`,
+  endpoint: `GET /${path.slice(1)}`,
+  access: 'everyone',
+  cost: 'page',
+  served: 'local',
+  docs: 'unlisted',
+  handler,
+})
 
-/** Serves an asset at a path that OpenAPI does not list. */
-export const assetRoute = (app: FastifyInstance, path: string, name: string): void => {
+export const assetRoute = (path: string, name: string): Route => {
   const asset = loadAsset(name)
-  app.get(path, PAGE_ROUTE, async (_request, reply) => asset.send(reply))
+  return pageRoute(path, ({ reply }) => asset(reply))
 }

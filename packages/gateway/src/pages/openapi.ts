@@ -1,17 +1,21 @@
 /**
- * `GET /openapi.json`: the OpenAPI document generated from the route schemas. `GET /docs` renders it. AgentDNS uses the
+ * `GET /openapi.json`: the OpenAPI document generated from the declared routes. `GET /docs` renders it. AgentDNS uses the
  * paths `/swagger/` and `/swagger/doc.json`.
  */
+
 import swagger from '@fastify/swagger'
+import { ok } from '@rollcall/protocol'
 import type { FastifyInstance } from 'fastify'
-import type { GatewayContext } from '../context.ts'
+import type { SharedContext } from '../context.ts'
+import { SECURITY_SCHEMES } from '../routing/access.ts'
+import { describeRoute } from '../routing/describe.ts'
+import { type Route, route } from '../routing/route.ts'
 import { BindingSchema, DeveloperSchema } from '../views/naming-schemas.ts'
 import { EntitySchema, ErrorSchema, EventSchema } from '../views/schemas.ts'
 import { assetRoute } from './asset.ts'
-import { describeOperation, SECURITY_SCHEMES } from './describe-operation.ts'
 
 /** Registers the OpenAPI generator. Routes registered earlier are missing from the document. */
-export const describeRoutes = async (app: FastifyInstance, context: GatewayContext): Promise<void> => {
+export const describeRoutes = async (app: FastifyInstance, context: SharedContext): Promise<void> => {
   app.addSchema(EntitySchema)
   app.addSchema(ErrorSchema)
   app.addSchema(EventSchema)
@@ -37,10 +41,7 @@ export const describeRoutes = async (app: FastifyInstance, context: GatewayConte
         { name: 'node', description: 'This node and its peers' },
       ],
     },
-    transform: ({ schema, url, route }) => ({
-      url,
-      schema: schema?.hide ? schema : describeOperation(`${route.method} ${url}`, schema),
-    }),
+    transform: ({ url, route: { config } }) => ({ url, schema: describeRoute(config?.declared) }),
     refResolver: {
       buildLocalReference: (json, _base, _fragment, index) =>
         typeof json.$id === 'string' ? json.$id : `schema-${index}`,
@@ -48,10 +49,20 @@ export const describeRoutes = async (app: FastifyInstance, context: GatewayConte
   })
 }
 
-export const openapiRoutes = (app: FastifyInstance): void => {
-  for (const path of ['/openapi.json', '/swagger/doc.json']) {
-    app.get(path, { schema: { hide: true } }, async () => app.swagger())
-  }
-  for (const path of ['/docs', '/swagger']) assetRoute(app, path, 'docs.html')
-  assetRoute(app, '/pages/docs.js', 'docs.js')
-}
+export const openapiRoutes = (): readonly Route[] => [
+  ...(['GET /openapi.json', 'GET /swagger/doc.json'] as const).map((endpoint) =>
+    route({
+      id: `description ${endpoint}`,
+      endpoint,
+      access: 'everyone',
+      cost: 'read',
+      served: 'local',
+      docs: 'unlisted',
+      handler: ({ request }) => ok(request.server.swagger()),
+    }),
+  ),
+  assetRoute('/docs', 'docs.html'),
+  assetRoute('/swagger', 'docs.html'),
+  assetRoute('/pages/docs.js', 'docs.js'),
+  assetRoute('/pages/page.css', 'page.css'),
+]

@@ -2,21 +2,27 @@
  * Accepts WebSocket upgrades. Rejections are sent over HTTP before the upgrade in the common error format, so that
  * clients see a 404 instead of a broken socket.
  *
- * Order of checks: stopping → rate limit → path → entity, setting or readiness → sockets per address → handshake.
+ * Order of checks: stopping → rate limit → path → access → entity, setting or readiness → sockets per address → handshake.
  */
+
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
+import type { Principal } from '@rollcall/core'
 import { type EntityId, ERRORS, type Failure, fail, ok, type Result } from '@rollcall/protocol'
 import { type Server as SocketServer, WebSocketServer } from 'ws'
 import { addressOf, limitKeyOf } from '../address.ts'
-import { zyndSignaturesDisabled } from '../api/authorization.ts'
-import { readyOr503 } from '../api/query.ts'
-import { idOfPath } from '../api/send-result.ts'
-import type { FeedContext } from '../context.ts'
+import { zyndSignaturesDisabled } from '../api/entity-operations.ts'
+import { idOfPath } from '../api/request-parts.ts'
+import type { ContextOf, GatewayContext } from '../context.ts'
+import type { EventFeeds } from '../feeds/event-feeds.ts'
 import { rateLimited } from '../http/errors.ts'
 import { writeFailure } from '../http/raw-response.ts'
 import { listenForErrors } from '../http/socket-errors.ts'
+import type { Transport } from '../http/transport.ts'
 import { requestIdOf } from '../request-id.ts'
+import { denialOf, principalOf } from '../routing/access.ts'
+import { readyOr503 } from '../routing/readiness.ts'
+import { mapResult, pathOfRoute, type Route } from '../routing/route.ts'
 import { ActivitySocket } from './activity-socket.ts'
 import { DocumentedSocket } from './documented-socket.ts'
 import { GatewaySocket } from './gateway-socket.ts'
@@ -29,6 +35,18 @@ import { ZyndSocket } from './zynd-socket.ts'
 /** Time limit for the client's close frame, milliseconds. */
 const CLOSE_TIMEOUT_MS = 5_000
 
+interface UpgradeContext extends Transport, Pick<SocketContext, 'table' | 'sweeper'> {
+  readonly contextOf: ContextOf
+  readonly routes: readonly Route[]
+  readonly feeds: EventFeeds
+}
+
+interface Admitted {
+  readonly context: SocketContext
+  /** Entity id, for paths that contain one. */
+  readonly id?: EntityId
+}
+
 interface UpgradeRequest {
   readonly request: IncomingMessage
   readonly socket: Duplex
@@ -39,13 +57,15 @@ interface UpgradeRequest {
 }
 
 export class UpgradeHandler {
-  readonly #context: FeedContext & SocketContext
+  readonly #context: UpgradeContext
   readonly #server: Server
   readonly #websockets: SocketServer<typeof GatewaySocket>
   /** Connections that are owned neither by the HTTP server nor by a WebSocket yet. */
   readonly #pending = new Set<Duplex>()
+  /** Sockets of principals that see the same share one context. */
+  readonly #contexts = new WeakMap<GatewayContext, SocketContext>()
 
-  constructor(context: FeedContext & SocketContext, server: Server) {
+  constructor(context: UpgradeContext, server: Server) {
     this.#context = context
     this.#server = server
     const options = {
@@ -99,27 +119,39 @@ export class UpgradeHandler {
     }
   }
 
-  /** Checks if the upgrade is permitted. Returns the entity id for paths that contain one. */
-  async #admit({ caller, route }: UpgradeRequest): Promise<Result<EntityId | undefined>> {
-    const { limits, lookup, feeds, settings } = this.#context
+  /** Checks if the upgrade is permitted. */
+  async #admit({ request, caller, route }: UpgradeRequest): Promise<Result<Admitted>> {
+    const { limits, feeds, settings, routes, scopeOf } = this.#context
     if (this.#context.isStopping()) return fail('node_not_ready', 'the node is stopping')
     const waitSeconds = limits.reads.take(limitKeyOf(caller.address))
     if (waitSeconds > 0) return this.#countRejected(rateLimited('too many requests from your address', waitSeconds))
-    if (route === undefined) return fail('not_found', 'no WebSocket endpoint at this path')
+    const declared = routes.find((one) => pathOfRoute(one) === route?.pattern)
+    if (route === undefined || declared === undefined) return fail('not_found', 'no WebSocket endpoint at this path')
+    const principal = principalOf(request, scopeOf)
+    const denial = denialOf(declared.access, principal)
+    if (denial !== undefined) return denial
+    const context = this.#contextOf(principal)
     if (route.kind === 'activity') {
       const rejection = feeds.limitFailure(caller.address)
-      return rejection === undefined ? ok(undefined) : this.#countRejected(rejection)
+      return rejection === undefined ? ok({ context }) : this.#countRejected(rejection)
     }
     const isZynd = route.kind === 'zynd' || route.kind === 'documented'
     if (isZynd && !settings.zyndSignatures) return zyndSignaturesDisabled('this form of heartbeat')
-    if (route.kind !== 'zynd') return readyOr503(this.#context, 'sessions')
+    if (route.kind !== 'zynd') return mapResult(readyOr503(context, 'sessions'), () => ({ context }))
     const id = idOfPath(route.id)
     if (!id.ok) return id
-    const found = await lookup.find(id.value, 'local')
-    return found.ok ? id : found
+    return mapResult(await context.lookup.find(id.value, 'local'), () => ({ context, id: id.value }))
   }
 
-  #open(upgrade: UpgradeRequest, id: EntityId | undefined): void {
+  #contextOf(principal: Principal): SocketContext {
+    const { contextOf, table, sweeper } = this.#context
+    const base = contextOf(principal)
+    const context = this.#contexts.get(base) ?? { ...base, table, sweeper }
+    this.#contexts.set(base, context)
+    return context
+  }
+
+  #open(upgrade: UpgradeRequest, admitted: Admitted): void {
     const { request, socket, head, caller, route } = upgrade
     const { table, isStopping } = this.#context
     if (isStopping()) return this.#reject(upgrade, fail('node_not_ready', 'the node is stopping'))
@@ -128,15 +160,14 @@ export class UpgradeHandler {
     }
     this.#websockets.handleUpgrade(request, socket, head, (ws) => {
       this.#observe(upgrade, 101)
-      if (route !== undefined) this.#createSocket(ws, caller, route, id)
+      if (route !== undefined) this.#createSocket(ws, caller, route, admitted)
     })
   }
 
-  #createSocket(ws: GatewaySocket, caller: Caller, route: UpgradeRoute, id: EntityId | undefined): void {
-    const context = this.#context
+  #createSocket(ws: GatewaySocket, caller: Caller, route: UpgradeRoute, { context, id }: Admitted): void {
     if (route.kind === 'native') new NativeSocket(ws, caller, context)
     else if (route.kind === 'documented') new DocumentedSocket(ws, caller, context)
-    else if (route.kind === 'activity') new ActivitySocket(ws, caller, context, context.feeds)
+    else if (route.kind === 'activity') new ActivitySocket(ws, caller, context, this.#context.feeds)
     else if (id !== undefined) new ZyndSocket(ws, caller, context, { id, isAnswered: route.query.get('ack') === '1' })
   }
 

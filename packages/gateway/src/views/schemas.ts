@@ -2,6 +2,7 @@
  * Response schemas. Both the TypeScript types and the OpenAPI document derive from them. Fields of Zynd's API keep
  * their names (zynd-wire.md §4).
  */
+
 import { BEAT_OUTCOMES, ERRORS, type ErrorCode, STATUSES } from '@rollcall/protocol'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { deprecated, stampSchema } from './deprecated.ts'
@@ -237,9 +238,5 @@ export type ComparisonJson = Static<typeof ComparisonSchema>
 /** All outcomes of a heartbeat, for the descriptions of the sockets. */
 export const OUTCOMES_TEXT: string = BEAT_OUTCOMES.join(', ')
 
-/** Returns the response schemas of a route, including the common error format. */
-export const responseSchemas = (ok: Readonly<Record<number, TSchema>>): Readonly<Record<string, TSchema>> => ({
-  ...ok,
-  '4xx': ErrorRef,
-  '5xx': ErrorRef,
-})
+/** An object whose members are not described. */
+export const AnyObject = Type.Object({}, { additionalProperties: true })

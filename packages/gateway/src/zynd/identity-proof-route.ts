@@ -1,7 +1,7 @@
+import { ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { FastifyInstance } from 'fastify'
-import type { GatewayContext } from '../context.ts'
-import { responseSchemas } from '../views/schemas.ts'
+import type { GatewayInit } from '../init.ts'
+import { type Route, route } from '../routing/route.ts'
 import { IdentityProver } from './identity-proof.ts'
 
 const Time = Type.String({ format: 'date-time' })
@@ -17,17 +17,21 @@ export const IdentityProofSchema = Type.Object({
   signature: Type.String({ description: 'Signature over the canonical JSON of all other fields.' }),
 })
 
-export const identityProofRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  const prover = new IdentityProver(context)
-  app.get(
-    '/.well-known/zynd-registry.json',
-    {
-      schema: {
+export const identityProofRoutes = (init: GatewayInit): readonly Route[] => {
+  const prover = new IdentityProver(init)
+  return [
+    route({
+      id: 'getIdentityProof',
+      endpoint: 'GET /.well-known/zynd-registry.json',
+      access: 'everyone',
+      cost: 'read',
+      served: 'local',
+      docs: {
         summary: 'Get the signed binding of the domain of this node to its key',
-        tags: ['node'],
-        response: responseSchemas({ 200: IdentityProofSchema }),
+        tag: 'node',
+        responses: { 200: IdentityProofSchema },
       },
-    },
-    async () => prover.proof(),
-  )
+      handler: () => ok(prover.proof()),
+    }),
+  ]
 }

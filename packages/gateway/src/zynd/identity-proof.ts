@@ -2,9 +2,11 @@
  * `/.well-known/zynd-registry.json`: binds the domain, the node key and the TLS key of this node (zynd-wire.md §4.4).
  * The signature covers the canonical JSON of all other fields.
  */
+
 import type { Clock } from '@rollcall/core'
 import { canonicalJson, formatKey, formatSignature, registryIdOf, type Signer, utf8 } from '@rollcall/protocol'
-import type { GatewayInfo, TlsSource } from '../init.ts'
+import type { GatewayInfo } from '../context.ts'
+import type { TlsSource } from '../init.ts'
 
 const DAY_MS = 86_400_000
 /** Validity of a proof. Long enough for cached copies, and short enough to limit the use of a lost key. */

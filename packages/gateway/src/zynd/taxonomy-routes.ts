@@ -1,32 +1,29 @@
 /** `GET /v1/categories` and `GET /v1/tags`, in the format that Zynd's dashboard reads. */
-import { type TObject, Type } from '@sinclair/typebox'
-import type { FastifyInstance } from 'fastify'
-import { readyOr503 } from '../api/query.ts'
-import { sendResult } from '../api/send-result.ts'
-import type { GatewayContext } from '../context.ts'
-import { responseSchemas } from '../views/schemas.ts'
-import { TaxonomyReader } from './taxonomy.ts'
 
-export const taxonomyRoutes = (app: FastifyInstance, context: GatewayContext): void => {
-  const reader = new TaxonomyReader(context.registry, context.clock)
-  for (const kind of ['categories', 'tags'] as const) {
-    app.get(
-      `/v1/${kind}`,
-      {
-        schema: {
-          summary: `List the ${kind} in use`,
-          tags: ['search'],
-          response: responseSchemas({ 200: schemaOf(kind) }),
-        },
+import { ok } from '@rollcall/protocol'
+import { type TObject, Type } from '@sinclair/typebox'
+import type { SharedContext } from '../context.ts'
+import { perRegistry } from '../per-registry.ts'
+import { type Route, route } from '../routing/route.ts'
+import { type Taxonomy, TaxonomyReader } from './taxonomy.ts'
+
+export const taxonomyRoutes = ({ clock }: SharedContext): readonly Route[] => {
+  const readerOf = perRegistry((registry) => new TaxonomyReader(registry, clock))
+  const listRoute = (id: string, kind: keyof Taxonomy): Route =>
+    route({
+      id,
+      endpoint: `GET /v1/${kind}`,
+      access: 'everyone',
+      cost: 'read',
+      served: 'forwarded',
+      needsReady: true,
+      docs: { summary: `List the ${kind} in use`, tag: 'search', responses: { 200: schemaOf(kind) } },
+      handler: async ({ context }) => {
+        const counts = (await readerOf(context.registry).read())[kind]
+        return ok({ [kind]: Object.keys(counts), counts })
       },
-      async (_request, reply) => {
-        const ready = readyOr503(context)
-        if (!ready.ok) return sendResult(reply, ready, () => undefined)
-        const counts = (await reader.read())[kind]
-        return { [kind]: Object.keys(counts), counts }
-      },
-    )
-  }
+    })
+  return [listRoute('listCategories', 'categories'), listRoute('listTags', 'tags')]
 }
 
 const schemaOf = (kind: string): TObject =>

@@ -2,10 +2,11 @@
  * Counts the entities per category and tag. Reads all entities in pages and yields to the event loop between them.
  * Concurrent requests share one count, which is cached for 30 seconds.
  */
+
 import type { Clock, Registry } from '@rollcall/core'
 import { compareText } from '@rollcall/protocol'
-import { entityPages } from '../discovery/live-entities.ts'
-import { nextIteration } from '../discovery/pages.ts'
+import { entityPages } from '../paging/entity-pages.ts'
+import { nextIteration } from '../paging/pages.ts'
 
 const CACHE_MS = 30_000
 /** Names in an answer. Anyone can register twenty new tags with each entity. */

@@ -223,6 +223,11 @@ export class ScriptedRegistry implements Registry {
     find: ({ limit }) => ({ transitions: this.transitions.slice(0, limit), completeSinceMs: WALL_MS - 1_000 }),
   }
 
+  /** Every principal sees everything. */
+  as(): Registry {
+    return this
+  }
+
   emit(event: RegistryEvent): void {
     for (const listener of this.listeners) listener(event)
   }

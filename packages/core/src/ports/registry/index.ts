@@ -13,7 +13,17 @@ import type { Events } from './events.ts'
 import type { Heartbeats } from './heartbeats.ts'
 import type { History } from './history.ts'
 import type { Names } from './names.ts'
+import type { Principal } from './principal.ts'
 import type { Search } from './search.ts'
+
+/** The only way of an adapter to the registry. */
+export interface GuardedRegistry {
+  /**
+   * Returns the registry as this principal may see it. A hidden entity looks like one that was never registered. Principals
+   * that get the same object see the same, so adapters keep their indexes and caches per object.
+   */
+  as(principal: Principal): Registry
+}
 
 export interface Registry {
   readonly entities: Entities
@@ -35,4 +45,5 @@ export type * from './events.ts'
 export type * from './heartbeats.ts'
 export type * from './history.ts'
 export type * from './names.ts'
+export * from './principal.ts'
 export type * from './search.ts'

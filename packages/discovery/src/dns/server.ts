@@ -1,0 +1,70 @@
+import type { Clock, Log, Metrics, Principal, Random } from '@rollcall/core'
+import type { InstanceIndexes } from '../instances/instance-index.ts'
+import type { Respond } from './listener.ts'
+import { type Reply, readQuery, writeResponse } from './message.ts'
+import { listenTcp } from './tcp.ts'
+import { listenUdp } from './udp.ts'
+import { type DnsRegistry, Zone } from './zone.ts'
+
+export interface DnsInit {
+  readonly host: string
+  /** 0 selects a free port. */
+  readonly port: number
+  /** Name of the zone, such as `rollcall.internal`. */
+  readonly domain: string
+  readonly registry: { as(principal: Principal): DnsRegistry }
+  /** Queries do not identify their sender, so all of them see what this principal sees. */
+  readonly principal: Principal
+  readonly indexes: InstanceIndexes
+  readonly clock: Clock
+  readonly random: Random
+  readonly log: Log
+  readonly metrics: Metrics
+}
+
+export interface DnsServer {
+  /** Port of both UDP and TCP. */
+  readonly port: number
+  stop(): Promise<void>
+}
+
+/** Starts a DNS server on one port over UDP and TCP. Rejects if either is unavailable. */
+export const startDns = async (init: DnsInit): Promise<DnsServer> => {
+  const registry = init.registry.as(init.principal)
+  const instances = init.indexes.of(registry)
+  const respond = responder(new Zone({ ...init, registry, instances }), init)
+  const parts: { stop(): void | Promise<void> }[] = [instances]
+  const stop = async (): Promise<void> => {
+    for (const part of parts) await part.stop()
+  }
+  try {
+    await instances.load()
+    const tcp = await listenTcp({ ...init, respond })
+    parts.push(tcp)
+    parts.push(await listenUdp({ ...init, host: tcp.host, port: tcp.port, respond }))
+    return { port: tcp.port, stop }
+  } catch (error) {
+    await stop()
+    throw error
+  }
+}
+
+/** Returns a function that never throws, because one packet could otherwise end the process. */
+const responder =
+  (zone: Zone, { log, metrics }: Pick<DnsInit, 'log' | 'metrics'>): Respond =>
+  (packet, bytesMax) => {
+    const query = readQuery(packet)
+    if (query === undefined) return undefined
+    const { question } = query
+    const write = (reply: Reply): Buffer => {
+      const response = writeResponse(query, reply, bytesMax(query))
+      metrics.count('dns_responses_total', { code: reply.code })
+      return response
+    }
+    try {
+      return write(typeof question === 'string' ? { code: question } : zone.answer(question))
+    } catch (error) {
+      log.error('failed to answer a DNS query; returning SERVFAIL', { error })
+      return write({ code: 'SERVFAIL' })
+    }
+  }

@@ -1,0 +1,32 @@
+import type { Extension, SharedContext } from '@rollcall/gateway'
+import { ardRoutes } from './ard/routes.ts'
+import { consulAgentRoutes } from './consul/agent.ts'
+import { BlockingQueries } from './consul/blocking-queries.ts'
+import { consulRoutes } from './consul/routes.ts'
+import type { InstanceIndexes } from './instances/instance-index.ts'
+import { mcpRegistryRoutes } from './mcp/registry.ts'
+import { mcpRoutes } from './mcp/routes.ts'
+import { prometheusRoutes } from './prometheus.ts'
+import { traefikRoutes } from './traefik.ts'
+
+/** Returns the routes for Consul, Traefik, Prometheus, ARD and MCP clients, as an extension of the gateway. */
+export const discoveryRoutes =
+  (indexes: InstanceIndexes) =>
+  (shared: SharedContext): Extension => {
+    const queries = new BlockingQueries(shared)
+    return {
+      routes: [
+        ...prometheusRoutes,
+        ...traefikRoutes(indexes),
+        ...consulRoutes(indexes, queries),
+        ...consulAgentRoutes,
+        ...mcpRegistryRoutes,
+        ...ardRoutes,
+        ...(shared.settings.hasMcp ? mcpRoutes() : []),
+      ],
+      stop: () => {
+        queries.end()
+        indexes.stop()
+      },
+    }
+  }

@@ -1,0 +1,55 @@
+/** `POST /mcp`: tools with which language models find agents (Model Context Protocol over HTTP). */
+import { bodyText, type GatewayContext, type Input, type Route, route } from '@rollcall/gateway'
+import { fail, ok } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+
+/** The library needs an absolute URL and does not use its host. */
+const ENDPOINT = 'http://localhost/mcp'
+
+const message = Type.Object({}, { additionalProperties: true, description: 'A JSON-RPC message.' })
+const oneMessage: Input<string> = {
+  schema: () => message,
+  read: (request) => {
+    const body = bodyText(request)
+    // The library never completes some batches. Current clients do not send them.
+    return body.trimStart().startsWith('[')
+      ? fail('malformed', 'invalid body: expected one JSON-RPC message')
+      : ok(body)
+  },
+}
+
+export const mcpRoutes = (): readonly Route[] => {
+  /** A server reads the registry of its context, so principals that see different entities have different ones. */
+  const servers = new WeakMap<GatewayContext, (request: Request) => Promise<Response>>()
+  return [
+    route({
+      id: 'answerMcp',
+      endpoint: 'POST /mcp',
+      access: 'everyone',
+      cost: 'read',
+      served: 'forwarded',
+      needsReady: true,
+      body: oneMessage,
+      docs: {
+        summary: 'Find agents with the Model Context Protocol',
+        description: 'Tools: search_agents and get_agent. Without sessions, so any node can answer any request.',
+        tag: 'search',
+        responses: { 200: message },
+      },
+      handler: async ({ context, request, reply, body }) => {
+        // Most nodes never get such a request, and the library needs several MB.
+        const mcp = await import('./server.ts')
+        const serve = servers.get(context) ?? mcp.createMcp(context)
+        servers.set(context, serve)
+        const headers = new Headers({ 'content-type': 'application/json', [mcp.CALLER_HEADER]: request.callerAddress })
+        for (const [name, value] of Object.entries(request.headers))
+          if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
+        const response = await serve(new Request(ENDPOINT, { method: 'POST', headers, body }))
+        const type = response.headers.get('content-type')
+        if (type !== null) reply.type(type)
+        reply.code(response.status)
+        return ok(await response.text())
+      },
+    }),
+  ]
+}

@@ -1,0 +1,85 @@
+/**
+ * `GET /v1/discovery/prometheus`: active entities as targets of Prometheus (`http_sd_configs`).
+ *
+ * Prometheus replaces its targets by each response. A node that is not ready returns 503, and Prometheus keeps them.
+ */
+
+import { Readable } from 'node:stream'
+import type { EntityView } from '@rollcall/core'
+import {
+  countOf,
+  FILTER_CHARS_MAX,
+  field,
+  filtersInQuery,
+  type HeldCards,
+  jsonAnswer,
+  jsonText,
+  LIST_FILTERS,
+  listFilterOf,
+  liveEntities,
+  payForList,
+  protocolOf,
+  type Route,
+  route,
+} from '@rollcall/gateway'
+import { parseJsonObject } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import { endpointOf } from './instances/address.ts'
+
+const GroupSchema = Type.Object({
+  targets: Type.Array(Type.String()),
+  labels: Type.Record(Type.String(), Type.String()),
+})
+
+export const prometheusRoutes: readonly Route[] = [
+  route({
+    id: 'listPrometheusTargets',
+    endpoint: 'GET /v1/discovery/prometheus',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    needsReady: true,
+    query: filtersInQuery({ tag: field.text(FILTER_CHARS_MAX), ...LIST_FILTERS }),
+    docs: {
+      summary: 'List active entities as Prometheus targets',
+      tag: 'search',
+      responses: { 200: Type.Array(GroupSchema) },
+    },
+    handler: ({ context, request, reply, query }) => {
+      const paid = payForList(context, request.callerAddress, countOf(context.registry))
+      if (!paid.ok) return paid
+      const wanted = query.tag.toLowerCase()
+      const text = jsonText('[]', liveEntities(context.registry, listFilterOf(query)), (entities) =>
+        entities
+          .filter(({ record }) => wanted === '' || record.profile.tags.some((own) => own.toLowerCase() === wanted))
+          .flatMap((entity) => targetOf(entity, context.cards) ?? [])
+          .map((group) => JSON.stringify(group)),
+      )
+      // Prometheus accepts only this spelling.
+      return jsonAnswer(reply, Readable.from(text), 'application/json; charset=utf-8')
+    },
+  }),
+]
+
+/** Returns the target for an entity, or undefined if it has no HTTP address. */
+const targetOf = (entity: EntityView, cards: HeldCards) => {
+  const address = endpointOf(entity)
+  if (address === undefined) return undefined
+  const { url, port } = address
+  const { profile } = entity.record
+  const summary = profile.capabilitySummary === undefined ? undefined : parseJsonObject(profile.capabilitySummary)
+  const path = summary?.metrics_path
+  return {
+    targets: [`${url.hostname}:${port}`],
+    labels: {
+      __scheme__: url.protocol.slice(0, -1),
+      ...(typeof path === 'string' ? { __metrics_path__: path } : {}),
+      __meta_rollcall_entity_id: entity.id,
+      __meta_rollcall_name: profile.name,
+      __meta_rollcall_category: profile.category,
+      __meta_rollcall_protocol: protocolOf(entity, cards),
+      // Separators at both ends let a regular expression match a whole tag, as with other discovery services.
+      __meta_rollcall_tags: profile.tags.length === 0 ? '' : `,${profile.tags.join(',')},`,
+    },
+  }
+}

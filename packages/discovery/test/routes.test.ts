@@ -1,0 +1,68 @@
+/** Walks all declared routes: those of the gateway and those of this package. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ok } from '@rollcall/protocol'
+import { CountingMetrics, inlineVerifier, SeededRandom } from '@rollcall/testkit'
+import { makeSharedContext } from '../../gateway/src/context.ts'
+import { makeApp } from '../../gateway/src/http/app.ts'
+import { makeTransport } from '../../gateway/src/http/transport.ts'
+import { ACCESS } from '../../gateway/src/routing/access.ts'
+import { LinesLog, systemClock } from '../../gateway/test/support/harness.ts'
+import { OTHER_NODE } from '../../gateway/test/support/scripted-registry.ts'
+import { startGateway } from './harness.ts'
+
+const OPERATOR = {
+  metricsText: async () => '',
+  addPeer: () => ok(OTHER_NODE),
+  drain: () => {},
+  resume: () => {},
+  backup: async function* () {},
+}
+
+test('every route has an access rule and an id of its own', async (t) => {
+  const { routes } = (await startGateway(t)).gateway
+  assert.ok(routes.length > 80)
+  assert.deepEqual(
+    routes.filter(({ access }) => !Object.hasOwn(ACCESS, access)),
+    [],
+  )
+  assert.equal(new Set(routes.map(({ id }) => id)).size, routes.length)
+})
+
+test('routes for operators need their token, and edge nodes answer them themselves', async (t) => {
+  const { gateway, url } = await startGateway(t, {}, OPERATOR)
+  const guarded = gateway.routes.filter(({ access }) => access === 'admin' || access === 'token')
+  assert.deepEqual(guarded.map(({ id }) => id).sort(), [
+    'addPeer',
+    'approveDeveloper',
+    'downloadBackup',
+    'drainNode',
+    'endDrain',
+    'forgetNode',
+    'getMetrics',
+  ])
+  for (const { endpoint, access, served } of guarded) {
+    const [method = '', path = ''] = endpoint.split(' ')
+    const statuses: (number | 'admitted')[] = []
+    for (const token of [undefined, 'wrong', 'read-only', 'let-me-in']) {
+      const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
+      const { status } = await fetch(url + path, { method, headers })
+      statuses.push(status === 401 || status === 403 ? status : 'admitted')
+    }
+    assert.deepEqual(statuses, [401, 403, access === 'admin' ? 403 : 'admitted', 'admitted'], endpoint)
+    // Tokens never reach another machine.
+    assert.equal(served, 'local', endpoint)
+  }
+})
+
+test('the server accepts no route that was not declared', () => {
+  const parts = { clock: systemClock, random: new SeededRandom(1), log: new LinesLog(), metrics: new CountingMetrics() }
+  const init = { ...parts, verifier: inlineVerifier, info: { name: 'a', version: '1', url: '' } }
+  const app = makeApp(
+    makeTransport(
+      makeSharedContext(init, () => false),
+      {},
+    ),
+  )
+  assert.throws(() => app.get('/secret', async () => ''), /GET \/secret is not declared/)
+})

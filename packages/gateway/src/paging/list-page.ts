@@ -1,0 +1,38 @@
+import type { ListFilter } from '@rollcall/core'
+import type { GatewayContext } from '../context.ts'
+import { listedEntityJson } from '../views/entity-view.ts'
+import { nextIteration } from './pages.ts'
+
+/** Entities read and converted between two iterations of the event loop. The longest texts take a millisecond each. */
+const PART = 25
+/** The same for the entities of a developer. Each read sorts all of them. */
+const OWNED_PART = 100
+
+export interface ListPage {
+  /** JSON texts of the entities, separated by commas. */
+  readonly text: string
+  readonly count: number
+  readonly total: number
+}
+
+/** Reads a page of a list in parts, so that entities with long texts do not block the event loop. */
+export const readListPage = async ({ registry, settings }: GatewayContext, filter: ListFilter): Promise<ListPage> => {
+  const { entities, cluster } = registry
+  const options = { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: cluster.nodeId }
+  const isOwned = filter.developerId !== undefined || filter.developerHandle !== undefined
+  const part = isOwned ? OWNED_PART : PART
+  const texts: string[] = []
+  const read = (from: Pick<ListFilter, 'after' | 'offset'>) => {
+    const found = entities.list({ ...filter, ...from, limit: Math.min(part, filter.limit - texts.length) })
+    for (const view of found.entities) texts.push(JSON.stringify(listedEntityJson(view, options)))
+    return { found, last: found.entities.length < part ? undefined : found.entities.at(-1)?.id }
+  }
+  const first = read(filter)
+  const { total } = first.found
+  let { last } = first
+  while (last !== undefined && texts.length < filter.limit) {
+    await nextIteration()
+    last = read({ after: last, offset: 0 }).last
+  }
+  return { text: texts.join(','), count: texts.length, total }
+}

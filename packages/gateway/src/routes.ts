@@ -1,0 +1,67 @@
+/** All routes of the gateway. A new route belongs in the list of its file. */
+import { adminRoutes, drainRoutes } from './api/admin.ts'
+import { auditRoutes } from './api/audit.ts'
+import { cardRoutes } from './api/card.ts'
+import { clusterRoutes } from './api/cluster.ts'
+import { decisionsRoutes } from './api/decisions.ts'
+import { developersRoutes } from './api/developers.ts'
+import { entitiesRoutes } from './api/entities.ts'
+import { entityRoutes } from './api/entity.ts'
+import { eventsRoutes } from './api/events.ts'
+import { handlesRoutes } from './api/handles.ts'
+import { healthRoutes } from './api/health.ts'
+import { historyRoutes } from './api/history.ts'
+import { jwksRoutes } from './api/jwks.ts'
+import { namesRoutes } from './api/names.ts'
+import { searchRoutes } from './api/search.ts'
+import { socketRoutes } from './api/sockets.ts'
+import { tombstoneRoutes } from './api/tombstones.ts'
+import type { SharedContext } from './context.ts'
+import type { EventFeeds } from './feeds/event-feeds.ts'
+import type { UnreadBytes } from './http/unread-bytes.ts'
+import type { GatewayInit } from './init.ts'
+import { dashboardRoutes } from './pages/dashboard.ts'
+import { openapiRoutes } from './pages/openapi.ts'
+import type { Route } from './routing/route.ts'
+import { approveRoutes } from './zynd/approve.ts'
+import { identityProofRoutes } from './zynd/identity-proof-route.ts'
+import { networkRoutes } from './zynd/network.ts'
+import { onboardingRoutes } from './zynd/onboarding.ts'
+import { peersRoutes } from './zynd/peers.ts'
+import { taxonomyRoutes } from './zynd/taxonomy-routes.ts'
+
+export interface RoutesInit {
+  readonly init: GatewayInit
+  readonly shared: SharedContext
+  readonly feeds: EventFeeds
+  readonly unread: UnreadBytes
+}
+
+export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): readonly Route[] => [
+  ...healthRoutes(init),
+  ...entitiesRoutes(shared),
+  ...entityRoutes,
+  ...cardRoutes,
+  ...jwksRoutes,
+  ...searchRoutes,
+  ...taxonomyRoutes(shared),
+  ...clusterRoutes,
+  ...networkRoutes,
+  ...peersRoutes(init),
+  ...decisionsRoutes,
+  ...identityProofRoutes(init),
+  ...onboardingRoutes(),
+  ...approveRoutes,
+  ...auditRoutes(shared),
+  ...developersRoutes,
+  ...handlesRoutes,
+  ...namesRoutes,
+  ...eventsRoutes(feeds, unread),
+  ...historyRoutes,
+  ...tombstoneRoutes,
+  ...drainRoutes(init),
+  ...adminRoutes(init),
+  ...socketRoutes,
+  ...openapiRoutes(),
+  ...dashboardRoutes(),
+]

@@ -1,0 +1,26 @@
+/** Describes a declared route in the OpenAPI document. */
+
+import type { FastifySchema } from 'fastify'
+import { ErrorRef } from '../views/schemas.ts'
+import { ACCESS } from './access.ts'
+import type { Route } from './route.ts'
+
+export const describeRoute = (declared: Route | undefined): FastifySchema => {
+  if (declared === undefined || declared.docs === 'unlisted') return { hide: true }
+  const { id, access, params, query, body } = declared
+  const { summary, description, tag, responses, produces } = declared.docs
+  // Errors are JSON also where the other responses are not.
+  const error = produces === undefined ? ErrorRef : { content: { 'application/json': { schema: ErrorRef } } }
+  return {
+    operationId: id,
+    summary,
+    tags: [tag],
+    security: ACCESS[access],
+    response: { ...responses, '4xx': error, '5xx': error },
+    ...(description === undefined ? {} : { description }),
+    ...(produces === undefined ? {} : { produces: [produces] }),
+    ...(params === undefined ? {} : { params: params.schema() }),
+    ...(query === undefined ? {} : { querystring: query.schema() }),
+    ...(body === undefined ? {} : { body: body.schema() }),
+  }
+}

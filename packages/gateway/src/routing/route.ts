@@ -1,0 +1,109 @@
+/** The declaration of a route. Access checks, validation, rate limits, forwarding and OpenAPI all follow from it. */
+
+import type { Principal } from '@rollcall/core'
+import { type Failure, ok, type Result } from '@rollcall/protocol'
+import type { TSchema } from '@sinclair/typebox'
+import type { FastifyReply, FastifyRequest } from 'fastify'
+import type { GatewayContext } from '../context.ts'
+import type { Access } from './access.ts'
+import type { Input } from './input.ts'
+
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** Network address of the caller. */
+    callerAddress: string
+    /** Monotonic time of arrival, milliseconds. */
+    arrivedMs: number
+    principal: Principal
+    /** Undefined if no route matches. Saves reading `routeOptions`, which builds an object each time. */
+    declared: Route | undefined
+  }
+  interface FastifyContextConfig {
+    declared?: Route
+  }
+}
+
+export interface RouteRules {
+  /** Operation id in OpenAPI. Generators derive the names of functions from it, so a published one must not change. */
+  readonly id: string
+  readonly endpoint: `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
+  readonly access: Access
+  /**
+   * Rate limit that counts the request. A `probe` has none and never waits. A `page` counts as a read, and an overloaded
+   * node still serves it. An edge node may send a `read` to two full nodes, and never does so with a `write`.
+   */
+  readonly cost: 'probe' | 'page' | 'read' | 'write'
+  /** An edge node answers `local` routes itself and passes the others to a full node (F3). */
+  readonly served: 'local' | 'forwarded'
+  /** Description in OpenAPI, which does not list `unlisted` routes. */
+  readonly docs: RouteDocs | 'unlisted'
+  /** Reason why this node does not offer the route. It then answers 404. */
+  readonly disabled?: string | undefined
+  /** Answers 503 until the node is ready for reads. Synchronous calls of the registry cannot report that themselves. */
+  readonly needsReady?: true
+  /** Marks a response that can take minutes: always, or if the query has this parameter. Metrics omit its duration. */
+  readonly endless?: true | { readonly with: string }
+  readonly hasHead?: false
+  /** Hides the response from web pages of other origins. */
+  readonly hasCors?: false
+  /** Keeps the query out of the log. */
+  readonly hasSecretQuery?: true
+  readonly headers?: Readonly<Record<string, string>>
+  /** Sends the failures of the inputs and of the handler in another format. */
+  readonly sendFailure?: (reply: FastifyReply, failure: Failure) => FastifyReply
+}
+
+export interface RouteDocs {
+  readonly summary: string
+  readonly description?: string
+  readonly tag: 'entities' | 'search' | 'developers' | 'heartbeat' | 'events' | 'node'
+  /** Schemas by status. The lowest status is that of a success. */
+  readonly responses: Readonly<Record<number, TSchema>>
+  /** Media type, if it is not JSON. */
+  readonly produces?: string
+}
+
+export interface Call<Params = unknown, Query = unknown, Body = unknown> {
+  /** Has the registry as the caller may see it. */
+  readonly context: GatewayContext
+  readonly request: FastifyRequest
+  readonly reply: FastifyReply
+  readonly params: Params
+  readonly query: Query
+  readonly body: Body
+}
+
+type Outcome = Result<unknown> | Promise<Result<unknown>>
+
+export interface Route<Params = unknown, Query = unknown, Body = unknown> extends RouteRules {
+  readonly params?: Input<Params>
+  readonly query?: Input<Query>
+  readonly body?: Input<Body>
+  /** Decides on access where that depends on the input. */
+  policy?(call: Call<Params, Query, Body>): Outcome
+  /** Returns the body of the response, or a failure. */
+  handler(call: Call<Params, Query, Body>): Outcome
+}
+
+/** Declares a route. The types of the handler's arguments derive from the inputs. */
+export const route = <Params = undefined, Query = undefined, Body = undefined>(
+  declared: Route<Params, Query, Body>,
+): Route => declared
+
+/** Converts the value of a result. */
+export const mapResult = <A, B>(result: Result<A>, convert: (value: A) => B): Result<B> =>
+  result.ok ? ok(convert(result.value)) : result
+
+export const pathOfRoute = ({ endpoint }: RouteRules): string => endpoint.slice(endpoint.indexOf(' ') + 1)
+
+/** Answers that the client has the current version. */
+export const notModified = (reply: FastifyReply): Result<undefined> => {
+  reply.code(304)
+  return ok(undefined)
+}
+
+/** Answers with JSON that is text already. */
+export const jsonAnswer = <T>(reply: FastifyReply, text: T, type = 'application/json; charset=utf-8'): Result<T> => {
+  reply.type(type)
+  return ok(text)
+}
