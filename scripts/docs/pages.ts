@@ -7,6 +7,8 @@ import { renderMetrics } from './metrics.ts'
 import { renderOpenapi } from './openapi.ts'
 import { renderCpuChart, renderDelayChart, renderTrafficChart } from './scale.ts'
 
+import { renderSettings } from './settings.ts'
+
 export const madePages: Readonly<Record<string, () => string | Promise<string>>> = {
   'deploy/config/default.toml': renderDefaultToml,
   'docs/cli.md': renderCli,
@@ -16,5 +18,6 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/images/scale-traffic.svg': renderTrafficChart,
   'docs/metrics.md': renderMetrics,
   'docs/openapi.json': renderOpenapi,
+  'docs/settings.md': renderSettings,
   'packages/search/src/kernel-code.ts': renderKernel,
 }
