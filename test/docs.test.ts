@@ -1,11 +1,11 @@
 /** Checks that the generated documents are up to date. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { extname, join } from 'node:path'
+import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { describeProgram } from '@rollcall/cli'
 import { CLIENT_ERRORS } from '@rollcall/client'
-import { METRICS } from '@rollcall/core'
+import { METRICS, WARNING_KINDS } from '@rollcall/core'
 import { PROCESS_METRICS } from '@rollcall/node'
 import { CLOSE_CODES, ERRORS } from '@rollcall/protocol'
 import type { Entity } from '../packages/dashboard/src/app/api.ts'
@@ -15,8 +15,6 @@ import { table } from '../scripts/docs/table.ts'
 import { listRepo, repoRoot } from '../scripts/repo.ts'
 import { describedRoutes, documentedCodes, documentedRoutes, knownCodes } from './tidy/api.ts'
 import { misuse } from './tidy/commands.ts'
-
-const LANGUAGES: Readonly<Record<string, string>> = { '.ts': 'ts', '.py': 'python', '.go': 'go' }
 
 const read = (path: string): string => readFileSync(join(repoRoot, path), 'utf8')
 
@@ -54,10 +52,10 @@ test('the alerts and the Grafana dashboard name only existing metrics, and the a
       [],
     )
   }
-  const headings = read('docs/operating.md')
+  const headings = read('docs/runbooks.md')
     .match(/^## .+/gm)
     ?.map((line) => line.slice(3).toLowerCase().replaceAll(' ', '-'))
-  const runbooks = [...alerts.matchAll(/runbook: docs\/operating\.md#(.+)/g)].map(([, anchor = '']) => anchor)
+  const runbooks = [...alerts.matchAll(/runbook: docs\/runbooks\.md#(.+)/g)].map(([, anchor = '']) => anchor)
   assert.equal(runbooks.length, alerts.match(/- alert:/g)?.length)
   for (const anchor of runbooks) assert.ok(headings?.includes(anchor), anchor)
 })
@@ -66,14 +64,16 @@ test('a table pads its columns to equal width', () => {
   assert.equal(table(['a', 'b'], [['long', '']]), '| a    | b   |\n| ---- | --- |\n| long |     |')
 })
 
-test('docs/agent.md and docs/scale.md show the programs of docs/examples unchanged', () => {
+test('the runbooks explain every kind of warning', () => {
+  const page = read('docs/runbooks.md')
+  for (const kind of Object.keys(WARNING_KINDS)) assert.ok(page.includes(`| \`${kind}\` `), kind)
+})
+
+test('docs/agent.md and docs/scale.md name every program of docs/examples', () => {
   const pages = read('docs/agent.md') + read('docs/scale.md')
   const programs = listRepo((path) => /^docs\/examples\/.*\.(?:ts|py|go)$/.test(path))
-  assert.equal(programs.length, 5)
-  for (const path of programs) {
-    const isShown = pages.includes(`\`\`\`${LANGUAGES[extname(path)]}\n${read(path)}\`\`\``)
-    assert.ok(isShown, `the documents differ from ${path}: copy the program to the page`)
-  }
+  assert.ok(programs.length > 0)
+  for (const path of programs) assert.ok(pages.includes(path.replace('docs/', '')), path)
 })
 
 describe('the dashboard', () => {

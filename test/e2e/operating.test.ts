@@ -1,4 +1,4 @@
-/** Works through docs/operating.md with its own commands, on nodes that have the described problems. */
+/** Works through docs/guides and docs/runbooks.md with their own commands, on nodes that have the described problems. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -92,6 +92,17 @@ test('an operator adds, backs up, restores and replaces nodes', async () => {
   await a.run('rollcall restore', { 'rollcall-2026-01-31.backup': '*.backup' })
 })
 
+test('an operator starts a cluster', async () => {
+  const a = newMachine()
+  const http = `127.0.0.1:${await freePort()}`
+  const addresses = { '0.0.0.0:8081': http, '0.0.0.0/tcp/9001': `127.0.0.1/tcp/${await freePort()}` }
+  const node = a.start('rollcall node start --name node-a', addresses)
+  await node.printed(/started: API/)
+  await until(20_000, 'converged', () => hasConverged(`http://${http}`, 1))
+  await a.shell('test -f data/cluster.key')
+  node.kill('SIGTERM')
+})
+
 test('an operator finds out why a node does not become ready', async () => {
   const [a, b] = [newMachine(), newMachine()]
   const { mesh } = await nodeIn(a)
@@ -142,4 +153,4 @@ test('an operator makes room on a full node, bans a stranger and registers a dev
   assert.match(await a.shell('rollcall --key .zynd/developer.json developer show'), /ada-labs/)
 })
 
-test('the tests above run every command of the page', () => assert.deepEqual(Machine.missed, []))
+test('the tests above run every command of the pages', () => assert.deepEqual(Machine.missed, []))

@@ -1,13 +1,15 @@
-/** Runs the commands of docs/operating.md as operators do, in a shell. */
+/** Runs the commands of the guides and runbooks as operators do, in a shell. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Ended, Running } from '../../../packages/cli/test/command.ts'
-import { repoRoot } from '../../../scripts/repo.ts'
+import { readRepo, repoRoot } from '../../../scripts/repo.ts'
 
-export const PAGE = readFileSync(join(repoRoot, 'docs/operating.md'), 'utf8')
+export const PAGE = readRepo((path) => path.startsWith('docs/guides/') || path === 'docs/runbooks.md')
+  .map(({ text }) => text)
+  .join('\n')
 
 /** Lines in code blocks that call `rollcall` on the machine of the reader, without their comments. */
 export const COMMANDS: readonly string[] = [...PAGE.matchAll(/^```sh\n([\s\S]*?)^```$/gm)]
@@ -41,7 +43,7 @@ export class Machine {
 
   /** Starts the command of the page that begins with `start`, with the names and addresses of a test. */
   start(start: string, replacements: Readonly<Record<string, string>> = {}): Running {
-    const command = COMMANDS.find((one) => one.startsWith(start)) ?? assert.fail(`docs/operating.md has no ${start}`)
+    const command = COMMANDS.find((one) => one.startsWith(start)) ?? assert.fail(`no guide or runbook has ${start}`)
     Machine.#ran.add(command)
     let text = command
     for (const [from, to] of Object.entries(replacements)) {
