@@ -66,9 +66,9 @@ export class CatchUp {
     if (state.caughtUpWith.has(peer) && (this.#hasReadySource || !isPeerReady)) return
     await decisions.compare(peer)
     beats.missed(peer, 0)
-    const isComplete = await sync.with(peer)
-    if (isComplete && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady
-    else if (this.#waitedMs() >= CONNECT_MS) this.#failed.add(peer)
+    const result = await sync.with(peer)
+    if (result === 'complete' && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady
+    else if (result !== 'yielded' && this.#waitedMs() >= CONNECT_MS) this.#failed.add(peer)
   }
 
   #decide(): void {

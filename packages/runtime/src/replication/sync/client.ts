@@ -82,16 +82,21 @@ interface Pass {
   readonly stuck: StuckEntries
 }
 
+/** `yielded`: this node interrupted the sync for another one, so it says nothing about the peer. */
+export type SyncResult = 'complete' | 'yielded' | 'failed'
+
+class Yielded extends Busy {}
+
 export class SyncClient {
   readonly #init: SyncClientInit
-  readonly #running = new Map<NodeId, Promise<boolean>>()
+  readonly #running = new Map<NodeId, Promise<SyncResult>>()
 
   constructor(init: SyncClientInit) {
     this.#init = init
   }
 
-  /** Syncs with a peer, or joins the sync under way. Resolves with true if it completed; never rejects. */
-  with(peer: NodeId): Promise<boolean> {
+  /** Syncs with a peer, or joins the sync under way. Never rejects. */
+  with(peer: NodeId): Promise<SyncResult> {
     const running = this.#running.get(peer)
     if (running !== undefined) return running
     const round = this.#round(peer).finally(() => this.#running.delete(peer))
@@ -158,25 +163,25 @@ export class SyncClient {
     )
   }
 
-  async #round(peer: NodeId): Promise<boolean> {
+  async #round(peer: NodeId): Promise<SyncResult> {
     const { log, metrics, state } = this.#init
     // Two edge nodes have nothing for each other: their entities come from full nodes (F3b).
-    if (state.isEdge() && state.isEdge(peer)) return true
-    if (isRefused(state, peer)) return false
+    if (state.isEdge() && state.isEdge(peer)) return 'complete'
+    if (isRefused(state, peer)) return 'failed'
     try {
       if (state.isEdge()) await this.#refresh(peer)
       else if (state.isEdge(peer)) await this.#catchUp(peer)
       else metrics.count('sync_rounds_total', { outcome: await this.#sync(peer) })
-      return true
+      return 'complete'
     } catch (error) {
       if (error instanceof Busy) {
         metrics.count('sync_rounds_total', { outcome: 'busy' })
         this.#init.onBusy(peer)
-        return false
+        return error instanceof Yielded ? 'yielded' : 'failed'
       }
       metrics.count('sync_rounds_total', { outcome: 'failed' })
       log.debug('sync failed', { peer, error })
-      return false
+      return 'failed'
     }
   }
 
@@ -347,7 +352,7 @@ export class SyncClient {
     expected: T,
   ): Promise<Extract<SyncMessage, { type: T }>> {
     const { mesh, metrics, clock, lock } = this.#init
-    if (REPAIR_TYPES.has(message.type) && lock.isExpired()) throw new Busy()
+    if (REPAIR_TYPES.has(message.type) && lock.isExpired()) throw new Yielded()
     const body = encodeSync(message)
     const askedMs = clock.monotonicMs()
     metrics.count('sync_bytes_total', { direction: 'out' }, body.length)
