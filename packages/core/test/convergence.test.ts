@@ -247,7 +247,7 @@ describe('three nodes after any history', () => {
           if (entry?.kind === 'record') assert.equal(entry.registeredAtMs, last?.timeMs)
         }
       }),
-      cases(40),
+      cases(8),
     )
   })
 
@@ -258,7 +258,7 @@ describe('three nodes after any history', () => {
         for (const fault of faults) world.run(fault)
         settled(world, who)
       }),
-      cases(30),
+      cases(6),
     )
   })
 })

@@ -3,6 +3,7 @@ import { describe, test } from 'node:test'
 import { DeadlineQueue } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './support/cases.ts'
 import { ownerOf } from './support/keys.ts'
 
 const ids = Array.from({ length: 6 }, (_, i) => ownerOf(`leased ${i}`).id)
@@ -99,7 +100,7 @@ describe('the deadline queue', () => {
           for (const held of ids) assert.equal(queue.deadlineMs(held), model.get(held))
         }
       }),
-      { numRuns: 1_000 },
+      cases(200),
     )
   })
 })

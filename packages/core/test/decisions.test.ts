@@ -14,6 +14,7 @@ import {
   UNUSED,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './support/cases.ts'
 
 const cluster = nativeSigner(new Uint8Array(32).fill(9))
 const [one, two] = [1, 2].map((byte) => entityIdOf('agent', new Uint8Array(32).fill(byte))) as [EntityId, EntityId]
@@ -89,6 +90,7 @@ describe('C3: decisions of the operator', () => {
         assert.deepEqual(ruling(inOrder), ruling(inDisorder))
         assert.deepEqual(inOrder.digest, inDisorder.digest)
       }),
+      cases(100),
     )
   })
 

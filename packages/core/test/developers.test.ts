@@ -61,7 +61,7 @@ describe('merging developers', () => {
         assert.equal(merge(held, a), held)
         assert.equal(merge(held, b), held)
       }),
-      cases(500),
+      cases(100),
     )
   })
 

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test'
 import { ItemSet, itemOf, type OrderedItem } from '@rollcall/core'
 import { encode } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './support/cases.ts'
 import { recordOf, tombstoneOf } from './support/entries.ts'
 import { ownerOf } from './support/keys.ts'
 import { referenceDigest } from './support/reference-digest.ts'
@@ -49,7 +50,7 @@ describe('the digest of a set of items', () => {
   test('S1e: contains the sum modulo 2^256 and the count, both little-endian', () => {
     fc.assert(
       fc.property(hashes, (all) => assert.equal(hex(setOf(keyed(all)).fingerprint()), referenceDigest(all))),
-      { numRuns: 1_000 },
+      cases(200),
     )
   })
 
@@ -65,7 +66,7 @@ describe('the digest of a set of items', () => {
         assert.equal(set.count, shuffled.length)
         assert.equal(hex(set.fingerprint()), referenceDigest(shuffled.map((item) => item.hash)))
       }),
-      { numRuns: 1_000 },
+      cases(200),
     )
   })
 

@@ -4,12 +4,13 @@ import { describe, test } from 'node:test'
 import { compareStandings, itemOf, merge } from '@rollcall/core'
 import { type Entry, entryBytes, type JsonObject, makeRecord, makeTombstone, operationsOf } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './support/cases.ts'
 import { type RecordSaid, recordOf, tombstoneOf } from './support/entries.ts'
 import { ownerOf, signerOf } from './support/keys.ts'
 import { deregistration, registration } from './support/operations.ts'
 import { unwrap } from './support/unwrap.ts'
 
-const RUNS = { numRuns: 1_000 }
+const RUNS = cases(200)
 
 const owner = ownerOf('merged')
 

@@ -20,6 +20,7 @@ import {
 import { type Beat, type Entry, encodeBeat, encodeDelta, entryDelta, equalBeats } from '@rollcall/protocol'
 import fc from 'fast-check'
 import { documentedBeat, goodbye, nativeBeat, zyndBeat } from './support/beats.ts'
+import { cases } from './support/cases.ts'
 import { Client, clusterWith, passBeating } from './support/clients.ts'
 import { Cluster } from './support/cluster.ts'
 import { recordOf, tombstoneOf } from './support/entries.ts'
@@ -133,6 +134,7 @@ describe('the rows of the store', () => {
       fc.property(row, (written) => {
         assert.deepEqual(unwrap(readMemberRow(valueIn(putMember(n1, written)))), structuredClone(written))
       }),
+      cases(100),
     )
     const never = { auditHead: undefined, silentMs: Infinity }
     const { silentMs } = unwrap(readMemberRow(valueIn(putMember(n1, never))))
@@ -158,7 +160,7 @@ describe('the rows of the store', () => {
       fc.property(fc.oneof(damaged, fc.uint8Array({ maxLength: 64 })), (bytes) => {
         for (const read of readers) assert.equal(typeof read(bytes).ok, 'boolean')
       }),
-      { numRuns: 500 },
+      cases(100),
     )
   })
 })

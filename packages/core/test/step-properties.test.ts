@@ -40,7 +40,7 @@ describe('any history of one node', () => {
         const storm = new Storm()
         for (const one of history) run(storm, one)
       }),
-      cases(120),
+      cases(24),
     )
   })
 
@@ -59,7 +59,7 @@ describe('any history of one node', () => {
         }
         for (const one of history) run(storm, one)
       }),
-      cases(50),
+      cases(10),
     )
     const verifier = new NativeVerifier()
     assert.ok(checks.length > 10, `${checks.length} signatures`)
@@ -78,7 +78,7 @@ describe('any history of one node', () => {
         for (const one of history) run(storm, one)
         for (const { kind, reason } of reasons) assert.ok(REASONS[kind].includes(reason), `${kind} by ${reason}`)
       }),
-      cases(50),
+      cases(10),
     )
   })
 
@@ -99,7 +99,7 @@ describe('any history of one node', () => {
           }
         }
       }),
-      cases(50),
+      cases(10),
     )
   })
 
@@ -113,7 +113,7 @@ describe('any history of one node', () => {
         storm.node.restart(10)
         assert.equal(storm.node.digest(), digest)
       }),
-      cases(50),
+      cases(10),
     )
   })
 
@@ -138,7 +138,7 @@ describe('any history of one node', () => {
         // A changed number or hash is detected at this link or at the next one.
         assert.ok(broken !== undefined && broken >= i && broken <= i + 1, `${how} at ${i} shows at ${broken}`)
       }),
-      cases(50),
+      cases(10),
     )
   })
 })

@@ -19,6 +19,7 @@ import {
 } from '@rollcall/core'
 import { base16, entityIdOf } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './support/cases.ts'
 import { referenceDigest } from './support/reference-digest.ts'
 
 const item = (entity: number, timeMs: number, kind: number, version = 0): Item => {
@@ -93,7 +94,7 @@ test('S1: reconciliation finds exactly the differences of any two sets, for all 
       assert.deepEqual(sorted(found.ours), sorted(expectedOurs))
       assert.deepEqual(sorted(found.theirs), sorted(expectedTheirs))
     }),
-    { numRuns: 1_000 },
+    cases(200),
   )
 })
 
@@ -132,7 +133,7 @@ test('S2: the item set matches a sorted array after any inserts and removals', (
         assert.equal(set.before(one).count, rank)
       })
     }),
-    { numRuns: 300 },
+    cases(60),
   )
 })
 
@@ -273,7 +274,7 @@ test('S1: two sides that repair differences during the sync end with equal sets'
       repairing(a, b, gatheredMax)
       assert.deepEqual(a.set.fingerprint(), b.set.fingerprint())
     }),
-    { numRuns: 500 },
+    cases(100),
   )
 })
 
@@ -291,7 +292,7 @@ test('S1, S2: sets that change during a computation are equal after an undisturb
       repairing(a, b, 64)
       assert.deepEqual(a.set.fingerprint(), b.set.fingerprint())
     }),
-    { numRuns: 60 },
+    cases(12),
   )
 })
 

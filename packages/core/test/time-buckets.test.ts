@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { TimeBuckets } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './support/cases.ts'
 
 const BUCKET_MS = 10
 const bucketOf = (timeMs: number): number => Math.floor(timeMs / BUCKET_MS)
@@ -41,5 +42,6 @@ test('L4, L7: time buckets behave like a map from entities to periods', () => {
         assert.deepEqual(new Set(buckets.ids()), new Set(model.keys()))
       }
     }),
+    cases(100),
   )
 })

@@ -16,6 +16,7 @@ import {
   readBeat,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import { codeOf, entity, holds, id, nativeBeat, node, other, otherId, otherNode, timeMs, unwrap } from './kit.ts'
 
 const sign = (text: string): string => formatKey(entity.sign(new TextEncoder().encode(text)))
@@ -132,6 +133,7 @@ describe("L10: Zynd's two forms are accepted", () => {
         assert.equal(typeof parseZyndFrame(text).ok, 'boolean')
         assert.equal(typeof parseDocumentedFrame(text).ok, 'boolean')
       }),
+      cases(100),
     )
   })
 })

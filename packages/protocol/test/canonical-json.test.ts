@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { canonicalJson, isWellFormedJson, type Json, LIMITS, parseJsonObject } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import { readVectors } from './kit.ts'
 
 interface JsonVectors {
@@ -37,6 +38,7 @@ describe('canonical JSON', () => {
         assert.deepEqual(JSON.parse(text), JSON.parse(JSON.stringify(value)))
         assert.equal(canonicalJson(JSON.parse(text)), text)
       }),
+      cases(100),
     )
   })
 
@@ -46,6 +48,7 @@ describe('canonical JSON', () => {
         const reversed = Object.fromEntries(Object.entries(value).reverse())
         assert.equal(canonicalJson(reversed), canonicalJson(value))
       }),
+      cases(100),
     )
   })
 })
@@ -84,6 +87,7 @@ describe('parseJsonObject', () => {
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         assert.ok(['object', 'undefined'].includes(typeof parseJsonObject(text)))
       }),
+      cases(100),
     )
   })
 

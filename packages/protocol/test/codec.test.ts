@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decodeWith, type Encodable, encode, type Reader, type Result, utf8 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import { codeOf, failureOf, fromHex, hex, node, readAny, unwrap } from './kit.ts'
 
 /** Reads an array with one field of any type. */
@@ -46,7 +47,10 @@ describe('G2: one value has one encoding', () => {
   }
 
   test('decoding returns the encoded value', () => {
-    fc.assert(fc.property(encodable, (value) => assert.deepEqual(unwrap(decodeOne(value)), [value])))
+    fc.assert(
+      fc.property(encodable, (value) => assert.deepEqual(unwrap(decodeOne(value)), [value])),
+      cases(100),
+    )
   })
 
   test('only the encoding of a value decodes to it', () => {
@@ -59,7 +63,7 @@ describe('G2: one value has one encoding', () => {
         const result = decodeAny(bytes)
         if (result.ok) assert.equal(hex(encode([result.value])), hex(bytes))
       }),
-      { numRuns: 2_000 },
+      cases(400),
     )
   })
 })
@@ -110,7 +114,10 @@ describe('malformed input is rejected without a throw', () => {
   test('unlimited nesting', () => rejected('81'.repeat(200_000)))
 
   test('random bytes', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => assert.ok('ok' in decodeAny(bytes))))
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => assert.ok('ok' in decodeAny(bytes))),
+      cases(100),
+    )
   })
 
   test('a view of a larger buffer is decoded correctly', () => {

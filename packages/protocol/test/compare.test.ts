@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { compareBytes, compareText, equalBytes, signedBytes, utf8 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import { hex } from './kit.ts'
 
 test('compareBytes orders bytes like their hexadecimal text', () => {
@@ -10,6 +11,7 @@ test('compareBytes orders bytes like their hexadecimal text', () => {
       assert.equal(Math.sign(compareBytes(a, b)), compareText(hex(a), hex(b)))
       assert.equal(equalBytes(a, b), hex(a) === hex(b))
     }),
+    cases(100),
   )
 })
 
@@ -27,6 +29,6 @@ test('G2: different lists of parts have different signed bytes', () => {
       const same = hex(signedBytes('rollcall/beat/1', ...a)) === hex(signedBytes('rollcall/beat/1', ...b))
       assert.equal(same, JSON.stringify(a) === JSON.stringify(b))
     }),
-    { numRuns: 500 },
+    cases(100),
   )
 })

@@ -36,6 +36,7 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import {
   allHold,
   codeOf,
@@ -114,6 +115,7 @@ describe('names and full names', () => {
         const fqan = parseFqan(text)
         assert.ok(fqan === undefined || nameProblem(fqan.name) === undefined)
       }),
+      cases(100),
     )
   })
 })
@@ -257,6 +259,7 @@ describe('a developer record', () => {
         damaged[at] = value
         parseDeveloperRecord(damaged)
       }),
+      cases(100),
     )
     assert.equal(codeOf(parseDeveloperRecord(new Uint8Array(LIMITS.developerBytesMax + 1))), 'payload_too_large')
   })

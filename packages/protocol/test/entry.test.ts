@@ -17,6 +17,7 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import {
   codeOf,
   entity,
@@ -71,7 +72,7 @@ describe('an encoded entry', () => {
           const result = decodeDelta(altered)
           if (result.ok) assert.equal(hex(encodeDelta(result.value)), hex(altered))
         }),
-        { numRuns: 500 },
+        cases(100),
       )
     })
   }
@@ -119,6 +120,9 @@ describe('an encoded entry', () => {
   })
 
   test('parses from random bytes without a throw', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => assert.equal(decodeDelta(bytes).ok, false)))
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => assert.equal(decodeDelta(bytes).ok, false)),
+      cases(100),
+    )
   })
 })

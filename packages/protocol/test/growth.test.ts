@@ -18,6 +18,7 @@ import {
   recordWith,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import { codeOf, entity, hex, id, node, recordOf, registration, timeMs, unwrap, update } from './kit.ts'
 
 const bare = recordOf(registration())
@@ -49,7 +50,7 @@ test('V1, M8: unknown fields are bounded, and the order of merges does not chang
     assert.ok(operationsOf(forward).length <= 1 + LIMITS.unknownFieldsMax)
     assert.equal(hex(merged(updates.toReversed()).bytes), hex(forward.bytes))
   })
-  fc.assert(property, { numRuns: 10, seed: 1 })
+  fc.assert(property, cases(10))
 })
 
 test('V2: a record of a peer may exceed the limits that this version applies to clients', () => {

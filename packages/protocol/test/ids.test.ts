@@ -24,6 +24,7 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import { fromHex, hex, readVectors } from './kit.ts'
 
 interface IdVectors {
@@ -82,6 +83,7 @@ describe('I1a: node ids', () => {
         assert.equal(parseNodeId(id), id)
         assert.deepEqual(nodePublicKey(id), publicKey)
       }),
+      cases(100),
     )
   })
 
@@ -106,6 +108,7 @@ describe('I1a: node ids', () => {
         const id = parseNodeId(`12D3KooW${tail.join('')}`)
         if (id !== undefined) assert.equal(nodeIdOf(nodePublicKey(id)), id)
       }),
+      cases(100),
     )
   })
 
@@ -127,6 +130,7 @@ describe('I2: keys and signatures as text', () => {
         assert.equal(parseKey(formatSignature(signature)), undefined)
         assert.equal(parseSignature(formatKey(key)), undefined)
       }),
+      cases(100),
     )
   })
 
@@ -136,6 +140,7 @@ describe('I2: keys and signatures as text', () => {
         const key = parseKey(`ed25519:${tail}`)
         if (key !== undefined) assert.equal(formatKey(key), `ed25519:${tail}`)
       }),
+      cases(100),
     )
   })
 })
@@ -157,6 +162,7 @@ describe('packed entity ids', () => {
         if (id !== undefined) assert.deepEqual(packEntryId(id), bytes)
         else assert.ok(bytes.length < 16 || bytes.length > 16)
       }),
+      cases(100),
     )
     assert.equal(unpackEntryId(new Uint8Array(17).fill(3)), undefined)
   })
@@ -168,6 +174,7 @@ test('base64 of any length is that of other programs, and can be decoded', () =>
       assert.equal(base64(bytes), Buffer.from(bytes).toString('base64'))
       assert.deepEqual(fromBase64(base64(bytes)), bytes)
     }),
+    cases(100),
   )
 })
 

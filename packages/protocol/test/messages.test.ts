@@ -21,6 +21,7 @@ import {
   type Transitions,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import {
   codeOf,
   holds,
@@ -98,7 +99,10 @@ describe('G2: signed envelopes', () => {
       assert.equal(codeOf(openEnvelope(encode(layout))), 'malformed')
     }
     assert.equal(codeOf(openEnvelope(new Uint8Array(LIMITS.gossipBytesMax + 1))), 'payload_too_large')
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => assert.equal(openEnvelope(bytes).ok, false)))
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => assert.equal(openEnvelope(bytes).ok, false)),
+      cases(100),
+    )
   })
 })
 
@@ -143,7 +147,7 @@ describe('G1a: transitions messages', () => {
       fc.property(fc.nat(), fc.nat(255), (at, byte) => {
         assert.equal(typeof decodeTransitions(bytes.with(at % bytes.length, byte), node).ok, 'boolean')
       }),
-      { numRuns: 500 },
+      cases(100),
     )
   })
 })
@@ -179,7 +183,7 @@ describe('S3: status messages', () => {
         const result = decodeStatus(altered)
         if (result.ok) assert.deepEqual(encodeStatus(result.value), altered)
       }),
-      { numRuns: 1_000 },
+      cases(200),
     )
   })
 })

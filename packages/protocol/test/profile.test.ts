@@ -14,6 +14,7 @@ import {
   readUpdate,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import { codeOf, developer, failureOf, proof, proofBody, registrationBody, unwrap } from './kit.ts'
 
 /** Validates and applies an update, as a node does for a client. */
@@ -209,6 +210,7 @@ describe('an update of a profile', () => {
         assert.equal(typeof parseProfile(body).ok, 'boolean')
         assert.equal(typeof overlayProfile(base, body).ok, 'boolean')
       }),
+      cases(100),
     )
   })
 })

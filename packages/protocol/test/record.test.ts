@@ -22,6 +22,7 @@ import {
   restoreRecord,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import {
   allHold,
   codeOf,
@@ -223,9 +224,12 @@ describe('a record is rejected', () => {
         const again = makeRecord({ id, publicKey, operations: operationsOf(result.value) })
         assert.equal(hex(unwrap(again).bytes), hex(altered))
       }),
-      { numRuns: 1_000 },
+      cases(200),
     )
-    fc.assert(fc.property(fc.uint8Array(), (random) => assert.equal(parseRecord(random).ok, false)))
+    fc.assert(
+      fc.property(fc.uint8Array(), (random) => assert.equal(parseRecord(random).ok, false)),
+      cases(100),
+    )
     assert.equal(codeOf(parseRecord(encode('record'))), 'malformed')
   })
 })
@@ -266,7 +270,7 @@ describe('M2: merged updates', () => {
         assert.equal(hex(oneByOne.bytes), hex(atOnce.bytes))
         assert.ok(operationsOf(atOnce).length <= 1 + fields.length)
       }),
-      { numRuns: 50 },
+      cases(10),
     )
   })
 

@@ -13,6 +13,7 @@ import {
   parseClientFrame,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import { codeOf, entity, failureOf, holds, id, nativeBeat, node, otherId, timeMs, unwrap } from './kit.ts'
 
 const parse = (frame: unknown) => parseClientFrame(JSON.stringify(frame))
@@ -114,5 +115,6 @@ test('unknown frame types are malformed, and no text causes a throw', () => {
     fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
       assert.equal(typeof parseClientFrame(text).ok, 'boolean')
     }),
+    cases(100),
   )
 })

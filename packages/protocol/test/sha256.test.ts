@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { sha256 } from '../src/index.ts'
+import { cases } from './cases.ts'
 
 test('SHA-256 matches OpenSSL for any number of parts and after earlier hashes', () => {
   fc.assert(
@@ -14,5 +15,6 @@ test('SHA-256 matches OpenSSL for any number of parts and after earlier hashes',
       sha256(Uint8Array.of(1))
       assert.deepEqual(Buffer.from(hash), known)
     }),
+    cases(100),
   )
 })

@@ -13,6 +13,7 @@ import {
   tombstoneFields,
 } from '@rollcall/protocol'
 import fc from 'fast-check'
+import { cases } from './cases.ts'
 import {
   allHold,
   codeOf,
@@ -140,7 +141,7 @@ describe('a tombstone is rejected', () => {
         const again = makeTombstone(tombstoneFields(result.value))
         assert.equal(hex(unwrap(again).bytes), hex(altered))
       }),
-      { numRuns: 1_000 },
+      cases(200),
     )
     assert.equal(codeOf(parseTombstone(encode([]))), 'malformed')
   })

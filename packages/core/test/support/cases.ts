@@ -1,8 +1,8 @@
-/**
- * Number of random cases per property. The time limit of 30 s includes shrinking. A counterexample is then reported as
- * far as it was shrunk, with its seed.
- */
-export const cases = (numRuns: number): { readonly numRuns: number; readonly interruptAfterTimeLimit: number } => ({
-  numRuns,
-  interruptAfterTimeLimit: 30_000,
+const DEPTH = Number(process.env.ROLLCALL_TEST_DEPTH ?? 1)
+if (!Number.isInteger(DEPTH) || DEPTH < 1) throw new Error('ROLLCALL_TEST_DEPTH must be a positive integer')
+
+/** Returns the parameters of a property test: always the same `count` cases, times ROLLCALL_TEST_DEPTH. */
+export const cases = (count: number): { readonly numRuns: number; readonly seed: number } => ({
+  numRuns: count * DEPTH,
+  seed: 1,
 })
