@@ -5,7 +5,6 @@ import { renderErrors } from './errors.ts'
 import { renderKernel } from './kernel.ts'
 import { renderMetrics } from './metrics.ts'
 import { renderOpenapi } from './openapi.ts'
-import { renderCpuChart, renderDelayChart, renderTrafficChart } from './scale.ts'
 
 import { renderSettings } from './settings.ts'
 
@@ -13,9 +12,6 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'deploy/config/default.toml': renderDefaultToml,
   'docs/cli.md': renderCli,
   'docs/errors.md': renderErrors,
-  'docs/images/scale-cpu.svg': renderCpuChart,
-  'docs/images/scale-delay.svg': renderDelayChart,
-  'docs/images/scale-traffic.svg': renderTrafficChart,
   'docs/metrics.md': renderMetrics,
   'docs/openapi.json': renderOpenapi,
   'docs/settings.md': renderSettings,

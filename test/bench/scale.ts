@@ -1,12 +1,7 @@
-/**
- * Compares the model of docs/scale.md with real nodes: time until a change is found on all nodes, CPU time and traffic. The costs
- * in the model are measured on one node before, so the results for several nodes are predictions.
- */
+/** Measures clusters of several sizes: time until a change is found on all nodes, CPU time and traffic. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { putEntry, type StoreOp } from '@rollcall/core'
 import { entryDelta } from '@rollcall/protocol'
-import { COSTS, type Costs, estimateLoad } from '@rollcall/simulator'
-import { SeededRandom } from '@rollcall/testkit'
 import { agentsNamed } from '../e2e/support/many-agents.ts'
 import { NativeSession, nativeProfile } from '../e2e/support/native-agent.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -15,13 +10,11 @@ import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
 import type { BeatsInput, BeatsOutput } from './load/beats.ts'
 import { inOtherProcess, quantiles } from './load/other-process.ts'
-import { measureCosts } from './message-costs.ts'
 import { registeredBy } from './seed/entity.ts'
 import { writeStore } from './seed/stores.ts'
 import { usageDuring } from './usage.ts'
 
 const SIZES = [3, 5, 10]
-const CORES = 2
 const BEATS_PER_SECOND = 50
 /** Renewal period with these settings: half of the threshold minus one interval. */
 const RENEWAL_SECONDS = 20
@@ -34,13 +27,10 @@ const SETTINGS = [
   'limits.frames_per_second_per_socket=100000',
 ]
 const SINGLE = 40
-const PROBE_MS = 4
 const RENEWED = BEATS_PER_SECOND * RENEWAL_SECONDS
 
 /** Results for one size, per node and second. */
 interface Results {
-  /** Time that work takes relative to its CPU time, because the nodes and other processes share the cores. */
-  readonly slowdown: number
   readonly reachedMs: readonly number[]
   readonly restCpu: number
   readonly restBytes: number
@@ -55,27 +45,15 @@ const rowOf = (agent: ZyndAgent): StoreOp => {
   return putEntry(entryDelta(record))
 }
 
-/** Uses the processor for some milliseconds, about as long as a node for a message. Returns the elapsed time. */
-const work = (cpuMs: number): number => {
-  const [startedMs, cpu] = [performance.now(), process.cpuUsage()]
-  for (;;) {
-    const { user, system } = process.cpuUsage(cpu)
-    if (user + system >= cpuMs * 1_000) return performance.now() - startedMs
-  }
-}
-
 /** Activates entities one at a time on the first node. Returns the delays until the others found them. */
 const activate = async ([first, ...others]: readonly BenchNode[]) => {
   if (first === undefined) throw new Error('no nodes')
   await Promise.all([first, ...others].map((node) => node.noteActivations()))
   const agents = agentsNamed('single', SINGLE)
   const session = await NativeSession.open(first.url, agents)
-  let workedMs = 0
   for (const agent of agents) {
     session.socket.send(session.frame(agent))
-    await pause(150)
-    workedMs += work(PROBE_MS)
-    await pause(50)
+    await pause(200)
   }
   await pause(1_000)
   const start = await first.activations()
@@ -84,7 +62,7 @@ const activate = async ([first, ...others]: readonly BenchNode[]) => {
   const delaysMs = Object.entries(start).flatMap(([id, startMs]) =>
     found.map((times) => (times[id] ?? Number.POSITIVE_INFINITY) - startMs),
   )
-  return { reachedMs: quantiles(delaysMs, SHARES), slowdown: workedMs / (PROBE_MS * SINGLE) }
+  return { reachedMs: quantiles(delaysMs, SHARES) }
 }
 
 const beatOnce = ({ url }: BenchNode) =>
@@ -140,29 +118,6 @@ const measure = async (size: number, rows: readonly StoreOp[]): Promise<Results>
   }
 }
 
-const predict = (nodes: number, { slowdown, costs }: { slowdown: number; costs: Costs }): Results => {
-  const scenario = {
-    nodes,
-    intervalMs: 25_000,
-    thresholdMs: 90_000,
-    delayMs: [0, 0.1],
-    homes: 1,
-    cores: CORES,
-    load: 1 - 1 / slowdown,
-  } as const
-  const random = new SeededRandom(`scale ${nodes}`)
-  const { total, reachedMs } = estimateLoad({ ...scenario, active: 0 }, costs, random)
-  const { renewals } = estimateLoad({ ...scenario, active: RENEWED }, costs, random)
-  return {
-    slowdown,
-    reachedMs: SHARES.map(reachedMs),
-    restCpu: total.cpu,
-    restBytes: total.bytes,
-    renewalCpu: renewals.cpu,
-    renewalBytes: renewals.bytes,
-  }
-}
-
 const figuresOf = (prefix: string, results: Results): Figure[] => {
   const [p50 = 0, p99 = 0, all = 0] = results.reachedMs
   return [
@@ -177,9 +132,6 @@ const figuresOf = (prefix: string, results: Results): Figure[] => {
 }
 
 const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
-  say('measuring the costs of messages')
-  const costs = { ...COSTS, ...(await measureCosts()) }
-  say(JSON.stringify(costs))
   const rows = [...agentsNamed('single', SINGLE), ...agentsNamed('renewed', RENEWED)].map(rowOf)
   const figures: Figure[] = []
   for (const size of quick ? SIZES.slice(0, 1) : SIZES) {
@@ -187,13 +139,12 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
     const measured = await measure(size, rows)
     say(JSON.stringify(measured))
     figures.push(...figuresOf(`${size} nodes`, measured))
-    figures.push(...figuresOf(`${size} nodes, model`, predict(size, { slowdown: measured.slowdown, costs })))
   }
   return figures
 }
 
 export const scale: Bench = {
   name: 'scale',
-  what: 'delays, CPU usage and traffic of 3, 5 and 10 nodes, compared with the model of docs/scale.md',
+  what: 'delays, CPU usage and traffic of 3, 5 and 10 nodes',
   run,
 }

@@ -11,6 +11,7 @@ type End = () => void
 
 const HOUR = 3_600_000
 const BACKUPS_MAX = 4
+const STUTTER_MS = 600
 
 export class FaultInjector {
   readonly #world: World
@@ -144,6 +145,23 @@ const killNode = (
   }
 }
 
+/** Suspends a process, or delays its event loop by up to `lagMs`, until the end of the episode. */
+const stall = (node: SimNode, lagMs?: number): ActiveEpisode => {
+  const { run } = node
+  if (lagMs === undefined) node.pause()
+  else node.slow(lagMs)
+  node.markImpaired('stall')
+  return {
+    what: node.name,
+    end: () => {
+      node.clearImpairment('stall')
+      if (node.run !== run) return
+      if (lagMs === undefined) node.resume()
+      else node.slow(0)
+    },
+  }
+}
+
 /** Starts an episode of each kind. Returns undefined if it is not possible at present. */
 const EPISODE_STARTERS: Record<EpisodeKind, (context: EpisodeContext) => ActiveEpisode | undefined> = {
   halves: ({ world, random }) => {
@@ -216,31 +234,41 @@ const EPISODE_STARTERS: Record<EpisodeKind, (context: EpisodeContext) => ActiveE
   },
   pause: ({ world, random }) => {
     const [node] = shuffled(random, upNodes(world))
+    return node === undefined ? undefined : stall(node)
+  },
+  stutter: ({ world, random }) => {
+    const [node] = shuffled(random, upNodes(world))
     if (node === undefined) return undefined
-    const { run } = node
-    node.pause()
-    node.markImpaired('pause')
+    let paused: ActiveEpisode | undefined
+    let cancel: End
+    const toggle = (): void => {
+      paused?.end()
+      paused = paused === undefined ? stall(node) : undefined
+      cancel = world.after(paused === undefined ? waitMs(random, 3 * STUTTER_MS) : STUTTER_MS, toggle)
+    }
+    toggle()
     return {
       what: node.name,
       end: () => {
-        node.clearImpairment('pause')
-        if (node.run === run) node.resume()
+        cancel()
+        paused?.end()
       },
     }
   },
   slow: ({ world, random }) => {
     const [node] = shuffled(random, upNodes(world))
-    if (node === undefined) return undefined
-    const { run } = node
-    node.slow(world.plan.faults.slowLagMs)
-    node.markImpaired('slow')
-    return {
-      what: node.name,
-      end: () => {
-        node.clearImpairment('slow')
-        if (node.run === run) node.slow(0)
-      },
+    return node === undefined ? undefined : stall(node, world.plan.faults.slowLagMs)
+  },
+  massWipe: ({ world, random }) => {
+    const [kept, ...others] = shuffled(random, upNodes(world))
+    if (kept === undefined || others.length === 0) return undefined
+    const { end } = stall(kept, random.next() < 0.5 ? undefined : world.plan.faults.slowLagMs)
+    for (const node of others) {
+      node.crash()
+      node.wipe()
+      node.start()
     }
+    return { what: `${names(others)} beside ${kept.name}`, end }
   },
   wipe: (context) => {
     const [node] = shuffled(context.random, upNodes(context.world))
@@ -281,7 +309,7 @@ const EPISODE_STARTERS: Record<EpisodeKind, (context: EpisodeContext) => ActiveE
     const [node] = shuffled(context.random, upNodes(context.world))
     if (node === undefined) return undefined
     const { retentionMs, forgetMs } = context.world.settings
-    const longMs = context.random.next() < 0.5 ? retentionMs : forgetMs
+    const longMs = context.random.next() < 0.5 ? 1.5 * retentionMs : forgetMs
     return { ...killNode(context, node), lastsMs: longMs * between(context.random, 1.05, 1.3) }
   },
   clockJump: ({ world, random }) => {

@@ -49,6 +49,8 @@ export interface Faults {
   readonly massRestart: Episode
   /** A process is suspended: timers and messages are delivered late, while its monotonic clock continues. */
   readonly pause: Episode
+  /** A process is suspended for 0.6 s again and again. */
+  readonly stutter: Episode
   /** The event loop of a process is delayed by up to `slowLagMs`. */
   readonly slow: Episode
   readonly slowLagMs: number
@@ -56,6 +58,8 @@ export interface Faults {
   // ── Disks ──
   /** A node is killed and restarts with an empty disk. */
   readonly wipe: Episode
+  /** All nodes but one restart with empty disks at once, while that one is suspended or slow. */
+  readonly massWipe: Episode
   /** A node is killed and restarts from an old backup. */
   readonly restore: Episode
   /** All writes to a disk fail. */
@@ -63,7 +67,7 @@ export interface Faults {
   /** Writes to a disk take up to `diskDelayMs`. */
   readonly diskSlow: Episode
   readonly diskDelayMs: number
-  /** A node is down for longer than the retention time, or for longer than members are remembered. */
+  /** A node is down until the tombstones of its absence are purged, or for longer than members are remembered. */
   readonly away: Episode
 
   // ── Clocks ──
@@ -106,9 +110,11 @@ export const NO_FAULTS: Faults = {
   stop: NEVER,
   massRestart: NEVER,
   pause: NEVER,
+  stutter: NEVER,
   slow: NEVER,
   slowLagMs: 0,
   wipe: NEVER,
+  massWipe: NEVER,
   restore: NEVER,
   diskFailsWrites: NEVER,
   diskSlow: NEVER,
@@ -143,6 +149,8 @@ export const EPISODES = [
   'away',
   'clockJump',
   'wrongStart',
+  'stutter',
+  'massWipe',
 ] as const satisfies readonly (keyof Faults)[]
 export type EpisodeKind = (typeof EPISODES)[number]
 
@@ -166,11 +174,13 @@ const SHARE: Record<EpisodeKind, number> = {
   away: 0.2,
   clockJump: 0.2,
   wrongStart: 0.2,
+  stutter: 0.15,
+  massWipe: 0.15,
 }
 
 /**
- * Draws the faults of a history. One in ten histories has no episodes, to find bugs that need none. Every history has one
- * malicious member that attacks once per second.
+ * Draws the faults of a history. One in ten histories has no episodes, to find bugs that need none. Two in three have a
+ * malicious member that attacks once per second. Only the others can check health and readiness, which it spoils by lying.
  */
 export const drawFaults = (random: SeededRandom, profile: Profile): Faults => {
   const unit = profile === 'fast' ? 1_000 : 30_000
@@ -194,7 +204,7 @@ export const drawFaults = (random: SeededRandom, profile: Profile): Faults => {
     diskDelayMs: between(5, unit / 40),
     nodeSkewMs: unit / 4,
     entitySkewMs: unit,
-    byzantinePeers: 1,
+    byzantinePeers: maybe(2 / 3, () => 1),
     outsiders: 1,
     attackEveryMs: 1_000,
   }

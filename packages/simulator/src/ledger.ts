@@ -2,8 +2,9 @@
  * Ground truth of a history: the requests of owners with their outcomes, and the accepted beats of each node. Checkers compare the
  * state of the nodes with it.
  */
-import { compareStandings, merge, newestOperationMs, readEntryRow } from '@rollcall/core'
-import { type Beat, type EntityId, type Entry, type Operation, utf8 } from '@rollcall/protocol'
+import { compareStandings, newestOperationMs } from '@rollcall/core'
+import type { Beat, EntityId, Entry, Operation } from '@rollcall/protocol'
+import { covers, entryOn, entryOnDisk } from './node/entries.ts'
 import type { SimNode } from './node/sim-node.ts'
 import type { Watcher } from './node/watch.ts'
 import type { World } from './world.ts'
@@ -153,21 +154,8 @@ export class Ledger implements Watcher {
 }
 
 /** Returns true if an entry contains an acknowledged operation or one that supersedes it (M1, M2). */
-export const contains = (entry: Entry | undefined, operation: Acknowledged): boolean => {
-  if (entry === undefined) return false
-  return merge(entry, operation.entry) === entry
-}
+export const contains = (entry: Entry | undefined, operation: Acknowledged): boolean => covers(entry, operation.entry)
 
 /** Returns true if an operation supersedes another one or is equal to it. */
 export const isAfter = (later: Acknowledged, earlier: Acknowledged): boolean =>
   compareStandings(later.entry, earlier.entry) >= 0
-
-/** Returns the entry of an entity from the memory of a node, or from its disk while the node is down. */
-export const entryOn = (node: SimNode, id: EntityId): Entry | undefined =>
-  node.runtime === undefined ? entryOnDisk(node, id) : node.runtime.inside.state.entities.get(id)?.entry
-
-export const entryOnDisk = (node: SimNode, id: EntityId): Entry | undefined => {
-  const row = node.disk.get('entry', utf8(id))
-  const stored = row === undefined ? undefined : readEntryRow(row)
-  return stored?.ok === true ? stored.value.delta.entry : undefined
-}

@@ -1,5 +1,5 @@
 /**
- * Seeds that found a bug. `npm test` runs them. A seed stops reproducing its bug when faults or workload change, so each bug also
+ * Some of the seeds that found a bug. A seed stops reproducing its bug when faults or workload change, so each bug also
  * has a directed test.
  */
 export interface Pinned {

@@ -37,13 +37,13 @@ const DEFAULT: RuntimeSettings = {
   askTimeoutMs: 300,
 }
 
-/** Settings of `npm run cluster -- --fast`, which cause more transitions per simulated hour. */
+/** Seconds instead of minutes, which cause more transitions and purges per simulated hour. */
 const FAST: RuntimeSettings = {
   ...DEFAULT,
   intervalMs: 1_000,
   thresholdMs: 10_000,
   skewMs: 2_000,
-  retentionMs: 60_000,
+  retentionMs: 20_000,
   forgetMs: 180_000,
   suspectMs: 5_000,
   syncIntervalMs: 2_000,

@@ -1,23 +1,22 @@
-/** Runs histories of seeds that have never failed. */
+/** Runs histories of consecutive seeds. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { NO_FAULTS, runHistory } from '@rollcall/simulator'
 
-const ORDINARY = 20
+const SEEDS = 4 * Number(process.env.ROLLCALL_TEST_DEPTH ?? 1)
 
-test(`${ORDINARY} ordinary seeds pass all checkers`, async () => {
-  for (let seed = 1; seed <= ORDINARY; seed++) {
+test(`${SEEDS} ordinary seeds pass all checkers, and purge tombstones`, async () => {
+  let purges = 0
+  for (let seed = 1; seed <= SEEDS; seed++) {
     // The fast profile gives many transitions in a short run.
-    const { failure } = await runHistory({
+    const { failure, tally } = await runHistory({
       seed: `${seed}`,
-      plan: { profile: 'fast', faultPhaseMs: 30_000, agents: 6 },
+      plan: { profile: 'fast', faultPhaseMs: 72_000, agents: 8 },
     })
-    assert.equal(
-      failure,
-      undefined,
-      `npm run sim -- --seed ${seed} --profile fast --hours ${30 / 3600} --agents 6 --trace`,
-    )
+    assert.equal(failure, undefined, `npm run sim -- --seed ${seed} --profile fast --hours 0.02 --agents 8 --trace`)
+    purges += tally.actions.get('purge') ?? 0
   }
+  assert.ok(purges >= SEEDS, `${purges} purges`)
 })
 
 test('C6: a node that rejects searches while its clock is wrong passes the checker of searches', async () => {

@@ -1,4 +1,4 @@
-/** Runs every seed that has ever failed. */
+/** Runs seeds that once failed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PINNED, runHistory } from '@rollcall/simulator'

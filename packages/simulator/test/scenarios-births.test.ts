@@ -111,7 +111,8 @@ test('T2: an entity that sends beats on the other side of a partition stays dere
   assert.deepEqual(scene.statuses(actor), ['deregistered', 'active'])
   await scene.settle()
   scene.expectAll(actor, 'deregistered')
-  assert.equal(await actor.beat(1), 'deregistered')
+  // The retention has ended meanwhile (T3).
+  assert.equal(await actor.beat(1), 'not_found')
 })
 
 test('T2: a node restored from a backup removes entities that were deregistered meanwhile', async () => {

@@ -16,12 +16,14 @@ import {
   type MemberSigner,
   makeRecord,
   makeTombstone,
+  type NodeId,
   nativeOperationBytes,
   nativePayload,
   nodeIdOf,
   type Operation,
   operationsOf,
   parseJsonObject,
+  type Report,
   sealEnvelope,
   signAuditHead,
   tombstoneFields,
@@ -32,8 +34,9 @@ import type { SentMessage } from '../network/sim-network.ts'
 import { pick } from '../random.ts'
 import type { GossipArchive } from './gossip-archive.ts'
 import { deltasOf } from './gossip-archive.ts'
+import { falseReport } from './reports.ts'
 
-/** Message of an attack and how it is sent: as gossip, as entries of a sync with one node, as raw bytes or as an API request. */
+/** Message of an attack and how it is sent: as gossip, as entries of a sync, as raw bytes, as a report or as an API request. */
 export type Attack =
   | {
       readonly way: 'gossip'
@@ -43,11 +46,13 @@ export type Attack =
     }
   | { readonly way: 'push'; readonly deltas: readonly Delta[]; readonly about?: EntityId }
   | { readonly way: 'raw'; readonly body: Uint8Array }
+  | { readonly way: 'report'; readonly report: Report }
   /** An API request, which anyone who can reach a node may send. */
   | { readonly way: 'request'; readonly request: SubmittedRequest }
 
 export interface AttackContext {
   readonly signer: MemberSigner
+  readonly nodes: readonly NodeId[]
   readonly gossip: GossipArchive
   readonly sent: readonly SentMessage[]
   /** Earlier requests of entity owners, oldest first. */
@@ -229,6 +234,8 @@ export const ATTACKS = {
   }),
   /** Sends random bytes as a sync request. */
   badRequest: ({ random }) => ({ way: 'raw', body: random.bytes(1 + random.below(200)) }),
+  /** Lies to all nodes about its features, its settings, its purge and the other members. */
+  falseReport: ({ random, nodes, trueMs }) => ({ way: 'report', report: falseReport(random, nodes, trueMs) }),
   /** Reports a random digest and message numbers far ahead. */
   falseStatus: (attacker) => ({ way: 'gossip', topic: 'rollcall/status/1', bytes: statusOf(attacker) }),
 } as const satisfies Record<string, (attacker: AttackContext) => Attack | undefined>

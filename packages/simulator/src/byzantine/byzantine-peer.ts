@@ -8,9 +8,11 @@ import {
   deltaLayout,
   type EntityId,
   encode,
+  encodeReport,
   type MemberSigner,
   type NodeId,
   nodeIdOf,
+  type Report,
 } from '@rollcall/protocol'
 import type { MemoryMesh, SeededRandom } from '@rollcall/testkit'
 import type { SubmittedRequest } from '../ledger.ts'
@@ -19,8 +21,11 @@ import { submit } from '../workload/submit.ts'
 import type { World } from '../world.ts'
 import { ALL_ATTACKS, type Attack, type AttackKind } from './attacks.ts'
 import { GossipArchive } from './gossip-archive.ts'
+import { AGREEING_REPORT } from './reports.ts'
 
 const SKIP = 0
+/** Time for which the peer repeats a false report. */
+const LIE_MS = 3_000
 const REQUEST = { timeoutMs: 5_000, maxResponseBytes: 1_000_000 }
 
 export class ByzantinePeer {
@@ -32,6 +37,7 @@ export class ByzantinePeer {
   readonly #attacks: readonly AttackKind[]
   readonly #gossip = new GossipArchive()
   readonly #mesh: MemoryMesh
+  #report = AGREEING_REPORT
   #number = 0
   #isOver = false
 
@@ -73,6 +79,7 @@ export class ByzantinePeer {
     const { settings, network } = this.#world
     const attack = ALL_ATTACKS[kind]({
       signer: this.#signer,
+      nodes: this.#world.nodes.map(({ id }) => id),
       gossip: this.#gossip,
       sent: network.sent,
       requests: this.#world.ledger.requests,
@@ -109,6 +116,7 @@ export class ByzantinePeer {
 
   #send(kind: AttackKind, attack: Attack): void {
     if (attack.way === 'request') return this.#submit(attack.request)
+    if (attack.way === 'report') return this.#lie(attack.report)
     const about =
       attack.way === 'raw' || attack.about === undefined ? '' : ` about ${this.#world.trace.of(attack.about)}`
     this.#world.trace.line('attack', this.name, `${kind}${about}`)
@@ -126,6 +134,18 @@ export class ByzantinePeer {
       const { about: id } = attack
       this.#world.notify('attacked', (watcher) => watcher.attacked?.(id, kind))
     }
+  }
+
+  #lie(report: Report): void {
+    this.#world.trace.line('attack', this.name, `falseReport ${JSON.stringify(report)}`)
+    this.#tell(report)
+    this.#world.after(LIE_MS, () => this.#tell(AGREEING_REPORT))
+  }
+
+  #tell(report: Report): void {
+    this.#report = report
+    for (const peer of this.#mesh.connectedPeers())
+      this.#mesh.request(peer, '/rollcall/report/1', encodeReport(report), REQUEST).catch((error: unknown) => error)
   }
 
   /** Submits a replayed request. The ledger does not record it, because no owner made it. */
@@ -146,6 +166,7 @@ export class ByzantinePeer {
       admits: () => Promise.resolve(true),
       onMessage: () => Promise.resolve('accept'),
       onRequest: (protocol, body) => {
+        if (protocol === '/rollcall/report/1') return Promise.resolve(encodeReport(this.#report))
         if (protocol !== '/rollcall/sync/1') return Promise.resolve(this.#random.bytes(20))
         // Claims to hold the same entries and no beats (L7).
         const isForBeats = Buffer.from(body).includes('beats')

@@ -1,6 +1,7 @@
 import { newestOperationMs, type RegistryState, standing } from '@rollcall/core'
-import { base16, type EntityId } from '@rollcall/protocol'
+import { base16, type Entry, entryBytes } from '@rollcall/protocol'
 import type { Runtime } from '@rollcall/runtime'
+import { allDormantOn, entryOn } from '../node/entries.ts'
 import type { SimNode } from '../node/sim-node.ts'
 import { HANDLES, NAMES } from '../workload/developer-workload.ts'
 import type { World } from '../world.ts'
@@ -48,7 +49,7 @@ class Convergence implements Checker {
   }
 
   settled(): void {
-    const difference = this.#itemDifference() ?? this.#statusDifference() ?? this.#nameDifference()
+    const difference = this.#entryDifference() ?? this.#statusDifference() ?? this.#nameDifference()
     if (difference !== undefined) this.#world.fail(this.name, difference)
   }
 
@@ -71,9 +72,21 @@ class Convergence implements Checker {
     return undefined
   }
 
+  /** Includes the dormant tombstones (T6). Digests may differ at this moment, because nodes purge one after another. */
+  #entryDifference(): string | undefined {
+    const states = this.#states()
+    const ids = states.flatMap(([node, state]) => [...state.entities.keys(), ...allDormantOn(node).map(({ id }) => id)])
+    for (const id of new Set(ids)) {
+      const entries = states.map(([node]) => entryOn(node, id))
+      if (new Set(entries.map((entry) => entry && base16(entryBytes(entry)))).size > 1)
+        return `the nodes differ in ${this.#world.trace.of(id)}: ${entries.map(describe).join('; ')}`
+    }
+    return undefined
+  }
+
   #explain(a: RegistryState, b: RegistryState): string {
     for (const id of new Set([...a.entities.keys(), ...b.entities.keys()])) {
-      const [one, other] = [describe(a, id), describe(b, id)]
+      const [one, other] = [a, b].map(({ entities }) => describe(entities.get(id)?.entry))
       if (one !== other) return `${this.#world.trace.of(id)} is ${one} on one node and ${other} on the other`
     }
     return 'equal entries with unequal digests'
@@ -115,12 +128,8 @@ const namesUnder = (runtime: Runtime | undefined, handle: string): string => {
   return `${holder?.id ?? 'nobody'} (${names.join(', ')})`
 }
 
-const describe = (state: RegistryState, id: EntityId): string => {
-  const entry = state.entities.get(id)?.entry
-  return entry === undefined
-    ? 'not held'
-    : `a ${entry.kind} of ${standing(entry).timeMs}, updated ${newestOperationMs(entry)}`
-}
+const describe = (entry: Entry | undefined): string =>
+  entry === undefined ? 'not held' : `a ${entry.kind} of ${standing(entry).timeMs}, updated ${newestOperationMs(entry)}`
 
 export const convergence: CheckerKind = {
   name: 'convergence',

@@ -3,10 +3,13 @@ import {
   claimsOf,
   type EntityState,
   fingerprintOf,
+  hashValue,
   itemOf,
+  putDormant,
   type RegistryState,
   type Shown,
   sumOf,
+  wrapped,
   zeroSum,
 } from '@rollcall/core'
 import {
@@ -17,6 +20,7 @@ import {
   equalBytes,
   recordIn,
 } from '@rollcall/protocol'
+import { allDormantOn } from '../node/entries.ts'
 import type { SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
@@ -47,6 +51,8 @@ class DerivedState implements Checker {
 
   started(node: SimNode): void {
     this.#changed.set(node, new Set(node.runtime?.inside.state.entities.keys()))
+    const mismatch = dormantMismatch(node)
+    if (mismatch !== undefined) this.#world.fail(this.name, `on ${node.name} ${this.#named(mismatch)}`)
   }
 
   changed(node: SimNode, id: EntityId): void {
@@ -99,6 +105,24 @@ const digestMismatch = (state: RegistryState): Mismatch | undefined => {
   return equalBytes(state.items.fingerprint(), fingerprintOf(sum, state.entities.size))
     ? undefined
     : { what: 'the digest does not match the entries' }
+}
+
+/** Compares the dormant tombstones with their order and their total. No batch may be on its way to the disk. */
+const dormantMismatch = (node: SimNode): Mismatch | undefined => {
+  const tombstones = allDormantOn(node)
+  let sum = 0n
+  for (const tombstone of tombstones) {
+    sum += hashValue(itemOf(tombstone).hash)
+    const isStored = putDormant(tombstone).every(
+      (row) => row.kind === 'put' && equalBytes(node.disk.get(row.table, row.key) ?? new Uint8Array(), row.value),
+    )
+    if (!isStored) return { what: 'the order of the dormant tombstones lacks', id: tombstone.id }
+  }
+  const total = node.runtime?.inside.state.dormant.total
+  const counts = [total?.count, node.disk.scan('dormantOrder', {}).length]
+  return total?.sum === wrapped(sum) && counts.every((count) => count === tombstones.length)
+    ? undefined
+    : { what: 'the total or the order of the dormant tombstones does not match them' }
 }
 
 const countMismatch = (state: RegistryState): Mismatch | undefined => {
@@ -183,6 +207,6 @@ const leaseMismatch = (state: RegistryState): Mismatch | undefined => {
 
 export const derivedState: CheckerKind = {
   name: 'derived-state',
-  rule: 'S1a, S2, L4, L5: digest, counts, names, leases and deadlines of a node match its entries.',
+  rule: 'S1a, S2, L4, L5, T6: digest, counts, names, leases, deadlines and sums of a node match its entries.',
   make: (world) => new DerivedState(world),
 }

@@ -17,12 +17,16 @@ import { oneOutcome } from './one-outcome.ts'
 import { persistThenPublish } from './persist-then-publish.ts'
 import { searchConsistency } from './search-consistency.ts'
 import { signedEntries } from './signed-entries.ts'
+import { trueHealth } from './true-health.ts'
+import { trueReadiness } from './true-readiness.ts'
 
 /** All invariants that the simulator checks. */
 export const CHECKERS: readonly CheckerKind[] = [
   convergence,
   noResurrection,
   noLostWrites,
+  trueHealth,
+  trueReadiness,
   signedEntries,
   clusterMembership,
   noFalseInactive,

@@ -1,11 +1,13 @@
-import { type Acknowledged, contains, entryOn, entryOnDisk, isAfter } from '../ledger.ts'
+import { type Acknowledged, contains, isAfter } from '../ledger.ts'
+import { entryOn, entryOnDisk } from '../node/entries.ts'
 import type { SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /**
  * Checks that every acknowledged operation survives on the disk of the node that acknowledged it. It must finally reach every node
- * unless a later operation supersedes it. Operations are exempt if all disks that stored them were replaced.
+ * unless a later operation supersedes it. After a purge, the dormant tombstone stands for it. Operations are exempt if
+ * all disks that stored them were replaced.
  */
 class NoLostWrites implements Checker {
   readonly name = noLostWrites.name

@@ -1,13 +1,13 @@
 import { compareStandings, newestOperationMs } from '@rollcall/core'
 import { type EntityId, type Entry, isDeregistration } from '@rollcall/protocol'
-import { entryOnDisk } from '../ledger.ts'
+import { dormantOn, entryOnDisk } from '../node/entries.ts'
 import type { SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /**
- * Checks that a node never returns to an earlier registration or deregistration of an entity. Exceptions are crashes that lost
- * writes, wiped disks and restored backups.
+ * Checks that a node never returns to an earlier registration or deregistration of an entity, also after a purge.
+ * Exceptions are crashes that lost writes, wiped disks and restored backups.
  */
 class NoResurrection implements Checker {
   readonly name = noResurrection.name
@@ -61,11 +61,13 @@ class NoResurrection implements Checker {
   #update(node: SimNode, id: EntityId, entry: Entry): void {
     const latest = this.#latest.get(node) ?? new Map<EntityId, Entry>()
     this.#latest.set(node, latest)
-    const before = latest.get(id)
-    const isOlder = before !== undefined && compareStandings(entry, before) < 0
-    if (isOlder && !isAhead(node, newestOperationMs(before))) {
-      this.#world.fail(this.name, `${node.name} replaced a later ${before.kind} of ${this.#world.trace.of(id)}`)
-    } else latest.set(id, entry)
+    // A tombstone from a peer may have become dormant without ever being in memory.
+    const later = [latest.get(id), dormantOn(node, id)].find(
+      (before) =>
+        before !== undefined && compareStandings(entry, before) < 0 && !isAhead(node, newestOperationMs(before)),
+    )
+    if (later === undefined) latest.set(id, entry)
+    else this.#world.fail(this.name, `${node.name} replaced a later ${later.kind} of ${this.#world.trace.of(id)}`)
   }
 }
 
@@ -77,6 +79,6 @@ export const isAhead = (node: SimNode, timeMs: number): boolean => {
 
 export const noResurrection: CheckerKind = {
   name: 'no-resurrection',
-  rule: 'T2, M1: a deregistered entity never reappears on a node that deregistered it, nor on any node after recovery.',
+  rule: 'T2, T5, M1: a deregistered entity never reappears on a node that deregistered it, nor on any node after recovery.',
   make: (world) => new NoResurrection(world),
 }

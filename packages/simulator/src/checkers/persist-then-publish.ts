@@ -1,6 +1,6 @@
 import { merge, readBeatRow, type Topic } from '@rollcall/core'
 import { type BeatDelta, decodeTransitions, openEnvelope, recordIn, utf8 } from '@rollcall/protocol'
-import { entryOnDisk } from '../ledger.ts'
+import { entryOnDisk } from '../node/entries.ts'
 import type { SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'

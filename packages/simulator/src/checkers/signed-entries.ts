@@ -13,6 +13,7 @@ import {
   tombstoneFields,
   tombstoneIn,
 } from '@rollcall/protocol'
+import { allDormantOn } from '../node/entries.ts'
 import type { SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
@@ -46,6 +47,11 @@ class SignedEntries implements Checker {
       }
     }
     this.#changed.clear()
+  }
+
+  settled(): void {
+    for (const node of this.#world.nodes)
+      for (const tombstone of allDormantOn(node)) this.#check(node, tombstone.id, tombstone)
   }
 
   #check(node: SimNode, id: EntityId, entry: Entry): void {

@@ -1,5 +1,6 @@
 /** Bugs between a node and its disk. */
 import type { Store } from '@rollcall/core'
+import { NO_FAULTS } from '../faults.ts'
 import type { Mutation } from './mutation.ts'
 
 const wrap = (store: Store, write: Store['write']): Store => ({
@@ -54,4 +55,42 @@ export const missingLinks: Mutation = {
   },
 }
 
-export const DISK_MUTATIONS: readonly Mutation[] = [nonDurableWrites, publishBeforeWrite, missingLinks]
+export const unreadDormant: Mutation = {
+  name: 'unread dormant tombstones',
+  breaks: 'Nodes accept records without looking for a dormant tombstone (T5).',
+  caughtBy: 'no-resurrection',
+  seed: '1',
+  plan: {
+    profile: 'fast',
+    nodes: 3,
+    agents: 16,
+    faults: { ...NO_FAULTS, away: { everyMs: 30_000, lastsMs: 0 }, isolate: { everyMs: 30_000, lastsMs: 60_000 } },
+  },
+  store: (store) => ({
+    ...wrap(store, (batch, options) => store.write(batch, options)),
+    get: (table, key) => (table === 'dormant' ? Promise.resolve(undefined) : store.get(table, key)),
+  }),
+}
+
+export const deletedTombstones: Mutation = {
+  name: 'deleted tombstones',
+  breaks: 'The purge keeps no dormant tombstone (T4).',
+  caughtBy: 'no-lost-writes',
+  seed: '1',
+  plan: { profile: 'fast', nodes: 2, agents: 16, actionIntervals: 4, faultPhaseMs: 30_000, faults: NO_FAULTS },
+  store: (store) =>
+    wrap(store, (batch, options) =>
+      store.write(
+        batch.filter(({ table }) => table !== 'dormant'),
+        options,
+      ),
+    ),
+}
+
+export const DISK_MUTATIONS: readonly Mutation[] = [
+  nonDurableWrites,
+  publishBeforeWrite,
+  missingLinks,
+  unreadDormant,
+  deletedTombstones,
+]

@@ -1,5 +1,7 @@
 /** Bugs between a node and its peers. */
 import { type Mesh, MeshError, type MeshHandlers } from '@rollcall/core'
+import { decodeReport, encodeReport } from '@rollcall/protocol'
+import { NO_FAULTS } from '../faults.ts'
 import type { Mutation } from './mutation.ts'
 
 const wrap = (mesh: Mesh, changes: Partial<Mesh>): Mesh => ({
@@ -23,20 +25,23 @@ export const disconnectedNode: Mutation = {
   breaks: 'One node ignores transitions and syncs.',
   caughtBy: 'convergence',
   seed: '1',
+  plan: { profile: 'fast', faultPhaseMs: 30_000, faults: NO_FAULTS },
   mesh: (mesh, node) => {
     if (node.index > 0) return mesh
+    // The nodes must form a cluster first (S4b).
+    const isDeaf = (): boolean => node.machine.monotonicMs() > 10_000
     const deaf = (handlers: MeshHandlers): MeshHandlers => ({
       ...handlers,
       onMessage: async (topic, message, from) =>
-        topic === 'rollcall/transitions/1' ? 'ignore' : handlers.onMessage(topic, message, from),
+        isDeaf() && topic === 'rollcall/transitions/1' ? 'ignore' : handlers.onMessage(topic, message, from),
       onRequest: async (protocol, body, from) => {
-        if (protocol === '/rollcall/sync/1') throw new Error('deaf')
+        if (isDeaf() && protocol === '/rollcall/sync/1') throw new Error('deaf')
         return handlers.onRequest(protocol, body, from)
       },
     })
     return wrap(mesh, {
       start: (handlers) => mesh.start(deaf(handlers)),
-      request: () => Promise.reject(new MeshError('unreachable', 'deaf')),
+      request: (...args) => (isDeaf() ? Promise.reject(new MeshError('unreachable', 'deaf')) : mesh.request(...args)),
     })
   },
 }
@@ -61,4 +66,25 @@ export const openMembership: Mutation = {
       : wrap(mesh, { start: (handlers) => mesh.start({ ...handlers, admits: () => Promise.resolve(true) }) }),
 }
 
-export const MESSAGE_MUTATIONS: readonly Mutation[] = [disconnectedNode, unverifiedSignatures, openMembership]
+export const emptySource: Mutation = {
+  name: 'empty source',
+  breaks: 'A sync with a node that is not ready makes a new node ready (S4).',
+  caughtBy: 'true-readiness',
+  seed: '1',
+  plan: { profile: 'fast', nodes: 3, faults: { ...NO_FAULTS, massWipe: { everyMs: 10_000, lastsMs: 5_000 } } },
+  mesh: (mesh) =>
+    wrap(mesh, {
+      request: async (peer, protocol, body, options) => {
+        const answer = await mesh.request(peer, protocol, body, options)
+        const report = protocol === '/rollcall/report/1' ? decodeReport(answer) : undefined
+        return report?.ok === true ? encodeReport({ ...report.value, ready: true }) : answer
+      },
+    }),
+}
+
+export const MESSAGE_MUTATIONS: readonly Mutation[] = [
+  disconnectedNode,
+  unverifiedSignatures,
+  openMembership,
+  emptySource,
+]

@@ -1,24 +1,8 @@
 /** Bugs inside a node: replaced methods of its state. */
 
-import { type EntityId, makeRecord, operationsOf } from '@rollcall/protocol'
+import { makeRecord, operationsOf } from '@rollcall/protocol'
+import { NO_FAULTS } from '../faults.ts'
 import type { Mutation } from './mutation.ts'
-
-export const expiredTombstones: Mutation = {
-  name: 'expired tombstones',
-  breaks: 'Tombstones expire after the retention time (T2).',
-  caughtBy: 'no-resurrection',
-  seed: '14',
-  plan: { profile: 'fast', nodes: 3, faultPhaseMs: 600_000, faults: { away: { everyMs: 90_000, lastsMs: 60_000 } } },
-  inside: ({ state }, node) => {
-    const get = state.entities.get.bind(state.entities)
-    state.entities.get = (id: EntityId) => {
-      const entity = get(id)
-      if (entity?.entry.kind !== 'tombstone') return entity
-      const ageMs = node.machine.wallMs() - entity.entry.deregisteredAtMs
-      return ageMs > 60_000 ? undefined : entity
-    }
-  },
-}
 
 export const omittedUpdate: Mutation = {
   name: 'omitted update',
@@ -187,8 +171,19 @@ export const throwingStep: Mutation = {
   },
 }
 
+export const overlookedMembers: Mutation = {
+  name: 'overlooked members',
+  breaks: 'A node does not miss a member that is dead (S3c).',
+  caughtBy: 'true-health',
+  seed: '2',
+  plan: { profile: 'fast', nodes: 3, faults: { ...NO_FAULTS, isolate: { everyMs: 30_000, lastsMs: 60_000 } } },
+  inside: ({ state: { members } }, node) => {
+    const all = members.all.bind(members)
+    members.all = () => [...all()].filter((one) => members.state(one, node.machine.monotonicMs()) !== 'dead').values()
+  },
+}
+
 export const STATE_MUTATIONS: readonly Mutation[] = [
-  expiredTombstones,
   omittedUpdate,
   endlessLeases,
   noExpiry,
@@ -204,4 +199,5 @@ export const STATE_MUTATIONS: readonly Mutation[] = [
   staleDigest,
   uncountedBeats,
   throwingStep,
+  overlookedMembers,
 ]

@@ -1,6 +1,6 @@
 /** Simulated node: a machine (disk, clock, key) and its process, which can be restarted. */
 import type { Log, Mesh, Registry, Store } from '@rollcall/core'
-import { type MemberSigner, type NodeId, nodeIdOf } from '@rollcall/protocol'
+import { type MemberSigner, type NodeId, nodeIdOf, tombstoneIn } from '@rollcall/protocol'
 import { createRuntime, type Runtime } from '@rollcall/runtime'
 import { type ClockView, MemoryDisk, MemoryStore, type SeededRandom } from '@rollcall/testkit'
 import { Gate } from '../engine/gate.ts'
@@ -42,6 +42,8 @@ export class SimNode {
   #jumpMs = 0
   /** Starts the next process without correcting the system clock. */
   startsWithWrongClock = false
+  /** False for a node that is added to the cluster later, so that no other node has its address. */
+  isListed = true
   /** Maximum duration of a write at present. */
   diskDelayMaxMs = 0
 
@@ -234,7 +236,7 @@ export class SimNode {
     await process.store.open()
     const store: Store = mutation?.store?.(process.store, this) ?? process.store
     const mesh: Mesh = mutation?.mesh?.(process.mesh, this) ?? process.mesh
-    const own = { ...settings, name: this.name, url: `http://${this.name}`, joins: world.nodes.length > 1 }
+    const own = { ...settings, name: this.name, url: `http://${this.name}`, joins: this.#listed().length > 0 }
     const runtime = await createRuntime({
       settings: mutation?.settings?.(own, this) ?? own,
       store: new SimStore(store, process.clock, () => this.diskDelayMaxMs * this.#random.next()),
@@ -268,6 +270,9 @@ export class SimNode {
     }
     const remove = state.remove.bind(state)
     state.remove = (id) => {
+      const tombstone = tombstoneIn(state.entities.get(id)?.entry)
+      if (tombstone !== undefined && tombstone.deregisteredAtMs < state.dormant.cutoffMs)
+        this.#world.tally.action('purge')
       remove(id)
       this.#world.notify('removed', (watcher) => watcher.removed?.(this, id))
     }
@@ -276,9 +281,13 @@ export class SimNode {
     })
   }
 
+  #listed(): readonly SimNode[] {
+    return this.#world.nodes.filter((node) => node !== this && node.isListed)
+  }
+
   #mesh(gate: Gate): SimMesh {
     const world = this.#world
-    const join = world.nodes.filter((node) => node !== this).map((node) => `/memory/${node.name}`)
+    const join = this.#listed().map((node) => `/memory/${node.name}`)
     const { certificate } = this.signer
     const inner = world.network.createMesh({
       nodeId: this.id,
@@ -301,6 +310,7 @@ export class SimNode {
           world.trace.line('req', this.name, `${protocol} from ${world.trace.of(from)}: ${answer.length} bytes`)
       },
       linked: (peer, isOpen) => {
+        world.notify('linked', (watcher) => watcher.linked?.(this, peer, isOpen))
         if (world.trace.isOn) world.trace.line('link', this.name, `${isOpen ? '+' : '-'} ${world.trace.of(peer)}`)
       },
     })

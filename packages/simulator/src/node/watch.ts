@@ -21,6 +21,8 @@ export interface Watcher {
   changed?(node: SimNode, id: EntityId, before: Entry | undefined, after: Entry): void
   /** An entry was removed from the memory of a node. */
   removed?(node: SimNode, id: EntityId): void
+  /** The connection of a node to a peer opened or closed. */
+  linked?(node: SimNode, peer: NodeId, isOpen: boolean): void
   /** A node emitted a registry event. */
   observed?(node: SimNode, event: RegistryEvent): void
   /** A node accepted a beat. */

@@ -1,7 +1,7 @@
 /** Submits operations to nodes, as HTTP requests do. */
 import type { DeveloperView, EntityView } from '@rollcall/core'
 import { type EntityId, type Entry, isDeveloperId, type Operation, ok, type Result } from '@rollcall/protocol'
-import { entryOn } from '../ledger.ts'
+import { entryOn } from '../node/entries.ts'
 import { LOST, type Lost, type SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
 

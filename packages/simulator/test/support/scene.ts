@@ -9,6 +9,7 @@ import {
   CHECKERS,
   type Checker,
   drawPlan,
+  entryOn,
   Instance,
   NO_FAULTS,
   Owner,
@@ -191,7 +192,8 @@ export class Scene {
   /** Starts a cluster and waits until its nodes are connected. Nodes in `late` are not started. */
   static async begin(init: SceneInit & { readonly late?: readonly number[] }): Promise<Scene> {
     const scene = new Scene(init)
-    for (const node of scene.world.nodes) if (init.late?.includes(node.index) !== true) node.start()
+    for (const index of init.late ?? []) scene.world.node(index).isListed = false
+    for (const node of scene.world.nodes) if (node.isListed) node.start()
     await scene.pass(10 * SECOND)
     return scene
   }
@@ -294,16 +296,17 @@ export class Scene {
   // ── State of the nodes ───────────────────────────────────────────────────────────────────────────────────────────
 
   entry(node: number, { id }: Actor): Entry | undefined {
-    return this.world.node(node).runtime?.inside.state.entities.get(id)?.entry
+    return entryOn(this.world.node(node), id)
   }
 
   /** Returns the status of an entity on each node: a status, `deregistered`, `unknown`, or `down` for the node. */
   statuses({ id }: Actor): string[] {
-    return this.world.nodes.map(({ runtime }) => {
+    return this.world.nodes.map((node) => {
+      const { runtime } = node
       if (runtime === undefined) return 'down'
       const { state } = runtime.inside
       const entity = state.entities.get(id)
-      if (entity === undefined) return 'unknown'
+      if (entity === undefined) return entryOn(node, id) === undefined ? 'unknown' : 'deregistered'
       return entity.entry.kind === 'record' ? state.shownNow(entity) : 'deregistered'
     })
   }
