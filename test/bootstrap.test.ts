@@ -139,6 +139,17 @@ test('prepare builds the package for another project, and does nothing after an 
   assert.deepEqual([prepare('ci', folder), prepare('ci', tmpdir()), prepare('pack', folder)], [0, 7, 7])
 })
 
+test('prepare names the option that a global installation from a git URL needs', () => {
+  const prepare = (more: NodeJS.ProcessEnv) =>
+    spawnSync(process.execPath, ['scripts/prepare.mjs'], {
+      cwd: repoRoot,
+      env: { _PACOTE_NO_PREPARE_: 'git+file:///rollcall', npm_config_global: 'true', ...more },
+      encoding: 'utf8',
+    })
+  assert.match(prepare({}).stderr, /add --install-links/)
+  assert.equal(prepare({ npm_config_install_links: 'true' }).status, 0)
+})
+
 test('an old Node version and a missing argument are rejected with an error message', async () => {
   const folder = makeCheckout()
   assert.match((await start(folder, []).ended).err, /^usage: /)
