@@ -220,7 +220,7 @@ describe('a beat', () => {
     )
   })
 
-  test('S4: is rejected by a node before its first complete sync', () => {
+  test('S4: is rejected by a new node until it is ready', () => {
     const cluster = new Cluster({ count: 2 })
     const client = clusterWith(cluster)
     const [one, two] = [cluster.at(0), cluster.at(1)]
@@ -232,6 +232,7 @@ describe('a beat', () => {
     const { outcome, effects } = client.beat()
     assert.deepEqual([outcome, effects.publish, two.shown(client.id)], ['storage_error', [], 'inactive'])
     cluster.sync(one, two)
+    two.step({ type: 'ready' })
     assert.equal(client.beat().outcome, 'accepted')
   })
 

@@ -129,7 +129,7 @@ export const unboundedInbox: Mutation = {
   name: 'unbounded inbox',
   breaks: 'The inbox has no limit while store writes fail.',
   caughtBy: 'bounded-queues',
-  seed: '1',
+  seed: '2',
   plan: { agents: 40, settings: { inboxMax: 8 }, faults: { diskFailsWrites: { everyMs: 300_000, lastsMs: 300_000 } } },
   settings: (settings) => ({ ...settings, inboxMax: 1_000_000 }),
 }

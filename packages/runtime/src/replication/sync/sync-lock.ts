@@ -42,6 +42,8 @@ export class SyncLock {
   /** Own repairs that wait for the previous one. */
   #ownWaiting = 0
   #holder: Holder | undefined
+  /** Start of the first repair. */
+  #firstMs = Number.POSITIVE_INFINITY
   /** Time of the last attempt of each waiting node; this node has its own id. */
   readonly #waiting = new Map<NodeId, number>()
   /** Start of each node's last repair. */
@@ -78,7 +80,9 @@ export class SyncLock {
     const holder = this.#holder
     if (holder?.isOwn !== true) return true
     const { clock, self, isReady } = this.#init
-    if (clock.monotonicMs() - holder.sinceMs < HOLD_MS) return false
+    // The turns of a node that catches up grow, or a slow one would never complete a repair (S4c).
+    const holdMs = isReady() ? HOLD_MS : Math.max(HOLD_MS, holder.sinceMs - this.#firstMs)
+    if (clock.monotonicMs() - holder.sinceMs < holdMs) return false
     return this.#ownWaiting > 0 || (isReady() && !this.#isNext(self))
   }
 
@@ -108,6 +112,7 @@ export class SyncLock {
 
   #begin(node: NodeId, { peer, isOwn }: Pick<Holder, 'peer' | 'isOwn'>): Holder {
     const nowMs = this.#init.clock.monotonicMs()
+    this.#firstMs = Math.min(this.#firstMs, nowMs)
     this.#waiting.delete(node)
     this.#servedMs.set(node, nowMs)
     this.#holder = { peer, isOwn, sinceMs: nowMs, heardMs: nowMs }
