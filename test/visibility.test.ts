@@ -217,6 +217,27 @@ test('event streams and activity sockets omit a hidden entity', async () => {
   assert.doesNotMatch(await (await fetch(`${node.url}/v1/catalog/services`)).text(), SECRET)
 })
 
+test('lists and searches have no gaps where hidden entities fill whole pages', async () => {
+  const agents = Array.from({ length: 230 }, (_, number) => new ZyndAgent(`many ${number}`))
+  await Promise.all(agents.map((agent) => registerNatively(node.url, agent, { body: { category: 'many' } })))
+  const ids = agents.map(entityIdOf).sort()
+  const visible = [...ids.slice(0, 3), ...ids.slice(-4)]
+  const { entities, search } = guardRegistry(node.all, () => (id) => visible.includes(id)).as(ANONYMOUS)
+  const page = entities.list({ category: 'many', offset: 2, limit: 3 })
+  assert.deepEqual([page.entities.map(({ id }) => id), page.total], [visible.slice(2, 5), 7])
+  const found: string[] = []
+  let start: { readonly cursor?: string } | undefined = {}
+  while (start !== undefined) {
+    const answer = await search.query({ text: '', status: 'any', limit: 3, offset: 0, ...start })
+    assert.ok(answer.ok)
+    const { hits, totalFound, nextCursor } = answer.value
+    assert.equal(totalFound, 7)
+    found.push(...hits.map(({ entity }) => entity.id))
+    start = nextCursor === undefined ? undefined : { cursor: nextCursor }
+  }
+  assert.deepEqual(found.sort(), visible)
+})
+
 test('with the policy "everyone", every principal reads the registry itself', async () => {
   const registry = guardRegistry(node.all, EVERYONE).as(ANONYMOUS)
   assert.equal(registry, node.all)

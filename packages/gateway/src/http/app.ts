@@ -77,12 +77,12 @@ export const makeApp = (context: Transport): FastifyInstance => {
     if (request.raw.socket.destroyed) return reply.hijack()
   })
   takeRawBodies(app)
-  app.addHook('onSend', async (request, reply, payload) => {
+  app.addHook('onSend', (request, reply, payload, done) => {
     // Otherwise, the connection stays open and delays the stop.
     if (context.isStopping()) reply.header('connection', 'close')
     const bytes = typeof payload === 'string' || Buffer.isBuffer(payload) ? payload.length : 0
     context.unread.add(request.raw.socket, request.callerAddress, bytes)
-    return payload
+    done(null, payload)
   })
   app.setErrorHandler((error, request, reply) => {
     const failure = failureOf(error)

@@ -14,16 +14,17 @@ export const takeRawBodies = (app: FastifyInstance): void => {
     if (text === undefined) done(new FailureError(fail('malformed', 'invalid body: expected UTF-8 text')))
     else done(null, text)
   })
-  app.addHook('onRequest', async (request) => {
+  app.addHook('onRequest', (request, _reply, done) => {
     // Fastify rejects an invalid Content-Type before it calls a custom parser.
     const { headers } = request.raw
     if (headers['content-type'] !== undefined) headers['content-type'] = 'application/json'
+    done()
   })
-  app.addHook('onSend', async (_request, reply, payload) => {
+  app.addHook('onSend', (_request, reply, payload, done) => {
     // Fastify closes the connection after a 413. With unread request data, that resets the connection and the client
     // loses the response. If the connection stays open, Node discards the remaining data within `requestTimeoutMs`.
     if (reply.statusCode === 413) reply.removeHeader('connection')
-    return payload
+    done(null, payload)
   })
 }
 
