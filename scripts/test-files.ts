@@ -10,11 +10,20 @@ const QUICK = ['test/e2e/main-job.test.ts']
 
 /** Beginnings of the other paths that are too slow for `npm test`. */
 const SLOW = [
+  'packages/mesh-libp2p/test/cluster.test.ts',
+  'packages/mesh-libp2p/test/restart.test.ts',
+  'packages/node/test/membership.test.ts',
+  'packages/node/test/run.test.ts',
+  'packages/node/test/saved-membership.test.ts',
+  'packages/node/test/start.test.ts',
+  'packages/runtime/test/cluster.test.ts',
+  'packages/runtime/test/lessons.test.ts',
+  'packages/search/test/search-laws.test.ts',
+  'packages/simulator/test/determinism.test.ts',
   'packages/simulator/test/findings',
   'packages/simulator/test/healing',
   'packages/simulator/test/mutations',
   'packages/simulator/test/pinned',
-  'packages/simulator/test/scale',
   'packages/simulator/test/scenarios-',
   'packages/simulator/test/zero-resurrections',
   'test/bootstrap.test.ts',
@@ -34,6 +43,8 @@ const LONG = [
   'packages/core/',
   'packages/mesh-libp2p/',
   'packages/node/',
+  'packages/runtime/',
+  'packages/search/',
 ]
 
 /** Tests that CI may skip, by file and by the reason that the test gives. Any other skipped test fails the run. */
