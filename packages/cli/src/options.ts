@@ -1,6 +1,13 @@
 /** Options shared by several commands, and their parsers. */
 import type { EntityFields } from '@rollcall/client'
-import { type EntityId, type EntityType, PROFILE_FIELDS, parseEntityId } from '@rollcall/protocol'
+import {
+  type EntityId,
+  type EntityType,
+  FIELDS,
+  PROFILE_FIELDS,
+  type ProfileField,
+  parseEntityId,
+} from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { UsageError } from './failure.ts'
 
@@ -84,7 +91,7 @@ const assignment = (text: string): readonly [string, unknown] => {
     throw new UsageError(`unknown field in --set ${text}; expected one of ${PROFILE_FIELDS.join(', ')}.`)
   }
   if (field === 'tags') return [field, words(value)]
-  if (field !== 'entity_pricing' && field !== 'capability_summary') return [field, value]
+  if (FIELDS[field as ProfileField].type.schema.type === 'string') return [field, value]
   try {
     return [field, value === '' ? null : JSON.parse(value)]
   } catch (error) {

@@ -2,12 +2,16 @@
  * Types of the fields of entities and developers. A node validates a value when a client sends it, and only reads it when
  * a peer does, because the peer may have other limits (V2).
  */
-import { type Json, textsIn } from './canonical-json.ts'
+import { type Json, type JsonObject, textsIn } from './canonical-json.ts'
 import { LIMITS } from './limits.ts'
 import { type Failure, fail } from './result.ts'
 import { utf8 } from './text.ts'
 
 export interface FieldType<T = unknown> {
+  /** Form in which a value is kept: as it is, as a URL, or as JSON text. */
+  readonly form: 'plain' | 'url' | 'json'
+  /** JSON Schema of the values that a client may send. */
+  readonly schema: JsonObject
   /** Returns the reason for rejecting a value of a client, or undefined. */
   readonly problem: (value: Json, field: string) => Failure | undefined
   /** Returns the value to show. A value that this version cannot use shows as empty. */
@@ -23,6 +27,8 @@ const charsOf = (text: string): number => {
 }
 
 export const limitedText = (charsMax: number): FieldType<string> => ({
+  form: 'plain',
+  schema: { type: 'string', maxLength: charsMax },
   problem: (value, field) => {
     if (typeof value !== 'string') return invalid(field, 'is not a string')
     return value.length > charsMax && charsOf(value) > charsMax
@@ -41,16 +47,18 @@ const VISIBLE = new RegExp(`[^${INVISIBLE}]`, 'u')
 const nameText = limitedText(LIMITS.nameCharsMax)
 
 export const displayName: FieldType<string> = {
+  ...nameText,
   problem: (value, field) =>
     nameText.problem(value, field) ??
     (VISIBLE.test(String(value)) ? undefined : invalid(field, 'has no visible character')),
-  read: nameText.read,
 }
 
 const HTTP_URL = /^https?:\/\/[^\s/]+/i
 const urlText = limitedText(LIMITS.urlCharsMax)
 
 export const httpUrl: FieldType<string> = {
+  form: 'url',
+  schema: urlText.schema,
   problem: (value, field) =>
     urlText.problem(value, field) ??
     (value === '' || HTTP_URL.test(String(value)) ? undefined : invalid(field, 'is not an http or https URL')),
@@ -60,6 +68,8 @@ export const httpUrl: FieldType<string> = {
 
 /** Any JSON value, shown as JSON text. */
 export const freeJson: FieldType<string> = {
+  form: 'json',
+  schema: { description: `Any JSON of at most ${LIMITS.freeJsonBytesMax / 1024} KiB.` },
   problem: (value, field) =>
     utf8(JSON.stringify(value)).length <= LIMITS.freeJsonBytesMax
       ? undefined
@@ -70,6 +80,8 @@ export const freeJson: FieldType<string> = {
 const tagText = limitedText(LIMITS.tagCharsMax)
 
 export const tagList: FieldType<readonly string[]> = {
+  form: 'plain',
+  schema: { type: 'array', items: tagText.schema, maxItems: LIMITS.tagsMax },
   problem: (value, field) => {
     if (value === null) return undefined
     if (!Array.isArray(value)) return invalid(field, 'is not a list')
@@ -82,7 +94,8 @@ export const tagList: FieldType<readonly string[]> = {
 }
 
 /** Returns the type of an optional field, which null and the empty string remove. */
-export const removable = ({ problem, read }: FieldType<string>): FieldType<string | undefined> => ({
-  problem: (value, field) => (value === null || value === '' ? undefined : problem(value, field)),
-  read: (value) => (value === null || value === '' ? undefined : read(value) || undefined),
+export const removable = <T>(type: FieldType<T>): FieldType<T | undefined> => ({
+  ...type,
+  problem: (value, field) => (value === null || value === '' ? undefined : type.problem(value, field)),
+  read: (value) => (value === null || value === '' ? undefined : type.read(value) || undefined),
 })

@@ -6,27 +6,21 @@ import {
   parseJsonObject,
   textsIn,
 } from './canonical-json.ts'
-import { displayName, type FieldType, freeJson, httpUrl, limitedText, removable, tagList } from './field-types.ts'
 import { type DeveloperId, developerIdOf, type EntityType } from './ids.ts'
 import { parseKey, parseSignature } from './keys.ts'
-import { LIMITS } from './limits.ts'
+import {
+  FIELDS,
+  MERGED_FIELDS,
+  OPTIONAL_FIELDS,
+  PROFILE_FIELDS,
+  type ProfileField,
+  type ProfileMembers,
+} from './profile-fields.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
 
 /** Description of an entity: the fields of its registration, overlaid with those of its updates. */
-export interface Profile {
-  readonly name: string
-  readonly url: string
-  readonly category: string
-  readonly tags: readonly string[]
-  readonly summary: string
+export interface Profile extends ProfileMembers {
   readonly type: EntityType
-  readonly serviceEndpoint?: string
-  readonly openapiUrl?: string
-  /** JSON text. Parsed objects would need up to a hundred times the memory. */
-  readonly pricing?: string
-  readonly capabilitySummary?: string
-  readonly entityName?: string
-  readonly version?: string
   readonly developerProof?: DeveloperProof
 }
 
@@ -40,31 +34,15 @@ export interface DeveloperProof {
 
 export const developerIdOfProof = (proof: DeveloperProof): DeveloperId => developerIdOf(proof.publicKey)
 
-/** Field names on the wire, in the order used for parsing and display. */
-export const PROFILE_FIELDS = [
-  'name',
-  'entity_url',
-  'category',
-  'tags',
-  'summary',
-  'service_endpoint',
-  'openapi_url',
-  'entity_pricing',
-  'capability_summary',
-  'entity_name',
-  'version',
-] as const
-export type ProfileField = (typeof PROFILE_FIELDS)[number]
-
 /**
  * Fields that define the identity of an entity. Updates must not contain them. `entity_id` is allowed, because it names
  * the entity to update.
  */
 const IDENTITY_FIELDS = ['public_key', 'entity_type', 'developer_id', 'developer_proof'] as const
 
-/** Members of an update that this version knows. Zynd's clients put a signature into the body. */
+/** Members of an update that every version knows. Zynd's clients put a signature into the body. */
 export const UPDATE_MEMBERS: ReadonlySet<string> = new Set([
-  ...PROFILE_FIELDS,
+  ...MERGED_FIELDS,
   ...IDENTITY_FIELDS,
   'entity_id',
   'signature',
@@ -84,7 +62,7 @@ export const parseProfile = (body: JsonObject): Result<Profile> => {
 export const profileProblem = (body: JsonObject): Failure | undefined => {
   for (const field of PROFILE_FIELDS) {
     const value = body[field]
-    const problem = value === undefined ? undefined : FIELDS[field].problem(value, field)
+    const problem = value === undefined ? undefined : FIELDS[field].type.problem(value, field)
     if (problem !== undefined) return problem
   }
   return undefined
@@ -122,7 +100,7 @@ export const readUpdate = (profile: Profile, body: JsonObject): Result<Profile> 
   const next: Draft = { ...profile }
   for (const field of PROFILE_FIELDS) {
     const value = body[field]
-    if (value !== undefined) next[FIELDS[field].key] = FIELDS[field].read(value)
+    if (value !== undefined) next[FIELDS[field].key] = FIELDS[field].type.read(value)
   }
   return ok(assembleProfile(next))
 }
@@ -130,45 +108,23 @@ export const readUpdate = (profile: Profile, body: JsonObject): Result<Profile> 
 /** A profile under construction. Values have the type returned by the field's reader. */
 type Draft = { -readonly [Key in keyof Profile]?: unknown }
 
-const OPTIONAL = [
-  'serviceEndpoint',
-  'openapiUrl',
-  'pricing',
-  'capabilitySummary',
-  'entityName',
-  'version',
-  'developerProof',
-] as const satisfies readonly (keyof Profile)[]
+const OPTIONAL: readonly (keyof Profile)[] = [...OPTIONAL_FIELDS.map((field) => FIELDS[field].key), 'developerProof']
 
 /** Assigns members in a fixed order, so that V8 uses few hidden classes and stores profiles compactly. */
-const assembleProfile = ({ name, url, category, tags, summary, type, ...others }: Draft): Profile => {
+const assembleProfile = (draft: Draft): Profile => {
+  const { name, url, category, tags, summary, type } = draft
   const profile: Draft = { name, url, category, tags, summary, type }
-  for (const key of OPTIONAL) if (others[key] !== undefined) profile[key] = others[key]
+  for (const key of OPTIONAL) if (draft[key] !== undefined) profile[key] = draft[key]
   return profile as Profile
 }
 
-/** Returns the names of the profile fields set in `body`. */
+/** Returns the fields set in `body` that every version knows. */
 export const fieldsSet = (body: JsonObject): ProfileField[] =>
-  PROFILE_FIELDS.filter((field) => body[field] !== undefined)
+  MERGED_FIELDS.filter((field) => body[field] !== undefined)
 
 /** Returns the first field of an update that updates must not contain, or undefined. */
 export const identityFieldIn = (body: JsonObject): string | undefined =>
   IDENTITY_FIELDS.find((field) => body[field] !== undefined)
-
-/** Maps wire fields to profile members. */
-const FIELDS: Record<ProfileField, FieldType & { readonly key: keyof Profile }> = {
-  name: { key: 'name', ...displayName },
-  entity_url: { key: 'url', ...httpUrl },
-  category: { key: 'category', ...limitedText(LIMITS.categoryCharsMax) },
-  tags: { key: 'tags', ...tagList },
-  summary: { key: 'summary', ...limitedText(LIMITS.summaryCharsMax) },
-  service_endpoint: { key: 'serviceEndpoint', ...removable(httpUrl) },
-  openapi_url: { key: 'openapiUrl', ...removable(httpUrl) },
-  entity_pricing: { key: 'pricing', ...removable(freeJson) },
-  capability_summary: { key: 'capabilitySummary', ...removable(freeJson) },
-  entity_name: { key: 'entityName', ...removable(limitedText(LIMITS.nameCharsMax)) },
-  version: { key: 'version', ...removable(limitedText(LIMITS.versionCharsMax)) },
-}
 
 const parseDeveloperProof = (value: Json | undefined): Result<DeveloperProof | undefined> => {
   if (value === undefined || value === null) return ok(undefined)

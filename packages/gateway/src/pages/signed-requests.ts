@@ -3,6 +3,7 @@ import {
   DOMAINS,
   developerIdOf,
   entityIdOf,
+  FIELDS,
   formatKey,
   formatSignedRequest,
   type JsonObject,
@@ -25,18 +26,12 @@ const EntityId = Type.String({ pattern: '^zns:(svc:)?[0-9a-f]{32}$' })
 const DeveloperId = Type.String({ pattern: '^zns:dev:[0-9a-f]{32}$' })
 const optional = Type.Optional
 
-const entityFields = {
-  entity_url: optional(text(LIMITS.urlCharsMax, 'An http or https URL at which others reach the entity.')),
-  category: optional(text(LIMITS.categoryCharsMax)),
-  tags: optional(Type.Array(text(LIMITS.tagCharsMax), { maxItems: LIMITS.tagsMax })),
-  summary: optional(text(LIMITS.summaryCharsMax)),
-  service_endpoint: optional(text(LIMITS.urlCharsMax)),
-  openapi_url: optional(text(LIMITS.urlCharsMax)),
-  entity_pricing: optional(Type.Unknown({ description: 'Any JSON of at most 4 KiB.' })),
-  capability_summary: optional(Type.Unknown({ description: 'Any JSON of at most 4 KiB.' })),
-  entity_name: optional(Type.String({ description: 'Name under the handle of the developer.' })),
-  version: optional(text(LIMITS.versionCharsMax)),
-}
+const entityFields: TProperties = Object.fromEntries(
+  Object.entries(FIELDS).map(([field, { type, about }]) => [
+    field,
+    optional(Type.Unsafe({ ...type.schema, ...(about === undefined ? {} : { description: about }) })),
+  ]),
+)
 const developerFields = {
   name: optional(text(LIMITS.nameCharsMax)),
   github: optional(text(LIMITS.githubCharsMax)),
@@ -46,15 +41,15 @@ const developerFields = {
 /** Members of `body` in the payload. */
 const BODIES: Readonly<Record<OperationKind, TProperties>> = {
   register: {
-    name: text(LIMITS.nameCharsMax),
     public_key: Key,
     entity_id: optional(EntityId),
     entity_type: optional(Type.String({ enum: ['agent', 'service'], default: 'agent' })),
     ...entityFields,
+    name: text(LIMITS.nameCharsMax),
     developer_id: optional(DeveloperId),
     developer_proof: optional(DeveloperProofSchema),
   },
-  update: { entity_id: EntityId, name: optional(text(LIMITS.nameCharsMax)), ...entityFields },
+  update: { entity_id: EntityId, ...entityFields },
   deregister: { entity_id: EntityId },
   register_developer: { public_key: Key, ...developerFields, handle: optional(Type.String()) },
   update_developer: { developer_id: DeveloperId, ...developerFields },

@@ -7,11 +7,14 @@ import {
   type DeveloperProof,
   type EntityRecord,
   type Failure,
+  FIELDS,
   formatKey,
   formatSignature,
-  type Json,
   type NodeId,
   nodePublicKey,
+  OPTIONAL_FIELDS,
+  type OptionalField,
+  type Profile,
   registrationSignature,
   registryIdOf,
 } from '@rollcall/protocol'
@@ -51,7 +54,7 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
   const { profile } = record
   const fields = fieldsOf(record)
   const charsMax = options.freeJsonCharsMax ?? Number.POSITIVE_INFINITY
-  return omitUndefined({
+  const json: EntityJson = omitUndefined({
     entity_id: record.id,
     name: profile.name,
     owner: record.developerId ?? record.id,
@@ -66,12 +69,6 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     developer_id: record.developerId,
     entity_index: profile.developerProof?.entityIndex,
     developer_proof: fields.developerProof,
-    service_endpoint: fields.serviceEndpoint,
-    openapi_url: fields.openapiUrl,
-    entity_pricing: freeJson(profile.pricing, charsMax),
-    capability_summary: freeJson(profile.capabilitySummary, charsMax),
-    entity_name: profile.entityName,
-    version: profile.version,
     home_registry: registryId(view.homeNode ?? options.nodeId),
     developer_handle: view.developerHandle,
     fqan: view.fqan,
@@ -91,6 +88,25 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     health: view.health ?? null,
     last_rejection: view.lastRejection === undefined ? undefined : rejectionJson(view.lastRejection),
   })
+  // `zynd register --type service` omits service_endpoint and expects entity_url in its place (zynd-wire.md §4.1).
+  if (profile.type === 'service') json.service_endpoint = fields.url
+  addOptionalFields(json, profile, charsMax)
+  return json
+}
+
+const addOptionalFields = (
+  json: Partial<Record<OptionalField, unknown>>,
+  profile: Profile,
+  jsonCharsMax: number,
+): void => {
+  for (const field of OPTIONAL_FIELDS) {
+    const { key, type } = FIELDS[field]
+    const value = profile[key]
+    if (value === undefined) continue
+    if (typeof value !== 'string' || type.form === 'plain') json[field] = value
+    else if (type.form === 'url') json[field] = safeUrl(value)
+    else if (value.length <= jsonCharsMax) json[field] = JSON.parse(value)
+  }
 }
 
 /**
@@ -107,15 +123,11 @@ interface RecordFields {
   readonly registeredAt: string
   readonly updatedAt: string
   readonly developerProof: EntityJson['developer_proof']
-  readonly serviceEndpoint: string | undefined
-  readonly openapiUrl: string | undefined
 }
 
 const fieldsOf = (record: EntityRecord): RecordFields => {
   const { publicKey, profile, registeredAtMs, updatedAtMs } = record
   const proof = profile.developerProof
-  // `zynd register --type service` omits service_endpoint and expects entity_url in its place (zynd-wire.md §4.1).
-  const endpoint = profile.serviceEndpoint ?? (profile.type === 'service' ? profile.url : undefined)
   const registeredAt = isoTime(registeredAtMs)
   return {
     url: safeUrl(profile.url),
@@ -124,8 +136,6 @@ const fieldsOf = (record: EntityRecord): RecordFields => {
     registeredAt,
     updatedAt: updatedAtMs === registeredAtMs ? registeredAt : isoTime(updatedAtMs),
     developerProof: proof === undefined ? undefined : proofJson(proof),
-    serviceEndpoint: endpoint === undefined ? undefined : safeUrl(endpoint),
-    openapiUrl: profile.openapiUrl === undefined ? undefined : safeUrl(profile.openapiUrl),
   }
 }
 
@@ -141,9 +151,6 @@ const proofJson = (proof: DeveloperProof) => ({
   entity_index: proof.entityIndex,
   developer_signature: formatSignature(proof.signature),
 })
-
-const freeJson = (text: string | undefined, charsMax: number): Json | undefined =>
-  text === undefined || text.length > charsMax ? undefined : JSON.parse(text)
 
 type OmitUndefined<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
   [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined>

@@ -2,8 +2,15 @@
  * Response schemas. Both the TypeScript types and the OpenAPI document derive from them. Fields of Zynd's API keep
  * their names (zynd-wire.md §4).
  */
-
-import { BEAT_OUTCOMES, ERRORS, type ErrorCode, STATUSES } from '@rollcall/protocol'
+import {
+  BEAT_OUTCOMES,
+  ERRORS,
+  type ErrorCode,
+  FIELDS,
+  OPTIONAL_FIELDS,
+  type OptionalField,
+  STATUSES,
+} from '@rollcall/protocol'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { deprecated, stampSchema } from './deprecated.ts'
 
@@ -36,6 +43,14 @@ const FreeJson = Type.Optional(
   }),
 )
 
+/** Responses state no limits, because other nodes may admit longer values. */
+const optionalFields = Object.fromEntries(
+  OPTIONAL_FIELDS.map((field) => {
+    const { form, schema } = FIELDS[field].type
+    return [field, form === 'json' ? FreeJson : Type.Optional(Type.Unsafe({ type: schema.type }))]
+  }),
+) as Record<OptionalField, typeof FreeJson>
+
 export const EntitySchema = Type.Object(
   {
     entity_id: Type.String({
@@ -59,12 +74,7 @@ export const EntitySchema = Type.Object(
     developer_id: Type.Optional(Type.String()),
     entity_index: Type.Optional(Type.Integer()),
     developer_proof: Type.Optional(DeveloperProofSchema),
-    service_endpoint: Type.Optional(Type.String()),
-    openapi_url: Type.Optional(Type.String()),
-    entity_pricing: FreeJson,
-    capability_summary: FreeJson,
-    entity_name: Type.Optional(Type.String()),
-    version: Type.Optional(Type.String()),
+    ...optionalFields,
     developer_handle: Type.Optional(Type.String({ description: 'Handle of the developer.' })),
     fqan: Type.Optional(
       Type.String({

@@ -5,8 +5,10 @@ import {
   type EntityRecord,
   type EntityType,
   entityTypeOf,
+  FIELDS,
   isJsonObject,
   type Json,
+  type Profile,
   protocolsOf,
   recordIn,
 } from '@rollcall/protocol'
@@ -58,7 +60,7 @@ export class RecordDocument implements SearchDocument {
   }
 
   get capabilityWords(): readonly string[] {
-    return capabilityWords(this.record.profile.capabilitySummary)
+    return capabilityWords(this.record.profile)
   }
 
   get developerId(): string | undefined {
@@ -84,9 +86,11 @@ export const documentOf = ({ entry, live, shown }: EntityState): RecordDocument 
   return new RecordDocument(record, shown === 'active' ? 'active' : 'inactive', beat?.timeMs ?? 0)
 }
 
-/** Returns the texts in a capability summary in order, at most CAPABILITY_WORDS_MAX. */
-const capabilityWords = (summary: string | undefined): readonly string[] => {
-  if (summary === undefined) return NONE
+const SEARCHED = Object.values(FIELDS).filter(({ isSearched }) => isSearched)
+
+/** Returns the texts in the searched fields in order, at most CAPABILITY_WORDS_MAX. */
+const capabilityWords = (profile: Profile): readonly string[] => {
+  if (SEARCHED.every(({ key }) => profile[key] === undefined)) return NONE
   const words: string[] = []
   const collect = (value: Json | undefined): void => {
     if (words.length >= CAPABILITY_WORDS_MAX) return
@@ -94,6 +98,9 @@ const capabilityWords = (summary: string | undefined): readonly string[] => {
     else if (Array.isArray(value)) value.forEach(collect)
     else if (isJsonObject(value)) Object.values(value).forEach(collect)
   }
-  collect(JSON.parse(summary))
+  for (const { key, type } of SEARCHED) {
+    const value = profile[key]
+    collect(type.form === 'json' && typeof value === 'string' ? JSON.parse(value) : value)
+  }
   return words
 }

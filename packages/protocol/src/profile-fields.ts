@@ -1,0 +1,62 @@
+/**
+ * The fields that the owner of an entity sets. Validation, the profile, the JSON of an entity, OpenAPI and search follow from
+ * this table. Records store the signed text, so a new field needs no new format.
+ */
+import { displayName, type FieldType, freeJson, httpUrl, limitedText, removable, tagList } from './field-types.ts'
+import { LIMITS } from './limits.ts'
+
+export interface FieldDeclaration<T = unknown> {
+  /** Name of the member in a `Profile`. */
+  readonly key: string
+  readonly type: FieldType<T>
+  /** Explanation for OpenAPI. */
+  readonly about?: string
+  /** Search finds the entity by the texts in the value. Name, category, tags and summary have weights of their own. */
+  readonly isSearched?: true
+}
+
+/** Fields that every entity has, by their names on the wire. */
+const REQUIRED = {
+  name: { key: 'name', type: displayName },
+  entity_url: { key: 'url', type: httpUrl, about: 'An http or https URL at which others reach the entity.' },
+  category: { key: 'category', type: limitedText(LIMITS.categoryCharsMax) },
+  tags: { key: 'tags', type: tagList },
+  summary: { key: 'summary', type: limitedText(LIMITS.summaryCharsMax) },
+} as const satisfies Record<string, FieldDeclaration>
+
+/** Fields that an entity may lack. Add new ones at the end. */
+const OPTIONAL = {
+  service_endpoint: { key: 'serviceEndpoint', type: removable(httpUrl) },
+  openapi_url: { key: 'openapiUrl', type: removable(httpUrl) },
+  entity_pricing: { key: 'pricing', type: removable(freeJson) },
+  capability_summary: { key: 'capabilitySummary', type: removable(freeJson), isSearched: true },
+  entity_name: {
+    key: 'entityName',
+    type: removable(limitedText(LIMITS.nameCharsMax)),
+    about: 'Name under the handle of the developer.',
+  },
+  version: { key: 'version', type: removable(limitedText(LIMITS.versionCharsMax)) },
+} as const satisfies Record<string, FieldDeclaration>
+
+/** Number of fields that the first release had. A merge treats all later ones as unknown, as older nodes do (V1). */
+const FIRST_FIELDS = 11
+
+export type OptionalField = keyof typeof OPTIONAL
+export type ProfileField = keyof typeof REQUIRED | OptionalField
+
+type Members<Table extends Record<string, FieldDeclaration>> = {
+  readonly [F in keyof Table as Table[F]['key']]: NonNullable<ReturnType<Table[F]['type']['read']>>
+}
+
+/** Members of a profile that fields set. JSON values are kept as text, because objects need up to a hundred times the memory. */
+export type ProfileMembers = Members<typeof REQUIRED> & Partial<Members<typeof OPTIONAL>>
+
+export const FIELDS: Readonly<Record<ProfileField, FieldDeclaration & { readonly key: keyof ProfileMembers }>> = {
+  ...REQUIRED,
+  ...OPTIONAL,
+}
+
+/** Field names on the wire, in the order used for parsing and display. */
+export const PROFILE_FIELDS = Object.keys(FIELDS) as readonly ProfileField[]
+export const OPTIONAL_FIELDS = Object.keys(OPTIONAL) as readonly OptionalField[]
+export const MERGED_FIELDS: readonly ProfileField[] = PROFILE_FIELDS.slice(0, FIRST_FIELDS)
