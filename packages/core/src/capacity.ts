@@ -1,19 +1,15 @@
 /** Limits on the state of a node, so that clients and peers cannot exhaust its memory (B3). */
-import { type EntityId, type Entry, entryBytes, type Failure, fail } from '@rollcall/protocol'
-import { developerOf } from './kinds/index.ts'
+import { type EntityId, type Entry, type Failure, fail } from '@rollcall/protocol'
+import { developerOf, unitsOf } from './kinds/index.ts'
 import { decisionProblem } from './removal.ts'
 import type { RegistryState } from './state.ts'
 
-const UNIT_BYTES = 4 * 1024
 /**
  * Fraction of the capacity available to registrations at this node. The rest is reserved for entries from other nodes.
  */
 const CLIENT_SHARE = 15 / 16
 /** A node that is full accepts registrations again below this fraction. */
 const FREE_SHARE = 7 / 8
-
-/** Returns the capacity units used by an entry: one, and one more for each 4 KiB of signed text. */
-export const unitsOf = (entry: Entry): number => 1 + Math.floor(entryBytes(entry).length / UNIT_BYTES)
 
 /** Returns true if `entry` would exceed the capacity. An entry that does not grow always fits. */
 export const isBeyondCapacity = (state: RegistryState, entry: Entry, share = 1): boolean => {

@@ -6,6 +6,8 @@ import {
   type EntityId,
   type Entry,
   type EntryCounts,
+  type EntryDelta,
+  entryDelta,
   type Feature,
   firstHashByteOf,
   formatOf,
@@ -13,13 +15,12 @@ import {
 } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 import { type AuditHead, GENESIS } from './audit.ts'
-import { unitsOf } from './capacity.ts'
 import { ClaimIndex } from './claims.ts'
 import { Decisions } from './decisions.ts'
 import { type DormantState, NO_DORMANT } from './dormant/dormant.ts'
 import { Inherited } from './inherited.ts'
 import type { Shown } from './kinds/entry-rules.ts'
-import { claimsOf, rulesOf } from './kinds/index.ts'
+import { claimsOf, rulesOf, unitsOf } from './kinds/index.ts'
 import { DeadlineQueue } from './liveness/deadline-queue.ts'
 import { RenewalQueue } from './liveness/renewal-queue.ts'
 import { beatOfUse, type Liveness, livenessFor, newestMs } from './liveness/rules.ts'
@@ -39,6 +40,10 @@ export interface EntityState {
   live: Liveness
   shown: Shown
 }
+
+/** Returns the message form of an entry: a record is sent with the newest heartbeat known to this node. */
+export const deltaOf = ({ entry, live }: EntityState): EntryDelta =>
+  entryDelta(entry, formatOf(entry).hasBeats ? beatOfUse(live) : undefined)
 
 /** Progress of a scan for data from the future (C7). */
 export interface FutureScan {

@@ -28,8 +28,7 @@ import { sameRegistration } from './merge/order.ts'
 import type { TransitionReason } from './ports/registry/index.ts'
 import type { StoreOp } from './ports/store.ts'
 import { delBeat, delEntity, putBeat, putClock, putEntry } from './rows.ts'
-import type { EntityState, RegistryState } from './state.ts'
-import { deltaOf } from './unused.ts'
+import { deltaOf, type EntityState, type RegistryState } from './state.ts'
 
 /** Readings of the clocks and the store at the start of a step. */
 export interface StepEnv {

@@ -1,12 +1,12 @@
 /** Removes registrations of entities that never sent a heartbeat (B2). */
-import { type Beat, type Entry, type EntryDelta, entryDelta, formatOf } from '@rollcall/protocol'
+import { type Beat, type Entry, type EntryDelta, formatOf } from '@rollcall/protocol'
 import { putKeepsUntil } from './inherited-row.ts'
 import { KeptBeat } from './liveness/kept-beat.ts'
 import { beatOfUse } from './liveness/rules.ts'
 import { sameRegistration, standing } from './merge/order.ts'
 import { putEntry } from './rows.ts'
 import { unusedIntervalMs } from './settings.ts'
-import type { EntityState, RegistryState } from './state.ts'
+import { deltaOf, type RegistryState } from './state.ts'
 import type { StepContext } from './step-context.ts'
 
 /** An entry as a peer sent it or as this node holds it, and a heartbeat that proves its use. */
@@ -14,10 +14,6 @@ export interface Used {
   readonly entry: Entry
   readonly beat?: Beat | undefined
 }
-
-/** Returns the message form of an entry: a record is sent with the newest heartbeat known to this node. */
-export const deltaOf = ({ entry, live }: EntityState): EntryDelta =>
-  entryDelta(entry, formatOf(entry).hasBeats ? beatOfUse(live) : undefined)
 
 /** Returns true if a peer sent a record without any heartbeat that is older than the limit for unused ones. */
 export const isExpired = ({ state, nodeMs }: StepContext, delta: EntryDelta): boolean => {

@@ -6,9 +6,8 @@ import { type Entry, formatOf, type Operation, timedOperation } from '@rollcall/
 import { newestOperationMs } from './kinds/index.ts'
 import { beatOfUse, initialLiveness, newestMs } from './liveness/rules.ts'
 import { putEntry } from './rows.ts'
-import type { EntityState, FutureScan } from './state.ts'
+import { deltaOf, type EntityState, type FutureScan } from './state.ts'
 import type { StepContext } from './step-context.ts'
-import { deltaOf } from './unused.ts'
 
 /** Changing one entity costs about as much as checking this many. */
 const CHECKS_PER_CHANGE = 64

@@ -1,4 +1,4 @@
-import type { DeveloperId, Entry, EntryKind, EntryOf } from '@rollcall/protocol'
+import { type DeveloperId, type Entry, type EntryKind, type EntryOf, entryBytes } from '@rollcall/protocol'
 import type { Claim } from '../claims.ts'
 import { developerRules } from './developer.ts'
 import type { EntryRules } from './entry-rules.ts'
@@ -22,3 +22,8 @@ export const developerOf = (entry: Entry): DeveloperId | undefined => rulesOf(en
 
 export const claimsOf = (entry: Entry | undefined): readonly Claim[] =>
   entry === undefined ? [] : rulesOf(entry).claims(entry)
+
+const UNIT_BYTES = 4 * 1024
+
+/** Returns the capacity units used by an entry: one, and one more for each 4 KiB of signed text (B3). */
+export const unitsOf = (entry: Entry): number => 1 + Math.floor(entryBytes(entry).length / UNIT_BYTES)
