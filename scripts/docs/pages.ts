@@ -15,5 +15,5 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/metrics.md': renderMetrics,
   'docs/openapi.json': renderOpenapi,
   'docs/settings.md': renderSettings,
-  'packages/search/src/kernel-code.ts': renderKernel,
+  'packages/search/src/storage/kernel-code.ts': renderKernel,
 }

@@ -1,9 +1,9 @@
 /** The `rollcall` command line. `main` runs it, `describeProgram` lists its commands. */
-import { type CommandFacts, describeCommand } from './describe.ts'
-import { makeProgram } from './program.ts'
+import { type CommandFacts, describeCommand } from './program/describe.ts'
+import { makeProgram } from './program/program.ts'
 
-export type { CommandFacts, OptionFacts } from './describe.ts'
-export { main } from './main.ts'
+export type { CommandFacts, OptionFacts } from './program/describe.ts'
+export { main } from './program/main.ts'
 
 /** Describes every command, argument and option. */
 export const describeProgram = (): CommandFacts => {

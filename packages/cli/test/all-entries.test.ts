@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { JsonObject } from '@rollcall/protocol'
-import { allEntities, allTombstones } from '../src/all-entries.ts'
+import { allEntities, allTombstones } from '../src/remote/all-entries.ts'
 
 /** Node whose n-th response to a request for a list contains the ids `pageOf(n)`. */
 const nodeWith = (list: 'entities' | 'tombstones', pageOf: (number: number) => readonly string[]) => {

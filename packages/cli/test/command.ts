@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runCommand } from '../src/main.ts'
+import { runCommand } from '../src/program/main.ts'
 
 const binary = fileURLToPath(new URL('../bin/rollcall.js', import.meta.url))
 const sources = ['--import', 'tsx', '--conditions=@rollcall/source']

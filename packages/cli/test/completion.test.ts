@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { allCommands } from '../src/describe.ts'
 import { describeProgram } from '../src/index.ts'
+import { allCommands } from '../src/program/describe.ts'
 import { atDesk } from './command.ts'
 
 const hasShell = (shell: string): boolean => spawnSync(shell, ['--version']).error === undefined

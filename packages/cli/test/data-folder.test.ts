@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { nodeEnvironment } from '../src/data-folder.ts'
+import { nodeEnvironment } from '../src/local/data-folder.ts'
 
 test('commands use the settings of the service unless another node is chosen', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'rollcall-service-'))

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allCommands } from '../src/describe.ts'
-import { EXAMPLES } from '../src/examples.ts'
 import { describeProgram } from '../src/index.ts'
+import { allCommands } from '../src/program/describe.ts'
+import { EXAMPLES } from '../src/program/examples.ts'
 import { atDesk } from './command.ts'
 
 test('every example starts with its command and uses only existing options', () => {

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RollcallError } from '@rollcall/client'
 import { ERRORS, type ErrorCode } from '@rollcall/protocol'
-import { agreement, type NodeAnswer } from '../src/ask-all.ts'
-import { Context } from '../src/context.ts'
-import { reportOf, reportText, UsageError } from '../src/failure.ts'
 import { showProgress } from '../src/output/progress.ts'
 import { styleFor } from '../src/output/style.ts'
 import { facts, table } from '../src/output/table.ts'
 import { ago } from '../src/output/time.ts'
+import { Context } from '../src/program/context.ts'
+import { reportOf, reportText, UsageError } from '../src/program/failure.ts'
+import { agreement, type NodeAnswer } from '../src/remote/ask-all.ts'
 
 test('columns fit their widest cell without color codes, and lines have no trailing spaces', () => {
   const style = styleFor({ isTTY: true }, {})

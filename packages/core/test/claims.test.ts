@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type EntityId, parseEntityId } from '@rollcall/protocol'
-import { type Claim, ClaimIndex } from '../src/claims.ts'
+import { type Claim, ClaimIndex } from '../src/names/claims.ts'
 
 const claim = (timeMs: number): Claim => ({ kind: 'name', developer: undefined, text: 'same', timeMs, key: 'same' })
 const idOf = (number: number): EntityId =>

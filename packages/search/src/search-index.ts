@@ -1,28 +1,35 @@
 import type { EntityId } from '@rollcall/protocol'
-import type { Candidate } from './candidate.ts'
-import { Collection } from './collection.ts'
-import { type Cursor, decodeCursor, encodeCursor, markOf } from './cursor.ts'
 import type { SearchDocument, SearchStatus } from './document.ts'
-import { Evaluator } from './evaluator.ts'
-import { ALL_FIELDS, NAMING_FIELDS } from './fields.ts'
-import { passes } from './flags.ts'
-import { FRONT_MAX, Front } from './front.ts'
-import { type CharBudget, matchedWords, newCharBudget } from './highlight.ts'
 import { PAGE_DEPTH_MAX } from './limits.ts'
 import { DIMENSIONS, EQUAL, WordVectors } from './meaning/word-vectors.ts'
-import { type Filter, filterOf, type Plan } from './plan.ts'
-import { slotOf } from './posting-lists.ts'
-import type { SearchHit, SearchProblem, SearchQuery, SearchResult } from './query.ts'
-import { marksOf, type QueryTerms, queryTerms, weighted, weightsOf, wordsOf } from './query-terms.ts'
-import { type QueryText, readQueryText } from './query-text.ts'
-import { Ranking } from './ranking.ts'
-import { distanceOf, NO_YARDSTICK, SIMILAR, SIMILAR_BY_PARTS, similarityScale, type Yardstick } from './relevance.ts'
-import { EXAMPLES } from './sample.ts'
-import type { SavedDocuments, SavedPart, SavedTerms } from './saved.ts'
-import { EXACT_SCORE, freshness, SAME_NAME_IMPACT, shownScore } from './score.ts'
-import { SHARD_SLOTS, type Shard } from './shard.ts'
-import { dayOf } from './standing.ts'
-import { fqanTerm, nameTerm } from './terms.ts'
+import { type Cursor, decodeCursor, encodeCursor, markOf } from './query/cursor.ts'
+import { Evaluator } from './query/evaluator.ts'
+import { type Filter, filterOf, type Plan } from './query/plan.ts'
+import type { SearchHit, SearchProblem, SearchQuery, SearchResult } from './query/query.ts'
+import { marksOf, type QueryTerms, queryTerms, weighted, weightsOf, wordsOf } from './query/query-terms.ts'
+import { type QueryText, readQueryText } from './query/query-text.ts'
+import type { Candidate } from './ranking/candidate.ts'
+import { ALL_FIELDS, NAMING_FIELDS } from './ranking/fields.ts'
+import { FRONT_MAX, Front } from './ranking/front.ts'
+import { Ranking } from './ranking/ranking.ts'
+import {
+  distanceOf,
+  NO_YARDSTICK,
+  SIMILAR,
+  SIMILAR_BY_PARTS,
+  similarityScale,
+  type Yardstick,
+} from './ranking/relevance.ts'
+import { EXACT_SCORE, freshness, SAME_NAME_IMPACT, shownScore } from './ranking/score.ts'
+import { dayOf } from './ranking/standing.ts'
+import { Collection } from './storage/collection.ts'
+import { passes } from './storage/flags.ts'
+import { slotOf } from './storage/posting-lists.ts'
+import { EXAMPLES } from './storage/sample.ts'
+import type { SavedDocuments, SavedPart, SavedTerms } from './storage/saved.ts'
+import { SHARD_SLOTS, type Shard } from './storage/shard.ts'
+import { type CharBudget, matchedWords, newCharBudget } from './text/highlight.ts'
+import { fqanTerm, nameTerm } from './text/terms.ts'
 
 /** Maximum number of documents that are compared by meaning because of the distance in a cursor. Takes about a millisecond. */
 const COMPARED_MAX = 10_000

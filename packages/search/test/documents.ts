@@ -1,7 +1,7 @@
 import { type EntityId, type EntityType, parseEntityId } from '@rollcall/protocol'
 import type { SearchDocument, SearchIndex, SearchQuery } from '@rollcall/search'
 import fc from 'fast-check'
-import { eachDocumentToken } from '../src/tokenizer.ts'
+import { eachDocumentToken } from '../src/text/tokenizer.ts'
 
 /** A well-formed id that sorts by `n`; ids of one type share their first digits, so that ties of prefixes occur. */
 export const idOf = (n: number, type: EntityType = 'agent'): EntityId => {

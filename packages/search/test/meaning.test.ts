@@ -6,7 +6,7 @@ import { SearchIndex, type SearchQuery } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { DIMENSIONS, EQUAL, WordVectors } from '../src/meaning/word-vectors.ts'
-import { COMPARED, distanceOf } from '../src/relevance.ts'
+import { COMPARED, distanceOf } from '../src/ranking/relevance.ts'
 import { documentOf, idOf, queryOf } from './documents.ts'
 
 /** Words of one row mean nearly the same. */

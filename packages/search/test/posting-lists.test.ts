@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
-import { CellPool } from '../src/cell-pool.ts'
-import { PostingLists, payloadOf, slotOf } from '../src/posting-lists.ts'
-import { TermTable } from '../src/term-table.ts'
-import { Vocabulary } from '../src/vocabulary.ts'
+import { CellPool } from '../src/storage/cell-pool.ts'
+import { PostingLists, payloadOf, slotOf } from '../src/storage/posting-lists.ts'
+import { TermTable } from '../src/storage/term-table.ts'
+import { Vocabulary } from '../src/text/vocabulary.ts'
 
 const slot = fc.oneof(fc.integer({ min: 0, max: 20 }), fc.constantFrom(0, 65_535))
 const change = fc.record({ remove: fc.boolean(), slot, payload: fc.constantFrom(0, 1, 65_535) })

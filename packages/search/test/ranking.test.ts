@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type SearchDocument, SearchIndex, type SearchQuery } from '@rollcall/search'
-import { FRONT_MAX } from '../src/front.ts'
-import { providerOf } from '../src/provider.ts'
+import { FRONT_MAX } from '../src/ranking/front.ts'
+import { providerOf } from '../src/ranking/provider.ts'
 import { documentOf, idOf, queryOf } from './documents.ts'
 
 const DAY_MS = 86_400_000

@@ -4,8 +4,8 @@ import { parseEntityId } from '@rollcall/protocol'
 import { fold, type SearchDocument, SearchIndex } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
-import { stem } from '../src/stem.ts'
-import { queryTokens } from '../src/tokenizer.ts'
+import { stem } from '../src/text/stem.ts'
+import { queryTokens } from '../src/text/tokenizer.ts'
 import { answerOf, type Change, changes, documentTokens, queries, queryOf, stateAfter } from './documents.ts'
 
 const indexAfter = (history: readonly Change[]): SearchIndex => {

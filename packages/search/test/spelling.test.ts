@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
-import { COMPARED_CHARS_MAX, mistakesFrom } from '../src/spelling.ts'
+import { COMPARED_CHARS_MAX, mistakesFrom } from '../src/text/spelling.ts'
 
 /** The definition: the least of what each last step costs. */
 const distance = (a: string, b: string): number => {

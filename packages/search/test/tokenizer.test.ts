@@ -4,7 +4,7 @@ import { fold } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { TOKEN_CODE_POINTS_MAX, VALUE_CHARS_MAX } from '../src/limits.ts'
-import { foldLabel, queryTokens } from '../src/tokenizer.ts'
+import { foldLabel, queryTokens } from '../src/text/tokenizer.ts'
 import { documentTokens } from './documents.ts'
 
 const anyText = fc.oneof(fc.string(), fc.string({ unit: 'grapheme' }), fc.string({ unit: 'binary' }))

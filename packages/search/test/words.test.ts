@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SearchIndex } from '@rollcall/search'
-import { stem } from '../src/stem.ts'
+import { stem } from '../src/text/stem.ts'
 import { documentOf, idOf, queryOf } from './documents.ts'
 
 const index = new SearchIndex()

@@ -29,7 +29,7 @@ const codeVersion = (): string => {
     for (const name of readdirSync(folder).sort())
       if (name.endsWith('.ts')) hash.update(readFileSync(join(folder, name)))
   }
-  for (const path of ['../../../packages/core/src/rows.ts', 'entity.ts'])
+  for (const path of ['../../../packages/core/src/state/rows.ts', 'entity.ts'])
     hash.update(readFileSync(fileURLToPath(new URL(path, import.meta.url))))
   return hash.digest('hex').slice(0, 12)
 }

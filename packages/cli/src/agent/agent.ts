@@ -6,8 +6,8 @@
  * In every case an active entity sends a goodbye and the wrapped command is stopped.
  */
 import type { EndpointCheck, HeartbeatSession, StopReason } from '@rollcall/client'
-import { EXIT } from '../failure.ts'
-import { onStopSignal } from '../signals.ts'
+import { EXIT } from '../program/failure.ts'
+import { onStopSignal } from '../program/signals.ts'
 import type { Child } from './child.ts'
 import { ensureRegistered, type Registration } from './ensure-registered.ts'
 

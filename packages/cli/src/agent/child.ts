@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:os'
-import type { Environment } from '../home.ts'
-import type { StopSignal } from '../signals.ts'
+import type { Environment } from '../local/home.ts'
+import type { StopSignal } from '../program/signals.ts'
 
 export interface Child {
   /** Exit code, or 128 plus the signal number, as in shells. */

@@ -11,7 +11,7 @@ import {
   systemClock,
 } from '@rollcall/client'
 import type { EntityId } from '@rollcall/protocol'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../program/failure.ts'
 
 export interface Registration {
   readonly client: RollcallClient

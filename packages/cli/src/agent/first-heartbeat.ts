@@ -1,7 +1,7 @@
 /** Reports which entity became active, on which node and when. */
 import { type HeartbeatSession, RollcallError } from '@rollcall/client'
 import type { EntityId } from '@rollcall/protocol'
-import type { Context } from '../context.ts'
+import type { Context } from '../program/context.ts'
 
 /** Names only make the output readable, so a slow registry must not delay anything. */
 const TIMEOUT_MS = 2_000

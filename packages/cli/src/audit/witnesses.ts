@@ -2,8 +2,8 @@
 import type { ClusterNode } from '@rollcall/client'
 import { NativeVerifier } from '@rollcall/identity/node'
 import { auditHeadCheck, parseNodeId } from '@rollcall/protocol'
-import { type ClusterView, clusterViews, viewFrom } from '../cluster-views.ts'
-import type { Context } from '../context.ts'
+import type { Context } from '../program/context.ts'
+import { type ClusterView, clusterViews, viewFrom } from '../remote/cluster-views.ts'
 import { readHead, readSignedHead } from './read-link.ts'
 import type { Witness } from './walk.ts'
 

@@ -2,10 +2,10 @@ import { RollcallError } from '@rollcall/client'
 import type { Command } from 'commander'
 import { type ChainResult, verifyNode } from '../audit/verify.ts'
 import { collectWitnesses, type Place } from '../audit/witnesses.ts'
-import type { Context } from '../context.ts'
-import { EXIT, UsageError } from '../failure.ts'
-import { collect } from '../options.ts'
 import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT, UsageError } from '../program/failure.ts'
+import { collect } from '../program/options.ts'
 
 interface Options {
   readonly node?: readonly string[]

@@ -1,10 +1,10 @@
 import { errorOfAnswer, RollcallError } from '@rollcall/client'
 import type { BackupSummary } from '@rollcall/node'
 import type { Command } from 'commander'
-import { adminToken, type TokenOptions, withTokenOption } from '../admin-token.ts'
-import { withBackups } from '../backup-failure.ts'
-import type { Context } from '../context.ts'
-import { type DataOptions, dataFolder, withDataOptions } from '../data-folder.ts'
+import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { withBackups } from '../local/backup-failure.ts'
+import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
 
 interface Options extends DataOptions, TokenOptions {
   readonly online?: boolean

@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { type DataOptions, withDataOptions } from '../data-folder.ts'
-import { decideAll } from '../decide.ts'
-import { ENTITY, findSubjects } from '../find-entity.ts'
+import { decideAll } from '../credentials/decide.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { ENTITY, findSubjects } from '../remote/find-entity.ts'
 
 /** `rollcall ban`: removes entities, nodes, or developers with all their entities, and prevents their return. */
 export const ban = (command: Command) => {

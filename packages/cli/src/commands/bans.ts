@@ -1,7 +1,7 @@
 import { isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
 import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall bans`: lists banned entities, developers and nodes. */
 export const bans = (command: Command) => {

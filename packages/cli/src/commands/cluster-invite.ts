@@ -1,10 +1,10 @@
 import { parseNodeId } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { withClusterKey } from '../cluster-key.ts'
-import type { Context } from '../context.ts'
-import { type DataOptions, withDataOptions } from '../data-folder.ts'
-import { UsageError } from '../failure.ts'
-import { collect } from '../options.ts'
+import { withClusterKey } from '../credentials/cluster-key.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { collect } from '../program/options.ts'
 
 interface Options extends DataOptions {
   readonly address?: readonly string[]

@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { type DataOptions, withDataOptions } from '../data-folder.ts'
-import { decideAll } from '../decide.ts'
-import { findNode, NODE } from '../find-node.ts'
+import { decideAll } from '../credentials/decide.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { findNode, NODE } from '../remote/find-node.ts'
 
 /** `rollcall cluster remove`: revokes the certificate of a node. Its peers disconnect it within seconds. */
 export const clusterRemove = (command: Command) => {

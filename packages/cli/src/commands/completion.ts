@@ -3,8 +3,8 @@ import { bashCompletion } from '../completion/bash.ts'
 import { commandLevels } from '../completion/command-levels.ts'
 import { fishCompletion } from '../completion/fish.ts'
 import { zshCompletion } from '../completion/zsh.ts'
-import type { Context } from '../context.ts'
-import { describeCommand } from '../describe.ts'
+import type { Context } from '../program/context.ts'
+import { describeCommand } from '../program/describe.ts'
 
 const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion }
 type Shell = keyof typeof SHELLS

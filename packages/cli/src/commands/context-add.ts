@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { readContexts, writeContexts } from '../named-contexts.ts'
-import { checkRegistries } from '../registry.ts'
+import type { Context } from '../program/context.ts'
+import { readContexts, writeContexts } from '../remote/named-contexts.ts'
+import { checkRegistries } from '../remote/registry.ts'
 
 /** `rollcall context add`: saves the registries of a cluster under a name, and replaces earlier ones. */
 export const contextAdd = (command: Command) => {

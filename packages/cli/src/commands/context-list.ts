@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { readContexts } from '../named-contexts.ts'
 import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { readContexts } from '../remote/named-contexts.ts'
 
 /** `rollcall context list`: lists the saved contexts and marks the current one. */
 export const contextList = (command: Command) => {

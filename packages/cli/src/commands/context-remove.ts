@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { readContexts, registriesOf, writeContexts } from '../named-contexts.ts'
+import type { Context } from '../program/context.ts'
+import { readContexts, registriesOf, writeContexts } from '../remote/named-contexts.ts'
 
 /** `rollcall context remove`: removes a saved context. Without a current one, commands use the default registry. */
 export const contextRemove = (command: Command) => {

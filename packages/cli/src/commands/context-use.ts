@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { readContexts, registriesOf, writeContexts } from '../named-contexts.ts'
+import type { Context } from '../program/context.ts'
+import { readContexts, registriesOf, writeContexts } from '../remote/named-contexts.ts'
 
 /** `rollcall context use`: makes a context the default of all commands. */
 export const contextUse = (command: Command) => {

@@ -1,8 +1,8 @@
 import { nativeSigner } from '@rollcall/identity/node'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { ENTITY_OR_OWN, findEntity } from '../find-entity.ts'
-import { signsFor } from '../identity.ts'
+import { signsFor } from '../credentials/identity.ts'
+import type { Context } from '../program/context.ts'
+import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
 
 /** `rollcall deregister`: deregisters an entity, signed with the key of the entity or of its developer. */
 export const deregister = (command: Command) => {

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
-import type { Context } from '../context.ts'
 import type { ClusterOptions } from '../dev/cluster.ts'
-import { UsageError } from '../failure.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
 
 const NODES_MAX = 20
 const AGENTS_MAX = 100

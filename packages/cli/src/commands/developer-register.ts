@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import { registrationToken, type TokenOptions, withTokenOption } from '../admin-token.ts'
-import type { Context } from '../context.ts'
-import { answerFacts, developerInUse } from '../developer.ts'
+import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { answerFacts, developerInUse } from '../credentials/developer.ts'
+import type { Context } from '../program/context.ts'
 
 interface Options extends TokenOptions {
   readonly name: string

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { answerFacts, developerInUse } from '../developer.ts'
+import { answerFacts, developerInUse } from '../credentials/developer.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall developer show`: prints the registered data of a developer. */
 export const developerShow = (command: Command) => {

@@ -2,11 +2,11 @@ import { RollcallError } from '@rollcall/client'
 import type { KeyPair } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
 import { CHECKS, type CheckResult, runChecks } from '../doctor/checks.ts'
 import { Doctor } from '../doctor/doctor.ts'
-import { EXIT, LocalError } from '../failure.ts'
-import { ENTITY, findEntity } from '../find-entity.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT, LocalError } from '../program/failure.ts'
+import { ENTITY, findEntity } from '../remote/find-entity.ts'
 
 /** `rollcall doctor`: diagnoses why an entity is not shown as active. Exits with the code of the first failed check. */
 export const doctor = (command: Command) => {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { developerInUse } from '../developer.ts'
+import { developerInUse } from '../credentials/developer.ts'
+import type { Context } from '../program/context.ts'
 
 /**
  * `rollcall handle claim`: claims a handle. If two developers claim the same handle, the older claim wins on every

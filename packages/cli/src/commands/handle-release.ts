@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { developerInUse } from '../developer.ts'
+import { developerInUse } from '../credentials/developer.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall handle release`: releases a handle and all full names under it. */
 export const handleRelease = (command: Command) => {

@@ -1,8 +1,8 @@
 import { isJsonObject, type Json } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { ENTITY_OR_OWN, findEntity } from '../find-entity.ts'
 import { clockTime, type Transition, timelineLine, timelineOf } from '../output/timeline.ts'
+import type { Context } from '../program/context.ts'
+import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
 
 /** Maximum that a node returns. */
 const LIMIT = 1_000

@@ -1,14 +1,14 @@
 import type { Entity, RollcallClient } from '@rollcall/client'
 import type { EntityId } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../answer.ts'
-import { agreement, askAll, type NodeAnswer } from '../ask-all.ts'
-import type { Context } from '../context.ts'
-import { EXIT } from '../failure.ts'
-import { ENTITY_OR_OWN, findEntity } from '../find-entity.ts'
 import { statusStyle } from '../output/style.ts'
 import { facts, table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
+import { agreement, askAll, type NodeAnswer } from '../remote/ask-all.ts'
+import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
 
 /** `rollcall info`: prints an entity. With --all-nodes, prints the view of each node and if they agree. */
 export const info = (command: Command) => {

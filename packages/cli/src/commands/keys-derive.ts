@@ -1,10 +1,10 @@
 import { deriveEntitySeed } from '@rollcall/identity'
 import { keyPairOf, writeKeyFile } from '@rollcall/identity/node'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { LocalError, UsageError } from '../failure.ts'
-import { keyFacts, keyView } from '../identity.ts'
-import { count } from '../options.ts'
+import { keyFacts, keyView } from '../credentials/identity.ts'
+import type { Context } from '../program/context.ts'
+import { LocalError, UsageError } from '../program/failure.ts'
+import { count } from '../program/options.ts'
 
 interface Options {
   readonly index: number

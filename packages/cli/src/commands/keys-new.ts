@@ -1,8 +1,8 @@
 import { generateSeed, keyPairOf, writeKeyFile } from '@rollcall/identity/node'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { LocalError } from '../failure.ts'
-import { keyFacts, keyView } from '../identity.ts'
+import { keyFacts, keyView } from '../credentials/identity.ts'
+import type { Context } from '../program/context.ts'
+import { LocalError } from '../program/failure.ts'
 
 /** `rollcall keys new`: creates a key file. Overwrites an existing file only with --force. */
 export const keysNew = (command: Command) => {

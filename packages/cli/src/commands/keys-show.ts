@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { keyFacts, keyView } from '../identity.ts'
+import { keyFacts, keyView } from '../credentials/identity.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall keys show`: prints the public key and the ids derived from it. */
 export const keysShow = (command: Command) => {

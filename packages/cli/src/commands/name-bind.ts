@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { developerInUse } from '../developer.ts'
-import { ENTITY, findEntity } from '../find-entity.ts'
+import { developerInUse } from '../credentials/developer.ts'
+import type { Context } from '../program/context.ts'
+import { ENTITY, findEntity } from '../remote/find-entity.ts'
 
 /**
  * `rollcall name bind`: binds a full name to an entity. The signing developer must hold a handle and have proven the

@@ -1,7 +1,7 @@
 import type { Fqan } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { developerInUse, fullName } from '../developer.ts'
+import { developerInUse, fullName } from '../credentials/developer.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall name release`: releases a full name. The entity stays registered. */
 export const nameRelease = (command: Command) => {

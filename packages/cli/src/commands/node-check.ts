@@ -3,9 +3,9 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { EXIT } from '../failure.ts'
-import { storeCheck } from '../store-check.ts'
+import { storeCheck } from '../local/store-check.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
 import { withNodeOptions } from './node-start.ts'
 
 /**

@@ -1,8 +1,8 @@
 import type { NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { EXIT } from '../failure.ts'
 import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
 import { reportProblems } from './node-check.ts'
 import { withNodeOptions } from './node-start.ts'
 

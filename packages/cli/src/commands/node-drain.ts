@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import { adminToken, type TokenOptions, withTokenOption } from '../admin-token.ts'
-import type { Context } from '../context.ts'
-import { EXIT } from '../failure.ts'
+import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
 
 interface DrainOptions extends TokenOptions {
   readonly undo?: true

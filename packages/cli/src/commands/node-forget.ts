@@ -1,10 +1,10 @@
 import { type ClusterNode, errorSpec, RollcallError } from '@rollcall/client'
 import { fail } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { adminToken, type TokenOptions, withTokenOption } from '../admin-token.ts'
-import { type ClusterView, clusterViews } from '../cluster-views.ts'
-import type { Context } from '../context.ts'
-import { CommandError, EXIT, LocalError } from '../failure.ts'
+import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT, LocalError } from '../program/failure.ts'
+import { type ClusterView, clusterViews } from '../remote/cluster-views.ts'
 
 /**
  * `rollcall node forget`: removes a dead node from the lists of the given registries. Other nodes are not asked: each

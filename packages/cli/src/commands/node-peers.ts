@@ -1,11 +1,11 @@
 import type { ClusterNode } from '@rollcall/client'
 import type { Command } from 'commander'
-import { healthLines } from '../cluster-health.ts'
-import type { Context } from '../context.ts'
-import { EXIT } from '../failure.ts'
 import { statusStyle } from '../output/style.ts'
 import { table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import { healthLines } from '../remote/cluster-health.ts'
 import { countsOf, textOf } from './node-status.ts'
 
 /** `rollcall node peers`: lists the nodes of the cluster from the view of one node. */

@@ -1,7 +1,7 @@
 import type { NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { collect } from '../options.ts'
+import type { Context } from '../program/context.ts'
+import { collect } from '../program/options.ts'
 
 /** Adds the configuration options of a node. `node start`, `node check` and `node config show` share them. */
 export const withNodeOptions = (command: Command): Command =>

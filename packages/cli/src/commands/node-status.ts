@@ -1,11 +1,11 @@
 import type { ClusterNode } from '@rollcall/client'
 import type { Command } from 'commander'
-import { printAnswer, type WatchOptions, withWatchOption } from '../answer.ts'
-import { type ClusterStatus, healthLines, healthWord } from '../cluster-health.ts'
-import type { Context } from '../context.ts'
-import { EXIT } from '../failure.ts'
 import { statusStyle } from '../output/style.ts'
 import { facts } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import { printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
+import { type ClusterStatus, healthLines, healthWord } from '../remote/cluster-health.ts'
 
 /** `rollcall node status`: prints the state of a node and of its cluster. */
 export const nodeStatus = (command: Command) => {

@@ -1,14 +1,14 @@
 import type { RollcallClient } from '@rollcall/client'
 import { type JsonObject, parseEntityId, type Subject, UNUSED } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { allEntities, allTombstones } from '../all-entries.ts'
-import { askAll } from '../ask-all.ts'
-import { withClusterKey } from '../cluster-key.ts'
-import type { Context } from '../context.ts'
-import { type DataOptions, withDataOptions } from '../data-folder.ts'
-import { decideAll } from '../decide.ts'
-import { UsageError } from '../failure.ts'
-import { ENTITY, findSubjects } from '../find-entity.ts'
+import { withClusterKey } from '../credentials/cluster-key.ts'
+import { decideAll } from '../credentials/decide.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { allEntities, allTombstones } from '../remote/all-entries.ts'
+import { askAll } from '../remote/ask-all.ts'
+import { ENTITY, findSubjects } from '../remote/find-entity.ts'
 
 interface RemoveOptions extends DataOptions {
   readonly unused?: true

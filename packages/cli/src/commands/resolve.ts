@@ -1,7 +1,7 @@
 import type { Fqan } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { answerFacts, fullName } from '../developer.ts'
+import { answerFacts, fullName } from '../credentials/developer.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall resolve`: prints the entity that a full name is bound to. */
 export const resolve = (command: Command) => {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import { withBackups } from '../backup-failure.ts'
-import type { Context } from '../context.ts'
-import { type DataOptions, dataFolder, withDataOptions } from '../data-folder.ts'
+import { withBackups } from '../local/backup-failure.ts'
+import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall restore`: restores the data directory of a stopped node from a backup. Never deletes existing data. */
 export const restore = (command: Command) => {

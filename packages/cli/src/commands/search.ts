@@ -1,13 +1,13 @@
 import type { RollcallClient, SearchHit, SearchPage, SearchQuery } from '@rollcall/client'
 import type { EntityType, Status } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../answer.ts'
-import { agreement, askAll } from '../ask-all.ts'
-import type { Context } from '../context.ts'
-import { EXIT } from '../failure.ts'
-import { collect, count, typeOption } from '../options.ts'
 import { statusStyle } from '../output/style.ts'
 import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import { collect, count, typeOption } from '../program/options.ts'
+import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
+import { agreement, askAll } from '../remote/ask-all.ts'
 
 interface Options extends WatchOptions {
   readonly status?: Status | 'any'

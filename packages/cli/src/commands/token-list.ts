@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../admin-token-file.ts'
-import type { Context } from '../context.ts'
+import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall token list`: lists the ids, scopes and notes of admin tokens. The tokens themselves are not stored. */
 export const tokenList = (command: Command) => {

@@ -1,7 +1,7 @@
 import type { AdminToken } from '@rollcall/node'
 import { type Command, Option } from 'commander'
-import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../admin-token-file.ts'
-import type { Context } from '../context.ts'
+import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
+import type { Context } from '../program/context.ts'
 
 interface Options extends TokenFileOptions {
   readonly note: string

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../admin-token-file.ts'
-import type { Context } from '../context.ts'
-import { LocalError } from '../failure.ts'
+import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
+import type { Context } from '../program/context.ts'
+import { LocalError } from '../program/failure.ts'
 
 /** `rollcall token revoke`: revokes an admin token. A running node rejects it from the next request on. */
 export const tokenRevoke = (command: Command) => {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { type DataOptions, withDataOptions } from '../data-folder.ts'
-import { decideAll, subjectsOf } from '../decide.ts'
+import { decideAll, subjectsOf } from '../credentials/decide.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall unban`: lifts a ban. Entities that the ban removed must register again. */
 export const unban = (command: Command) => {

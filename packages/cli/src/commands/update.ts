@@ -2,11 +2,11 @@ import type { EntityFields, RollcallClient } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { UsageError } from '../failure.ts'
-import { ENTITY_OR_OWN, findEntity } from '../find-entity.ts'
-import { signsFor } from '../identity.ts'
-import { type FieldOptions, profileFields, withFieldOptions } from '../options.ts'
+import { signsFor } from '../credentials/identity.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { type FieldOptions, profileFields, withFieldOptions } from '../program/options.ts'
+import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
 
 /** `rollcall update`: changes fields of an entity, signed with the key of the entity or of its developer. */
 export const update = (command: Command) => {

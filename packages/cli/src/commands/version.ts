@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
+import type { Context } from '../program/context.ts'
 import { VERSION } from '../version.ts'
 
 /** `rollcall version`: prints the version of this program, like `--version`. */

@@ -1,9 +1,9 @@
 import type { TransitionEvent } from '@rollcall/client'
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { EXIT } from '../failure.ts'
-import { ENTITY, findEntity } from '../find-entity.ts'
-import { onStopSignal } from '../signals.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import { onStopSignal } from '../program/signals.ts'
+import { ENTITY, findEntity } from '../remote/find-entity.ts'
 
 interface Options {
   readonly entity?: string

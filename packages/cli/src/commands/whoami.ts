@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import type { Context } from '../context.ts'
-import { keyFacts, keyView } from '../identity.ts'
+import { keyFacts, keyView } from '../credentials/identity.ts'
 import { facts } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
 
 /** `rollcall whoami`: prints the current key and registry. Sends no request. */
 export const whoami = (command: Command) => {

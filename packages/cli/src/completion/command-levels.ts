@@ -1,5 +1,5 @@
 /** Commands and options per position on the command line, shared by all shells. */
-import { allCommands, type CommandFacts, type OptionFacts } from '../describe.ts'
+import { allCommands, type CommandFacts, type OptionFacts } from '../program/describe.ts'
 
 export interface CommandLevel {
   /** Command path after `rollcall`, separated by spaces; empty at the top level. */

@@ -1,4 +1,4 @@
-import type { OptionFacts } from '../describe.ts'
+import type { OptionFacts } from '../program/describe.ts'
 import type { CommandLevel } from './command-levels.ts'
 
 /** Renders the fish completion script with descriptions: `rollcall completion fish | source`. */

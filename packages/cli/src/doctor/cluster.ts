@@ -1,6 +1,7 @@
 /** Checks the cluster, and keeps other checks from blaming the agent for a fault of the nodes. */
-import { type ClusterStatus, missingText } from '../cluster-health.ts'
-import { EXIT } from '../failure.ts'
+
+import { EXIT } from '../program/failure.ts'
+import { type ClusterStatus, missingText } from '../remote/cluster-health.ts'
 import { type Finding, failed, passed } from './checks.ts'
 
 /** Warnings under which a node can show an agent as inactive that sends its heartbeats correctly. */

@@ -1,8 +1,8 @@
 /** Checks the record and status of the entity, also on a second node. */
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
 import { type EntityId, formatKey } from '@rollcall/protocol'
-import { EXIT } from '../failure.ts'
 import { ago } from '../output/time.ts'
+import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, notApplicable, passed, skipped } from './checks.ts'
 import { exitOf, remedyOf } from './heartbeat.ts'
 import { type Rejection, rejectionRemedy, rejectionText } from './rejection.ts'

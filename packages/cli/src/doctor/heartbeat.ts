@@ -1,7 +1,7 @@
 /** Checks that the node accepts the entity and a heartbeat signed with this key. */
 import { type ClientErrorCode, closeReason, errorSpec, type SessionEntity } from '@rollcall/client'
 import { type EntityId, ERRORS } from '@rollcall/protocol'
-import { EXIT } from '../failure.ts'
+import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, passed } from './checks.ts'
 import type { Reply, Session } from './session.ts'
 

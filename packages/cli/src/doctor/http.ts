@@ -1,6 +1,6 @@
 /** Checks that a registry answers over HTTP, is ready, and has the same clock as this machine. */
 import { isJsonObject, parseJsonObject } from '@rollcall/protocol'
-import { EXIT } from '../failure.ts'
+import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, passed, skipped } from './checks.ts'
 
 const TIMEOUT_MS = 5_000

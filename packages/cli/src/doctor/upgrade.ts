@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http'
 import { isJsonObject, parseJsonObject } from '@rollcall/protocol'
 import { WebSocket } from 'ws'
-import { EXIT } from '../failure.ts'
+import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, passed } from './checks.ts'
 import { Session } from './session.ts'
 

@@ -1,4 +1,4 @@
-import type { Environment } from '../home.ts'
+import type { Environment } from '../local/home.ts'
 import { COLOR_START } from './terminal.ts'
 
 /** Terminal colors. Returns plain text if the stream is not a terminal or NO_COLOR is set (no-color.org). */

@@ -8,13 +8,13 @@ import {
   type Tombstone,
   tombstoneIn,
 } from '@rollcall/protocol'
-import type { RegistryInput } from '../events.ts'
-import { isRefused, isUsable, useFeature } from '../features.ts'
+import { isRefused, isUsable, useFeature } from '../cluster/features.ts'
+import type { RegistryInput } from '../engine/events.ts'
+import type { StepContext } from '../engine/step-context.ts'
 import { itemHash } from '../merge/item.ts'
 import { compareStandings } from '../merge/order.ts'
-import { purgeIntervalMs } from '../settings.ts'
-import type { RegistryState } from '../state.ts'
-import type { StepContext } from '../step-context.ts'
+import { purgeIntervalMs } from '../state/settings.ts'
+import type { RegistryState } from '../state/state.ts'
 import { hashValue, wrapped } from './dormant.ts'
 import { delDormant, putDormant } from './rows.ts'
 

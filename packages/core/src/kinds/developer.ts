@@ -1,5 +1,5 @@
 import type { DeveloperRecord } from '@rollcall/protocol'
-import { handleKey } from '../claims.ts'
+import { handleKey } from '../names/claims.ts'
 import type { EntryRules } from './entry-rules.ts'
 
 export const developerRules: EntryRules<DeveloperRecord> = {

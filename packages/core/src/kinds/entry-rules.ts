@@ -1,5 +1,5 @@
 import type { DeveloperId, Entry, OperationForm, Status } from '@rollcall/protocol'
-import type { Claim } from '../claims.ts'
+import type { Claim } from '../names/claims.ts'
 import type { RegistryEvent, TransitionKind } from '../ports/registry/index.ts'
 
 /** Status in counts and events. Only entities that send heartbeats are active or inactive. */

@@ -1,5 +1,5 @@
 import { type DeveloperId, type Entry, type EntryKind, type EntryOf, entryBytes } from '@rollcall/protocol'
-import type { Claim } from '../claims.ts'
+import type { Claim } from '../names/claims.ts'
 import { developerRules } from './developer.ts'
 import type { EntryRules } from './entry-rules.ts'
 import { recordRules } from './record.ts'

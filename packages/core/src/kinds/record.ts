@@ -1,5 +1,5 @@
 import type { EntityRecord } from '@rollcall/protocol'
-import { type Claim, fullNameKey, nameKey } from '../claims.ts'
+import { type Claim, fullNameKey, nameKey } from '../names/claims.ts'
 import type { EntryRules } from './entry-rules.ts'
 
 export const recordRules: EntryRules<EntityRecord> = {

@@ -1,11 +1,11 @@
 /** Applies the liveness rules to beats and silences, whether received from clients, by gossip or on request. */
 import { type BeatDelta, type BeatOutcome, type EntityId, formatOf, type SilenceDelta } from '@rollcall/protocol'
-import type { RegistryInput } from '../events.ts'
+import { noteUse } from '../admission/unused.ts'
+import { removeFutureBeats } from '../admission/withdraw.ts'
+import type { RegistryInput } from '../engine/events.ts'
+import type { StepContext } from '../engine/step-context.ts'
 import type { TransitionReason } from '../ports/registry/index.ts'
-import type { EntityState } from '../state.ts'
-import type { StepContext } from '../step-context.ts'
-import { noteUse } from '../unused.ts'
-import { removeFutureBeats } from '../withdraw.ts'
+import type { EntityState } from '../state/state.ts'
 import { detectDuplicate, detectRepeatedBeat } from './duplicates.ts'
 import {
   acceptBeat,

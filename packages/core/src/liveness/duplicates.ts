@@ -1,5 +1,5 @@
 /** Detects two processes that use the same entity key (L8a, L8b). */
-import type { StepContext } from '../step-context.ts'
+import type { StepContext } from '../engine/step-context.ts'
 import type { BeatEvent } from './beats.ts'
 import type { Liveness } from './rules.ts'
 

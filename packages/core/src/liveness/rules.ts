@@ -3,7 +3,7 @@
  * changes only the `Liveness` of one entity. The caller updates queues, messages and the store.
  */
 import { type Beat, type EntityId, type Entry, formatOf, type JsonObject, type NodeId } from '@rollcall/protocol'
-import { type CoreSettings, leaseMs, renewalPeriodMs } from '../settings.ts'
+import { type CoreSettings, leaseMs, renewalPeriodMs } from '../state/settings.ts'
 import { KeptBeat, keepBeat } from './kept-beat.ts'
 
 /** Heartbeat state of one entity on this node. Tombstones and developers have only `active` and `silenceMs`. */

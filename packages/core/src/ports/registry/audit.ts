@@ -1,6 +1,6 @@
 /** The audit chain of this node (A1). */
 import type { NodeId } from '@rollcall/protocol'
-import type { AuditLink } from '../../audit.ts'
+import type { AuditLink } from '../../state/audit.ts'
 
 export interface AuditChain {
   /** Returns links after number `after`, oldest first, at most `limit`. */

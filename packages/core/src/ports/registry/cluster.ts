@@ -8,8 +8,8 @@ import type {
   SignedAuditHead,
   SignedDecision,
 } from '@rollcall/protocol'
-import type { AuditHead } from '../../audit.ts'
-import type { Ban } from '../../decisions.ts'
+import type { Ban } from '../../admission/decisions.ts'
+import type { AuditHead } from '../../state/audit.ts'
 
 /**
  * What a node must be ready for. It accepts `sessions` before its index is complete, and `reads`, which are searches and

@@ -1,0 +1,41 @@
+/** Key and developer proof with which `register` and `run` act for an entity. */
+import { resolve } from 'node:path'
+import { generateSeed, type KeyPair, keyPairOf, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
+import type { DeveloperProof } from '@rollcall/protocol'
+import type { Context } from '../program/context.ts'
+import { LocalError } from '../program/failure.ts'
+import { type ProfileOptions, profileFields } from '../program/options.ts'
+import { proofFor } from './identity.ts'
+
+/**
+ * Reads the key of the entity. Creates a missing one if the options name a new entity. Otherwise the user means an
+ * existing entity, and the path is wrong. Call it after all other checks, so that a rejected command line leaves no key.
+ */
+export const entityKey = async (
+  context: Context,
+  options: ProfileOptions,
+): Promise<{ readonly pair: KeyPair; readonly developerProof: DeveloperProof | undefined }> => {
+  const stored = await readKeyFile(context.keyPath)
+  if (!stored.ok && stored.code === 'not_found') {
+    if (!profileFields(options).name) {
+      const remedy = 'pass --key FILE for a registered entity, or --name and --url to register one with a new key'
+      throw new LocalError({ ...stored, message: `${stored.message}; ${remedy}` })
+    }
+    await createKey(context, options)
+  }
+  const pair = stored.ok ? stored.value : await context.key()
+  return { pair, developerProof: await proofFor(context, pair, options) }
+}
+
+/** Leaves the file unchanged if another process creates it first. */
+const createKey = async (context: Context, options: ProfileOptions): Promise<void> => {
+  const pair = keyPairOf(generateSeed())
+  // Rejects a wrong --developer-key before anything is written.
+  await proofFor(context, pair, options)
+  const path = resolve(context.keyPath)
+  const written = await writeKeyFile(context.keyPath, pair).catch((cause: Error) => {
+    throw new Error(`cannot create the key file ${path}: ${cause.message}`, { cause })
+  })
+  // Also with --quiet and --json: after a mistyped path, this line is the only sign of a second identity.
+  if (written.ok) context.printError(`created a new key in ${path}; keep this file, it is the identity of the entity`)
+}

@@ -1,0 +1,45 @@
+/** Configuration and data directory of a node on this machine. */
+import { readFile } from 'node:fs/promises'
+import { parseEnv } from 'node:util'
+import type { Config, NodeOptions } from '@rollcall/node'
+import type { Command } from 'commander'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { collect } from '../program/options.ts'
+import type { Environment } from './home.ts'
+
+export type DataOptions = Pick<NodeOptions, 'config' | 'data' | 'set'>
+
+/** Settings of the service in `deploy/systemd`. */
+const SERVICE_FILE = '/etc/rollcall/node.env'
+
+export const withDataOptions = (command: Command): Command =>
+  command
+    .option('--data <dir>', 'data directory of the node (default: that of the systemd service, or ./data)')
+    .option('--config <file>', 'node configuration file (TOML)')
+    .option('--set <section.key=value>', 'override a setting; repeatable', collect)
+
+/** Loads the configuration of the node that the options name. @throws UsageError if it is invalid. */
+export const nodeConfig = async (context: Context, options: DataOptions): Promise<Config> => {
+  const { loadConfig } = await import('@rollcall/node')
+  const loaded = loadConfig(options, await nodeEnvironment(options, context.environment))
+  if (loaded.ok) return loaded.config
+  throw new UsageError(loaded.problems.join(' '))
+}
+
+/** @throws UsageError if the configuration is invalid. */
+export const dataFolder = async (context: Context, options: DataOptions): Promise<string> =>
+  (await nodeConfig(context, options)).node.dataDir
+
+/** Adds the settings of the service if neither the options nor the environment name another node. */
+export const nodeEnvironment = async (
+  { data, config }: DataOptions,
+  environment: Environment,
+  file: string = SERVICE_FILE,
+): Promise<Environment> => {
+  const chosen = data ?? config ?? environment.ROLLCALL_NODE_DATA_DIR ?? environment.ROLLCALL_CONFIG
+  if (chosen !== undefined) return environment
+  // Most machines have no service, and only its user may read the file.
+  const text = await readFile(file, 'utf8').catch(() => '')
+  return { ...parseEnv(text), ...environment }
+}

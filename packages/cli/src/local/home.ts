@@ -1,0 +1,25 @@
+/** Environment of the command, and files in the home directory of the user. */
+import { homedir } from 'node:os'
+import { readTextFile } from '@rollcall/identity/node'
+import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { UsageError } from '../program/failure.ts'
+
+export type Environment = Readonly<Record<string, string | undefined>>
+
+/** Home directory. HOME takes precedence, so that tests and services can set it. */
+export const homeOf = (environment: Environment): string => environment.HOME ?? homedir()
+
+const REMEDY = 'correct it, remove it or pass --registry'
+
+/** Returns undefined if the file does not exist. @throws UsageError if it is not a JSON object. */
+export const readJsonFile = (path: string): JsonObject | undefined => {
+  let file: unknown
+  try {
+    file = JSON.parse(readTextFile(path))
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
+    throw new UsageError(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}; ${REMEDY}.`)
+  }
+  if (!isJsonObject(file)) throw new UsageError(`${path} is not a JSON object; ${REMEDY}.`)
+  return file
+}

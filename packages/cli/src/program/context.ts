@@ -1,0 +1,147 @@
+/** Context of a command: streams, global options, registry and key. */
+import { join } from 'node:path'
+import { RollcallClient } from '@rollcall/client'
+import { type KeyPair, readKeyFile } from '@rollcall/identity/node'
+import type { Signer } from '@rollcall/protocol'
+import { type Environment, homeOf } from '../local/home.ts'
+import { type ProgressText, showProgress } from '../output/progress.ts'
+import { drawScreen } from '../output/screen.ts'
+import { type Style, styleFor } from '../output/style.ts'
+import { terminalJson, terminalLine } from '../output/terminal.ts'
+import { type ChosenRegistries, chooseRegistries, type RegistryOptions } from '../remote/registry.ts'
+import { LocalError } from './failure.ts'
+
+/** Global options. */
+export interface CommonOptions extends RegistryOptions {
+  readonly key?: string
+  readonly json?: boolean
+  readonly quiet?: boolean
+}
+
+export interface Stream {
+  readonly isTTY?: boolean
+  /** Height of the terminal. */
+  readonly rows?: number
+  write(text: string): unknown
+}
+
+/** Streams and environment of the process that a command runs in. */
+export interface Streams {
+  readonly stdout: Stream
+  readonly stderr: Stream
+  readonly environment: Environment
+}
+
+/** The same result for programs (--json), for scripts (--quiet) and for humans. */
+export interface Views {
+  readonly json: unknown
+  readonly quiet: readonly string[]
+  readonly human: readonly string[]
+  /** Hints for humans, printed to standard error. */
+  readonly notes?: readonly string[]
+}
+
+export class Context {
+  readonly json: boolean
+  readonly quiet: boolean
+  readonly style: Style
+  readonly environment: Environment
+  readonly #options: CommonOptions
+  readonly #stdout: Stream
+  readonly #stderr: Stream
+
+  constructor(options: CommonOptions, io: Streams) {
+    this.#options = options
+    this.#stdout = io.stdout
+    this.#stderr = io.stderr
+    this.environment = io.environment
+    this.json = options.json === true
+    this.quiet = options.quiet === true
+    this.style = styleFor(io.stdout, io.environment)
+  }
+
+  /** Registries that commands use, and the source of that choice. @throws UsageError for an invalid URL. */
+  get registries(): ChosenRegistries {
+    return chooseRegistries(this.#options, this.environment)
+  }
+
+  client(signer?: Signer): RollcallClient {
+    return this.clientOf(this.registries.urls, signer)
+  }
+
+  /** @param timeoutMs overrides the default timeout for slow requests. */
+  clientOf(
+    registries: readonly string[],
+    signer?: Signer,
+    { timeoutMs }: { readonly timeoutMs?: number } = {},
+  ): RollcallClient {
+    const timeouts = timeoutMs === undefined ? {} : { attemptTimeoutMs: timeoutMs, deadlineMs: timeoutMs }
+    return new RollcallClient({ registries, ...timeouts, ...(signer === undefined ? {} : { signer }) })
+  }
+
+  /** Path of the key file: --key, ROLLCALL_KEY, or the default in the home directory. */
+  get keyPath(): string {
+    const { ROLLCALL_KEY: variable } = this.environment
+    if (this.#options.key !== undefined) return this.#options.key
+    return variable !== undefined && variable !== ''
+      ? variable
+      : join(homeOf(this.environment), '.rollcall', 'key.json')
+  }
+
+  /** @throws LocalError `not_found` if the key file is missing, `malformed` if it is invalid. */
+  async key(path: string = this.keyPath): Promise<KeyPair> {
+    const pair = await readKeyFile(path)
+    if (pair.ok) return pair.value
+    if (pair.code !== 'not_found') throw new LocalError(pair)
+    throw new LocalError({
+      ...pair,
+      message: `${pair.message}; create one with \`rollcall keys new\` or pass --key FILE`,
+    })
+  }
+
+  /** Wall-clock time in milliseconds. */
+  nowMs(): number {
+    return Date.now()
+  }
+
+  /** Prints the result as JSON (--json), as bare values (--quiet) or as text. */
+  result({ json, quiet, human, notes = [] }: Views): void {
+    if (this.json) this.jsonLine(json, this.#stdout.isTTY === true ? 2 : 0)
+    else for (const line of this.quiet ? quiet : human) this.line(line)
+    for (const note of notes) this.note(note)
+  }
+
+  /** True if `draw` can replace earlier output: on a terminal, with text for humans. */
+  get hasScreen(): boolean {
+    return this.#stdout.isTTY === true && !this.json && !this.quiet
+  }
+
+  /** Replaces the contents of the terminal. */
+  draw({ human, notes = [] }: Views): void {
+    const hints = [...notes, `${new Date(this.nowMs()).toLocaleTimeString('en-GB')}, Ctrl-C ends`]
+    drawScreen(this.#stdout, [...human, '', ...hints.map(this.style.dim)])
+  }
+
+  line(text: string): void {
+    this.#stdout.write(`${terminalLine(text)}\n`)
+  }
+
+  jsonLine(value: unknown, indent = 0): void {
+    this.#stdout.write(`${terminalJson(value, indent)}\n`)
+  }
+
+  /** Prints a hint to standard error, unless --quiet or --json is set. */
+  note(text: string): void {
+    if (!this.quiet && !this.json) this.#stderr.write(`${terminalLine(text)}\n`)
+  }
+
+  /** Prints an error to standard error in every output mode. */
+  printError(text: string): void {
+    this.#stderr.write(`${terminalLine(text)}\n`)
+  }
+
+  /** Shows a progress line while `work` is pending, on terminals only. */
+  progress<T>(text: ProgressText, work: Promise<T>): Promise<T> {
+    return this.quiet || this.json ? work : showProgress(this.#stderr, text, work)
+  }
+}

@@ -1,0 +1,171 @@
+/** Table of commands. Each command is implemented in the file of its name. */
+import { Command, type OutputConfiguration } from 'commander'
+import { auditVerify } from '../commands/audit-verify.ts'
+import { backup } from '../commands/backup.ts'
+import { ban } from '../commands/ban.ts'
+import { bans } from '../commands/bans.ts'
+import { clusterInvite } from '../commands/cluster-invite.ts'
+import { clusterRemove } from '../commands/cluster-remove.ts'
+import { completion } from '../commands/completion.ts'
+import { contextAdd } from '../commands/context-add.ts'
+import { contextList } from '../commands/context-list.ts'
+import { contextRemove } from '../commands/context-remove.ts'
+import { contextUse } from '../commands/context-use.ts'
+import { deregister } from '../commands/deregister.ts'
+import { dev } from '../commands/dev.ts'
+import { developerRegister } from '../commands/developer-register.ts'
+import { developerShow } from '../commands/developer-show.ts'
+import { doctor } from '../commands/doctor.ts'
+import { handleClaim } from '../commands/handle-claim.ts'
+import { handleRelease } from '../commands/handle-release.ts'
+import { history } from '../commands/history.ts'
+import { info } from '../commands/info.ts'
+import { keysDerive } from '../commands/keys-derive.ts'
+import { keysNew } from '../commands/keys-new.ts'
+import { keysShow } from '../commands/keys-show.ts'
+import { nameBind } from '../commands/name-bind.ts'
+import { nameRelease } from '../commands/name-release.ts'
+import { nodeCheck } from '../commands/node-check.ts'
+import { nodeConfigShow } from '../commands/node-config-show.ts'
+import { nodeDrain } from '../commands/node-drain.ts'
+import { nodeForget } from '../commands/node-forget.ts'
+import { nodePeers } from '../commands/node-peers.ts'
+import { nodeStart } from '../commands/node-start.ts'
+import { nodeStatus } from '../commands/node-status.ts'
+import { register } from '../commands/register.ts'
+import { remove } from '../commands/remove.ts'
+import { resolve } from '../commands/resolve.ts'
+import { restore } from '../commands/restore.ts'
+import { run } from '../commands/run.ts'
+import { search } from '../commands/search.ts'
+import { tokenList } from '../commands/token-list.ts'
+import { tokenMint } from '../commands/token-mint.ts'
+import { tokenRevoke } from '../commands/token-revoke.ts'
+import { unban } from '../commands/unban.ts'
+import { update } from '../commands/update.ts'
+import { version } from '../commands/version.ts'
+import { watch } from '../commands/watch.ts'
+import { whoami } from '../commands/whoami.ts'
+import { VERSION } from '../version.ts'
+import type { CommonOptions, Context } from './context.ts'
+import { EXAMPLES } from './examples.ts'
+import { collect } from './options.ts'
+
+/**
+ * Declares the arguments of one command on `command` and returns its action. Commander passes the options and the
+ * command as the last two arguments.
+ */
+export type Verb = (command: Command) => (context: Context, ...args: never[]) => Promise<number | undefined>
+
+const GROUPS: Readonly<Record<string, { readonly about: string; readonly verbs: Readonly<Record<string, Verb>> }>> = {
+  node: {
+    about: 'run and manage a registry node',
+    verbs: {
+      start: nodeStart,
+      status: nodeStatus,
+      peers: nodePeers,
+      drain: nodeDrain,
+      forget: nodeForget,
+      check: nodeCheck,
+      'config show': nodeConfigShow,
+    },
+  },
+  cluster: {
+    about: 'add nodes to the cluster and remove them',
+    verbs: { invite: clusterInvite, remove: clusterRemove },
+  },
+  token: {
+    about: 'manage the admin tokens of a node',
+    verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
+  },
+  developer: { about: 'register and show developers', verbs: { register: developerRegister, show: developerShow } },
+  handle: {
+    about: 'claim and release the handle of a developer',
+    verbs: { claim: handleClaim, release: handleRelease },
+  },
+  name: { about: 'bind and release full names (handle/name)', verbs: { bind: nameBind, release: nameRelease } },
+  context: {
+    about: 'save the registries of several clusters under names',
+    verbs: { add: contextAdd, use: contextUse, list: contextList, remove: contextRemove },
+  },
+  audit: { about: 'verify the audit chains of nodes', verbs: { verify: auditVerify } },
+  keys: { about: 'create and show keys', verbs: { new: keysNew, show: keysShow, derive: keysDerive } },
+}
+
+const VERBS: Readonly<Record<string, Verb>> = {
+  dev,
+  status: nodeStatus,
+  whoami,
+  register,
+  update,
+  deregister,
+  run,
+  search,
+  info,
+  history,
+  watch,
+  resolve,
+  doctor,
+  remove,
+  ban,
+  bans,
+  unban,
+  backup,
+  restore,
+  completion,
+  version,
+}
+
+export const makeProgram = (
+  contextOf: (options: CommonOptions) => Context,
+  exitWith: (code: number) => void,
+  output: OutputConfiguration = {},
+): Command => {
+  const program = new Command('rollcall')
+    .configureOutput(output)
+    .description('A distributed registry for AI agents and services.')
+    .version(VERSION, '-V, --version', 'print the version')
+    .option('--registry <url>', 'registry URL; repeatable, later ones are fallbacks', collect)
+    .option('--context <name>', 'saved context whose registries to use')
+    .option('--key <file>', 'key file (default: $ROLLCALL_KEY or ~/.rollcall/key.json)')
+    .option('--json', 'print JSON')
+    .option('-q, --quiet', 'print only essential values, for scripts')
+    .helpOption('-h, --help', 'print help')
+    .configureHelp({ showGlobalOptions: true })
+    .exitOverride()
+
+  const add = (parent: Command, name: string, verb: Verb): void => {
+    const command = inherit(parent.command(name), parent)
+    const action = verb(command)
+    command.addHelpText('after', () => examplesText(pathOf(command)))
+    command.action(async (...args: unknown[]) => {
+      const context = contextOf(program.opts<CommonOptions>())
+      exitWith((await action(context, ...(args as never[]))) ?? 0)
+    })
+  }
+  for (const [name, { about, verbs }] of Object.entries(GROUPS)) {
+    const group = inherit(program.command(name).description(about), program)
+    for (const [path, verb] of Object.entries(verbs)) {
+      const [last = '', ...before] = path.split(' ').reverse()
+      const parent = before
+        .reverse()
+        .reduce((at, word) => inherit(at.command(word), at).description(`inspect the ${name} ${word}`), group)
+      add(parent, last, verb)
+    }
+  }
+  for (const [name, verb] of Object.entries(VERBS)) add(program, name, verb)
+  return program
+}
+
+const examplesText = (path: readonly string[]): string => {
+  const examples = EXAMPLES[path.join(' ')] ?? []
+  return examples.length === 0 ? '' : ['', 'Examples:', ...examples.map((line) => `  ${line}`)].join('\n')
+}
+
+/** Returns the names after `rollcall`. */
+const pathOf = (command: Command): readonly string[] =>
+  command.parent === null ? [] : [...pathOf(command.parent), command.name()]
+
+/** Makes errors of a subcommand throw like those of the program and point to its own help. */
+const inherit = (command: Command, parent: Command): Command =>
+  command.copyInheritedSettings(parent).showHelpAfterError('(run with --help for usage)')

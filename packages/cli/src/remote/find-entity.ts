@@ -1,0 +1,103 @@
+/** Finds the entity that an argument names: by id, by the start of an id, by name, or the entity of the current key. */
+import { type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
+import {
+  type EntityId,
+  entityIdOf,
+  isJsonObject,
+  type JsonObject,
+  parseEntityId,
+  parseFqan,
+  parseSubject,
+  type Subject,
+} from '@rollcall/protocol'
+import type { Context } from '../program/context.ts'
+import { AmbiguousError, CommandError, EXIT } from '../program/failure.ts'
+
+/** Description of an argument that names an entity. */
+export const ENTITY = 'name, id or unique start of the id'
+/** Description of the same argument if it can be omitted. */
+export const ENTITY_OR_OWN = `${ENTITY} (default: the entity of the current key)`
+
+/** Shorter texts are names only. With 100,000 entities, four digits match one or two of them. */
+const PREFIX = /^(?:zns:(?:svc:)?)?[0-9a-f]{4,32}$/
+/** Entities with the same name to read. */
+const NAMES_MAX = 100
+/** Candidates to list if several entities match. */
+const CANDIDATES_MAX = 10
+
+/**
+ * Returns the id of the entity that `text` names, or that of the current key if `text` is undefined. A complete id needs
+ * no request. @throws AmbiguousError if several entities match, CommandError if none does.
+ */
+export const findEntity = async (context: Context, text: string | undefined): Promise<EntityId> => {
+  if (text === undefined) return ownEntity(context)
+  const id = parseEntityId(text)
+  if (id !== undefined) return id
+  const client = context.client()
+  // Tables show shortened ids with an ellipsis.
+  const found = await context.progress(`looking for ${text}`, matches(client, text.replace(/…$/, '')))
+  const [first, second] = found
+  const only = second === undefined ? parseEntityId(String(first?.entity_id)) : undefined
+  if (only !== undefined) return only
+  if (found.length > 0) throw new AmbiguousError(text, found.slice(0, CANDIDATES_MAX).map(candidate), found.length)
+  const words = text.startsWith('zns:') ? '' : ` ${text}`
+  throw new CommandError({
+    code: 'entity_not_found',
+    exit: EXIT.notFound,
+    message: `no entity has the name or id ${text}; it may have been deregistered or removed. Find others with \`rollcall search${words} --status any\``,
+  })
+}
+
+/** Like `findEntity`, but also accepts the complete id of a developer or a node. */
+export const findSubjects = (context: Context, texts: readonly string[]): Promise<readonly Subject[]> =>
+  Promise.all(texts.map(async (text) => parseSubject(text) ?? findEntity(context, text)))
+
+/** Returns the agent or service of the current key, whichever is registered; the agent if neither is. */
+const ownEntity = async (context: Context): Promise<EntityId> => {
+  const { publicKey } = await context.key()
+  const agent = entityIdOf('agent', publicKey)
+  const service = entityIdOf('service', publicKey)
+  const client = context.client()
+  if (await isRegistered(client, agent)) return agent
+  return (await isRegistered(client, service)) ? service : agent
+}
+
+const isRegistered = async (client: RollcallClient, id: EntityId): Promise<boolean> => {
+  try {
+    await client.get(id, { consistency: 'local' })
+    return true
+  } catch (error) {
+    if (error instanceof RollcallError && error.http === 404) return false
+    throw error
+  }
+}
+
+const matches = async (client: RollcallClient, text: string): Promise<readonly JsonObject[]> => {
+  const fqan = parseFqan(text)
+  if (fqan !== undefined) return [await client.resolve(fqan)]
+  const [named, prefixed] = await Promise.all([byName(client, text), byPrefix(client, text)])
+  return [...new Map([...named, ...prefixed].map((entity) => [entity.entity_id, entity])).values()]
+}
+
+const byName = async (client: RollcallClient, name: string): Promise<readonly Entity[]> => {
+  const { results } = await client.search({ name, status: 'any', limit: NAMES_MAX })
+  return results.filter((hit) => hit.name?.toLowerCase() === name.toLowerCase())
+}
+
+const byPrefix = async (client: RollcallClient, text: string): Promise<readonly JsonObject[]> => {
+  const prefix = text.toLowerCase()
+  if (!PREFIX.test(prefix)) return []
+  const prefixes = prefix.startsWith('zns:') ? [prefix] : [`zns:${prefix}`, `zns:svc:${prefix}`]
+  const pages = await Promise.all(
+    prefixes.map((start) => client.read(`/v1/entities?id_prefix=${start}&limit=${CANDIDATES_MAX}`)),
+  )
+  const listed = pages.flatMap(({ entities }) => (Array.isArray(entities) ? entities.filter(isJsonObject) : []))
+  // Older nodes ignore the parameter and list other entities.
+  return listed.filter(({ entity_id }) => prefixes.some((start) => String(entity_id).startsWith(start)))
+}
+
+const candidate = ({ entity_id, name, status }: JsonObject) => ({
+  entity_id: String(entity_id),
+  name: String(name ?? ''),
+  status: String(status ?? ''),
+})

@@ -1,0 +1,57 @@
+/** Chooses the registry of a command. */
+import { join } from 'node:path'
+import { type Environment, homeOf, readJsonFile } from '../local/home.ts'
+import { UsageError } from '../program/failure.ts'
+import { type NamedContexts, readContexts, registriesOf } from './named-contexts.ts'
+
+export const DEFAULT_REGISTRY = 'http://127.0.0.1:8081'
+
+export interface ChosenRegistries {
+  /** In order of preference. */
+  readonly urls: readonly string[]
+  /** `--registry`, an environment variable, a file path, or `default`. */
+  readonly source: string
+}
+
+/** Registries chosen by options of the command line. */
+export interface RegistryOptions {
+  readonly registry?: readonly string[]
+  /** Name of a saved context. */
+  readonly context?: string
+}
+
+/**
+ * Uses the first of: --registry, --context, ROLLCALL_REGISTRY_URL, ZYND_REGISTRY_URL, the current context, Zynd's
+ * configuration file, a node on this machine. Variables may list several URLs, separated by commas. @throws UsageError if
+ * a URL is not http or https.
+ */
+export const chooseRegistries = (options: RegistryOptions, environment: Environment): ChosenRegistries =>
+  checkRegistries(firstSet(options, environment))
+
+/** Returns `chosen`. @throws UsageError if a URL is not http or https. */
+export const checkRegistries = (chosen: ChosenRegistries): ChosenRegistries => {
+  const wrong = chosen.urls.find((url) => !/^https?:\/\/[^\s/]+/i.test(url))
+  if (wrong === undefined) return chosen
+  throw new UsageError(`invalid registry ${JSON.stringify(wrong)} (${chosen.source}): expected an http or https URL.`)
+}
+
+const firstSet = ({ registry = [], context }: RegistryOptions, environment: Environment): ChosenRegistries => {
+  if (registry.length > 0) return { urls: registry, source: '--registry' }
+  if (context !== undefined) return fromContext(readContexts(environment), context)
+  for (const name of ['ROLLCALL_REGISTRY_URL', 'ZYND_REGISTRY_URL']) {
+    const urls = (environment[name] ?? '').split(',').map((url) => url.trim())
+    const given = urls.filter((url) => url !== '')
+    if (given.length > 0) return { urls: given, source: name }
+  }
+  const contexts = readContexts(environment)
+  if (contexts.current !== undefined) return fromContext(contexts, contexts.current)
+  const path = join(environment.ZYND_HOME ?? join(homeOf(environment), '.zynd'), 'config.json')
+  const url = readJsonFile(path)?.registry_url ?? ''
+  if (typeof url !== 'string') throw new UsageError(`registry_url in ${path} is not one URL in quotes.`)
+  return url === '' ? { urls: [DEFAULT_REGISTRY], source: 'default' } : { urls: [url], source: path }
+}
+
+const fromContext = (contexts: NamedContexts, name: string): ChosenRegistries => ({
+  urls: registriesOf(contexts, name),
+  source: `context ${name}`,
+})

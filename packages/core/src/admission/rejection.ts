@@ -1,0 +1,23 @@
+/** Rejects correctly signed entries of peers that must not be merged. */
+import type { EntryDelta } from '@rollcall/protocol'
+import type { RejectionReason } from '../engine/effects.ts'
+import type { StepContext } from '../engine/step-context.ts'
+import { newestOperationMs } from '../kinds/index.ts'
+import { isBeyondCapacity } from './capacity.ts'
+import { isVoid } from './removal.ts'
+import { isExpired } from './unused.ts'
+
+export const rejectionOf = (context: StepContext, delta: EntryDelta): RejectionReason | undefined => {
+  if (isFuture(context, delta)) return 'from_future'
+  if (isVoid(context.state, delta)) return 'removed'
+  if (context.state.inherited.ends(delta.entry)) return 'deregistered'
+  if (isExpired(context, delta)) return 'unused'
+  return isBeyondCapacity(context.state, delta.entry) ? 'full' : undefined
+}
+
+/**
+ * Rejects operations more than two skews ahead (M6): the owner's clock may be one skew ahead of the accepting node, and
+ * that node one skew ahead of this one.
+ */
+const isFuture = (context: StepContext, delta: EntryDelta): boolean =>
+  newestOperationMs(delta.entry) > context.nodeMs + 2 * context.state.settings.skewMs

@@ -1,0 +1,58 @@
+/** Decides which features the cluster may use, so that nodes of different versions never disagree about data (V5, V6). */
+import { type Failure, FEATURE_NAMES, FEATURES, type Feature, fail, type NodeId } from '@rollcall/protocol'
+import type { Notice } from '../engine/effects.ts'
+import type { StoreOp } from '../ports/store.ts'
+import { putFeatures } from '../state/rows.ts'
+import type { RegistryState } from '../state/state.ts'
+import { type Member, nodeName } from './members.ts'
+
+/** Returns the nodes that keep a feature from being used: those without it, and those whose features are unknown. */
+export const nodesWithout = (state: RegistryState, feature: Feature): readonly NodeId[] => {
+  if (state.usedFeatures.has(feature)) return []
+  const lacking = [...state.members.all()].filter(({ supported }) => supported?.includes(feature) !== true)
+  return [...lacking.map(({ id }) => id), ...state.members.unheardOf()]
+}
+
+export const isUsable = (state: RegistryState, feature: Feature): boolean => nodesWithout(state, feature).length === 0
+
+/** Returns the failure of a request that needs a feature which cannot be used yet, or undefined. */
+export const featureProblem = (state: RegistryState, feature: Feature): Failure | undefined => {
+  const nodes = nodesWithout(state, feature)
+  if (nodes.length === 0) return undefined
+  const names = nodes.map((id) => nodeName(id, state.members.get(id))).join(', ')
+  return fail('feature_unavailable', `not all nodes support ${FEATURES[feature]}; upgrade or forget ${names}`, {
+    feature,
+    nodes,
+  })
+}
+
+/** Records that data of the cluster depends on a feature. This is final. */
+export const useFeature = (
+  { state, store, notices }: { readonly state: RegistryState; readonly store: StoreOp[]; readonly notices: Notice[] },
+  feature: Feature,
+): void => {
+  if (state.usedFeatures.has(feature)) return
+  state.usedFeatures.add(feature)
+  store.push(putFeatures([...state.usedFeatures]))
+  notices.push({ type: 'feature_used', feature })
+}
+
+/** Returns the features among `names` that this version knows. */
+export const knownFeatures = (names: readonly string[]): readonly Feature[] =>
+  FEATURE_NAMES.filter((feature) => names.includes(feature))
+
+/** Returns the features in use that a member is known to lack. Such a member is refused. */
+export const refusalOf = ({ usedFeatures }: RegistryState, member: Member | undefined): readonly Feature[] =>
+  [...usedFeatures].filter((feature) => member?.supported?.includes(feature) === false)
+
+export const isRefused = (state: RegistryState, node: NodeId): boolean =>
+  refusalOf(state, state.members.get(node)).length > 0
+
+/** Returns the features that this version lacks although most other members use them. One member cannot claim this alone. */
+export const missedFeatures = ({ members }: RegistryState): readonly string[] => {
+  const reports = members.reporting()
+  const unknown = reports.flatMap(({ report }) =>
+    [...new Set(report.used)].filter((name) => !Object.hasOwn(FEATURES, name)),
+  )
+  return [...new Set(unknown)].filter((name) => 2 * unknown.filter((one) => one === name).length > reports.length)
+}

@@ -1,0 +1,226 @@
+/**
+ * Operations on entities: register, update, deregister. Signatures are already verified. This module checks
+ * permissions, order and names. See developer-operations.ts and name-operations.ts for the other operations.
+ */
+import {
+  type EntityId,
+  type EntityRecord,
+  type Entry,
+  equalBytes,
+  type Failure,
+  fail,
+  fieldsSet,
+  identityFieldIn,
+  isDeregistration,
+  type JsonObject,
+  makeRecord,
+  makeTombstone,
+  type Operation,
+  type OperationContent,
+  ok,
+  operationContent,
+  operationsOf,
+  parseProfile,
+  profileProblem,
+  type Result,
+  recordIn,
+  recordWith,
+  registrant,
+  UPDATE_MEMBERS,
+} from '@rollcall/protocol'
+import { writeProblem } from '../admission/capacity.ts'
+import { featureProblem } from '../cluster/features.ts'
+import type { StepContext } from '../engine/step-context.ts'
+import { newestOperationMs } from '../kinds/index.ts'
+import { standing } from '../merge/order.ts'
+import { nameHolder } from '../names/claims.ts'
+
+/** `timeMs`: time of the latest operation of the entry. */
+export type OperationResult = Result<{ readonly id: EntityId; readonly timeMs: number }>
+
+/**
+ * An operation on a registered entity. `developerKey`: the key that verified the signature, if a developer signed.
+ */
+interface EntityOperation {
+  readonly id: EntityId
+  readonly operation: Operation
+  readonly developerKey?: Uint8Array
+}
+
+/**
+ * Registers an entity as inactive (L1, M1). Only a native registration may replace a live record, and only one in
+ * Zynd's form (M7).
+ */
+export const register = (context: StepContext, operation: Operation): OperationResult => {
+  const content = admit(context, operation)
+  if (!content.ok) return content
+  const who = registrant(content.value.body)
+  if (!who.ok) return who
+  const { id, publicKey } = who.value
+  const held = context.state.entities.get(id)?.entry
+  const live = recordIn(held)
+  if (live !== undefined && !replaces(operation, live)) {
+    return fail('already_registered', `${id} is already registered; send an update instead`)
+  }
+  const accepted = withOperationTime(context, held ?? context.dormant.get(id), operation, content.value)
+  if (!accepted.ok) return accepted
+  const profile = parseProfile(content.value.body)
+  if (!profile.ok) return profile
+  const record = makeRecord({ id, publicKey, operations: [accepted.value] })
+  return record.ok ? write(context, record.value, { claimsName: true }) : record
+}
+
+/** Returns true if a registration may replace the live record (M7). */
+export const replaces = (operation: Operation, live: Pick<EntityRecord, 'form'>): boolean =>
+  operation.form === 'native' && live.form === 'zynd'
+
+/** Updates the profile. Registration and heartbeat state remain. */
+export const update = (context: StepContext, event: EntityOperation): OperationResult => {
+  const owned = authorizeOperation(context, event)
+  if (!owned.ok) return owned
+  const { record, operation, content } = owned.value
+  if (operation.form === 'native') {
+    const { entity_id: _, ...fields } = content.body
+    const fixed = identityFieldIn(fields)
+    if (fixed !== undefined) return fail('validation_failed', `${fixed} identifies the entity and cannot be updated`)
+  }
+  if (fieldsSet(content.body).length === 0) {
+    const skipped = skippedUpdate(context, record, { operation, body: content.body, known: UPDATE_MEMBERS })
+    if (skipped !== undefined) return skipped
+  }
+  const invalid = profileProblem(content.body)
+  if (invalid !== undefined) return invalid
+  const next = recordWith(record, [operation])
+  const claimsName = next.ok && next.value.name !== record.name
+  return next.ok ? write(context, next.value, { claimsName }) : next
+}
+
+/** Returns the result of an update that sets no known field; undefined if the record must carry it (V1, V5). */
+export const skippedUpdate = (
+  { state }: StepContext,
+  { id, updatedAtMs }: { readonly id: EntityId; readonly updatedAtMs: number },
+  update: { readonly operation: Operation; readonly body: JsonObject; readonly known: ReadonlySet<string> },
+): OperationResult | undefined => {
+  const unchanged = ok({ id, timeMs: updatedAtMs })
+  if (Object.keys(update.body).every((member) => update.known.has(member))) return unchanged
+  const problem = featureProblem(state, 'unknown_fields')
+  // Zynd's clients send members that no registry keeps, and do not handle this error.
+  return problem !== undefined && update.operation.form === 'zynd' ? unchanged : problem
+}
+
+/**
+ * Replaces the record by a tombstone (T1). If a developer signed, the tombstone contains the registration that names
+ * this developer.
+ */
+export const deregister = (context: StepContext, event: EntityOperation): OperationResult => {
+  const owned = authorizeOperation(context, event)
+  if (!owned.ok) return owned
+  const { id, publicKey } = owned.value.record
+  const { operation } = owned.value
+  const registration = operation.by === 'developer' ? operationsOf(owned.value.record)[0] : undefined
+  const tombstone = makeTombstone({ id, publicKey, operation, registration })
+  if (!tombstone.ok) return tombstone
+  context.join(tombstone.value, 'owner', { own: true })
+  return ok({ id, timeMs: tombstone.value.deregisteredAtMs })
+}
+
+const write = (
+  context: StepContext,
+  record: EntityRecord,
+  { claimsName }: { readonly claimsName: boolean },
+): OperationResult => {
+  const { id, profile, form } = record
+  // Checks only new names, so that an entity that lost its name in a split can still update other fields.
+  const holder = claimsName ? nameHolder(context.state.claims, record) : undefined
+  // Zynd's clients do not handle this error. They register even if the name is taken.
+  if (form === 'native' && holder !== undefined && holder !== id) {
+    return fail('conflict_duplicate_name', `the name ${JSON.stringify(profile.name)} is held by ${holder}`, { holder })
+  }
+  const problem = writeProblem(context.state, record)
+  if (problem !== undefined) return problem
+  context.join(record, 'owner', { own: true })
+  return ok({ id, timeMs: record.updatedAtMs })
+}
+
+/**
+ * Checks the preconditions of all operations: the node is ready, accepts the form, and the time is within the skew
+ * (M5).
+ */
+export const admit = (context: StepContext, operation: Operation): Result<OperationContent> => {
+  const { ready, settings } = context.state
+  if (!ready)
+    return fail('node_not_ready', 'this node has not yet synced with the cluster; the request was not applied')
+  if (operation.form === 'zynd' && !settings.zyndSignatures) {
+    return fail('forbidden', 'this node rejects signatures without time and nonce (security.zynd_signatures = false)')
+  }
+  if (context.isClockWrong()) {
+    return fail(
+      'node_not_ready',
+      'the clock of this node differs from those of most members; the request was not applied',
+    )
+  }
+  const content = operationContent(operation)
+  if (!content.ok || content.value.issuedAtMs === undefined) return content
+  const offMs = content.value.issuedAtMs - context.nodeMs
+  if (Math.abs(offMs) <= settings.skewMs) return content
+  return fail(
+    'clock_skew',
+    `issued_at differs by ${Math.round(offMs)} ms from this node's clock, at most ${settings.skewMs} ms are allowed`,
+  )
+}
+
+/** Returns `operation` with its time, which must be later than all known operations of the entity (M4, M5). */
+export const withOperationTime = (
+  context: StepContext,
+  held: Entry | undefined,
+  operation: Operation,
+  { issuedAtMs }: OperationContent,
+): Result<Operation> => {
+  const form = held === undefined ? undefined : standing(held).form
+  const newestMs = held === undefined ? -1 : Math.max(newestOperationMs(held), standing(held).timeMs)
+  if (issuedAtMs === undefined) {
+    return form === 'native'
+      ? fail('form_mismatch', "the record is in the native form, which operations in Zynd's form cannot change (M4)")
+      : ok({ ...operation, acceptedAtMs: Math.max(Math.floor(context.nodeMs), newestMs + 1) })
+  }
+  return form !== 'native' || issuedAtMs > newestMs
+    ? ok(operation)
+    : fail(
+        'stale_write',
+        `issued_at ${issuedAtMs} is not later than ${newestMs}, the time of the latest accepted operation`,
+      )
+}
+
+/** Rejects native updates of a registration in Zynd's form (M3, M7). A native deregistration is always allowed. */
+export const formProblem = (operation: Operation, live: Pick<EntityRecord, 'form'>): Failure | undefined => {
+  return operation.form === 'native' && live.form === 'zynd' && !isDeregistration(operation.kind)
+    ? fail('form_mismatch', "the registration is in Zynd's form; register again in the native form first (M7)")
+    : undefined
+}
+
+/** Returns the live record of the entity after checking signer, id, form and time of the operation. */
+export const authorizeOperation = (
+  context: StepContext,
+  event: EntityOperation,
+): Result<{ readonly record: EntityRecord; readonly operation: Operation; readonly content: OperationContent }> => {
+  const { id, operation, developerKey } = event
+  const content = admit(context, operation)
+  if (!content.ok) return content
+  const held = context.state.entities.get(id)?.entry
+  if (held === undefined) return fail('entity_not_found', `${id} is not registered`)
+  const record = recordIn(held)
+  if (record === undefined) return fail('entity_deregistered', `${id} was deregistered`)
+  if (operation.by === 'developer') {
+    const owner = record.profile.developerProof?.publicKey
+    if (owner === undefined || developerKey === undefined || !equalBytes(owner, developerKey)) {
+      return fail('forbidden', 'the signer is not the developer of this entity')
+    }
+  }
+  if (operation.form === 'native' && content.value.body.entity_id !== id) {
+    return fail('id_mismatch', 'the signed body names another entity')
+  }
+  const mixed = formProblem(operation, record)
+  if (mixed !== undefined) return mixed
+  const accepted = withOperationTime(context, held, operation, content.value)
+  return accepted.ok ? ok({ record, operation: accepted.value, content: content.value }) : accepted
+}

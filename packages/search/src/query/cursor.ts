@@ -1,0 +1,92 @@
+/**
+ * Encodes which hits the previous pages showed: those of the front, and the last one in order of score.
+ *
+ * Also encodes the day, the terms, their weights and the yardstick of the first page, which change with time and with other
+ * documents. A reader who follows cursors therefore gets each unchanged document exactly once, on any node.
+ *
+ * Form: `1.<query>.<day>.<yardstick>.<terms>.<place>.<mark>…<weight>…`, numbers in base 36. A place is `<score>.<second>.<a|s><32 hex
+ * digits>`, or `0` in the front.
+ */
+import { type EntityId, entityTypeOf, parseEntityId } from '@rollcall/protocol'
+import { CURSOR_CHARS_MAX } from '../limits.ts'
+import { FRONT_MAX } from '../ranking/front.ts'
+import type { Place } from '../ranking/ranking.ts'
+import type { Yardstick } from '../ranking/relevance.ts'
+import { EXACT_SCORE, WEIGHT_MAX } from '../ranking/score.ts'
+
+export interface Cursor {
+  /** Last hit shown behind the front; undefined while the front goes on. */
+  readonly after: Place | undefined
+  /** Marks of the hits of the front that were shown. */
+  readonly shown: readonly string[]
+  /** Day of which standings count. */
+  readonly day: number
+  /** Weights of the query's words, then of its skills; 0 for those that the index lacked. */
+  readonly weights: readonly number[]
+  /** Marks of the terms that the words of the text stand for. */
+  readonly terms: readonly string[]
+  readonly yardstick: Yardstick
+}
+
+const TERM_MARK_CHARS = 3
+const PLACE = '([0-9a-z]{1,11})\\.([0-9a-z]{1,11})\\.([as])([0-9a-f]{32})'
+const YARDSTICK = '([0-9a-z]{1,9})\\.([0-9a-z]{1,2})\\.([0-9a-z]{1,4})\\.([0-9a-z]{1,4})'
+const FORM = new RegExp(
+  `^1\\.([0-9a-z]{1,7})\\.([0-9a-z]{1,5})\\.${YARDSTICK}\\.((?:[0-9a-z]{3})*)\\.(?:0|${PLACE})((?:\\.[0-9a-z]{8})*)((?:\\.[0-9a-z]{1,4})*)$`,
+)
+
+/** Shortens an id to 8 characters. Their 37 bits distinguish the few ids of one cursor. */
+export const markOf = (id: EntityId): string =>
+  (Number.parseInt(id.slice(-9), 16) * 2 + (entityTypeOf(id) === 'service' ? 1 : 0)).toString(36).padStart(8, '0')
+
+/** Shortens a term to 3 characters. Among the few terms that are similar to a word, equal marks are rare and harmless. */
+export const markOfTerm = (term: string): string =>
+  (fingerprint([term]) % 36 ** TERM_MARK_CHARS).toString(36).padStart(TERM_MARK_CHARS, '0')
+
+export const encodeCursor = (
+  { after, shown, day, weights, terms, yardstick }: Cursor,
+  queryWords: readonly string[],
+): string => {
+  const place = after === undefined ? ['0'] : [after.score.toString(36), after.second.toString(36), placeId(after.id)]
+  const { words, distance, unlike, alike } = yardstick
+  const [head, tail] = [[fingerprint(queryWords), day, words, distance, unlike, alike], weights].map((numbers) =>
+    numbers.map((number) => number.toString(36)),
+  )
+  return ['1', ...(head ?? []), terms.join(''), ...place, ...shown, ...(tail ?? [])].join('.')
+}
+
+const placeId = (id: EntityId): string => (entityTypeOf(id) === 'service' ? 's' : 'a') + id.slice(-32)
+
+/** Returns undefined if the text is no cursor or belongs to other words. */
+export const decodeCursor = (text: string, queryWords: readonly string[]): Cursor | undefined => {
+  if (text.length > CURSOR_CHARS_MAX) return undefined
+  const match = FORM.exec(text)
+  if (match === null) return undefined
+  const [, query, day, words, distance, unlike, alike, terms = '', ...place] = match
+  const [score, second, kind, digits, marksText = '', weightsText = ''] = place
+  const shown = marksText.split('.').slice(1)
+  const weights = weightsText.split('.').slice(1).map(fromBase36)
+  if (fromBase36(query) !== fingerprint(queryWords) || weights.length !== queryWords.length) return undefined
+  if (weights.some((weight) => weight > WEIGHT_MAX) || shown.length > FRONT_MAX) return undefined
+  const yardstick = {
+    words: fromBase36(words),
+    distance: fromBase36(distance),
+    unlike: fromBase36(unlike),
+    alike: fromBase36(alike),
+  }
+  const cursor = { shown, day: fromBase36(day), weights, terms: terms.match(/.{3}/g) ?? [], yardstick }
+  if (score === undefined) return { ...cursor, after: undefined }
+  const id = parseEntityId(`zns:${kind === 's' ? 'svc:' : ''}${digits}`)
+  const after = { score: fromBase36(score), second: fromBase36(second) }
+  if (id === undefined || !(after.score <= EXACT_SCORE) || !Number.isSafeInteger(after.second)) return undefined
+  return { ...cursor, after: { ...after, id } }
+}
+
+const fromBase36 = (text: string | undefined): number => Number.parseInt(text ?? '', 36)
+
+/** FNV-1a, 32 bits, of the words (Fowler, Noll, Vo). */
+const fingerprint = (words: readonly string[]): number => {
+  let hash = 0x811c9dc5
+  for (const char of words.join('|')) hash = Math.imul(hash ^ (char.codePointAt(0) ?? 0), 0x01000193)
+  return hash >>> 0
+}

@@ -1,0 +1,159 @@
+/**
+ * Runs a plan over one shard in two passes. The first sums the weights of the matched words for each document and compares the
+ * signs of the vectors. The second compares the nearest vectors and ranks. Between them, the best documents of all shards become
+ * the yardstick.
+ *
+ * The loops over all documents are compiled (`kernel/`).
+ *
+ * Rejected: skipping postings by score bounds (MaxScore, WAND; Turtle, Flood 1995, Broder et al. 2003). `totalFound` is exact,
+ * so every posting must be read anyway.
+ */
+import { SKILL_FIELDS } from '../ranking/fields.ts'
+import type { Ranking } from '../ranking/ranking.ts'
+import { leastWords, relevance, type Yardstick } from '../ranking/relevance.ts'
+import { STANDING_MAX, seniority } from '../ranking/standing.ts'
+import { payloadOf, slotOf } from '../storage/posting-lists.ts'
+import type { Shard } from '../storage/shard.ts'
+import { impactOfPayload } from '../text/terms.ts'
+import type { Filter, Plan, WeightedTerm } from './plan.ts'
+
+/** Slots after which the ranking's floor is read again. It spares most later matches the ranking. */
+const BLOCK_SLOTS = 4096
+const U32_MAX = 2 ** 32 - 1
+/** Part by which the kernel's numbers of 32 bits may be too small. */
+const ROUNDING = 1e-6
+
+export class Evaluator {
+  readonly #shard: Shard
+  /** Number of documents that were compared by meaning. */
+  #near = 0
+
+  constructor(shard: Shard) {
+    this.#shard = shard
+  }
+
+  /** First pass. Returns the greatest sum. */
+  gather({ filter, meaning, words, fields, name, skills }: Plan): number {
+    const { kernel, vectors, terms, slotsEnd } = this.#shard
+    kernel.run.filter(slotsEnd, filter.flags.mask, filter.flags.wanted)
+    this.#excludeOutside(filter)
+    // Before the words, so that their sums are still in the cache of the processor when the greatest is searched.
+    if (meaning !== undefined) vectors.measure(meaning, slotsEnd)
+    for (const { term, weight } of words ?? []) this.#addWord(terms.postings(term), weight, fields)
+    if (words !== undefined) this.#raiseSameName(name)
+    for (const skill of skills) this.#raiseSkill(skill, words !== undefined)
+    return kernel.run.greatestSum(slotsEnd)
+  }
+
+  /** Between the passes: returns the number of documents within the distance. */
+  countWithin(distance: number): number {
+    return this.#shard.kernel.run.countWithin(this.#shard.slotsEnd, distance)
+  }
+
+  /** Between the passes: compares the documents within the distance. Returns their similarities, valid until the next search. */
+  compareWithin(distance: number): Int32Array {
+    const { kernel, slotsEnd } = this.#shard
+    this.#near = kernel.run.compareWithin(slotsEnd, distance)
+    return kernel.similarities.subarray(0, this.#near)
+  }
+
+  /** Second pass: offers each match to `to`; its number is `first` plus its slot. */
+  rank(first: number, plan: Plan, by: Yardstick, to: Ranking): void {
+    const { kernel, slotsEnd } = this.#shard
+    if (plan.words === undefined) this.#browse(first, to)
+    else this.#match(first, plan, by, to)
+    if (plan.words !== undefined || plan.skills.length > 0) kernel.run.clearSums(slotsEnd)
+    this.#near = 0
+  }
+
+  #match(first: number, { similarEnough, day, meaning }: Plan, by: Yardstick, to: Ranking): void {
+    const { kernel, slotsEnd, idOrder, providers } = this.#shard
+    const { run, sums, found, similarities, registeredAtMs } = kernel
+    const standings = this.#shard.standings(day)
+    const offer = (slot: number, similarity: number): void => {
+      const ranked = relevance(sums[slot] as number, similarity, by) * (standings[slot] as number)
+      if (ranked < to.floor) return
+      const second = seniority(registeredAtMs[slot] as number)
+      to.offer(ranked, second, idOrder[slot] as number, first + slot, providers[slot] as number)
+    }
+    // The near ones first: they are the best as a rule, and raise the floor for the others.
+    for (let i = 0; i < this.#near; i += 1) {
+      const [slot, similarity] = [found[i] as number, similarities[i] as number]
+      if (sums[slot] === 0 && similarity < similarEnough) continue
+      to.found += 1
+      offer(slot, similarity)
+    }
+    const distance = meaning === undefined ? -1 : by.distance
+    for (let start = 0; start < slotsEnd; start += BLOCK_SLOTS) {
+      const end = Math.min(start + BLOCK_SLOTS, slotsEnd)
+      const least = Math.max(0, leastWords(to.floor, by) * (1 - ROUNDING))
+      const count = run.findMatches(start, end, distance, least, least / STANDING_MAX)
+      to.found += run.matched.value
+      for (let i = 0; i < count; i += 1) offer(found[i] as number, 0)
+    }
+  }
+
+  #browse(first: number, to: Ranking): void {
+    const { kernel, idOrder, slotsEnd } = this.#shard
+    const { run, sums, found, registeredAtMs } = kernel
+    // Pages deep in the list would otherwise offer all earlier documents again. Cursors can be forged, so the sum may be too large.
+    run.continueBehind(Math.min(to.after?.score ?? U32_MAX, U32_MAX), to.after?.second ?? Number.POSITIVE_INFINITY)
+    // Backwards: late slots hold new registrations as a rule, which raise the floor for the others.
+    for (let end = slotsEnd; end > 0; end = Math.floor((end - 1) / BLOCK_SLOTS) * BLOCK_SLOTS) {
+      const start = Math.floor((end - 1) / BLOCK_SLOTS) * BLOCK_SLOTS
+      const { score, second } = to.worst ?? { score: 0, second: 0 }
+      const count = run.findNewest(start, end, score, second)
+      to.found += run.matched.value
+      for (let i = count - 1; i >= 0; i -= 1) {
+        const slot = found[i] as number
+        to.offer(sums[slot] as number, registeredAtMs[slot] as number, idOrder[slot] as number, first + slot, 0)
+      }
+    }
+  }
+
+  /** Excludes the documents that fail a clause of the filter. */
+  #excludeOutside({ clauses }: Filter): void {
+    if (clauses.length === 0) return
+    const { kernel, slotsEnd, terms } = this.#shard
+    /** Number of leading clauses that a slot satisfies. */
+    const satisfied = new Uint8Array(slotsEnd)
+    clauses.forEach((clause, number) => {
+      for (const term of clause) satisfy(satisfied, terms.postings(term), number)
+    })
+    for (let slot = 0; slot < slotsEnd; slot += 1) if (satisfied[slot] !== clauses.length) kernel.passes[slot] = 0
+  }
+
+  #addWord(postings: Uint32Array | undefined, weight: number, fields: number): void {
+    if (postings === undefined) return
+    const { kernel } = this.#shard
+    kernel.postings.set(postings)
+    kernel.run.addWord(postings.length, weight, fields)
+  }
+
+  #raiseSameName({ term, weight }: WeightedTerm): void {
+    const { sums } = this.#shard.kernel
+    for (const posting of this.#shard.terms.postings(term) ?? []) {
+      sums[slotOf(posting)] = (sums[slotOf(posting)] as number) + weight
+    }
+  }
+
+  /** Adds to the slots that hold the skill in one of `SKILL_FIELDS`. */
+  #raiseSkill({ term, weight }: WeightedTerm, onlyMatched: boolean): void {
+    const { sums } = this.#shard.kernel
+    for (const posting of this.#shard.terms.postings(term) ?? []) {
+      const sum = sums[slotOf(posting)] as number
+      if ((onlyMatched && sum === 0) || (posting & SKILL_FIELDS) === 0) continue
+      sums[slotOf(posting)] = sum + weight * impactOfPayload(payloadOf(posting))
+    }
+  }
+}
+
+/** Marks the slots of the postings that satisfy `number` clauses as satisfying one more. */
+const satisfy = (satisfied: Uint8Array, postings: Uint32Array | undefined, number: number): void => {
+  if (postings === undefined) return
+  const { length } = postings
+  for (let i = 0; i < length; i += 1) {
+    const slot = slotOf(postings[i] as number)
+    if (satisfied[slot] === number) satisfied[slot] = number + 1
+  }
+}

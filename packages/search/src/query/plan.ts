@@ -1,0 +1,47 @@
+import { TAGS_MAX } from '../limits.ts'
+import { type FlagTest, flagTest } from '../storage/flags.ts'
+import { categoryTerm, developerTerm, handleTerm, nameTerm, tagTerm } from '../text/terms.ts'
+import type { SearchQuery } from './query.ts'
+
+export interface WeightedTerm {
+  readonly term: string
+  readonly weight: number
+}
+
+/** Conditions independent of the text: the flags, and at least one term of each clause. */
+export interface Filter {
+  readonly flags: FlagTest
+  readonly clauses: readonly (readonly string[])[]
+}
+
+/** A query by words or by none, ready to run over the shards. */
+export interface Plan {
+  readonly filter: Filter
+  /** Undefined: browse all that pass the filter, newest registration first. */
+  readonly words: readonly WeightedTerm[] | undefined
+  /** Set of the fields in which the words count. */
+  readonly fields: number
+  /** Vector of the text, which finds documents by meaning; undefined where there are no word vectors, or the text has no known word. */
+  readonly meaning: Int8Array | undefined
+  /** Similarity from which a document is found without sharing a word. */
+  readonly similarEnough: number
+  /** Term of the documents whose whole name is the text, and what that adds to their score. */
+  readonly name: WeightedTerm
+  /** Day of which the standings count. */
+  readonly day: number
+  readonly skills: readonly WeightedTerm[]
+}
+
+const distinct = (terms: readonly string[]): string[] => [...new Set(terms.slice(0, TAGS_MAX))]
+
+/** `anyStatus`: ignores the status of the query, as lookups do. */
+export const filterOf = (query: SearchQuery, anyStatus: boolean): Filter => {
+  const clauses: string[][] = []
+  const { categories = [], tags = [] } = query
+  if (categories.length > 0) clauses.push(distinct(categories.map(categoryTerm)))
+  if (query.name !== undefined) clauses.push([nameTerm(query.name)])
+  if (query.developerId !== undefined) clauses.push([developerTerm(query.developerId)])
+  if (query.developerHandle !== undefined) clauses.push([handleTerm(query.developerHandle)])
+  if (tags.length > 0) clauses.push(distinct(tags.map(tagTerm)))
+  return { flags: flagTest(anyStatus || query.status === 'any' ? undefined : query.status, query.type), clauses }
+}

@@ -1,0 +1,58 @@
+/**
+ * Terms by which documents are found. Words are stemmed. Values that are compared as a whole (category, tag, developer, name, FQAN)
+ * begin with a letter and a colon, which no word contains.
+ */
+import type { SearchDocument } from '../document.ts'
+import { TAGS_MAX } from '../limits.ts'
+import { FIELDS } from '../ranking/fields.ts'
+import { stem } from './stem.ts'
+import { eachDocumentToken, foldLabel, queryTokens } from './tokenizer.ts'
+
+/** Bits of a set of fields. */
+export const FIELD_BITS = 5
+
+/** Impact of a payload, 0 for terms that are not words. */
+export const impactOfPayload = (payload: number): number => payload >>> FIELD_BITS
+
+export const categoryTerm = (category: string): string => `c:${foldLabel(category)}`
+export const tagTerm = (tag: string): string => `t:${foldLabel(tag)}`
+export const developerTerm = (developerId: string): string => `d:${foldLabel(developerId)}`
+export const handleTerm = (handle: string): string => `h:${foldLabel(handle)}`
+export const fqanTerm = (fqan: string): string => `q:${fqanKey(fqan)}`
+/** Names are equal if their words are: `Weather-Bot` and `weather bot`. */
+export const nameTerm = (name: string): string => `n:${queryTokens(name).join(' ')}`
+
+/** An FQAN in the form in which FQANs are compared. */
+export const fqanKey = (fqan: string): string => foldLabel(fqan).replace(/^(zns|agdns):\/\//, '')
+
+/** Returns the payload of a word. Other terms have payload 0. */
+export const packPayload = (impact: number, fields: number): number => (impact << FIELD_BITS) | fields
+
+/** Calls `take` with the stem of each word of a field's values, in order, repeats included. */
+export const eachWord = (values: readonly string[], take: (word: string) => void): void => {
+  for (const value of values) eachDocumentToken(value, (word) => take(stem(word)))
+}
+
+/** The stems of the document's words, each once. */
+const wordsOf = (document: SearchDocument): Set<string> => {
+  const words = new Set<string>()
+  for (const field of FIELDS) eachWord(field.values(document), (word) => words.add(word))
+  return words
+}
+
+/** The terms that stand for whole values of the document. */
+export const wholeTerms = (document: SearchDocument): string[] => {
+  const terms = [nameTerm(document.name), categoryTerm(document.category)]
+  for (const tag of document.tags.slice(0, TAGS_MAX)) terms.push(tagTerm(tag))
+  if (document.developerId !== undefined) terms.push(developerTerm(document.developerId))
+  if (document.developerHandle !== undefined) terms.push(handleTerm(document.developerHandle))
+  if (document.fqan !== undefined) terms.push(fqanTerm(document.fqan))
+  return terms
+}
+
+/** Returns the distinct terms of the document. */
+export const documentTerms = (document: SearchDocument): Set<string> => {
+  const terms = wordsOf(document)
+  for (const term of wholeTerms(document)) terms.add(term)
+  return terms
+}
