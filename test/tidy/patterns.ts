@@ -20,9 +20,6 @@ export type PatternRule = {
 
 const isPure = (path: string): boolean => /^packages\/(?:protocol|core|search)\/src\//.test(path)
 
-/** Files with messages that cite rules. Do not add to the list. */
-const CITING_RULES = /\/(?:operations|metrics|settings|profiles|developer|errors|record)\.ts$/
-
 export const patternRules: readonly PatternRule[] = [
   {
     name: 'nothing is left for later',
@@ -99,7 +96,7 @@ export const patternRules: readonly PatternRule[] = [
   {
     name: 'messages for users cite no rule',
     message: 'say it in words, and cite the rule in a comment',
-    applies: (path) => isSource(path) && !/^packages\/(?:simulator|testkit)\//.test(path) && !CITING_RULES.test(path),
+    applies: (path) => isSource(path) && !/^packages\/(?:simulator|testkit)\//.test(path),
     sees: 'text',
     pattern: /^(?!\s*(?:\/?\*|\/\/)).*\([A-Z]\d{1,2}[a-z]?(?:, [A-Z]\d{1,2}[a-z]?)*\)\.?['"`]/gm,
     sample: {

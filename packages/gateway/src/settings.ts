@@ -175,7 +175,7 @@ export const gatewaySettings = (overrides: Partial<GatewaySettings>): GatewaySet
   const { idleLimitSeconds, inactiveThresholdSeconds, searchDefaultLimit, searchMaxLimit } = settings
   if (idleLimitSeconds <= inactiveThresholdSeconds) {
     throw new RangeError(
-      `invalid idleLimitSeconds: expected more than inactiveThresholdSeconds (${inactiveThresholdSeconds}), got ${idleLimitSeconds} (L11)`,
+      `invalid idleLimitSeconds: expected more than inactiveThresholdSeconds (${inactiveThresholdSeconds}), got ${idleLimitSeconds}`,
     )
   }
   if (searchDefaultLimit > searchMaxLimit) {

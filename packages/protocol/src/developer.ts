@@ -88,12 +88,12 @@ export const parseDeveloperRecord = (bytes: Uint8Array): Result<DeveloperRecord>
   if (!operations.ok) return operations
   const [registration] = operations.value
   if (registration?.operation.kind !== 'register_developer' || !followRegistration(operations.value)) {
-    return fail('malformed', 'a record must start with a registration, followed by later updates in the same form (M3)')
+    return fail('malformed', 'a record must start with a registration, followed by later updates in the same form')
   }
   const current = applyOperations(operations.value, { id, publicKey })
   if (!current.ok) return current
   if (!areEffective(operations.value, fieldsOf())) {
-    return fail('malformed', 'a record must contain exactly the operations in effect, in order (M2, M4)')
+    return fail('malformed', 'a record must contain exactly the operations in effect, in order')
   }
   const { handle, ...profile } = current.value
   return ok({

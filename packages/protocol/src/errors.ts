@@ -88,7 +88,7 @@ export const ERRORS = {
     http: 409,
     exit: 4,
     retryable: false,
-    meaning: 'The request and the registration use different forms, native and Zynd (M3, M7).',
+    meaning: 'The request and the registration use different forms, native and Zynd.',
     remedy: 'Use the form of the registration, or register again in the native form.',
   },
   payload_too_large: {
@@ -109,7 +109,7 @@ export const ERRORS = {
     http: 422,
     exit: 4,
     retryable: false,
-    meaning: 'The id is not derived from the public key (I1).',
+    meaning: 'The id is not derived from the public key.',
     remedy: 'Derive the id from the key.',
   },
   clock_skew: {
@@ -269,7 +269,7 @@ export const CLOSE_CODES = {
   entity_not_found: { code: 4404, final: false, meaning: 'No entity with this id is registered.' },
   removed: { code: 4403, final: true, meaning: 'The operator removed or banned the entity or its developer.' },
   idle: { code: 4408, final: false, meaning: 'No frame was received within the idle timeout.' },
-  superseded: { code: 4409, final: true, meaning: 'A newer session of the same entity took over (L8c).' },
+  superseded: { code: 4409, final: true, meaning: 'A newer session of the same entity took over.' },
   deregistered: { code: 4410, final: true, meaning: 'The entity was deregistered by its owner.' },
   frame_too_large: { code: 4413, final: false, meaning: 'A frame was larger than the limit.' },
   protocol_incompatible: { code: 4426, final: true, meaning: 'Client and node have no protocol version in common.' },

@@ -103,10 +103,10 @@ export const parseRecord = (bytes: Uint8Array): Result<EntityRecord> => {
   if (!profile.ok) return profile
   const [registration] = operations.value
   if (registration === undefined || !followRegistration(operations.value)) {
-    return fail('malformed', 'every update must be later than the registration and have the same form (M3)')
+    return fail('malformed', 'every update must be later than the registration and have the same form')
   }
   if (!areEffective(operations.value, fieldsOf())) {
-    return fail('malformed', 'a record must contain exactly the operations in effect, in order (M2, M4)')
+    return fail('malformed', 'a record must contain exactly the operations in effect, in order')
   }
   const bindings = bindingsOf(operations.value, id)
   if (!bindings.ok) return bindings

@@ -180,7 +180,7 @@ export const withOperationTime = (
   const newestMs = held === undefined ? -1 : Math.max(newestOperationMs(held), standing(held).timeMs)
   if (issuedAtMs === undefined) {
     return form === 'native'
-      ? fail('form_mismatch', "the record is in the native form, which operations in Zynd's form cannot change (M4)")
+      ? fail('form_mismatch', "the record is in the native form, which operations in Zynd's form cannot change")
       : ok({ ...operation, acceptedAtMs: Math.max(Math.floor(context.nodeMs), newestMs + 1) })
   }
   return form !== 'native' || issuedAtMs > newestMs
@@ -194,7 +194,7 @@ export const withOperationTime = (
 /** Rejects native updates of a registration in Zynd's form (M3, M7). A native deregistration is always allowed. */
 export const formProblem = (operation: Operation, live: Pick<EntityRecord, 'form'>): Failure | undefined => {
   return operation.form === 'native' && live.form === 'zynd' && !isDeregistration(operation.kind)
-    ? fail('form_mismatch', "the registration is in Zynd's form; register again in the native form first (M7)")
+    ? fail('form_mismatch', "the registration is in Zynd's form; register again in the native form first")
     : undefined
 }
 

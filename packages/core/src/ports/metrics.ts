@@ -30,7 +30,7 @@ export const METRICS = {
   heartbeats_total: {
     kind: 'counter',
     labels: ['outcome'],
-    help: 'Heartbeats received, by outcome (L9).',
+    help: 'Heartbeats received, by outcome.',
   },
   heartbeat_verify_seconds: { kind: 'histogram', labels: [], help: 'Time to verify one heartbeat signature.' },
   heartbeat_gap_seconds: {
@@ -41,7 +41,7 @@ export const METRICS = {
   duplicate_instances_total: {
     kind: 'counter',
     labels: [],
-    help: 'Detected cases of two processes using the same key (L8a).',
+    help: 'Detected cases of two processes using the same key.',
   },
   sessions: { kind: 'gauge', labels: ['kind'], help: 'Open heartbeat sockets, by kind.' },
   session_closes_total: {
@@ -70,18 +70,18 @@ export const METRICS = {
   peer_last_seen_seconds: {
     kind: 'gauge',
     labels: ['peer', 'peer_id'],
-    help: 'Seconds since the last message from a peer, by the name and id of its node (S3).',
+    help: 'Seconds since the last message from a peer, by the name and id of its node.',
   },
   cluster_converged: {
     kind: 'gauge',
     labels: [],
-    help: '1 if all reachable nodes publish the same digest, else 0 (S3).',
+    help: '1 if the reachable nodes agree, else 0. It is also 1 on each side of a split.',
   },
   tombstones: { kind: 'gauge', labels: [], help: 'Tombstones held by this node.' },
   capacity_used_ratio: {
     kind: 'gauge',
     labels: [],
-    help: 'Fraction of limits.entities in use. The node rejects registrations at 1 (B3).',
+    help: 'Fraction of limits.entities in use. The node rejects registrations at 1.',
   },
   bloom_fill_ratio: { kind: 'gauge', labels: [], help: 'Fraction of bits set in the bloom filter of this node.' },
   bloom_rebuild_seconds: {
@@ -96,7 +96,7 @@ export const METRICS = {
     help: 'Deprecated: use rollcall_forwarded_nodes. Counts only searches.',
   },
   forwarded_nodes: { kind: 'histogram', labels: [], help: 'Full nodes asked per request (edge nodes).' },
-  audit_length: { kind: 'gauge', labels: [], help: 'Links in the audit chain of this node (A1).' },
+  audit_length: { kind: 'gauge', labels: [], help: 'Links in the audit chain of this node.' },
   http_request_seconds: { kind: 'histogram', labels: ['route', 'code'], help: 'Duration of HTTP requests.' },
   card_fetches_total: { kind: 'counter', labels: ['outcome'], help: 'Agent cards fetched, by outcome.' },
   cards_cached: { kind: 'gauge', labels: [], help: 'Agent cards in the cache.' },
@@ -110,7 +110,7 @@ export const METRICS = {
   name_conflicts_total: {
     kind: 'counter',
     labels: ['kind'],
-    help: 'Handles and names lost to an earlier claim (N1).',
+    help: 'Handles and names lost to an earlier claim.',
   },
   event_loop_lag_seconds: {
     kind: 'histogram',
@@ -121,7 +121,7 @@ export const METRICS = {
   peers_diverged: {
     kind: 'gauge',
     labels: [],
-    help: 'Running peers whose data differs from that of this node for longer than changes need to arrive (S3).',
+    help: 'Running peers whose data differs from that of this node for longer than changes need to arrive.',
   },
   cluster_lag_seconds: {
     kind: 'gauge',
@@ -137,7 +137,7 @@ export const METRICS = {
   },
   dormant_tombstones: { kind: 'gauge', labels: [], help: 'Purged tombstones that this node keeps on disk.' },
   graves: { kind: 'gauge', labels: [], help: 'Deprecated: use rollcall_dormant_tombstones.' },
-  ready: { kind: 'gauge', labels: [], help: '1 if this node serves requests, else 0 (S4).' },
+  ready: { kind: 'gauge', labels: [], help: '1 if this node serves requests, else 0.' },
   build_info: {
     kind: 'gauge',
     labels: ['version', 'nodejs_version', 'node', 'node_id', 'mode'],

@@ -14,7 +14,7 @@ interface ProfileEntry {
 export const FAST_PROFILE: readonly ProfileEntry[] = [
   { key: 'heartbeat.interval_seconds', value: 1, reason: 'one heartbeat per second' },
   { key: 'heartbeat.inactive_threshold_seconds', value: 10, reason: 'ten intervals, like the default' },
-  { key: 'heartbeat.max_clock_skew_seconds', value: 2, reason: '4 × 2 + 2 × 1 = 10, the threshold (L11)' },
+  { key: 'heartbeat.max_clock_skew_seconds', value: 2, reason: '4 × 2 + 2 × 1 = 10, the threshold' },
   { key: 'sync.interval_seconds', value: 2, reason: 'repairs show within seconds' },
   { key: 'bloom.rebuild_interval_seconds', value: 10, reason: 'several rebuilds per minute' },
   { key: 'tombstone.retention_seconds', value: 60, reason: 'short enough to watch it end' },
