@@ -39,6 +39,8 @@ class TestProcess {
   readonly #child: ChildProcess
   #cpuMs = 0
   #hasFailedTest = false
+  /** The process has reported the end of all its tests. A test that calls `process.exit(0)` prevents this. */
+  #isComplete = false
   isReusable = true
 
   constructor(program: string, { isBackground }: Lane) {
@@ -76,13 +78,15 @@ class TestProcess {
         if (report.kind === 'failed') this.#hasFailedTest = true
         if (report.kind !== 'ended') return void outcomes.push(report)
         this.#cpuMs = report.cpuMs
+        this.#isComplete ||= report.title === ''
         // A failed test may have left timers, mocks or servers behind.
         if (this.#hasFailedTest || report.memoryBytes > MEMORY_MAX_BYTES) this.isReusable = false
         if (until === 'suite' && report.title === path && !child.killed) finish()
       }
       const onClose = (code: number | null, signal: string | null): void => {
         this.isReusable = false
-        const isExplained = child.killed || (until === 'exit' && (code === 0 || this.#hasFailedTest))
+        const isExplained =
+          child.killed || (until === 'exit' && ((code === 0 && this.#isComplete) || this.#hasFailedTest))
         const notes = outcomes.flatMap((one) => (one.kind === 'note' ? [one.text] : []))
         if (!isExplained)
           outcomes.push(failure(path, [`the process exited with ${signal ?? code}`, ...notes].join('; ')))

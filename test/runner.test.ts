@@ -50,6 +50,13 @@ test('files share a process, but not their hooks or the state of their helpers',
   assert.deepEqual(lines, ['tests: 4 passed, 0 failed, 0 skipped'])
 })
 
+test('a file with its own process fails if it exits with 0 before its last test', async () => {
+  const lines = await linesOf({
+    alone: `test('a', () => {}); test('b', () => new Promise(() => setImmediate(process.exit, 0)))`,
+  })
+  assert.ok(lines.includes('failed test: alone.mjs: the process exited with 0'), lines.join('\n'))
+})
+
 test('each kind of failure names its file, and the following files still run', async () => {
   const lines = await linesOf({
     empty: '',

@@ -152,7 +152,7 @@ export const clusterOf = ({ body, registry }: Answer): Cluster & ClusterHealth =
   const converged = body.converged === true
   const silent = members.filter(({ state }) => state === 'suspect' || state === 'dead' || state === 'gone')
   const missing = body.missing === undefined ? silent.map(({ node_id: id }) => id) : listOf(body.missing).filter(isText)
-  const whole = missing.length === 0
+  const whole = missing.length === 0 && body.whole !== false
   return {
     converged,
     reasons: listOf(reasons).filter(isText),

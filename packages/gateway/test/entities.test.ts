@@ -333,3 +333,18 @@ test('a long page is read in parts, with pauses for other requests', async (t) =
   assert.deepEqual([page.count, page.total, page.has_more], [200, 240, true])
   assert.deepEqual(order.slice(0, 4), ['read', 'pause', 'read', 'pause'])
 })
+
+test('has_more is true if an entity that registers while a page is read pushes another one off the page', async (t) => {
+  const { registry, url } = await startGateway(t)
+  for (let seed = 1; seed <= 51; seed++) addEntity(registry, seed)
+  const [id, late] = [...registry.known].sort(([a], [b]) => (a < b ? -1 : 1))[40] ?? assert.fail()
+  registry.known.delete(id)
+  const { list } = registry.entities
+  registry.entities.list = (filter) => {
+    const found = list(filter)
+    registry.known.set(id, late)
+    return found
+  }
+  const page = await (await fetch(`${url}/v1/entities?limit=50`)).json()
+  assert.deepEqual([page.count, page.total, page.has_more], [50, 50, true])
+})

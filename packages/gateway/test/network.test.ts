@@ -27,6 +27,7 @@ test('GET /v1/cluster reports one side of a split as converged, but neither whol
     ...view,
     lagMs: 1_500,
     missing: [OTHER_NODE],
+    whole: false,
     healthy: false,
     warnings,
   }))

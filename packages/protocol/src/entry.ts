@@ -4,10 +4,12 @@
  */
 import { type Beat, encodeBeat, readBeat } from './beat.ts'
 import { decodeWith, type Encodable, encode, isUnknownKind, type Reader, reject, rejectUnknown } from './codec.ts'
-import { type DeveloperRecord, developerFormat } from './developer.ts'
+import { DEVELOPER_UPDATE_MEMBERS, type DeveloperRecord, developerFormat } from './developer.ts'
 import type { EntryFormat } from './entry-format.ts'
 import { type EntityId, isDeveloperId, type NodeId, packEntryId, parseEntryId, unpackEntryId } from './ids.ts'
 import { LIMITS } from './limits.ts'
+import { type Operation, operationContent } from './operation.ts'
+import { UPDATE_MEMBERS } from './profile.ts'
 import { type EntityRecord, recordFormat } from './record.ts'
 import type { Result } from './result.ts'
 import { type Tombstone, tombstoneFormat } from './tombstone.ts'
@@ -44,6 +46,13 @@ export const tombstoneIn = (entry: Entry | undefined): Tombstone | undefined =>
 /** Returns true if the entry keeps an update only for fields that this version does not know (V1). */
 export const carriesUnknownFields = (entry: Entry): boolean => {
   if (entry.kind === 'tombstone' || entry.updatedAtMs === entry.registeredAtMs) return false
+  // Few updates have such members, and a merge costs several times as much as this search.
+  const members = entry.kind === 'record' ? UPDATE_MEMBERS : DEVELOPER_UPDATE_MEMBERS
+  const hasUnknown = (operation: Operation): boolean => {
+    const content = operation.kind.startsWith('update') ? operationContent(operation) : undefined
+    return content?.ok === true && Object.keys(content.value.body).some((member) => !members.has(member))
+  }
+  if (!formatOf(entry).operations(entry).some(hasUnknown)) return false
   const known = formatOf(entry).merge(entry, [], 'known')
   return known.ok && entryBytes(known.value).length < entry.bytes.length
 }

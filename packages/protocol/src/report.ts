@@ -34,6 +34,8 @@ export interface Report {
   readonly keepsUntilMs: number
   /** Number of purged tombstones. */
   readonly dormant: number
+  /** The node is still fetching the purged tombstones of its peers (T6). */
+  readonly lacksDormant: boolean
   /** Number of other members that the node knows. */
   readonly members: number
   /** Members from which the node receives no status. */
@@ -85,6 +87,7 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
   purgedMs: number,
   keepsUntilMs: number,
   dormant: number,
+  lacksDormant: flag,
   members: number,
   missing: nodes,
   duplicates: nodes,

@@ -93,6 +93,7 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     purgedMs: 4,
     keepsUntilMs: 7,
     dormant: 3,
+    lacksDormant: true,
     members: 2,
     missing: [node],
     duplicates: [],

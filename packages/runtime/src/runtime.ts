@@ -159,7 +159,8 @@ class NodeRuntime implements Runtime {
     const views = new Views({ state, settings, clock, directory, rejectedBeats })
     this.#readiness = new Readiness({ ...init, state, loop: this.#loop, membership })
     const ownProblem = (): string | undefined => this.#readiness.readProblem()
-    this.#health = new ClusterHealth({ ...init, state, agreement: this.#peers.agreement, ownProblem })
+    const { agreement, dormant } = this.#peers
+    this.#health = new ClusterHealth({ ...init, state, agreement, dormant, ownProblem })
     const { answerTimeoutMs } = settings
     this.#engine = new EngineClient({ ...init, loop: this.#loop, readiness: this.#readiness, answerTimeoutMs })
     const { fetcher } = this.#peers

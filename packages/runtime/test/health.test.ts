@@ -263,3 +263,30 @@ test('S5: a write that a deregistration follows at once is still answered with s
     )
     assert.deepEqual([updated.ok && updated.value.record.profile.summary, ended.ok], ['Last words.', true])
   }))
+
+test('S4: an empty node that once ran alone is new when it joins others', async () => {
+  const cluster = new TestCluster(2)
+  const node = cluster.node(0)
+  node.join = []
+  await cluster.until(node.start())
+  await node.stop()
+  node.join = undefined
+  await cluster.until(node.start())
+  await cluster.pass(15_000)
+  assert.equal(node.isReady, false)
+  await node.stop()
+})
+
+test('S4c: one failed sync does not make a node ready that is behind a connected peer', () =>
+  withCluster(2, async (cluster) => {
+    const [node, restored] = [cluster.node(0), cluster.node(1)]
+    await restored.stop()
+    await node.register(new Agent(0))
+    cluster.network.setFaults({ requestLossRatio: 1 })
+    await cluster.until(restored.start())
+    await cluster.pass(20_000)
+    assert.equal(restored.isReady, false)
+    cluster.network.setFaults({ requestLossRatio: 0 })
+    await untilReady(cluster, restored)
+    assert.equal(restored.state.entities.size, 1)
+  }))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { deltaOf } from '@rollcall/core'
-import { deltaLayout } from '@rollcall/protocol'
+import { deltaOf, step } from '@rollcall/core'
+import { deltaLayout, entryDelta, makeTombstone } from '@rollcall/protocol'
 import { MemoryStore } from '@rollcall/testkit'
 import { Agent } from './support/agent.ts'
 import { FAST, type TestCluster, type TestNode, withCluster } from './support/cluster.ts'
@@ -136,7 +136,14 @@ test('T6: a new node receives the dormant tombstones in the background, and equa
       await cluster.pass(PURGED_MS)
       wiped.store = new MemoryStore()
       await cluster.until(wiped.start())
-      await cluster.pass(8_000)
+      let wasReported = false
+      for (let ms = 0; ms < 8_000; ms += 50) {
+        await cluster.pass(50)
+        const { converged, reasons } = wiped.cluster()
+        if (converged) assert.equal(wiped.state.dormant.total.count, 530)
+        wasReported ||= reasons.includes('this node is still fetching purged tombstones')
+      }
+      assert.ok(wasReported && node.cluster().converged)
       assert.deepEqual([wiped.state.dormant.total, wiped.state.entities.size], [node.state.dormant.total, 0])
       assert.equal(wiped.state.dormant.total.count, 530)
       const { mesh } = wiped
@@ -233,6 +240,34 @@ test('V5, V6: the purge waits for an old member, also while it is down; afterwar
       assert.match(warnings(), /^node_refused: node-1 is refused: its version 0.1.0 does not support the purge/)
       assert.match(node.warned.join(), /node-1 is refused/)
       assert.equal(node.cluster().healthy, false)
+    },
+    FAST,
+  ))
+
+test('T4, A1: a tombstone that is due on arrival is reported as a deregistration, also if a tick shares its step', () =>
+  withCluster(
+    1,
+    async (cluster) => {
+      const [node, agent] = [cluster.node(0), new Agent(0)]
+      await node.register(agent)
+      const operation = agent.deregistration(node.nowMs() + 1)
+      const tombstone = makeTombstone({
+        id: agent.id,
+        publicKey: agent.signer.publicKey,
+        operation,
+        registration: undefined,
+      })
+      assert.ok(tombstone.ok)
+      await cluster.pass(PURGED_MS)
+      const { transitions } = step(
+        node.state,
+        [{ type: 'deltas', deltas: [entryDelta(tombstone.value)], from: node.id, source: 'sync' }, { type: 'tick' }],
+        { wallMs: node.nowMs(), monotonicMs: node.clock.monotonicMs(), dormant: new Map([[agent.id, undefined]]) },
+      )
+      assert.deepEqual(
+        transitions.map(({ kind }) => kind),
+        ['deregistered'],
+      )
     },
     FAST,
   ))

@@ -22,9 +22,9 @@ export async function listFiles(location: string): Promise<readonly string[]> {
 
 /** Fills the folder `view` so that LevelDB can open it without changing a file of the store. They share the lock. */
 export async function fillView(location: string, view: string): Promise<void> {
-  await symlink(resolve(location, 'LOCK'), join(view, 'LOCK'))
+  await share(resolve(location, 'LOCK'), join(view, 'LOCK'))
   for (const file of await readdir(location)) {
-    if (TABLE_FILE.test(file)) await symlink(resolve(location, file), join(view, file))
+    if (TABLE_FILE.test(file)) await share(resolve(location, file), join(view, file))
     if (!CHANGING_FILE.test(file)) continue
     // A running node deletes old logs. The lock reports that node.
     await copyFile(join(location, file), join(view, file)).catch((error: unknown) => {
@@ -32,6 +32,12 @@ export async function fillView(location: string, view: string): Promise<void> {
     })
   }
 }
+
+/** Windows needs a privilege for symbolic links, and some file systems have no links. A copy of the lock excludes nobody. */
+const share = (from: string, to: string): Promise<void> =>
+  symlink(from, to)
+    .catch(() => link(from, to))
+    .catch(() => copyFile(from, to))
 
 /** Copies a store that nobody writes to, and syncs the copied files. Tables are hard links where these are possible. */
 export async function copyStore(location: string, target: string): Promise<void> {

@@ -49,13 +49,17 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
     results.map(({ entity_id, name, status }) => [String(entity_id), { name: String(name), status: String(status) }]),
   )
   const nodes = Array.isArray(cluster.nodes) ? cluster.nodes.filter(isObject) : []
+  const warnings = Array.isArray(cluster.warnings)
+    ? cluster.warnings.filter(isObject).map(({ text }) => String(text))
+    : []
   const counts = nodes.find(({ self }) => self === true)?.entities
   const count = (status: string): number => (isObject(counts) ? Number(counts[status]) : 0)
   return {
     entities,
     counts: { active: count('active'), inactive: count('inactive') },
-    converged: cluster.converged === true,
-    reasons,
+    // Each side of a split has converged.
+    converged: cluster.healthy === true,
+    reasons: [...reasons, ...(cluster.whole === false ? ['some nodes do not hear each other'] : []), ...warnings],
   }
 }
 

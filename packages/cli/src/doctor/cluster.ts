@@ -19,7 +19,8 @@ export const checkCluster = (cluster: ClusterStatus): Finding => {
   const causes = [
     ...(whole ? [] : [missingText(cluster)]),
     ...warnings,
-    ...(converged ? [] : ['the nodes have not converged', ...reasons]),
+    ...(converged ? [] : ['the nodes have not converged']),
+    ...reasons,
   ]
   return failed(causes.join('; '), REPAIR, EXIT.failed)
 }

@@ -13,7 +13,7 @@ export const healthWord = ({ converged, whole, healthy }: ClusterStatus): string
 
 export const missingText = ({ missing, nodes }: ClusterStatus): string => {
   const names = missing.map((id) => nodes.find((node) => node.node_id === id)?.name || id)
-  return `no status arrives from ${names.join(', ')}, whose changes may be missing here`
+  return `no status arrives from ${names.join(', ') || 'the other nodes'}, whose changes may be missing here`
 }
 
 /** Returns the verdict, then the reasons and warnings. */

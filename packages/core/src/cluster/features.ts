@@ -13,7 +13,15 @@ export const nodesWithout = (state: RegistryState, feature: Feature): readonly N
   return [...lacking.map(({ id }) => id), ...state.members.unheardOf()]
 }
 
-export const isUsable = (state: RegistryState, feature: Feature): boolean => nodesWithout(state, feature).length === 0
+/** Like `nodesWithout`, but allocates nothing: it runs for each entry of a peer. */
+export const isUsable = ({ usedFeatures, members }: RegistryState, feature: Feature): boolean => {
+  if (usedFeatures.has(feature)) return true
+  for (const { supported, report } of members.all()) {
+    if (supported?.includes(feature) !== true) return false
+    if (report?.missing.some((id) => members.isUnheardOf(id))) return false
+  }
+  return true
+}
 
 /** Returns the failure of a request that needs a feature which cannot be used yet, or undefined. */
 export const featureProblem = (state: RegistryState, feature: Feature): Failure | undefined => {
@@ -50,6 +58,7 @@ export const isRefused = (state: RegistryState, node: NodeId): boolean =>
 
 /** Returns the features that this version lacks although most other members use them. One member cannot claim this alone. */
 export const missedFeatures = ({ members }: RegistryState): readonly string[] => {
+  if (members.size === 0) return []
   const reports = members.reporting()
   const unknown = reports.flatMap(({ report }) =>
     [...new Set(report.used)].filter((name) => !Object.hasOwn(FEATURES, name)),

@@ -164,7 +164,11 @@ export class Members {
   /** Returns the nodes that other members miss and that this node does not know. */
   unheardOf(): NodeId[] {
     const missing = this.reporting().flatMap(({ report }) => report.missing)
-    return [...new Set(missing)].filter((id) => id !== this.self && !this.#members.has(id))
+    return [...new Set(missing)].filter((id) => this.isUnheardOf(id))
+  }
+
+  isUnheardOf(id: NodeId): boolean {
+    return id !== this.self && !this.#members.has(id)
   }
 
   /** Drops the reports of members that are no longer connected. Connected ones renew them before they become suspect. */

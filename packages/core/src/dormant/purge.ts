@@ -68,7 +68,8 @@ export const purge = (context: StepContext): void => {
   const { state } = context
   for (const id of state.tombstones.upTo(state.dormant.cutoffMs, PURGED_PER_STEP_MAX)) {
     const tombstone = tombstoneIn(state.entities.get(id)?.entry)
-    if (tombstone === undefined || !context.dormant.has(id)) continue
+    // A step reports each entity once, so a deregistration must be reported before its tombstone leaves.
+    if (tombstone === undefined || !context.dormant.has(id) || context.hasChanged(id)) continue
     keepDormant(context, tombstone)
     context.remove(id, 'purged')
   }

@@ -148,6 +148,10 @@ export class StepContext {
     this.#changes.set(id, { before: held?.entry, shown: held?.shown ?? 'unknown', reason, own: options.own })
   }
 
+  hasChanged(id: EntityId): boolean {
+    return this.#changes.has(id)
+  }
+
   /** Gossips a beat or a silence at the end of the step. */
   gossip(delta: BeatDelta | SilenceDelta): void {
     this.#liveness.set(delta.id, delta)

@@ -1,6 +1,6 @@
 /** Follows the event stream of this node, once for the whole page. */
 import { useEffect, useState } from 'preact/hooks'
-import { type Cluster, type History, request } from './api.ts'
+import { type Cluster, type ClusterNode, type History, request } from './api.ts'
 
 export interface RegistryEvent {
   readonly cursor: string
@@ -95,7 +95,11 @@ export const connect = (): void => {
   source.addEventListener('cluster', ({ data, lastEventId }) => {
     expectMore()
     newest = lastEventId
-    const cluster: Cluster = JSON.parse(data)
+    const status = JSON.parse(data)
+    // During an upgrade, the stream may come from a node of version 0.1, which lacks these members.
+    const missing = status.nodes.flatMap(({ node_id, state }: ClusterNode) => (state === 'alive' ? [] : [node_id]))
+    const healthy = status.converged && missing.length === 0
+    const cluster: Cluster = { lag_seconds: 0, warnings: [], missing, healthy, ...status }
     update({ cluster })
     if (Date.now() - reloadedMs > REFRESH_MS && !document.hidden) reloadSoon()
   })

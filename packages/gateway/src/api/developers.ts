@@ -46,9 +46,9 @@ const listRoute = (id: string, what: 'entities' | 'agents'): Route =>
     handler: async ({ context, reply, params: { id: developerId }, query }) => {
       const developer = await context.registry.developers.get(developerId)
       if (!developer.ok) return developer
-      const { text, count, total } = await readListPage(context, { developerId, ...query })
+      const { text, count, total, hasMore } = await readListPage(context, { developerId, ...query })
       const { offset } = query
-      const rest = JSON.stringify({ developer_id: developerId, count, total, offset, has_more: offset + count < total })
+      const rest = JSON.stringify({ developer_id: developerId, count, total, offset, has_more: hasMore })
       return jsonAnswer(reply, `{"entities":[${text}],"agents":[${text}],${rest.slice(1)}`)
     },
   })

@@ -105,8 +105,8 @@ export const entitiesRoutes = ({ settings }: SharedContext): readonly Route[] =>
     docs: { summary: 'List registered entities, ordered by id', tag: 'entities', responses: { 200: ListSchema } },
     handler: async ({ context, reply, query: { limit, offset, after, type, id_prefix: idPrefix, ...filters } }) => {
       const filter = { ...listFilterOf({ ...filters, entity_type: type }), ...withoutEmpty({ idPrefix, after }) }
-      const { text, count, total } = await readListPage(context, { ...filter, limit, offset })
-      const rest = JSON.stringify({ count, total, offset, has_more: offset + count < total })
+      const { text, count, total, hasMore } = await readListPage(context, { ...filter, limit, offset })
+      const rest = JSON.stringify({ count, total, offset, has_more: hasMore })
       return jsonAnswer(reply, `{"entities":[${text}],${rest.slice(1)}`)
     },
   }),

@@ -51,7 +51,9 @@ export const entityType = (options: SchemaOptions): Field<EntityType | undefined
   field.choice({ '': undefined, any: undefined, agent: 'agent', service: 'service' }, options)
 
 export const developerHandle = (charsMax: number): Field<string> =>
-  field.convert(field.text(charsMax, { description: 'Handle of the developer.' }), (text) => ok(text.replace(/^@/, '')))
+  field.convert(field.text(charsMax, { description: 'Handle of the developer.' }), (text) =>
+    ok(text.replace(/^@(?=.)/, '')),
+  )
 
 /** Filters of lists, which match exactly. */
 export const LIST_FILTERS = {

@@ -1,4 +1,5 @@
 import type { ListFilter } from '@rollcall/core'
+import type { EntityId } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
 import { listedEntityJson } from '../views/entity-view.ts'
 import { nextIteration } from './pages.ts'
@@ -13,6 +14,8 @@ export interface ListPage {
   readonly text: string
   readonly count: number
   readonly total: number
+  /** Does not follow from `total`, because entities come and go while the page is read. */
+  readonly hasMore: boolean
 }
 
 /** Reads a page of a list in parts, so that entities with long texts do not block the event loop. */
@@ -22,9 +25,11 @@ export const readListPage = async ({ registry, settings }: GatewayContext, filte
   const isOwned = filter.developerId !== undefined || filter.developerHandle !== undefined
   const part = isOwned ? OWNED_PART : PART
   const texts: string[] = []
+  let lastId: EntityId | undefined
   const read = (from: Pick<ListFilter, 'after' | 'offset'>) => {
     const found = entities.list({ ...filter, ...from, limit: Math.min(part, filter.limit - texts.length) })
     for (const view of found.entities) texts.push(JSON.stringify(listedEntityJson(view, options)))
+    lastId = found.entities.at(-1)?.id ?? lastId
     return { found, last: found.entities.length < part ? undefined : found.entities.at(-1)?.id }
   }
   const first = read(filter)
@@ -34,5 +39,9 @@ export const readListPage = async ({ registry, settings }: GatewayContext, filte
     await nextIteration()
     last = read({ after: last, offset: 0 }).last
   }
-  return { text: texts.join(','), count: texts.length, total }
+  const hasMore =
+    lastId === undefined
+      ? filter.offset < total && filter.limit === 0
+      : entities.list({ ...filter, after: lastId, offset: 0, limit: 1 }).entities.length > 0
+  return { text: texts.join(','), count: texts.length, total, hasMore }
 }

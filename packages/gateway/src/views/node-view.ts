@@ -9,14 +9,14 @@ const { compare } = new Intl.Collator('en', { numeric: true })
 
 /** The nodes are sorted by name, so that all nodes give the same order. */
 export const clusterJson = (cluster: Cluster) => {
-  const { converged, reasons, lagMs, missing, warnings, healthy, nodes } = cluster.view()
+  const { converged, reasons, lagMs, missing, whole, warnings, healthy, nodes } = cluster.view()
   const sorted = nodes.toSorted((a, b) => compare(a.name, b.name))
   return {
     converged,
     reasons: [...reasons],
     lag_seconds: lagMs / 1_000,
     missing: [...missing],
-    whole: missing.length === 0,
+    whole,
     healthy,
     warnings: warnings.map(({ kind, nodes, text }) => ({ kind, nodes: [...nodes], text })),
     node_id: cluster.nodeId,

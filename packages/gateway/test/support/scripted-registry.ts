@@ -186,6 +186,7 @@ export class ScriptedRegistry implements Registry {
         converged: true,
         lagMs: 0,
         missing: [],
+        whole: true,
         warnings: [],
         healthy: true,
         reasons: [],

@@ -47,8 +47,12 @@ const ifVisible = async (
   call: () => Promise<Result<EntityView>>,
 ): Promise<Result<EntityView>> => {
   if (restriction.isHidden(id)) return unknown(id)
-  const view = await call()
-  return view.ok ? ok(shown(restriction, view.value)) : view
+  return shownResult(restriction, await call())
+}
+
+const shownResult = (restriction: Restriction, view: Result<EntityView>): Result<EntityView> => {
+  if (view.ok) return ok(shown(restriction, view.value))
+  return restriction.isHidden(view.details?.holder) ? fail(view.code, 'another entity holds this name') : view
 }
 
 /** Yields the visible items of a list. `read` returns the page that follows an item. */
@@ -75,8 +79,8 @@ const slice = <T>(items: Iterable<T>, offset: number, limit: number): T[] => {
 const entitiesOf = (restriction: Restriction): Registry['entities'] => {
   const { entities } = restriction.all
   return {
-    // The request is signed with the key of the entity, so its sender learns nothing new.
-    register: (operation, context) => entities.register(operation, context),
+    // The request is signed with the key of the entity, so its sender may see the entity.
+    register: async (operation, context) => shownResult(restriction, await entities.register(operation, context)),
     update: (id, operation, context) => ifVisible(restriction, id, () => entities.update(id, operation, context)),
     deregister: async (id, operation, context) =>
       restriction.isHidden(id) ? unknown(id) : entities.deregister(id, operation, context),

@@ -73,10 +73,11 @@ const restoreReadiness = async (state: RegistryState, init: RestoreInit, knowsMe
   const stored = await readMeta(init, utf8('synced'), readSyncedRow)
   // An edge node lacks nothing: it fetches the entities that send it heartbeats (F3).
   state.ready = state.isEdge() || !(init.joins || knowsMembers)
-  state.isNew = !state.ready && init.joins && !(stored ?? state.entities.size > 0)
-  // The store of an edge node must not pass for complete if the node becomes a full one.
+  state.isNew = !state.ready && init.joins && !(stored ?? (state.entities.size > 0 || knowsMembers))
+  // The store of an edge node must not pass for complete if the node becomes a full one. A node that has always been alone
+  // gets no mark: it is still new if it is invited while it is empty.
   const isSynced = !state.isNew && !state.isEdge()
-  if (stored !== isSynced) await init.store.write([putSynced(isSynced)], { durable: true })
+  if (isSynced !== (stored ?? true)) await init.store.write([putSynced(isSynced)], { durable: true })
 }
 
 /** Restores entries with their heartbeats. If the store exceeds the entry limit, unused entries are left out first (B3). */

@@ -23,12 +23,15 @@ export interface CatchUpInit {
 /** Time that a node gets after a start to connect to its peers, even if intervals are shorter. */
 export const CONNECT_MS = 10_000
 
+/** Failed syncs after which a connected peer counts as unreachable. One timeout is no sign of that. */
+const FAILURES_MAX = 3
+
 export class CatchUp {
   readonly #init: CatchUpInit
   #startMs = Number.POSITIVE_INFINITY
   readonly #running = new Set<NodeId>()
-  /** Peers whose sync failed after the time to connect. They count as unreachable. */
-  readonly #failed = new Set<NodeId>()
+  /** Number of syncs with each peer that failed after the time to connect. */
+  readonly #failures = new Map<NodeId, number>()
   /** True after a complete sync with a peer that was ready when it began. */
   #hasReadySource = false
 
@@ -68,7 +71,8 @@ export class CatchUp {
     beats.missed(peer, 0)
     const result = await sync.with(peer)
     if (result === 'complete' && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady
-    else if (result !== 'yielded' && this.#waitedMs() >= CONNECT_MS) this.#failed.add(peer)
+    else if (result !== 'yielded' && this.#waitedMs() >= CONNECT_MS)
+      this.#failures.set(peer, (this.#failures.get(peer) ?? 0) + 1)
   }
 
   #decide(): void {
@@ -106,7 +110,9 @@ export class CatchUp {
 
   #pending(): NodeId[] {
     const { state } = this.#init
-    return connectedFullNodes(this.#init).filter((peer) => !state.caughtUpWith.has(peer) && !this.#failed.has(peer))
+    return connectedFullNodes(this.#init).filter(
+      (peer) => !state.caughtUpWith.has(peer) && (this.#failures.get(peer) ?? 0) < FAILURES_MAX,
+    )
   }
 
   #waitedMs(): number {

@@ -14,6 +14,7 @@ import {
 import type { NodeId } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
 import type { Agreement } from './agreement.ts'
+import type { DormantSync } from './dormant-sync.ts'
 import { warningsOf } from './warnings.ts'
 
 export interface ClusterHealthInit {
@@ -24,6 +25,7 @@ export interface ClusterHealthInit {
   readonly log: Log
   readonly metrics: Metrics
   readonly agreement: Agreement
+  readonly dormant: Pick<DormantSync, 'isBehind'>
   /** Returns why the answers of this node could be wrong; undefined if they are not. */
   readonly ownProblem: () => string | undefined
 }
@@ -46,6 +48,7 @@ export class ClusterHealth {
     const alive = members.filter((member) => this.#isAlive(member))
     const disagreements = [
       ...(state.ready ? [] : ['this node has not synced yet']),
+      ...(this.#init.dormant.isBehind ? ['this node is still fetching purged tombstones'] : []),
       ...members.flatMap((member) => this.#disagreement(member)),
     ]
     const unreachable = this.addressProblems()
@@ -57,16 +60,18 @@ export class ClusterHealth {
     ]
     const warnings = warningsOf({ state, settings, now })
     const isWhole = missing.length === 0 && unlisted.length === 0
+    const problem = state.ready ? ownProblem() : undefined
     const isSevere = warnings.some(({ kind }) => WARNING_KINDS[kind])
     return {
       converged: disagreements.length === 0,
-      reasons: [...disagreements, ...unreachable.map(({ text }) => text)],
+      reasons: [...disagreements, ...unreachable.map(({ text }) => text), ...(problem === undefined ? [] : [problem])],
       lagMs: Math.round(
         Math.max(0, ...alive.map((member) => (this.#isCompared(member) ? agreement.lagMs(member) : 0))),
       ),
       missing,
+      whole: isWhole,
       warnings,
-      healthy: disagreements.length === 0 && isWhole && !isSevere && ownProblem() === undefined,
+      healthy: disagreements.length === 0 && isWhole && !isSevere && problem === undefined,
     }
   }
 
@@ -84,6 +89,7 @@ export class ClusterHealth {
     if (status === undefined) return [`no status received from ${nodeName(id, member)} yet`]
     if (isRefused(state, id)) return [`${status.name} is refused`]
     if (!status.ready) return [`${status.name} is still syncing`]
+    if (member.report?.lacksDormant === true) return [`${status.name} is still fetching purged tombstones`]
     if (status.full) return [`${status.name} is full and rejects registrations`]
     const difference = this.#isCompared(member) ? agreement.differenceFrom(member) : 'none'
     if (difference === 'none') return []

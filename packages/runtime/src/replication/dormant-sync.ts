@@ -62,11 +62,25 @@ export class DormantSync {
   readonly #init: DormantSyncInit
   readonly #running = new Set<NodeId>()
   #isTrimming = false
+  /** Peers with which a comparison has been completed since the start. */
+  readonly #compared = new Set<NodeId>()
   /** Difference of the sums that remained after the whole list of a peer, for example tombstones that only this node has. */
   readonly #remaining = new LruMap<NodeId, bigint>(LIMITS.membersMax)
 
   constructor(init: DormantSyncInit) {
     this.#init = init
+  }
+
+  /** True until this node has caught up with the peers that have more tombstones. They may hold the only copies. */
+  get isBehind(): boolean {
+    const { state } = this.#init
+    if (state.isEdge()) return false
+    return state.members
+      .reporting()
+      .some(
+        ({ id, report }) =>
+          report.dormant > state.dormant.total.count && report.purgedMs > 0 && !this.#compared.has(id),
+      )
   }
 
   /** Starts the comparisons that are not running. Call it periodically. */
@@ -79,20 +93,24 @@ export class DormantSync {
       if (this.#running.has(peer) || report === undefined || report.dormant === 0) continue
       this.#running.add(peer)
       void this.#pull(peer, Math.min(state.dormant.purgedMs, report.purgedMs))
+        .then((isComplete) => isComplete && this.#compared.add(peer))
         .catch((error: unknown) => log.debug('comparing purged tombstones failed', { peer, error }))
         .finally(() => this.#running.delete(peer))
     }
   }
 
-  /** Fetches the tombstones before `beforeMs` that this node lacks. Later ones may still be in memory on one side. */
-  async #pull(peer: NodeId, beforeMs: number): Promise<void> {
-    if (beforeMs === 0) return
+  /**
+   * Fetches the tombstones before `beforeMs` that this node lacks. Later ones may still be in memory on one side. Resolves with
+   * false if a purge interfered.
+   */
+  async #pull(peer: NodeId, beforeMs: number): Promise<boolean> {
+    if (beforeMs === 0) return false
     const { dormant } = this.#init
     const theirs = await this.#ask(peer, ['sum', beforeMs, null], (reader) =>
       reader.optional(() => hashValue(reader.viewExactly('sum', HASH_BYTES))),
     )
     const ours = await dormant.sumBefore(beforeMs)
-    if (theirs === undefined || ours === undefined) return
+    if (theirs === undefined || ours === undefined) return false
     const floorMs = this.#excess() >= 0 ? ((await dormant.oldest(1))[0]?.timeMs ?? 0) : 0
     let difference = wrapped(ours - theirs)
     let upper: ItemKey = momentKey(beforeMs)
@@ -101,13 +119,17 @@ export class DormantSync {
     while (difference !== 0n && difference !== this.#remaining.get(peer)) {
       const page = (await this.#page(peer, upper)).filter(({ timeMs }) => timeMs >= floorMs)
       const lower = page.at(-1)
-      if (lower === undefined) return isUnchanged ? this.#remaining.set(peer, whole) : undefined
+      if (lower === undefined) {
+        if (isUnchanged) this.#remaining.set(peer, whole)
+        break
+      }
       const compared = await this.#compare(peer, page, upper)
       difference = wrapped(difference - compared.difference)
       isUnchanged &&= !compared.hasStored
       upper = lower
       await new Promise<void>((resolve) => this.#init.timers.once(`dormant ${peer}`, PAUSE_MS, resolve))
     }
+    return true
   }
 
   /** Fetches the tombstones of a page that this node lacks. Returns the difference of both sums in its range. */

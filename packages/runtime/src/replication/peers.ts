@@ -80,6 +80,7 @@ export class Peers {
   readonly comparer: Comparer
   readonly agreement: Agreement
   readonly earlyBeats: EarlyBeats
+  readonly dormant: DormantSync
   /** Round-trip time of the last sync with each peer, in milliseconds. */
   readonly roundTrips: Map<NodeId, number> = new Map()
   readonly #init: PeersInit
@@ -91,7 +92,6 @@ export class Peers {
   readonly #beats: BeatCatchUp
   readonly #reports: ReportExchange
   readonly #catchUp: CatchUp
-  readonly #dormant: DormantSync
   /** Monotonic time of the last sync with each peer while one of the two was full. */
   readonly #fullSyncs = new LruMap<NodeId, number>(LIMITS.membersMax)
   #noteConnection = (): void => {}
@@ -122,8 +122,12 @@ export class Peers {
       onRoundTrip: (peer, ms) => this.roundTrips.set(peer, ms),
       onBusy: (peer) => this.#retrySync(peer),
     })
-    this.#dormant = new DormantSync({ ...sync, sync: this.#sync })
-    this.#reports = new ReportExchange({ ...init, onReport: (peer, report) => this.#onReport(peer, report) })
+    this.dormant = new DormantSync({ ...sync, sync: this.#sync })
+    this.#reports = new ReportExchange({
+      ...init,
+      dormant: this.dormant,
+      onReport: (peer, report) => this.#onReport(peer, report),
+    })
     this.#catchUp = new CatchUp({ ...sync, sync: this.#sync, reports: this.#reports, decisions: this.decisions })
     const { askTimeoutMs, answerTimeoutMs } = settings
     const firstConnection = new Promise<void>((resolve) => {
@@ -173,10 +177,11 @@ export class Peers {
     timers.every(REPORT_MS, () => {
       this.#reports.refresh()
       this.#catchUp.continue()
+      if (this.dormant.isBehind) this.dormant.run()
     })
     timers.every(settings.syncIntervalMs, () => {
       this.#syncAll()
-      this.#dormant.run()
+      this.dormant.run()
     })
   }
 
@@ -357,7 +362,7 @@ export class Peers {
       case '/rollcall/report/1':
         return this.#reports.answer(body, from)
       case '/rollcall/dormant/1':
-        return this.#dormant.answer(body)
+        return this.dormant.answer(body)
     }
   }
 }

@@ -18,6 +18,7 @@ import {
   type Report,
 } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
+import type { DormantSync } from './dormant-sync.ts'
 
 export interface ReportExchangeInit {
   readonly state: RegistryState
@@ -25,6 +26,7 @@ export interface ReportExchangeInit {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly log: Log
+  readonly dormant: Pick<DormantSync, 'isBehind'>
   readonly submit: (event: RegistryInput) => boolean
   readonly onReport: (peer: NodeId, report: Report) => void
 }
@@ -120,6 +122,7 @@ export class ReportExchange {
       purgedMs: state.dormant.purgedMs,
       keepsUntilMs: state.inherited.keepsUntilMs,
       dormant: state.dormant.total.count,
+      lacksDormant: this.#init.dormant.isBehind,
       members: Math.max(members.length, connected),
       missing: members.flatMap((member) => (state.members.state(member, nowMs) === 'alive' ? [] : [member.id])),
       duplicates: state.members.duplicates(nowMs),

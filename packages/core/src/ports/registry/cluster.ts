@@ -81,6 +81,8 @@ export interface ClusterView {
   readonly lagMs: number
   /** Members from which no status arrives. Their changes may be missing here, even if the others have converged (S3c). */
   readonly missing: readonly NodeId[]
+  /** No member is missing. False also for a node that reaches none of its addresses and does not know whose they are. */
+  readonly whole: boolean
   readonly warnings: readonly ClusterWarning[]
   /** Converged, no member is missing, and no warning is severe. */
   readonly healthy: boolean
