@@ -121,6 +121,8 @@ describe('the rows of the store', () => {
   test('S5: members and the clock round-trip, including the time of silence', () => {
     const row: fc.Arbitrary<MemberRow> = fc.record({
       silentMs: fc.nat(),
+      supported: fc.option(fc.array(fc.string()), { nil: undefined }),
+      name: fc.option(fc.string(), { nil: undefined }),
       auditHead: fc.option(
         fc.record({
           number: fc.nat(),

@@ -111,6 +111,8 @@ test('S4c, S3c: a node with a store is ready after 10 s alone, and then reports 
       await cluster.pass(1_000)
     }
     assert.deepEqual(node.cluster().missing, [other.id])
+    assert.equal(node.cluster().nodes.find(({ id }) => id === other.id)?.name, 'node-1')
+    assert.match(node.warned.join(), /reached no other node/)
     // A cold start of all nodes does not wait.
     await node.stop()
     for (const one of cluster.nodes) await cluster.until(one.start())

@@ -225,7 +225,7 @@ test('V5, V6: the purge waits for an old member, also while it is down; afterwar
       await comeAndGo(cluster, node, agentsFrom(0, 2))
       await cluster.pass(PURGED_MS)
       assert.equal(node.state.counts.tombstones, 2)
-      assert.match(warnings(), /feature_waiting: the cluster cannot use the purge of tombstones yet; start node …/)
+      assert.match(warnings(), /feature_waiting: the cluster cannot use the purge of tombstones yet; start node-1 /)
 
       old.settings = {}
       await cluster.until(old.start())

@@ -9,6 +9,8 @@ export interface Member {
   /** Monotonic time at which the latest status was received. */
   heardMs: number
   status: NodeStatus | undefined
+  /** Name in its latest status. Unlike the status, it is kept across restarts. */
+  name?: string | undefined
   /**
    * System time of the member at the zero point of this node's monotonic clock, calculated from its latest status. A
    * step of the local system clock is therefore visible immediately. Undefined unless the status was received while the
@@ -29,8 +31,7 @@ export interface Member {
 }
 
 /** Returns the name of a node for messages. */
-export const nodeName = (id: NodeId, member: Member | undefined): string =>
-  member?.status?.name ?? `node …${id.slice(-6)}`
+export const nodeName = (id: NodeId, member: Member | undefined): string => member?.name ?? `node …${id.slice(-6)}`
 
 /** Returns true for the versions that send no reports and have no features. */
 export const isBeforeReports = ({ version }: NodeStatus): boolean => version.startsWith('0.1.')
@@ -117,6 +118,7 @@ export class Members {
     if (!this.isNewer(node, status)) return
     const member = this.#members.get(node) ?? this.add(node, now.monotonicMs)
     member.status = status
+    member.name = status.name
     if (member.report?.run !== status.run && isBeforeReports(status)) {
       member.report = undefined
       member.supported = []

@@ -80,7 +80,7 @@ export type Notice =
   /** Nodes without this feature are refused from now on (V6). */
   | { readonly type: 'feature_used'; readonly feature: Feature }
   /** The node has caught up after its start (S4). */
-  | { readonly type: 'ready' }
+  | { readonly type: 'ready'; readonly syncedPeers: number }
   | { readonly type: 'late'; readonly lateMs: number }
   /** A sync did not count as complete, because an entry of the peer was rejected as from the future (S4). */
   | { readonly type: 'sync_rejected'; readonly peer: NodeId; readonly ready: boolean }

@@ -108,7 +108,7 @@ export const flush = (context: StepContext, { isLast }: { readonly isLast: boole
 
 export const saveMember = (
   { store, monotonicMs }: StepContext,
-  { id, heardMs, auditHead, supported }: Member,
+  { id, heardMs, auditHead, supported, name }: Member,
 ): void => {
-  store.push(putMember(id, { silentMs: Math.max(0, monotonicMs - heardMs), auditHead, supported }))
+  store.push(putMember(id, { silentMs: Math.max(0, monotonicMs - heardMs), auditHead, supported, name }))
 }

@@ -111,16 +111,16 @@ const receiveReport = (context: StepContext, { peer, report }: Input<'report'>):
   for (const feature of knownFeatures(report.used)) useFeature(context, feature)
 }
 
-/** Stores a new member, or new features, at once. After a crash this node must still miss it and wait for its upgrade. */
+/** Stores a new member, or its new features or name, at once. After a crash this node must still miss it and wait for its upgrade. */
 const changeMember = (context: StepContext, id: NodeId, change: () => void): void => {
-  const featuresOf = (): string | undefined => {
+  const detailsOf = (): string | undefined => {
     const member = context.state.members.get(id)
-    return member === undefined ? undefined : String(member.supported)
+    return member === undefined ? undefined : `${member.supported} ${member.name}`
   }
-  const before = featuresOf()
+  const before = detailsOf()
   change()
   const member = context.state.members.get(id)
-  if (member !== undefined && featuresOf() !== before) saveMember(context, member)
+  if (member !== undefined && detailsOf() !== before) saveMember(context, member)
 }
 
 /**
@@ -195,7 +195,7 @@ const becomeReady = ({ state, store, notices }: StepContext): void => {
   if (state.isNew) store.push(putSynced(true))
   state.ready = true
   state.isNew = false
-  notices.push({ type: 'ready' })
+  notices.push({ type: 'ready', syncedPeers: state.caughtUpWith.size })
 }
 
 /**

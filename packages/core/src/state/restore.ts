@@ -24,4 +24,5 @@ export const restoreMember = (state: RegistryState, id: NodeId, row: MemberRow, 
   const member = state.members.add(id, monotonicMs - row.silentMs)
   member.auditHead = row.auditHead
   member.supported = row.supported
+  member.name = row.name
 }

@@ -18,6 +18,7 @@ import {
   LIMITS,
   type NodeId,
   ok,
+  type Reader,
   type Result,
   readAuditHead,
   readBeat,
@@ -140,6 +141,7 @@ export interface MemberRow {
   readonly auditHead: SignedAuditHead | undefined
   /** Features of the member; absent if they are unknown. */
   readonly supported?: readonly string[] | undefined
+  readonly name?: string | undefined
 }
 
 /** Table `member`. */
@@ -150,7 +152,7 @@ export const putMember = (id: NodeId, row: MemberRow): StoreOp =>
     encode([
       Math.round(Math.min(row.silentMs, Number.MAX_SAFE_INTEGER)),
       row.auditHead === undefined ? null : encodeAuditHead(row.auditHead),
-      ...(row.supported === undefined ? [] : [row.supported]),
+      [row.supported ?? null, row.name ?? null],
     ]),
   )
 
@@ -160,8 +162,14 @@ export const readMemberRow = (value: Uint8Array): Result<MemberRow> =>
   decodeWith('member row', value, ROW_BYTES_MAX, (reader) => ({
     silentMs: reader.uint('silence'),
     auditHead: reader.optional(() => reader.nested('audit head', readAuditHead)),
-    ...(reader.isLast() ? { supported: readFeatures(reader, 'features') } : {}),
+    // Rows of store format 2 end here.
+    ...(reader.isLast() ? reader.nested('details', readMemberDetails) : {}),
   }))
+
+const readMemberDetails = (reader: Reader): Pick<MemberRow, 'supported' | 'name'> => ({
+  supported: reader.optional(() => readFeatures(reader, 'features')),
+  name: reader.optional(() => reader.text('name', LIMITS.nodeNameCharsMax)),
+})
 
 /** Table `decision`: the signed bytes. */
 export const putDecision = ({ id, bytes }: SignedDecision): StoreOp => put('decision', id, bytes)

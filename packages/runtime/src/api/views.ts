@@ -156,7 +156,7 @@ export class Views {
     }
     const others: ClusterNodeView[] = [...this.#state.members.all()].map((member) => ({
       id: member.id,
-      name: member.status?.name ?? '',
+      name: member.name ?? '',
       url: member.status?.url ?? '',
       mode: member.status?.mode ?? 'full',
       version: member.status?.version ?? '',

@@ -114,6 +114,7 @@ export class Observer {
     }
     if (type === 'duplicate_instance') metrics.count('duplicate_instances_total')
     if (notice.type === 'decision') return this.#decision(notice.decision)
+    if (notice.type === 'ready' && notice.syncedPeers === 0) return log.warn(READY_ALONE)
     log[type === 'ready' || type === 'feature_used' ? 'info' : 'warn'](NOTICES[type], fields)
   }
 
@@ -140,6 +141,8 @@ const TRANSITIONS: Record<TransitionKind, string> = {
   developer_updated: 'developer updated',
   developer_deregistered: 'developer deregistered',
 }
+
+const READY_ALONE = 'reached no other node since the start; accepting requests with the stored data'
 
 const NOTICES: Record<Notice['type'], string> = {
   decision: 'operator decision',

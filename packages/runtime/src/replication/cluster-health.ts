@@ -144,7 +144,7 @@ export class ClusterHealth {
       if (this.#isAlive(member) && this.#isCompared(member) && agreement.differenceFrom(member) === 'lasting')
         diverged++
       const silentSeconds = (nowMs - member.heardMs) / 1000
-      metrics.gauge('peer_last_seen_seconds', silentSeconds, { peer: member.status?.name ?? '', peer_id: member.id })
+      metrics.gauge('peer_last_seen_seconds', silentSeconds, { peer: member.name ?? '', peer_id: member.id })
     }
     for (const [name, count] of Object.entries(states)) metrics.gauge('peers', count, { state: name })
     metrics.gauge('peers_diverged', diverged)

@@ -33,7 +33,7 @@ const duplicateNodes = (node: Node): ClusterWarning[] => {
   return [...new Set([...members.duplicates(node.now.monotonicMs), ...reported])].map((id) => ({
     kind: 'duplicate_node',
     nodes: [id],
-    text: `two processes use the key of ${named(node, id)}, as after copying a data directory; stop one, and invite it with an empty directory`,
+    text: `two processes use the key of ${named(node, id)}, as after copying a data directory; stop the copy and invite it with an empty directory (this warning ends two minutes later)`,
   }))
 }
 
