@@ -207,7 +207,8 @@ test('run keeps an entity active while its command runs, forwards signals and re
 
 test('C3: rollcall remove frees the capacity of entities that were deregistered, are silent or unused', () =>
   atBuiltDesk((desk) =>
-    withCluster(2, FAST, async (cluster) => {
+    // The tombstone must not be purged before the command removes it.
+    withCluster(2, [...FAST, 'tombstone.retention_seconds=3600'], async (cluster) => {
       const [first, second] = [cluster.node(0), cluster.node(1)]
       desk.environment.ROLLCALL_REGISTRY_URL = first.url
       const key = `mesh.cluster_key_file=${join(dirname(first.dataDir), 'cluster.key')}`

@@ -52,7 +52,13 @@ after(async () => {
   await cluster?.stop()
 })
 
-const EXPECTED = { active: ACTIVE, inactive: ENTITIES - ACTIVE - DEREGISTERED, tombstones: DEREGISTERED }
+const EXPECTED = {
+  active: ACTIVE,
+  inactive: ENTITIES - ACTIVE - DEREGISTERED,
+  tombstones: DEREGISTERED,
+  dormant: 0,
+  graves: 0,
+}
 
 test('S4: an empty node rejects requests until its first complete sync, which takes less than 5 s', async (t) => {
   const port = Number(/\/tcp\/(\d+)\//.exec(a.mesh)?.[1])
@@ -108,7 +114,7 @@ test('Divergence between nodes, S4, T1: the new node returns the same records an
   assert.equal((await deregistered.get(late.url)).body.error, 'entity_deregistered')
 })
 
-test('S1: a killed node that missed 500 writes converges within 5 s after its restart', async (t) => {
+test('S1, S4c: a killed node that missed 500 writes has them all when it is ready, within 5 s after its restart', async (t) => {
   await b.kill('SIGKILL')
   const missed = signRegistrations('missed', MISSED_WRITES - 100)
   assert.deepEqual(await registerAll(a.url, missed), [])
@@ -119,10 +125,9 @@ test('S1: a killed node that missed 500 writes converges within 5 s after its re
   await inParallel(quiet.slice(50), 25, async (agent) => assert.equal((await agent.deregister(a.url)).status, 200))
 
   await b.start()
-  assert.equal((await call(`${b.url}/ready`)).status, 200, 'a node with a store is ready immediately')
-  const urls = cluster.nodes.map((node) => node.url)
-  const { tookMs } = await until(JOIN_MS, 'equal digests', () => areEqual(urls))
-  t.diagnostic(`equal ${tookMs.toFixed(0)} ms after its API was up`)
+  const { tookMs } = await until(JOIN_MS, 'ready', async () => (await call(`${b.url}/ready`)).status === 200)
+  t.diagnostic(`ready ${tookMs.toFixed(0)} ms after its API was up`)
+  assert.ok(await areEqual(cluster.nodes.map((node) => node.url)), 'ready before it has caught up')
   assert.equal((await quiet[0]?.get(b.url))?.body.summary, 'While you were away.')
   assert.equal((await quiet.at(-1)?.get(b.url))?.body.error, 'entity_deregistered')
   for (const node of cluster.nodes) assert.deepEqual(node.faults, [])

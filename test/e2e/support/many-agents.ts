@@ -29,11 +29,16 @@ export const inParallel = async <T>(
   await Promise.all(Array.from({ length: concurrency }, worker))
 }
 
+const TRIES_MAX = 20
+
 /** Registers all entities and returns the responses other than 201. */
 export const registerAll = async (url: string, registrations: readonly Registration[]): Promise<Reply[]> => {
   const rejected: Reply[] = []
   await inParallel(registrations, 50, async ({ body }) => {
-    const reply = await call(`${url}/v1/entities`, { method: 'POST', body })
+    const register = () => call(`${url}/v1/entities`, { method: 'POST', body })
+    let reply = await register()
+    // On a busy machine, a node sheds requests without executing them. Clients repeat those.
+    for (let tries = 1; reply.body.error === 'overloaded' && tries < TRIES_MAX; tries++) reply = await register()
     if (reply.status !== 201) rejected.push(reply)
   })
   return rejected
