@@ -2,8 +2,8 @@
 
 /** Folders whose tests drive real processes and mostly wait for them. */
 const PROCESS_TESTS = /^test\/[^/]+\//
-/** Packages whose tests only compute, so that a lack of CPU time cannot fail them. */
-const PURE_TESTS = /^packages\/(core|protocol|simulator)\//
+/** Tests that only compute, so that a lack of CPU time cannot fail them. */
+const PURE_TESTS = /^packages\/(core\/|protocol\/|simulator\/|search\/test\/search-laws)/
 
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
 const QUICK = ['test/e2e/main-job.test.ts']
@@ -39,6 +39,7 @@ const LONG = [
   'test/zynd/',
   'test/browser/dashboard',
   'test/e2e/',
+  'packages/search/test/search-laws',
   'packages/simulator/',
   'packages/core/',
   'packages/mesh-libp2p/',
