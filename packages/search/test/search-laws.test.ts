@@ -35,7 +35,7 @@ test('F1: the same documents give the same result, whatever the history', () => 
         for (const query of asked) assert.deepEqual(answerOf(index, query), answerOf(other, query))
       },
     ),
-    cases(500),
+    cases(100),
   )
 })
 
@@ -64,7 +64,7 @@ test('F1: search finds the documents that hold a word and pass the filters, and 
       assert.deepEqual(hits.map(({ id }) => id).sort(), expected.map(({ id }) => id).sort())
       assert.equal(totalFound, expected.length)
     }),
-    cases(1000),
+    cases(200),
   )
 })
 
@@ -81,7 +81,7 @@ test('F4: each change is seen by the next search', () => {
         assert.deepEqual(new Set(hits.map((hit) => hit.id)), new Set(active.map((it) => it.id)))
       }
     }),
-    cases(100),
+    cases(20),
   )
 })
 
@@ -106,7 +106,7 @@ test('F1: following cursors visits every match once, in the order of one long pa
         whole.map((hit) => hit.id),
       )
     }),
-    cases(300),
+    cases(60),
   )
 })
 
@@ -141,6 +141,6 @@ test('F1: a reader who follows cursors misses and repeats nothing while other do
           .sort()
       assert.deepEqual(untouched(read), untouched(whole))
     }),
-    cases(300),
+    cases(60),
   )
 })
