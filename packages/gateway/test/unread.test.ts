@@ -50,7 +50,7 @@ test('a client that does not read its response is disconnected after a timeout, 
   const asked = lengthen(gateway)
   const idle = await SocketClient.open(`${gateway.ws}/v1/heartbeat`)
   const [silent] = requestWithoutReading(gateway.port, 1)
-  await until('the answer', () => asked.lists === 1)
+  await until('the answer', () => asked.lists >= 1)
   clock.advance(29_000)
   assert.equal(closedConnections(gateway), 0)
   clock.advance(3_000)

@@ -47,7 +47,10 @@ const FreeJson = Type.Optional(
 const optionalFields = Object.fromEntries(
   OPTIONAL_FIELDS.map((field) => {
     const { form, schema } = FIELDS[field].type
-    return [field, form === 'json' ? FreeJson : Type.Optional(Type.Unsafe({ type: schema.type }))]
+    return [
+      field,
+      form === 'json' ? FreeJson : Type.Optional(schema.type === 'array' ? Type.Array(Type.String()) : Type.String()),
+    ]
   }),
 ) as Record<OptionalField, typeof FreeJson>
 
