@@ -49,7 +49,7 @@ test('jose and http-message-sig verify an agent by its key set, which is empty a
   await fetchSigned('https://other.example/tasks', { method: 'POST', body: '{}' })
   const [request] = sent
   assert.ok(request !== undefined)
-  const address = /^sig1="(.+)"$/.exec(request.headers.get('signature-agent') ?? '')?.[1] ?? ''
+  const address = /^sig1="(.+)";type=jwks_uri$/.exec(request.headers.get('signature-agent') ?? '')?.[1] ?? ''
   const resolveVerifier = async () => {
     const { keys } = (await (await fetch(address)).json()) as KeySet
     const [key] = keys
@@ -62,6 +62,8 @@ test('jose and http-message-sig verify an agent by its key set, which is empty a
     requiredParameters: ['created', 'expires', 'keyid'],
   }
   assert.equal((await verifySignature(request, { policy, resolveVerifier })).parameters.tag, 'web-bot-auth')
+  request.headers.set('signature-agent', `sig1="${address}"`)
+  await assert.rejects(verifySignature(request, { policy, resolveVerifier }), 'the type is signed')
 
   await client.deregister(entity.entity_id)
   assert.deepEqual(await (await fetch(keySet)).json(), { keys: [] })

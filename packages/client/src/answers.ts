@@ -44,6 +44,8 @@ export interface Entity extends EntityFields, JsonObject {
   readonly health?: JsonObject | null
   /** Last heartbeat that the answering node rejected, while the entity is inactive. */
   readonly last_rejection?: BeatRejection
+  /** Parts of the request that the node ignored. */
+  readonly warnings?: readonly string[]
 }
 
 export interface BeatRejection extends JsonObject {
@@ -72,6 +74,8 @@ export interface SearchPage {
   readonly as_of?: string
   /** False if a node that may have results did not answer. */
   readonly complete: boolean
+  /** Parts of the request that the node ignored. */
+  readonly warnings?: readonly string[]
 }
 
 export interface ClusterNode extends JsonObject {
@@ -133,6 +137,7 @@ export const searchPageOf = ({ body, registry }: Answer): SearchPage => {
   if (!Array.isArray(results) || !(results as readonly Json[]).every(isEntity))
     throw unexpectedAnswer(registry, 'search results')
   const { total_found: total, inactive_found: inactive, next_cursor: next, node_id: node, as_of: asOf } = body
+  const warnings = warningsOf(body)
   return {
     results: results as readonly SearchHit[],
     total_found: typeof total === 'number' ? total : results.length,
@@ -141,8 +146,12 @@ export const searchPageOf = ({ body, registry }: Answer): SearchPage => {
     ...(typeof next === 'string' && next !== '' ? { next_cursor: next } : {}),
     ...(typeof node === 'string' ? { node_id: node } : {}),
     ...(typeof asOf === 'string' ? { as_of: asOf } : {}),
+    ...(warnings.length > 0 ? { warnings } : {}),
   }
 }
+
+/** Returns the warnings about the request. The warnings of a cluster are objects, and no part of them. */
+export const warningsOf = (body: JsonObject): readonly string[] => listOf(body.warnings).filter(isText)
 
 export const clusterOf = ({ body, registry }: Answer): Cluster & ClusterHealth => {
   const { nodes, reasons } = body

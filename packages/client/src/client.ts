@@ -31,11 +31,13 @@ import {
   type SearchPage,
   searchPageOf,
   type TransitionEvent,
+  warningsOf,
 } from './answers.ts'
 import { type Clock, type Random, systemClock, systemRandom } from './clock.ts'
 import { RollcallError } from './errors.ts'
 import type { Answer, Fetch, Request } from './http/exchange.ts'
 import { Failover, type Outcome } from './http/failover.ts'
+import { proxiedFetch } from './http/proxied-fetch.ts'
 import { namePath } from './names.ts'
 import type { SearchQuery } from './search.ts'
 import { searchPages, searchPath } from './search.ts'
@@ -43,7 +45,7 @@ import { signedOperation } from './signed.ts'
 import { type WatchOptions, watchEvents } from './watch.ts'
 
 export interface ClientOptions {
-  /** HTTP URLs of nodes, in order of preference. */
+  /** URLs of nodes, in order of preference. An entry may list several, separated by commas. */
   readonly registries: readonly string[]
   /** Key of the entity or developer that signs writes. Optional for reads. */
   readonly signer?: Signer
@@ -53,6 +55,9 @@ export interface ClientOptions {
   readonly attemptTimeoutMs?: number
   /** Timeout of a call across all nodes in milliseconds. Default 15 000. */
   readonly deadlineMs?: number
+  /** Called for each warning in an answer, such as the one about a misspelled field that the node ignored. */
+  readonly onWarning?: (text: string) => void
+  /** Default: `proxiedFetch`. */
   readonly fetch?: Fetch
   readonly clock?: Clock
   readonly random?: Random
@@ -105,13 +110,16 @@ export class RollcallClient {
     this.#signer = options.signer
     this.#clock = options.clock ?? systemClock
     this.#random = options.random ?? systemRandom
-    this.#fetch = options.fetch ?? ((url, init) => fetch(url, init))
+    this.#fetch = options.fetch ?? proxiedFetch
     this.#failover = new Failover({
       registries: options.registries,
       fetch: this.#fetch,
       clock: this.#clock,
       attemptTimeoutMs: options.attemptTimeoutMs ?? 5_000,
       deadlineMs: options.deadlineMs ?? 15_000,
+      onAnswer: ({ body }) => {
+        for (const text of warningsOf(body)) options.onWarning?.(text)
+      },
     })
   }
 

@@ -6,6 +6,7 @@
  * const check = new EndpointCheck({ url: 'http://127.0.0.1:5000/health', onChange: (isUp, detail) => console.log(detail) })
  * check.start()
  */
+import { cutText, withoutCredentials } from '@rollcall/protocol'
 import { type Clock, systemClock } from './clock.ts'
 import { reasonOf } from './http/exchange.ts'
 
@@ -27,6 +28,8 @@ export interface EndpointCheckOptions {
 const INTERVAL_MS = 10_000
 const TIMEOUT_MS = 5_000
 const FAILURES_MAX = 3
+/** Fits into the health data of a heartbeat in any script. */
+const DETAIL_CHARS_MAX = 240
 
 const INITIALIZE = JSON.stringify({
   jsonrpc: '2.0',
@@ -62,7 +65,9 @@ export class EndpointCheck {
   async #run(): Promise<void> {
     const problem = await this.#ask()
     if (this.#isStopped) return
-    this.detail = problem ?? 'ok'
+    // The registry publishes the detail, and errors of `fetch` quote the URL.
+    const { url } = this.#options
+    this.detail = cutText(problem?.replaceAll(url, withoutCredentials(url)) ?? 'ok', DETAIL_CHARS_MAX)
     this.#failures = problem === undefined ? 0 : this.#failures + 1
     const isUp = this.#failures === 0 || (this.#isUp === true && this.#failures < FAILURES_MAX)
     if (isUp !== this.#isUp) {

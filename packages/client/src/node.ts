@@ -5,6 +5,9 @@ import { keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/id
 import { parseJsonObject, type Signer } from '@rollcall/protocol'
 import { WebSocket } from 'ws'
 import type { WebSocketClass } from './sockets.ts'
+import { proxyOptions } from './tunnel.ts'
+
+export { proxyOptions }
 
 /** Compression would cost 256 KiB of memory per connection, and heartbeats are small. */
 const options = { perMessageDeflate: false, handshakeTimeout: 10_000, maxPayload: 64 * 1024, followRedirects: false }
@@ -12,7 +15,7 @@ const options = { perMessageDeflate: false, handshakeTimeout: 10_000, maxPayload
 /** WebSocket class of `ws`, for the `WebSocket` option of `HeartbeatSession`. */
 export const nodeWebSocket: WebSocketClass = class extends WebSocket {
   constructor(url: string) {
-    super(url, options)
+    super(url, { ...options, ...proxyOptions(url) })
     // By itself, `ws` reports only the status of a rejected upgrade.
     this.once('unexpected-response', async (_request, response) => {
       const reason = (await reasonIn(response)) ?? 'the server rejected the WebSocket'

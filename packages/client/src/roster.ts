@@ -1,3 +1,5 @@
+import { parseRegistry, registryUrls } from './registry-urls.ts'
+
 /**
  * Ordered list of registry URLs: the configured ones, then those that nodes announce. Announced URLs come last because
  * they may not resolve from this machine.
@@ -12,11 +14,7 @@ export class Roster {
    * @throws RangeError without URLs, or if one is not http or https. A session would try it forever.
    */
   constructor(registries: readonly string[], max = 64) {
-    const invalid = registries.find((url) => !isHttpUrl(url))
-    if (invalid !== undefined) {
-      throw new RangeError(`invalid registry: expected a URL such as http://127.0.0.1:8081, got ${invalid}`)
-    }
-    this.#urls = [...new Set(registries.map(baseUrl))].slice(0, max)
+    this.#urls = registryUrls(registries).slice(0, max)
     if (this.#urls.length === 0) throw new RangeError('a client needs at least one registry URL')
     this.#max = max
   }
@@ -43,9 +41,8 @@ export class Roster {
   learn(urls: readonly string[]): void {
     for (const text of urls) {
       if (this.#urls.length >= this.#max) return
-      if (!isHttpUrl(text)) continue
-      const url = baseUrl(text)
-      if (!this.#urls.includes(url)) this.#urls.push(url)
+      const url = parseRegistry(text)
+      if (url.ok && /^https?:/i.test(text) && !this.#urls.includes(url.value)) this.#urls.push(url.value)
     }
   }
 
@@ -57,7 +54,8 @@ export class Roster {
   }
 }
 
-/** Removes trailing slashes, so that a path can be appended. */
-export const baseUrl = (url: string): string => url.replace(/\/+$/, '')
-
-export const isHttpUrl = (text: string): boolean => /^https?:\/\/[^\s/]+/i.test(text)
+/** Returns the spelling that a roster uses for this URL. */
+export const baseUrl = (text: string): string => {
+  const url = parseRegistry(text)
+  return url.ok ? url.value : text
+}

@@ -8,6 +8,8 @@
  */
 import { base64, type EntityType, entityIdOf, type Signer, utf8, webKeyOf } from '@rollcall/protocol'
 import { type Clock, systemClock } from './clock.ts'
+import { proxiedFetch } from './http/proxied-fetch.ts'
+import { Roster } from './roster.ts'
 
 export interface SignedFetchOptions {
   readonly signer: Signer
@@ -29,9 +31,10 @@ const VALID_MS = 60_000
  * It does not follow redirects, because a signature is valid for one host and another host could misuse it.
  */
 export const signedFetch = (options: SignedFetchOptions): typeof fetch => {
-  const { signer, type = 'agent', validMs = VALID_MS, fetch: send = fetch, clock = systemClock } = options
+  const { signer, type = 'agent', validMs = VALID_MS, fetch: send = proxiedFetch, clock = systemClock } = options
   const id = encodeURIComponent(entityIdOf(type, signer.publicKey))
-  const agent = `"${new URL(`/v1/entities/${id}/jwks.json`, options.registry).href}"`
+  // Without the type, verifiers expect the origin of a key directory and ignore this URL.
+  const agent = `"${new Roster([options.registry]).current}/v1/entities/${id}/jwks.json";type=jwks_uri`
   const { kid } = webKeyOf(signer.publicKey)
   return (input, init) => {
     const request = new Request(input, { redirect: 'manual', ...init })

@@ -1,3 +1,6 @@
+import { tunnelDispatcher } from './http/proxied-fetch.ts'
+import { proxyFor } from './proxy.ts'
+
 /** Subset of the WebSocket interface that the client uses, as in browsers, Node 22 and `ws`. */
 export interface WebSocketLike {
   send(text: string): void
@@ -14,7 +17,14 @@ export type WebSocketClass = new (url: string) => WebSocketLike
 /** Returns the WebSocket class of the platform. @throws Error on Node 20, which has none. */
 export const platformWebSocket = (): WebSocketClass => {
   const found: unknown = globalThis.WebSocket
-  if (typeof found === 'function') return found as WebSocketClass
+  if (typeof found === 'function') {
+    return class extends (found as new (url: string, ...options: object[]) => WebSocketLike) {
+      constructor(url: string) {
+        const proxy = proxyFor(url)
+        super(url, ...(proxy === undefined ? [] : [{ dispatcher: tunnelDispatcher(proxy) }]))
+      }
+    }
+  }
   throw new Error(
     'this platform has no WebSocket: set the `WebSocket` option, on Node to `nodeWebSocket` of @rollcall/client/node',
   )

@@ -123,8 +123,8 @@ describe('failover', () => {
     assert.match(outcome.error.message, /check that it is a registry/)
   })
 
-  test('a URL without http or https is rejected before any request', () => {
-    const registries = ['http://a', 'localhost:8081']
-    assert.throws(() => new RollcallClient({ registries }), /^RangeError: invalid registry: .* got localhost:8081$/)
+  test('a URL with another scheme is rejected before any request', () => {
+    const registries = ['http://a', 'ws://localhost:8081']
+    assert.throws(() => new RollcallClient({ registries }), /^RangeError: invalid registry: "ws:.*" is not an http/)
   })
 })

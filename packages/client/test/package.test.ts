@@ -16,7 +16,9 @@ function reach(entry: string): { files: Set<string>; modules: Set<string> } {
   const visit = (path: string): void => {
     if (files.has(path)) return
     files.add(path)
-    for (const [, name = ''] of readFileSync(path, 'utf8').matchAll(/^(?:import|export|\}).*? from '([^']+)'/gm)) {
+    for (const [, name = ''] of readFileSync(path, 'utf8').matchAll(
+      /^(?:import(?! type)|export|\}).*? from '([^']+)'/gm,
+    )) {
       if (name.startsWith('.')) visit(join(dirname(path), name))
       else modules.add(name)
     }

@@ -2,6 +2,7 @@
 import { type JsonObject, parseJsonObject } from '@rollcall/protocol'
 import type { Clock } from '../clock.ts'
 import { errorOfAnswer, RollcallError } from '../errors.ts'
+import { type ProxyChoice, proxyFor } from '../proxy.ts'
 import { follow } from './follow.ts'
 
 export interface Request {
@@ -74,6 +75,9 @@ const read = (response: Response, text: string, registry: string): Answer => {
   const { status } = response
   if (!response.ok) {
     const retryAfter = response.headers.get('retry-after')
+    // Nodes answer in JSON. A proxy that refuses a request sends a page.
+    const proxy = parseJsonObject(text) === undefined ? proxyFor(registry) : undefined
+    if (proxy !== undefined) throw proxyError(proxy, `unexpected HTTP status ${status}`)
     throw errorOfAnswer({ status, body: text, registry, retryAfter })
   }
   const body = text === '' ? {} : parseJsonObject(text)
@@ -133,3 +137,7 @@ export const reasonOf = (error: unknown): string => {
   if (cause instanceof AggregateError && cause.errors[0] instanceof Error) return cause.errors[0].message
   return cause instanceof Error && cause.message !== '' ? cause.message : error.message
 }
+
+/** Returns an error that names the proxy, without its password. */
+export const proxyError = (proxy: ProxyChoice, error: unknown): Error =>
+  new Error(`${reasonOf(error)} (through the proxy ${proxy.origin} of ${proxy.variable})`)

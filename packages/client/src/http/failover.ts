@@ -22,6 +22,8 @@ export interface FailoverInit {
   readonly attemptTimeoutMs: number
   /** Timeout across all registries in milliseconds. */
   readonly deadlineMs: number
+  /** Called for each successful answer. */
+  readonly onAnswer?: (answer: Answer) => void
 }
 
 export type Outcome =
@@ -63,6 +65,7 @@ export class Failover {
       try {
         const answer = await exchange(this.#init, registry, request, Math.min(leftMs, attemptTimeoutMs))
         this.#roster.goTo(registry)
+        this.#init.onAnswer?.(answer)
         return { ok: true, answer, inDoubt: inDoubt() }
       } catch (error) {
         if (!(error instanceof RollcallError)) throw error

@@ -16,9 +16,11 @@
 import {
   CLOSE_CODES,
   type CloseReason,
+  cutText,
   type EntityId,
   type JsonObject,
   LIMITS,
+  maskControls,
   PROTOCOL_VERSION,
   PROTOCOL_VERSION_MIN,
 } from '@rollcall/protocol'
@@ -124,7 +126,7 @@ export class SessionMachine {
     const frame = parseNodeFrame(text)
     switch (frame?.kind) {
       case undefined:
-        this.#error('malformed', `invalid frame from the node: ${text.slice(0, 100)}`)
+        this.#error('malformed', `invalid frame from the node: ${maskControls(cutText(text, 100))}`)
         break
       case 'challenge':
         this.#challenged(frame, now)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import logging
 import secrets
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -10,15 +11,19 @@ from http.client import HTTPException
 from typing import Any
 from urllib.error import HTTPError
 from urllib.parse import quote, urlencode
-from urllib.request import HTTPRedirectHandler, Request, build_opener
+from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
 
 from .errors import RollcallError, error_of_response
 from .heartbeats import Heartbeats
 from .key import Key
 from .nodes import Nodes
+from .proxy import proxy_for
+from .registry_urls import registry_urls
 
 Entity = dict[str, Any]
 """An entity as the API returns it: `entity_id`, `name`, `entity_url`, `status`, … (docs/api.md)."""
+
+log = logging.getLogger("rollcall")
 
 TIMEOUT_SECONDS = 5.0
 
@@ -46,7 +51,8 @@ class _NoRedirects(HTTPRedirectHandler):
         return None
 
 
-_opener = build_opener(_NoRedirects)
+# `_exchange` chooses the proxy.
+_opener = build_opener(_NoRedirects, ProxyHandler({}))
 
 
 class Client:
@@ -55,8 +61,8 @@ class Client:
     `registries` are URLs of nodes, for example `["http://127.0.0.1:8081"]`. Only searches work without a key.
     """
 
-    def __init__(self, registries: Iterable[str], key: Key | None = None) -> None:
-        self._registries = list(registries)
+    def __init__(self, registries: str | Iterable[str], key: Key | None = None) -> None:
+        self._registries = registry_urls(registries)
         self._nodes = Nodes(self._registries)
         self._key = key
 
@@ -161,6 +167,8 @@ class Client:
             try:
                 answer = _exchange(method, url + path, body(), admin_token)
                 self._nodes.current = url
+                for warning in answer.get("warnings", ()):
+                    log.warning("%s", warning)
                 return answer
             except RollcallError as error:
                 if not error.retryable:
@@ -186,14 +194,25 @@ def _exchange(method: str, url: str, body: bytes, admin_token: str | None) -> En
         # A token from a file often ends with a line break, which headers must not contain.
         headers["Authorization"] = f"Bearer {admin_token.strip()}"
     request = Request(url, data=body or None, headers=headers, method=method)
+    proxy = None
     try:
+        proxy = proxy_for(url)
+        if proxy is not None:
+            request.set_proxy(proxy.address, proxy.scheme)
+            for name, value in proxy.headers().items():
+                request.add_header(name, value)
         with _opener.open(request, timeout=TIMEOUT_SECONDS) as response:
             answer = json.load(response)
     except HTTPError as error:
         with error:
+            # Nodes answer in JSON. A proxy that refuses a request sends a page.
+            if proxy is not None and error.headers.get_content_type() != "application/json":
+                message = f"{url}: unexpected HTTP status {error.code} (through the proxy {proxy})"
+                raise RollcallError("unreachable", message) from None
             raise error_of_response(error.code, error.read()) from None
     except (OSError, HTTPException) as error:
-        raise RollcallError("unreachable", f"{url}: {getattr(error, 'reason', error)}") from error
+        through = "" if proxy is None else f" (through the proxy {proxy})"
+        raise RollcallError("unreachable", f"{url}: {getattr(error, 'reason', error)}{through}") from error
     except ValueError as error:
         raise RollcallError("unreachable", f"{url}: expected JSON; check that this is a registry") from error
     if not isinstance(answer, dict):

@@ -6,13 +6,19 @@ import threading
 from collections.abc import Callable
 from http.client import HTTPException
 from urllib.error import HTTPError
-from urllib.request import urlopen
+from urllib.parse import urlsplit
+from urllib.request import ProxyHandler, build_opener
 
 INTERVAL_SECONDS = 10.0
 TIMEOUT_SECONDS = 5.0
 FAILURES_MAX = 3
 #: An agent that asks for credentials answers.
 ASKS_FOR_CREDENTIALS = (401, 403)
+#: Fits into the health data of a heartbeat.
+DETAIL_CHARS_MAX = 240
+
+# A proxy would answer in place of the agent.
+_opener = build_opener(ProxyHandler({}))
 
 
 class EndpointCheck:
@@ -20,6 +26,9 @@ class EndpointCheck:
 
     def __init__(self, url: str, on_change: Callable[[bool, str], None]) -> None:
         """`on_change` is called with the first result and with each change: whether the agent answers, and why not."""
+        url = url.strip() if "://" in url else f"http://{url.strip()}"
+        if "@" in urlsplit(url).netloc:
+            raise ValueError("invalid check: the URL has a user name or password, which the registry would publish")
         self._url = url
         self._on_change = on_change
         self._stopping = threading.Event()
@@ -38,7 +47,7 @@ class EndpointCheck:
         failures = 0
         while not self._stopping.is_set():
             problem = self._problem()
-            self.detail = problem or "ok"
+            self.detail = (problem or "ok")[:DETAIL_CHARS_MAX]
             failures = 0 if problem is None else failures + 1
             is_up = failures == 0 or (was_up is True and failures < FAILURES_MAX)
             if is_up is not was_up and not self._stopping.is_set():
@@ -49,7 +58,7 @@ class EndpointCheck:
     def _problem(self) -> str | None:
         """Returns the reason why the agent does not answer, or None if it does."""
         try:
-            with urlopen(self._url, timeout=TIMEOUT_SECONDS):
+            with _opener.open(self._url, timeout=TIMEOUT_SECONDS):
                 return None
         except HTTPError as error:
             error.close()

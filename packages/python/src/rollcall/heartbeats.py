@@ -18,6 +18,7 @@ from .endpoint_check import EndpointCheck
 from .errors import RollcallError
 from .key import Key
 from .nodes import Nodes
+from .proxy import proxy_for
 
 log = logging.getLogger("rollcall")
 
@@ -42,7 +43,7 @@ class Heartbeats:
     """
 
     def __init__(
-        self, registries: Iterable[str], key: Key, *, health: Health | None = None, check: str | None = None
+        self, registries: str | Iterable[str], key: Key, *, health: Health | None = None, check: str | None = None
     ) -> None:
         """`health` returns up to 1 KiB of JSON, which the registry shows with the agent.
 
@@ -144,7 +145,9 @@ class Heartbeats:
     def _serve(self, url: str) -> None:
         """Sends heartbeats to one node. Returns when it has acknowledged the goodbye."""
         address = url.replace("http", "ws", 1) + "/v1/session"
-        with connect(address, open_timeout=ANSWER_SECONDS, close_timeout=1, compression=None) as socket:
+        proxy = proxy_for(url)
+        through = None if proxy is None else proxy.url()
+        with connect(address, proxy=through, open_timeout=ANSWER_SECONDS, close_timeout=1, compression=None) as socket:
             session = _Session(socket, self._key)
             self._accepted = time.monotonic()
             interval = session.welcome["interval_seconds"]

@@ -11,6 +11,7 @@ from pathlib import Path
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 SEED_BYTES = 32
+FILE_BYTES_MAX = 1024 * 1024
 
 
 class Key:
@@ -30,17 +31,27 @@ class Key:
     @classmethod
     def load(cls, path: str | os.PathLike[str]) -> Key:
         """Reads a key file. Raises ValueError if it is not one, and OSError if it cannot be read."""
+        with Path(path).expanduser().open("rb") as stream:
+            content = stream.read(FILE_BYTES_MAX + 1)
+        if len(content) > FILE_BYTES_MAX:
+            raise ValueError(f"{path} is not a key file: it is larger than {FILE_BYTES_MAX} bytes")
         try:
-            file = json.loads(Path(path).read_bytes())
+            # Detects UTF-16 and byte order marks.
+            file = json.loads(content)
             # Some tools append the public key to the seed.
-            secret = b64decode(file["private_key"], validate=True)
+            secret = b64decode(file["private_key"].strip(), validate=True)
             public = file.get("public_key")
-        except (ValueError, KeyError, TypeError, AttributeError) as error:
+        except json.JSONDecodeError as error:
+            # The original error holds the text of the file.
+            raise ValueError(f"{path} is not JSON: line {error.lineno}, column {error.colno}: {error.msg}") from None
+        except UnicodeDecodeError:
+            raise ValueError(f"{path} is not a key file: it is neither UTF-8 nor UTF-16") from None
+        except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
             raise ValueError(f"{path} is not a key file: expected a JSON object with private_key in base64") from error
         if len(secret) not in (SEED_BYTES, 2 * SEED_BYTES):
             raise ValueError(f"{path} is not a key file: private_key has {len(secret)} bytes, expected 32 or 64")
         key = cls(secret[:SEED_BYTES])
-        if public is not None and str(public).removeprefix("ed25519:") != key.public_key.removeprefix("ed25519:"):
+        if public is not None and str(public).strip().removeprefix("ed25519:") != key.public_key.removeprefix("ed25519:"):
             raise ValueError(f"{path} is damaged: public_key does not match private_key")
         return key
 
@@ -56,7 +67,8 @@ class Key:
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Writes a key file that only its owner can read. Raises FileExistsError instead of replacing one."""
-        Path(path).parent.mkdir(parents=True, exist_ok=True)
+        path = Path(path).expanduser()
+        path.parent.mkdir(parents=True, exist_ok=True)
         file = {"public_key": self.public_key.removeprefix("ed25519:"), "private_key": b64encode(self._seed).decode()}
         with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as stream:
             stream.write(json.dumps(file, indent=2) + "\n")

@@ -6,6 +6,8 @@ import random
 import time
 from collections.abc import Iterable
 
+from .registry_urls import parse_registry, registry_urls
+
 NODES_MAX = 64
 #: The pause after a failure is random. Its limit starts at 1 s and doubles up to this.
 PAUSE_SECONDS_MAX = 60.0
@@ -14,12 +16,12 @@ PAUSE_SECONDS_MAX = 60.0
 class Nodes:
     """URLs of nodes in order of preference. The current one is used until it fails."""
 
-    def __init__(self, urls: Iterable[str]) -> None:
+    def __init__(self, urls: str | Iterable[str]) -> None:
         self._urls: list[str] = []
         self._failures: dict[str, int] = {}
         #: Earliest time of the next attempt. A node that never answers does not delay the attempts at the others.
         self._due: dict[str, float] = {}
-        self.learn(urls)
+        self.learn(registry_urls(urls))
         if not self._urls:
             raise ValueError("invalid registries: expected a list of http or https URLs")
         self.current = self._urls[0]
@@ -27,8 +29,11 @@ class Nodes:
     def learn(self, urls: Iterable[str]) -> None:
         """Adds nodes that the cluster reports. They come last, because this machine may not reach them."""
         for url in urls:
-            url = url.rstrip("/")
-            if url.startswith(("http://", "https://")) and url not in self._urls and len(self._urls) < NODES_MAX:
+            try:
+                url = parse_registry(url)
+            except ValueError:
+                continue
+            if url not in self._urls and len(self._urls) < NODES_MAX:
                 self._urls.append(url)
 
     def in_order(self) -> list[str]:
