@@ -3,12 +3,13 @@
  *
  *     registering ──► sending ──► ended by a signal (0), by the wrapped command (its exit code), or by a node (3, 4)
  *
- * In every case an active entity sends a goodbye and the wrapped command is stopped.
+ * In every case an active entity says goodbye first. The wrapped command keeps running for the time of the drain, in
+ * which proxies learn of the goodbye. Then it is stopped, with all that it started.
  */
-import type { EndpointCheck, HeartbeatSession, StopReason } from '@rollcall/client'
+import { type EndpointCheck, type HeartbeatSession, pause, type StopReason, systemClock } from '@rollcall/client'
 import { EXIT } from '../program/failure.ts'
-import { onStopSignal } from '../program/signals.ts'
-import type { Child } from './child.ts'
+import { forwardableSignals, onSignals } from '../program/signals.ts'
+import { Child, type ChildInit } from './child.ts'
 import { ensureRegistered, type Registration } from './ensure-registered.ts'
 
 export interface AgentInit {
@@ -17,58 +18,105 @@ export interface AgentInit {
   readonly makeSession: () => HeartbeatSession
   /** Creates the check of the endpoint, if there is one. Heartbeats are sent only while it succeeds. */
   readonly makeCheck?: (onChange: (isUp: boolean, detail: string) => void) => EndpointCheck
-  readonly child: Child | undefined
+  readonly child: ChildInit | undefined
+  /** Time between the goodbye and the signal to the command. */
+  readonly drainMs: number
   readonly say: (line: string) => void
   readonly printError: (line: string) => void
 }
 
-type End = { readonly exit: number } | { readonly reason: StopReason }
+type End = { readonly exit: number } | { readonly reason: StopReason } | { readonly signal: NodeJS.Signals }
+
+/** Without a command, these signals stop the heartbeats, except for the last two. */
+const OWN_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
+/** `npx` and `timeout` repeat a signal that the whole process group has received. */
+const ECHO_MS = 300
+/** The drain starts after this time even if the node has not acknowledged the goodbye. */
+const GOODBYE_WAIT_MS = 1_000
 
 export class Agent {
   readonly #init: AgentInit
   readonly #stop = new AbortController()
+  readonly #endDrain = new AbortController()
+  #child: Child | undefined
   #session: HeartbeatSession | undefined
   #check: EndpointCheck | undefined
   #isRegistering = false
+  #wasConnected = false
+  #stopSignalMs: number | undefined
+  #left: Promise<void> | undefined
 
   constructor(init: AgentInit) {
     this.#init = init
   }
 
-  /** Resolves with the exit code. @throws the errors of `ensureRegistered`. */
+  /** Resolves with the exit code. @throws the errors of `ensureRegistered` and `Child.start`. */
   async run(): Promise<number> {
-    const { child, printError } = this.#init
-    const release = onStopSignal((signal) => (child === undefined ? this.#stop.abort() : child.forward(signal)))
+    let release = (): void => undefined
+    const signaled = new Promise<End>((resolve) => {
+      const signals = this.#init.child === undefined ? OWN_SIGNALS : forwardableSignals()
+      release = onSignals(signals, (signal) => this.#onSignal(signal, resolve))
+    })
     try {
+      const child = this.#init.child === undefined ? undefined : await Child.start(this.#init.child)
+      this.#child = child
+      void child?.ended.then(() => this.#endDrain.abort())
       const end = await Promise.race([
         this.#sendHeartbeats(),
-        this.#stopped(),
+        signaled,
         ...(child === undefined ? [] : [exitOf(child)]),
       ])
       if ('exit' in end) return end.exit
+      if ('signal' in end) {
+        await this.#leave()
+        child?.forward(end.signal)
+        return (await child?.ended) ?? EXIT.ok
+      }
       const { code, message, closeCode } = end.reason
-      printError(`rollcall: ${code}: ${message} (close code ${closeCode})`)
+      this.#init.printError(`rollcall: ${code}: ${message} (close code ${closeCode})`)
       return code === 'deregistered' ? EXIT.notFound : EXIT.rejected
     } finally {
-      this.#stop.abort()
-      this.#check?.stop()
-      await this.#session?.stop({ goodbye: true })
-      await child?.stop()
+      await this.#leave()
+      await Promise.all([this.#session?.stop(), this.#child?.stop()])
       release()
     }
   }
 
-  #stopped(): Promise<End> {
-    return new Promise((resolve) => {
-      this.#stop.signal.addEventListener('abort', () => resolve({ exit: EXIT.ok }))
-    })
+  #onSignal(signal: NodeJS.Signals, stop: (end: End) => void): void {
+    const child = this.#child
+    if (child === undefined) {
+      if (signal !== 'SIGUSR1' && signal !== 'SIGUSR2') stop({ signal })
+    } else if (signal !== 'SIGINT' && signal !== 'SIGTERM') child.forward(signal)
+    else if (this.#stopSignalMs === undefined) {
+      this.#stopSignalMs = systemClock.monotonicMs()
+      stop({ signal })
+    } else if (systemClock.monotonicMs() - this.#stopSignalMs > ECHO_MS) {
+      if (this.#endDrain.signal.aborted) child.forward(signal)
+      else this.#endDrain.abort()
+    }
+  }
+
+  /** Says goodbye and waits for the drain, once. */
+  #leave(): Promise<void> {
+    this.#left ??= this.#goodbyeAndDrain()
+    return this.#left
+  }
+
+  async #goodbyeAndDrain(): Promise<void> {
+    const { signal } = this.#endDrain
+    this.#stop.abort()
+    this.#check?.stop()
+    await Promise.race([this.#session?.stop(), pause(systemClock, GOODBYE_WAIT_MS, signal)])
+    // No proxy knows an entity that was never active.
+    if (this.#child !== undefined && this.#wasConnected) await pause(systemClock, this.#init.drainMs, signal)
+    this.#endDrain.abort()
   }
 
   /** Rejects if registration fails. Resolves if a node ends the session for good. Otherwise stays pending. */
   async #sendHeartbeats(): Promise<End> {
     const { registration, makeCheck, say } = this.#init
     const outcome = await ensureRegistered({ ...registration, signal: this.#stop.signal })
-    if (outcome === undefined) return new Promise<End>(() => undefined)
+    if (outcome === undefined || this.#stop.signal.aborted) return new Promise<End>(() => undefined)
     if (outcome !== 'unchanged') say(`${outcome} ${registration.fields.name ?? ''} as ${registration.id}`)
     return new Promise<End>((resolve, reject) => {
       const start = (): void => this.#startSession(resolve, reject)
@@ -85,6 +133,9 @@ export class Agent {
   #startSession(resolve: (end: End) => void, reject: (error: unknown) => void): void {
     const session = this.#init.makeSession()
     this.#session = session
+    session.on('connected', () => {
+      this.#wasConnected = true
+    })
     session.on('error', ({ code }) => {
       if (code === 'entity_not_found') this.#reregister().catch(reject)
     })

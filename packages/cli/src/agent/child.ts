@@ -1,51 +1,128 @@
-/** Child process of `rollcall run`. It inherits our streams, receives our signals and determines our exit code. */
-import { spawn } from 'node:child_process'
+/**
+ * Child process of `rollcall run`. It inherits our streams, receives our signals and determines our exit code.
+ *
+ * It runs in a session of its own, so that Ctrl-C and signals to our process group reach it only through us.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { constants } from 'node:os'
+import { pause, systemClock } from '@rollcall/client'
 import type { Environment } from '../local/home.ts'
-import type { StopSignal } from '../program/signals.ts'
+import { hasTerminal } from '../program/signals.ts'
+import { Descendants, RUN_VARIABLE } from './descendants.ts'
 
-export interface Child {
-  /** Exit code, or 128 plus the signal number, as in shells. */
-  readonly ended: Promise<number>
-  /**
-   * Forwards a signal. SIGINT is skipped at a terminal: Ctrl-C already reaches the whole process group. Many programs
-   * treat a second one as "exit now".
-   */
-  forward(signal: StopSignal): void
-  /** Sends SIGTERM and waits for the exit; sends SIGKILL after ten seconds. */
-  stop(): Promise<number>
+export interface ChildInit {
+  readonly command: readonly string[]
+  /** Added to the environment of the program; undefined removes one. */
+  readonly variables: Environment
+  /** Leaves the command in our process group, with our controlling terminal. */
+  readonly isForeground: boolean
 }
 
 const KILL_AFTER_MS = 10_000
+/** A process in a system call that hangs survives even SIGKILL. */
+const GIVE_UP_AFTER_MS = 12_000
+const POLL_MS = 50
 
-/**
- * @param variables added to the environment of the program; undefined removes one.
- * @throws Error if the program cannot be started.
- */
-export const startChild = async (command: readonly string[], variables: Environment): Promise<Child> => {
-  const [program = '', ...args] = command
-  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...variables } })
-  const ended = new Promise<number>((resolve) => {
-    child.once('exit', (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])))
-  })
-  // Rejects if the program does not exist.
-  await once(child, 'spawn')
-  const send = (signal: StopSignal): void => {
-    child.kill(signal)
+/** Signals that a terminal sends to all processes of a job. */
+const FROM_TERMINAL: ReadonlySet<string> = new Set(['SIGINT', 'SIGQUIT', 'SIGWINCH', 'SIGTSTP'])
+
+export class Child {
+  /** Exit code, or 128 plus the signal number, as in shells. */
+  readonly ended: Promise<number>
+  readonly #process: ChildProcess
+  readonly #pid: number
+  readonly #hasGroup: boolean
+  readonly #descendants: Descendants
+  readonly #guard: ChildProcess | undefined
+
+  /** @throws Error if the program cannot be started. */
+  static async start({ command, variables, isForeground }: ChildInit): Promise<Child> {
+    const [program = '', ...args] = command
+    const runId = randomUUID()
+    const runIds = [process.env[RUN_VARIABLE] ?? [], runId].flat().join(',')
+    const detached = !isForeground && process.platform !== 'win32'
+    const env = { ...process.env, ...variables, [RUN_VARIABLE]: runIds }
+    const child = spawn(program, args, { stdio: 'inherit', env, detached })
+    if (child.pid === undefined) throw (await once(child, 'error'))[0]
+    return new Child(child, child.pid, detached, runId)
   }
-  return {
-    ended,
-    forward: (signal) => {
-      if (signal !== 'SIGINT' || process.stdin.isTTY !== true) send(signal)
-    },
-    stop: async () => {
-      // Harmless if the process has already exited.
-      send('SIGTERM')
-      const killTimer = setTimeout(() => child.kill('SIGKILL'), KILL_AFTER_MS)
-      const exit = await ended
-      clearTimeout(killTimer)
-      return exit
-    },
+
+  private constructor(child: ChildProcess, pid: number, hasGroup: boolean, runId: string) {
+    this.#process = child
+    this.#pid = pid
+    this.#hasGroup = hasGroup
+    this.#descendants = new Descendants(pid, runId)
+    this.#guard = hasGroup ? guardGroup(pid) : undefined
+    this.ended = new Promise((resolve) => {
+      child.once('exit', (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])))
+    })
+    process.on('exit', this.#killAll)
+  }
+
+  /** Forwards a signal to the command. What a terminal sends goes to its whole process group. */
+  forward(signal: NodeJS.Signals): void {
+    // Once the command has ended, its children can no longer be recognized by their parent.
+    if (signal === 'SIGTERM' || signal === 'SIGINT') this.#descendants.find()
+    const isFromTerminal = hasTerminal() && FROM_TERMINAL.has(signal)
+    if (!this.#hasGroup) {
+      if (!isFromTerminal) this.#process.kill(signal)
+    } else if (signal === 'SIGTSTP') {
+      // The system ignores SIGTSTP for a group whose parent is in another session.
+      send(-this.#pid, 'SIGSTOP')
+    } else if (isFromTerminal || signal === 'SIGINT' || signal === 'SIGCONT') send(-this.#pid, signal)
+    else this.#process.kill(signal)
+    if (signal === 'SIGTSTP') process.kill(process.pid, 'SIGSTOP')
+  }
+
+  /** Ends the command and all that it started: with SIGTERM, and with SIGKILL after ten seconds. */
+  async stop(): Promise<void> {
+    const startMs = systemClock.monotonicMs()
+    const asked = new Set<number>()
+    for (let left = this.#running(); left.length > 0; left = this.#running()) {
+      const waitedMs = systemClock.monotonicMs() - startMs
+      if (waitedMs > GIVE_UP_AFTER_MS) break
+      if (waitedMs > KILL_AFTER_MS) this.#killAll()
+      // Later processes may belong to the cleanup of an earlier one, so they get their signal when that has ended.
+      if (!left.some((pid) => asked.has(pid))) {
+        for (const pid of left) if (asked.add(pid) && send(pid, 'SIGTERM')) send(pid, 'SIGCONT')
+      }
+      await pause(systemClock, POLL_MS)
+    }
+    process.off('exit', this.#killAll)
+    this.#guard?.kill('SIGKILL')
+  }
+
+  readonly #killAll = (): void => {
+    for (const pid of this.#running()) send(pid, 'SIGKILL')
+  }
+
+  /** Returns ids of processes, or the negative id of the group where processes cannot be listed. */
+  #running(): readonly number[] {
+    const own = this.#process.exitCode === null && this.#process.signalCode === null ? [this.#pid] : []
+    const found = this.#descendants.find()
+    if (found !== undefined) return [...new Set([...own, ...found])]
+    return this.#hasGroup && send(-this.#pid, 0) ? [-this.#pid] : own
   }
 }
+
+/** Returns false if the process has ended or belongs to another user. */
+const send = (pid: number, signal: NodeJS.Signals | 0): boolean => {
+  try {
+    return process.kill(pid, signal)
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Starts a shell that kills the group when its input closes, which happens if this process is killed. SIGKILL to our
+ * own group would otherwise leave the command running. Images without a shell have no guard.
+ */
+const guardGroup = (pid: number): ChildProcess =>
+  spawn('/bin/sh', ['-c', `read _; kill -s KILL -- -${pid}`], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+    env: {},
+  }).on('error', () => undefined)

@@ -1,10 +1,10 @@
 import { nativeSigner } from '@rollcall/identity/node'
 import type { Command } from 'commander'
+import { type ProfileOptions, profileFields, withProfileOptions } from '../agent/profile-options.ts'
 import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
 import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { type ProfileOptions, profileFields, withProfileOptions } from '../program/options.ts'
 
 /** `rollcall register`: registers the entity of the current key. */
 export const register = (command: Command) => {

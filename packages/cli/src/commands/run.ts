@@ -1,16 +1,14 @@
 import { EndpointCheck, type EndpointCheckOptions, HeartbeatSession, type RollcallError } from '@rollcall/client'
-import { nodeWebSocket } from '@rollcall/client/node'
 import { nativeSigner } from '@rollcall/identity/node'
-import { entityIdOf } from '@rollcall/protocol'
-import type { Command } from 'commander'
+import { entityIdOf, parseDuration, parseHttpUrl } from '@rollcall/protocol'
+import { type Command, InvalidArgumentError } from 'commander'
 import { Agent } from '../agent/agent.ts'
-import { startChild } from '../agent/child.ts'
 import { nameOf, reportFirstHeartbeat } from '../agent/first-heartbeat.ts'
+import { type ProfileOptions, profileFields, withProfileOptions } from '../agent/profile-options.ts'
 import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
 import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { type ProfileOptions, profileFields, withProfileOptions } from '../program/options.ts'
 import { VERSION } from '../version.ts'
 
 /**
@@ -22,12 +20,17 @@ export const run = (command: Command) => {
     command
       .description('register the entity if needed and send heartbeats until stopped; creates a missing key')
       .argument('[command...]', 'after --: command to run while sending heartbeats')
-      .option('--check <url>', 'send heartbeats only while this URL answers; a2a or mcp checks the URL of the entity'),
+      .option('--check <url>', 'send heartbeats only while this URL answers; a2a or mcp checks the URL of the entity')
+      .option('--drain <time>', 'time between the goodbye and the signal to the command (default: 2s)', drainMs)
+      .option(
+        '--foreground',
+        'let the command open /dev/tty, as for passwords; Ctrl-C then reaches it without a drain',
+      ),
   )
   withTokenOption(command)
   return async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
     const fields = profileFields(options)
-    const target = options.check === undefined ? undefined : checkTarget(options.check, options.url)
+    const target = options.check === undefined ? undefined : checkTarget(options.check, fields.entity_url)
     const { urls } = context.registries
     const token = registrationToken(context, options)
     const { pair, developerProof } = await entityKey(context, options)
@@ -35,6 +38,8 @@ export const run = (command: Command) => {
     const type = options.type ?? 'agent'
     const id = entityIdOf(type, pair.publicKey)
     const client = context.client(signer)
+    // Other commands start faster without the library for WebSockets.
+    const { nodeWebSocket } = await import('@rollcall/client/node')
     const log = logOf(context, words.length > 0)
     let check: EndpointCheck | undefined
     const makeSession = (): HeartbeatSession => {
@@ -74,7 +79,11 @@ export const run = (command: Command) => {
             makeCheck: (onChange: EndpointCheckOptions['onChange']) =>
               (check = new EndpointCheck({ ...target, onChange })),
           }),
-      child: words.length === 0 ? undefined : await startChild(words, await variables()),
+      child:
+        words.length === 0
+          ? undefined
+          : { command: words, variables: await variables(), isForeground: options.foreground === true },
+      drainMs: options.drain ?? DRAIN_MS,
       say: log,
       printError: (line) => context.printError(line),
     }).run()
@@ -83,17 +92,36 @@ export const run = (command: Command) => {
 
 interface RunOptions extends ProfileOptions, TokenOptions {
   readonly check?: string
+  /** In milliseconds. */
+  readonly drain?: number
+  readonly foreground?: boolean
+}
+
+const DRAIN_MS = 2_000
+const DRAIN_MS_MAX = 86_400_000
+
+const drainMs = (text: string): number => {
+  const ms = parseDuration(text, { defaultUnit: 's' })
+  if (ms.ok && ms.value <= DRAIN_MS_MAX) return ms.value
+  throw new InvalidArgumentError('Expected a time of up to 24h, such as 2, 2s or 500ms.')
 }
 
 /** Returns the URL to check and how. @throws UsageError if there is none. */
 const checkTarget = (check: string, url: string | undefined): Pick<EndpointCheckOptions, 'url' | 'kind'> => {
-  const kind = check === 'a2a' || check === 'mcp' ? check : 'http'
-  const base = kind === 'http' ? check : url
-  if (base === undefined || !URL.canParse(base))
-    throw new UsageError(`invalid --check: expected a URL, or ${kind} together with --url`)
-  // A base URL without a slash at the end would lose its last part.
-  const isCard = kind !== 'a2a' || base.endsWith('.json')
-  return { kind, url: isCard ? base : `${base.replace(/\/$/, '')}/.well-known/agent-card.json` }
+  const word = check.trim().toLowerCase()
+  const kind = word === 'a2a' || word === 'mcp' ? word : 'http'
+  const text = kind === 'http' ? check : url
+  if (!text || !/[.:]/.test(text))
+    throw new UsageError('invalid --check: expected a URL, or a2a or mcp together with --url')
+  // The check runs on the machine of the agent, where the address on which it listens is also a destination.
+  const parsed = parseHttpUrl(text.replace(/(?<=^|\/\/)0\.0\.0\.0\b/, '127.0.0.1').replace('//[::]', '//[::1]'), {
+    defaultScheme: 'http',
+    field: 'invalid --check: the URL',
+  })
+  if (!parsed.ok) throw new UsageError(parsed.message)
+  const { href, origin, path, query } = parsed.value
+  const isCard = kind !== 'a2a' || path.endsWith('.json')
+  return { kind, url: isCard ? href : `${origin}${path.replace(/\/+$/, '')}/.well-known/agent-card.json${query}` }
 }
 
 /** Logs to standard output, unless a wrapped command or JSON uses it. */

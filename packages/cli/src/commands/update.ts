@@ -2,10 +2,10 @@ import type { EntityFields, RollcallClient } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
+import { type FieldOptions, profileFields, withFieldOptions } from '../agent/profile-options.ts'
 import { signsFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { type FieldOptions, profileFields, withFieldOptions } from '../program/options.ts'
 import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
 
 /** `rollcall update`: changes fields of an entity, signed with the key of the entity or of its developer. */

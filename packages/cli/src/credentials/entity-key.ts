@@ -2,9 +2,9 @@
 import { resolve } from 'node:path'
 import { generateSeed, type KeyPair, keyPairOf, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
 import type { DeveloperProof } from '@rollcall/protocol'
+import { type ProfileOptions, profileFields } from '../agent/profile-options.ts'
 import type { Context } from '../program/context.ts'
 import { LocalError } from '../program/failure.ts'
-import { type ProfileOptions, profileFields } from '../program/options.ts'
 import { proofFor } from './identity.ts'
 
 /**

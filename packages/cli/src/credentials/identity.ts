@@ -9,10 +9,10 @@ import {
   equalBytes,
   formatKey,
 } from '@rollcall/protocol'
+import type { ProfileOptions } from '../agent/profile-options.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import type { ProfileOptions } from '../program/options.ts'
 
 /** Lists the public key and the ids derived from it. One key is an agent, a service and a developer, with three ids. */
 export const keyView = (pair: KeyPair, path: string | undefined) => ({

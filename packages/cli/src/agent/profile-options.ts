@@ -1,0 +1,114 @@
+/** Options that describe an entity, and their conversion to the fields of its record. */
+import type { EntityFields } from '@rollcall/client'
+import {
+  type EntityType,
+  FIELDS,
+  jsonProblem,
+  PROFILE_FIELDS,
+  type ProfileField,
+  parseHttpUrl,
+  quoteText,
+} from '@rollcall/protocol'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { UsageError } from '../program/failure.ts'
+import { collect, count, typeOption, words } from '../program/options.ts'
+
+/** Options for the fields that the owner of an entity can change. */
+export interface FieldOptions {
+  readonly name?: string
+  readonly url?: string
+  readonly category?: string
+  readonly tags?: readonly string[]
+  readonly summary?: string
+  readonly protocol?: string
+  readonly set?: readonly string[]
+}
+
+/** Entity options of `register` and `run`. */
+export interface ProfileOptions extends FieldOptions {
+  readonly type?: EntityType
+  readonly developerKey?: string
+  readonly index?: number
+}
+
+const PROTOCOLS = ['mcp', 'a2a', 'http']
+const URL_FIELDS: readonly string[] = ['entity_url', 'service_endpoint', 'openapi_url']
+
+const protocolName = (text: string): string => {
+  const name = text.trim().toLowerCase()
+  if (PROTOCOLS.includes(name)) return name
+  throw new InvalidArgumentError(`Allowed choices are ${PROTOCOLS.join(', ')}.`)
+}
+
+export const withFieldOptions = (command: Command): Command =>
+  command
+    .option('--name <name>', 'name of the entity')
+    .option('--url <url>', 'URL at which the entity is reachable')
+    .option('--category <word>', 'category of the entity')
+    .option('--tags <a,b>', 'search tags, separated by commas or as a JSON list; repeatable', collect)
+    .option('--summary <text>', 'one-sentence description')
+    .addOption(
+      new Option('--protocol <name>', 'protocol that the entity speaks').choices(PROTOCOLS).argParser(protocolName),
+    )
+    .option('--set <field=value>', 'set another field of the record, empty to remove it; repeatable', collect)
+
+export const withProfileOptions = (command: Command): Command =>
+  withFieldOptions(command)
+    .addOption(typeOption())
+    .option('--developer-key <file>', 'developer key that signs the developer proof of the entity')
+    .option('--index <n>', 'derivation index of the entity key (default: from the key file)', count)
+
+/** Converts options to record fields. Omits fields that were not given. @throws UsageError for an invalid value. */
+export const profileFields = (options: FieldOptions): EntityFields => {
+  const { name, url, category, tags, summary, protocol, set = [] } = options
+  return {
+    ...(name === undefined ? {} : { name }),
+    ...(url === undefined ? {} : { entity_url: urlOf(url, '--url') }),
+    ...(category === undefined ? {} : { category }),
+    ...(tags === undefined ? {} : { tags: tags.flatMap(tagsOf) }),
+    ...(summary === undefined ? {} : { summary }),
+    ...(protocol === undefined ? {} : { capability_summary: { protocols: [protocol] } }),
+    ...Object.fromEntries(set.map(assignment)),
+  }
+}
+
+/** Keeps the spelling of a whole URL. Only `HOST:PORT` gets a scheme: without a port, https is as likely as http. */
+const urlOf = (text: string, option: string): string => {
+  const trimmed = text.trim()
+  if (trimmed === '') return ''
+  const port = /^[^/]*:(\d+)(?:\/|$)/.exec(trimmed)?.[1]
+  const whole = port === undefined ? trimmed : `${port === '443' ? 'https' : 'http'}://${trimmed}`
+  const url = parseHttpUrl(whole, { field: `invalid ${option}: the URL` })
+  if (url.ok) return whole
+  throw new UsageError(url.message)
+}
+
+/** A tag with a comma needs the form of a JSON list. */
+const tagsOf = (text: string): readonly string[] => {
+  if (!/^\s*\[\s*["\]]/.test(text)) return words(text)
+  const list = jsonOf(text, 'tags')
+  if (Array.isArray(list) && list.every((tag) => typeof tag === 'string')) return list
+  throw new UsageError('tags: expected a list of texts, such as ["a", "b"].')
+}
+
+const jsonOf = (text: string, what: string): unknown => {
+  const problem = jsonProblem(text)
+  if (problem === undefined) return JSON.parse(text)
+  throw new UsageError(`${what}: invalid JSON: ${problem}.`)
+}
+
+/** Parses `field=value`: tags as a list, pricing and capabilities as JSON, the rest as text. Empty removes a field. */
+const assignment = (text: string): readonly [string, unknown] => {
+  const equals = text.indexOf('=')
+  const field = text.slice(0, Math.max(0, equals)).trim().toLowerCase()
+  const value = text.slice(equals + 1)
+  if (!(PROFILE_FIELDS as readonly string[]).includes(field)) {
+    // The value may be a URL with a password.
+    const problem = equals < 0 ? 'no = in --set' : `unknown field in --set: ${quoteText(field)}`
+    throw new UsageError(`${problem}; expected one of ${PROFILE_FIELDS.join(', ')}, as FIELD=VALUE.`)
+  }
+  if (field === 'tags') return [field, tagsOf(value)]
+  if (URL_FIELDS.includes(field)) return [field, urlOf(value, `--set ${field}`)]
+  if (FIELDS[field as ProfileField].type.schema.type === 'string') return [field, value]
+  return [field, value === '' ? null : jsonOf(value, `--set ${field}`)]
+}
