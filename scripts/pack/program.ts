@@ -15,7 +15,9 @@ import { publishedManifest, rangesOf } from './manifest.ts'
 const EXTERNAL = ['level', 'sodium-native']
 
 const BIN = `#!/usr/bin/env node
-import { main } from '../dist/rollcall.js'
+// Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
+process.on('SIGUSR1', () => undefined)
+const { main } = await import('../dist/rollcall.js')
 
 process.exitCode = await main(process.argv.slice(2))
 `

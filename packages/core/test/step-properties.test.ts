@@ -31,6 +31,9 @@ const REASONS: Readonly<Record<Effects['transitions'][number]['kind'], readonly 
   developer_registered: ['owner'],
   developer_updated: ['owner'],
   developer_deregistered: ['owner', 'from_future'],
+  service_created: ['owner'],
+  service_updated: ['owner'],
+  service_removed: ['owner', 'from_future'],
 }
 
 describe('any history of one node', () => {

@@ -14,6 +14,7 @@ import { historyRoutes } from './api/history.ts'
 import { jwksRoutes } from './api/jwks.ts'
 import { namesRoutes } from './api/names.ts'
 import { searchRoutes } from './api/search.ts'
+import { serviceRoutes } from './api/services.ts'
 import { socketRoutes } from './api/sockets.ts'
 import { tombstoneRoutes } from './api/tombstones.ts'
 import type { SharedContext } from './context.ts'
@@ -56,6 +57,7 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...developersRoutes,
   ...handlesRoutes,
   ...namesRoutes,
+  ...serviceRoutes,
   ...eventsRoutes(feeds, unread),
   ...historyRoutes,
   ...tombstoneRoutes,

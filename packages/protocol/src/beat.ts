@@ -24,6 +24,21 @@ export type BeatForm = (typeof BEAT_FORMS)[number]
 export const STATUSES = ['active', 'inactive'] as const
 export type Status = (typeof STATUSES)[number]
 
+/** Reasons that a goodbye can state. Only `stopped` is planned. */
+export const GOODBYE_REASONS = ['stopped', 'check_failed', 'exited'] as const
+export type GoodbyeReason = (typeof GOODBYE_REASONS)[number]
+
+/**
+ * Returns the text that a goodbye signs in the place of the nonce (U7). Nodes that know no reasons verify, store and forward
+ * such a goodbye like any other.
+ */
+export const nonceWithReason = (nonce: string, reason: GoodbyeReason | undefined): string =>
+  reason === undefined ? nonce : `${nonce} ${reason}`
+
+/** Returns the reason of a goodbye; undefined if it states none, and for other beats. */
+export const goodbyeReasonOf = ({ status, text }: Beat): GoodbyeReason | undefined =>
+  status === 'active' ? undefined : GOODBYE_REASONS.find((reason) => text.endsWith(` ${reason}`))
+
 export interface Beat {
   readonly form: BeatForm
   /** Time of the entity's clock, in milliseconds since the Unix epoch. */

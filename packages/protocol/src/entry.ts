@@ -6,15 +6,16 @@ import { type Beat, encodeBeat, readBeat } from './beat.ts'
 import { decodeWith, type Encodable, encode, isUnknownKind, type Reader, reject, rejectUnknown } from './codec.ts'
 import { DEVELOPER_UPDATE_MEMBERS, type DeveloperRecord, developerFormat } from './developer.ts'
 import type { EntryFormat } from './entry-format.ts'
-import { type EntityId, isDeveloperId, type NodeId, packEntryId, parseEntryId, unpackEntryId } from './ids.ts'
+import { type EntityId, isEntityId, type NodeId, packEntryId, parseEntryId, unpackEntryId } from './ids.ts'
 import { LIMITS } from './limits.ts'
 import { type Operation, operationContent } from './operation.ts'
 import { UPDATE_MEMBERS } from './profile.ts'
 import { type EntityRecord, recordFormat } from './record.ts'
 import type { Result } from './result.ts'
+import { type ServiceRecord, serviceFormat } from './service.ts'
 import { type Tombstone, tombstoneFormat } from './tombstone.ts'
 
-export type Entry = EntityRecord | DeveloperRecord | Tombstone
+export type Entry = EntityRecord | DeveloperRecord | ServiceRecord | Tombstone
 export type EntryKind = Entry['kind']
 export type EntryOf<K extends EntryKind> = Extract<Entry, { readonly kind: K }>
 
@@ -22,6 +23,7 @@ export type EntryOf<K extends EntryKind> = Extract<Entry, { readonly kind: K }>
 const FORMATS: { readonly [K in EntryKind]: EntryFormat<EntryOf<K>> } = {
   record: recordFormat,
   developer: developerFormat,
+  service: serviceFormat,
   tombstone: tombstoneFormat,
 }
 const ENTRY_KINDS = Object.keys(FORMATS) as EntryKind[]
@@ -39,13 +41,16 @@ export const recordIn = (entry: Entry | undefined): EntityRecord | undefined =>
 export const developerIn = (entry: Entry | undefined): DeveloperRecord | undefined =>
   entry?.kind === 'developer' ? entry : undefined
 
+export const serviceIn = (entry: Entry | undefined): ServiceRecord | undefined =>
+  entry?.kind === 'service' ? entry : undefined
+
 /** Returns the tombstone of a deregistered entity or developer; undefined for all other entries. */
 export const tombstoneIn = (entry: Entry | undefined): Tombstone | undefined =>
   entry?.kind === 'tombstone' ? entry : undefined
 
 /** Returns true if the entry keeps an update only for fields that this version does not know (V1). */
 export const carriesUnknownFields = (entry: Entry): boolean => {
-  if (entry.kind === 'tombstone' || entry.updatedAtMs === entry.registeredAtMs) return false
+  if (entry.kind === 'tombstone' || entry.kind === 'service' || entry.updatedAtMs === entry.registeredAtMs) return false
   // Few updates have such members, and a merge costs several times as much as this search.
   const members = entry.kind === 'record' ? UPDATE_MEMBERS : DEVELOPER_UPDATE_MEMBERS
   const hasUnknown = (operation: Operation): boolean => {
@@ -68,7 +73,7 @@ export interface EntryDelta {
 export const entryDelta = (entry: Entry, beat?: Beat): EntryDelta => ({ kind: 'entry', id: entry.id, entry, beat })
 
 /** One element of a message between nodes. */
-export type Delta = EntryDelta | BeatDelta | SilenceDelta
+export type Delta = EntryDelta | BeatDelta | SilenceDelta | SuspicionDelta
 
 /** A heartbeat of an entity. The receiver needs the record to verify it. */
 export interface BeatDelta {
@@ -86,19 +91,37 @@ export interface SilenceDelta {
   readonly timeMs: number
 }
 
+/**
+ * Reports that an entity lost its connection after the beat of `timeMs`, or refutes such a report (U2, U3). `count` orders
+ * the statements about one beat. The signature of the message covers it.
+ */
+export interface SuspicionDelta {
+  readonly kind: 'suspicion'
+  readonly id: EntityId
+  readonly timeMs: number
+  readonly count: number
+  readonly isRefuted: boolean
+}
+
+export const SUSPICION_COUNT_MAX = 0xffff
+
 /** Numbers in messages and in the store. Append only. */
-const CODES: { readonly [K in EntryKind | 'beat' | 'silence']: number } = {
+const CODES: { readonly [K in EntryKind | 'beat' | 'silence' | 'suspicion']: number } = {
   record: 1,
   tombstone: 2,
   beat: 4,
   developer: 5,
   silence: 6,
+  service: 7,
+  suspicion: 8,
 }
 
 /** Returns the fields of a delta for encoding. In a message of `sender`, beats bound to that node omit its key. */
 export const deltaLayout = (delta: Delta, sender?: NodeId): Encodable => {
   if (delta.kind === 'beat') return [CODES.beat, packEntryId(delta.id), encodeBeat(delta.beat, sender)]
   if (delta.kind === 'silence') return [CODES.silence, packEntryId(delta.id), delta.timeMs]
+  if (delta.kind === 'suspicion')
+    return [CODES.suspicion, packEntryId(delta.id), delta.timeMs, delta.count, Number(delta.isRefuted)]
   const { id, entry, beat } = delta
   return [CODES[entry.kind], id, entryBytes(entry), ...(beat === undefined ? [] : [encodeBeat(beat, sender)])]
 }
@@ -129,6 +152,7 @@ const readDeltaFields = (reader: Reader, sender?: NodeId): Delta => {
   if (code === CODES.beat)
     return { kind: 'beat', id: readPackedId(reader), beat: reader.nested('beat', (fields) => readBeat(fields, sender)) }
   if (code === CODES.silence) return { kind: 'silence', id: readPackedId(reader), timeMs: reader.uint('silence time') }
+  if (code === CODES.suspicion) return readSuspicion(reader)
   const kind = ENTRY_KINDS.find((one) => CODES[one] === code) ?? rejectUnknown(`unknown entry kind ${code}`)
   const id = reader.parsed('entity id', 64, parseEntryId)
   const { parse, bytesMax, hasBeats } = FORMATS[kind]
@@ -142,7 +166,15 @@ const readDeltaFields = (reader: Reader, sender?: NodeId): Delta => {
   )
 }
 
+const readSuspicion = (reader: Reader): SuspicionDelta => ({
+  kind: 'suspicion',
+  id: readPackedId(reader),
+  timeMs: reader.uint('suspicion time'),
+  count: reader.uint('suspicion count', SUSPICION_COUNT_MAX),
+  isRefuted: reader.uint('refuted', 1) === 1,
+})
+
 const readPackedId = (reader: Reader): EntityId => {
   const id = unpackEntryId(reader.bytes('entity id', 17))
-  return id === undefined || isDeveloperId(id) ? reject('invalid entity id') : id
+  return id === undefined || !isEntityId(id) ? reject('invalid entity id') : id
 }

@@ -210,6 +210,20 @@ export const ERRORS = {
     meaning: 'The operator removed this entity or its developer after the request was signed.',
     remedy: 'Sign the request again with the current time.',
   },
+  service_not_found: {
+    http: 404,
+    exit: 3,
+    retryable: false,
+    meaning: 'No service with this id or name exists.',
+    remedy: 'Check the name with `rollcall service list`, or create the service.',
+  },
+  secret_revoked: {
+    http: 403,
+    exit: 4,
+    retryable: false,
+    meaning: 'The secret does not belong to the service, or no longer does.',
+    remedy: 'Use the secret that `rollcall service rotate` or `rollcall service create` printed last.',
+  },
   registry_full: {
     http: 507,
     exit: 5,
@@ -271,6 +285,7 @@ export const CLOSE_CODES = {
   idle: { code: 4408, final: false, meaning: 'No frame was received within the idle timeout.' },
   superseded: { code: 4409, final: true, meaning: 'A newer session of the same entity took over.' },
   deregistered: { code: 4410, final: true, meaning: 'The entity was deregistered by its owner.' },
+  revoked: { code: 4411, final: true, meaning: 'The secret of the service was replaced, or the service was removed.' },
   frame_too_large: { code: 4413, final: false, meaning: 'A frame was larger than the limit.' },
   protocol_incompatible: { code: 4426, final: true, meaning: 'Client and node have no protocol version in common.' },
   rate_limited: { code: 4429, final: false, meaning: 'A limit was reached.' },

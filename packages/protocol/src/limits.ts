@@ -33,6 +33,13 @@ export const LIMITS = {
   // Names per entity and versions per name. Older ones are dropped.
   namesMax: 8,
   nameVersionsMax: 8,
+  labelsMax: 64,
+  labelKeyCharsMax: 128,
+  labelValueCharsMax: 256,
+  // Services: one creation and one update per field. Earlier keys are valid for an overlap.
+  serviceOperationsMax: 19,
+  serviceBytesMax: 160 * 1024,
+  serviceKeysMax: 16,
   tombstoneBytesMax: 20 * 1024,
   // Between nodes
   gossipBytesMax: 384 * 1024,

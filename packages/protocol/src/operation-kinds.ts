@@ -59,6 +59,10 @@ const OPERATIONS = {
   deregister_developer: DEREGISTRATION,
   claim_handle: ofDeveloper('claim_handle'),
   release_handle: { ...UPDATE, body: releasedHandle },
+  // Operations of a developer on its services. They exist only in the native form.
+  create_service: UPDATE,
+  update_service: UPDATE,
+  remove_service: DEREGISTRATION,
 } satisfies Record<string, OperationRules>
 export type OperationKind = keyof typeof OPERATIONS
 export const OPERATION_KINDS = Object.keys(OPERATIONS) as readonly OperationKind[]

@@ -10,11 +10,11 @@ import { canonicalJson, isJsonObject, type JsonObject } from './canonical-json.t
 import { type Encodable, encode, type Reader } from './codec.ts'
 import { compareBytes, WALL_MS_MAX } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
-import { type EntityId, type EntityType, entityIdOf, isDeveloperId } from './ids.ts'
+import { type EntityId, type EntityType, entityIdOf, isEntityId } from './ids.ts'
 import { parseKey, parseSignature, SIGNATURE_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
 import { OPERATION_KINDS, type OperationKind, operationRules } from './operation-kinds.ts'
-import { type DeveloperProof, developerProofBytes } from './profile.ts'
+import { type DeveloperProof, developerProofBytes, type Owner } from './profile.ts'
 import { parseSignedJson } from './recent-json.ts'
 import { fail, ok, type Result } from './result.ts'
 import { DOMAINS, signedBytes } from './signed-bytes.ts'
@@ -154,10 +154,10 @@ export const registrant = (
  */
 export const operationChecks = (
   operation: Operation,
-  about: { readonly id: EntityId; readonly publicKey: Uint8Array; readonly proof: DeveloperProof | undefined },
+  about: { readonly id: EntityId; readonly publicKey: Uint8Array; readonly proof: Owner | undefined },
 ): Result<readonly SignatureCheck[]> => {
-  // Developers sign operations on themselves with their own key, and on an entity with the key in its developer proof.
-  const signer = operation.by === 'developer' && !isDeveloperId(about.id) ? about.proof?.publicKey : about.publicKey
+  // Entries of developers and services contain the key of the developer. The record of an entity has it in its proof.
+  const signer = operation.by === 'developer' && isEntityId(about.id) ? about.proof?.publicKey : about.publicKey
   if (signer === undefined) return fail('forbidden', 'the record has no developer proof, so only the entity can sign')
   return ok([{ publicKey: signer, messages: messagesOf(operation, about.id), signature: operation.signature }])
 }

@@ -3,6 +3,7 @@
  * this table. Records store the signed text, so a new field needs no new format.
  */
 import { displayName, type FieldType, freeJson, httpUrl, limitedText, removable, tagList } from './field-types.ts'
+import { labelMap } from './labels.ts'
 import { LIMITS } from './limits.ts'
 
 export interface FieldDeclaration<T = unknown> {
@@ -36,6 +37,7 @@ const OPTIONAL = {
     about: 'Name under the handle of the developer.',
   },
   version: { key: 'version', type: removable(limitedText(LIMITS.versionCharsMax)) },
+  labels: { key: 'labels', type: removable(labelMap), about: 'Keys and values that select instances.' },
 } as const satisfies Record<string, FieldDeclaration>
 
 /** Number of fields that the first release had. A merge treats all later ones as unknown, as older nodes do (V1). */

@@ -17,12 +17,22 @@ import {
   type ProfileMembers,
 } from './profile-fields.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
+import { parseServiceProof, type ServiceProof } from './service-proof.ts'
 
 /** Description of an entity: the fields of its registration, overlaid with those of its updates. */
 export interface Profile extends ProfileMembers {
   readonly type: EntityType
   readonly developerProof?: DeveloperProof
+  /** Makes the entity an instance of a service (O2). */
+  readonly serviceProof?: ServiceProof
 }
+
+/** The developer that may sign for an entity. */
+export interface Owner {
+  readonly publicKey: Uint8Array
+}
+
+export const ownerOf = (profile: Profile): Owner | undefined => profile.serviceProof ?? profile.developerProof
 
 /** Proof by a developer that it owns the key of an entity (zynd-wire S12). */
 export interface DeveloperProof {
@@ -55,7 +65,24 @@ export const parseProfile = (body: JsonObject): Result<Profile> => {
   const profile = readProfile(body)
   if (!profile.ok) return profile
   const missing = profile.value.name === '' ? fail('validation_failed', 'name is missing') : undefined
-  return profileProblem(body) ?? missing ?? profile
+  const proof = (body.service_proof ?? null) === null ? undefined : parseServiceProof(body.service_proof)
+  if (proof?.ok === false) return proof
+  return profileProblem(body) ?? instanceProblem(profile.value, body) ?? missing ?? profile
+}
+
+/** Rejects the members by which an instance would act outside its service (O2). */
+export const instanceProblem = ({ serviceProof }: Profile, body: JsonObject): Failure | undefined => {
+  if (serviceProof === undefined) return undefined
+  const isSet = (field: string): boolean => (body[field] ?? '') !== ''
+  const field =
+    body.name !== undefined && body.name !== serviceProof.name ? 'name' : ['entity_name', 'developer_proof'].find(isSet)
+  return field === undefined
+    ? undefined
+    : fail(
+        'validation_failed',
+        `an instance cannot set ${field}: it has the name and owner of the service ${serviceProof.name}`,
+        { field },
+      )
 }
 
 /** Returns the reason for rejecting the fields that a client sets in a registration or an update, or undefined. */
@@ -82,6 +109,9 @@ export const readProfile = (body: JsonObject): Result<Profile> => {
       return fail('id_mismatch', `developer_id is not derived from the developer's key, expected ${expected}`)
     }
   }
+  // Earlier releases stored any value under this name.
+  const service = body.service_proof === undefined ? undefined : parseServiceProof(body.service_proof)
+  const developer = proof.value === undefined ? {} : { developerProof: proof.value }
   const base: Profile = {
     name: '',
     url: '',
@@ -89,7 +119,7 @@ export const readProfile = (body: JsonObject): Result<Profile> => {
     tags: [],
     summary: '',
     type: type === 'service' ? 'service' : 'agent',
-    ...(proof.value === undefined ? {} : { developerProof: proof.value }),
+    ...(service?.ok === true ? { serviceProof: service.value } : developer),
   }
   return readUpdate(base, body)
 }
@@ -102,13 +132,18 @@ export const readUpdate = (profile: Profile, body: JsonObject): Result<Profile> 
     const value = body[field]
     if (value !== undefined) next[FIELDS[field].key] = FIELDS[field].type.read(value)
   }
+  if (profile.serviceProof !== undefined) next.name = profile.serviceProof.name
   return ok(assembleProfile(next))
 }
 
 /** A profile under construction. Values have the type returned by the field's reader. */
 type Draft = { -readonly [Key in keyof Profile]?: unknown }
 
-const OPTIONAL: readonly (keyof Profile)[] = [...OPTIONAL_FIELDS.map((field) => FIELDS[field].key), 'developerProof']
+const OPTIONAL: readonly (keyof Profile)[] = [
+  ...OPTIONAL_FIELDS.map((field) => FIELDS[field].key),
+  'developerProof',
+  'serviceProof',
+]
 
 /** Assigns members in a fixed order, so that V8 uses few hidden classes and stores profiles compactly. */
 const assembleProfile = (draft: Draft): Profile => {

@@ -32,15 +32,16 @@ import {
   timedOperations,
 } from './operation.ts'
 import {
-  developerIdOfProof,
   fieldsSet,
   identityFieldIn,
+  ownerOf,
   type Profile,
   readProfile,
   readUpdate,
   UPDATE_MEMBERS,
 } from './profile.ts'
 import { fail, ok, type Result } from './result.ts'
+import { type ServiceProof, serviceProofCheck } from './service-proof.ts'
 import { StoredBytes } from './slab.ts'
 
 /** An agent or service that is registered. */
@@ -59,8 +60,10 @@ export interface EntityRecord {
   /** Copies of members of the profile, which is not always in memory. */
   readonly name: string
   readonly category: string
-  /** Developer whose proof is in the profile. */
+  /** Developer whose proof is in the profile, or who owns the service. */
   readonly developerId: DeveloperId | undefined
+  /** Service of which the entity is an instance. */
+  readonly service?: ServiceProof | undefined
   /** Names of the entity under its developer, the latest last. Among all live records, the earliest claim holds a name (N3). */
   readonly bindings: readonly Binding[]
   /** Deterministic encoding of id, key and operations. */
@@ -110,7 +113,8 @@ export const parseRecord = (bytes: Uint8Array): Result<EntityRecord> => {
   }
   const bindings = bindingsOf(operations.value, id)
   if (!bindings.ok) return bindings
-  const { name, category, developerProof } = profile.value
+  const { name, category, serviceProof: service } = profile.value
+  const owner = ownerOf(profile.value)
   const head: RecordHead = {
     id,
     form: registration.operation.form,
@@ -119,8 +123,9 @@ export const parseRecord = (bytes: Uint8Array): Result<EntityRecord> => {
     nameClaimMs: nameClaimOf(operations.value),
     name,
     category,
-    developerId: developerProof && developerIdOfProof(developerProof),
-    bindings: bindings.value.length === 0 ? NO_BINDINGS : bindings.value,
+    developerId: owner && developerIdOf(owner.publicKey),
+    service,
+    bindings: bindings.value.length === 0 || service !== undefined ? NO_BINDINGS : bindings.value,
   }
   return ok(new StoredRecord(head, new Uint8Array(bytes), profile.value))
 }
@@ -132,9 +137,9 @@ const NO_BINDINGS: readonly Binding[] = []
 /** The members that decisions need. */
 export type RecordHead = Omit<EntityRecord, 'kind' | 'publicKey' | 'profile' | 'bytes'>
 
-/** Encodes the head of a record, so that a node can restore the record without parsing. Returns undefined if it has bindings. */
+/** Encodes the head of a record, so that a node can restore the record without parsing. Returns undefined if it has bindings or a service. */
 export const encodeRecordHead = (record: EntityRecord): Encodable | undefined => {
-  if (record.bindings.length > 0) return undefined
+  if (record.bindings.length > 0 || record.service !== undefined) return undefined
   const { id, form, registeredAtMs, updatedAtMs, nameClaimMs, name, category, developerId } = record
   // Only its key is read again. The other fields keep the format of stored rows.
   const proof = developerId && record.profile.developerProof
@@ -182,6 +187,7 @@ class StoredRecord extends StoredBytes implements EntityRecord {
   readonly name: string
   readonly category: string
   readonly developerId: DeveloperId | undefined
+  readonly service: ServiceProof | undefined
   readonly bindings: readonly Binding[]
   #profile: Profile | undefined
 
@@ -195,6 +201,7 @@ class StoredRecord extends StoredBytes implements EntityRecord {
     this.name = head.name
     this.category = head.category
     this.developerId = head.developerId
+    this.service = head.service
     this.bindings = head.bindings
     if (profile !== undefined) this.#keep(profile)
   }
@@ -270,7 +277,11 @@ const profileOf = (fields: RecordFields, [registration, ...updates]: readonly Ti
   if (!equalBytes(identity.value.publicKey, fields.publicKey)) {
     return fail('id_mismatch', 'the record and its registration have different keys')
   }
-  let profile = readProfile(registration.body)
+  // Zynd's signature does not cover the proof of a service.
+  const { operation, body: signed } = registration
+  let profile = readProfile(
+    operation.form === 'native' || signed.service_proof === undefined ? signed : { ...signed, service_proof: null },
+  )
   for (const { operation: update, body } of updates) {
     if (!profile.ok) return profile
     if (update.kind === 'bind_name' || update.kind === 'release_name') {
@@ -296,10 +307,16 @@ const applyUpdate = (profile: Profile, update: Operation, body: JsonObject, id: 
     : fail('validation_failed', `updates must not contain ${field}`)
 }
 
+/** Returns the signature by which a developer or a service owns the entity with this key, if there is one. */
+export const proofChecks = (publicKey: Uint8Array, { developerProof, serviceProof }: Profile): SignatureCheck[] => {
+  if (serviceProof !== undefined) return [serviceProofCheck(publicKey, serviceProof)]
+  return developerProof === undefined ? [] : [proofCheck(publicKey, developerProof)]
+}
+
 /** Returns all signatures to verify before accepting a record (I3). */
 export const recordChecks = (record: EntityRecord): Result<readonly SignatureCheck[]> => {
-  const about = { id: record.id, publicKey: record.publicKey, proof: record.profile.developerProof }
-  const checks: SignatureCheck[] = about.proof === undefined ? [] : [proofCheck(record.publicKey, about.proof)]
+  const about = { id: record.id, publicKey: record.publicKey, proof: ownerOf(record.profile) }
+  const checks = proofChecks(record.publicKey, record.profile)
   for (const operation of operationsOf(record)) {
     const found = operationChecks(operation, about)
     if (!found.ok) return found

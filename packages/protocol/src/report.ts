@@ -11,6 +11,8 @@ import type { Result } from './result.ts'
 export const FEATURES = {
   unknown_fields: 'updates of fields that a node does not know',
   purge: 'the purge of tombstones',
+  services: 'services with an owner',
+  suspects: 'reports of suspect entities',
 } as const
 export type Feature = keyof typeof FEATURES
 export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]
@@ -21,6 +23,8 @@ export interface Report {
   readonly ready: boolean
   /** The node has never synced, and reaches every node that it knows (S4b). */
   readonly isFounding: boolean
+  /** The node drains or stops, and its agents move to other nodes (U5). */
+  readonly isLeaving: boolean
   /** Features that the node supports, and those that its cluster uses. Both may have names of later versions. */
   readonly supported: readonly string[]
   readonly used: readonly string[]
@@ -91,6 +95,7 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
   members: number,
   missing: nodes,
   duplicates: nodes,
+  isLeaving: flag,
 }
 const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
 

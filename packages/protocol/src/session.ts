@@ -1,6 +1,6 @@
 /** Frames of the native heartbeat socket `WS /v1/session` (api.md). Each frame is one JSON object. */
 
-import type { Beat, Status } from './beat.ts'
+import { type Beat, GOODBYE_REASONS, type GoodbyeReason, nonceWithReason, type Status } from './beat.ts'
 import { isJsonObject, type Json, type JsonObject, parseJsonObject } from './canonical-json.ts'
 import type { ErrorCode } from './errors.ts'
 import { type EntityId, type NodeId, parseEntityId } from './ids.ts'
@@ -8,6 +8,7 @@ import { parseSignature } from './keys.ts'
 import { LIMITS } from './limits.ts'
 import { fail, ok, type Result } from './result.ts'
 import { utf8 } from './text.ts'
+import { cutText } from './user-text.ts'
 
 /**
  * Supported protocol versions, oldest and newest. Peers and clients outside this range are rejected with
@@ -31,6 +32,8 @@ export type ServerFrame =
       readonly limits: { readonly frame_bytes: number; readonly entities: number; readonly health_bytes: number }
       /** URLs of other nodes for failover. */
       readonly nodes: readonly string[]
+      /** Reasons that a goodbye may state. Nodes of version 0.1 accept none. */
+      readonly goodbye_reasons?: readonly string[]
     }
   | {
       readonly type: 'ack'
@@ -62,9 +65,10 @@ export type ClientFrame =
 export interface NativeBeat {
   readonly timeMs: number
   readonly signature: Uint8Array
+  readonly reason?: GoodbyeReason
 }
 
-/** Parses `{type: "heartbeat" | "goodbye", entity_id, timestamp_ms, signature, health?}` and `{type: "hello", …}`. */
+/** Parses `{type: "heartbeat" | "goodbye", entity_id, timestamp_ms, signature, health?, reason?}` and `{type: "hello", …}`. */
 export const parseClientFrame = (text: string): Result<ClientFrame> => {
   const frame = parseJsonObject(text)
   if (frame === undefined) return fail('malformed', 'frame is not a JSON object')
@@ -94,7 +98,7 @@ const parseHello = (frame: JsonObject): Result<ClientFrame> => {
       `unsupported protocol version ${JSON.stringify(protocol)} (supported: ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION})`,
     )
   }
-  const client = typeof frame.client === 'string' ? frame.client.slice(0, LIMITS.versionCharsMax) : ''
+  const client = typeof frame.client === 'string' ? cutText(frame.client, LIMITS.versionCharsMax) : ''
   return ok({ type: 'hello', entities: [...new Set(known)], protocol, client })
 }
 
@@ -107,7 +111,10 @@ const parseBeatFrame = (type: 'heartbeat' | 'goodbye', frame: JsonObject): Resul
   }
   const signature = typeof frame.signature === 'string' ? parseSignature(frame.signature) : undefined
   if (signature === undefined) return fail('malformed', 'signature is not "ed25519:" followed by 64 bytes in base64')
-  const beat = { timeMs, signature }
+  const stated = type === 'goodbye' ? (frame.reason ?? undefined) : undefined
+  const reason = GOODBYE_REASONS.find((known) => known === stated)
+  if (reason !== stated) return fail('malformed', `reason is not one of ${GOODBYE_REASONS.join(', ')}`)
+  const beat = reason === undefined ? { timeMs, signature } : { timeMs, signature, reason }
   if (frame.health === undefined) return ok({ type, entityId, beat })
   const { health } = frame
   if (!isJsonObject(health) || utf8(JSON.stringify(health)).length > LIMITS.healthBytesMax) {
@@ -123,7 +130,7 @@ export const bindBeat = (
 ): Beat => ({
   form: 'native',
   timeMs: beat.timeMs,
-  text: session.nonce,
+  text: nonceWithReason(session.nonce, beat.reason),
   status: session.status,
   node: session.node,
   signature: beat.signature,

@@ -18,6 +18,10 @@ export const DOMAINS = {
   certificate: 'rollcall/certificate/1',
   decision: 'rollcall/decision/1',
   audit_head: 'rollcall/audit-head/1',
+  create_service: 'rollcall/create-service/1',
+  update_service: 'rollcall/update-service/1',
+  remove_service: 'rollcall/remove-service/1',
+  instance: 'rollcall/instance/1',
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 

@@ -2,7 +2,7 @@
 import { decodeWith, encode } from './codec.ts'
 import type { SignatureCheck } from './crypto.ts'
 import type { EntryFormat } from './entry-format.ts'
-import { type EntityId, followsFromKey, isDeveloperId, parseEntryId } from './ids.ts'
+import { type EntityId, followsFromKey, isDeveloperId, isEntityId, isServiceId, parseEntryId } from './ids.ts'
 import { PUBLIC_KEY_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
 import {
@@ -15,8 +15,10 @@ import {
   type TimedOperation,
   timedOperation,
 } from './operation.ts'
+import { ownerOf } from './profile.ts'
 import { makeRecord, recordChecks } from './record.ts'
 import { fail, ok, type Result } from './result.ts'
+import { namesService } from './service-identity.ts'
 import { copyToSlab, StoredBytes } from './slab.ts'
 
 /** An entity or developer that was deregistered. */
@@ -70,10 +72,11 @@ export const parseTombstone = (bytes: Uint8Array): Result<Tombstone> => {
   const fields = readFields(bytes)
   if (!fields.ok) return fields
   const { id, publicKey, operation, registration } = fields.value
-  if (!followsFromKey(id, publicKey)) return fail('id_mismatch', `the id ${id} is not derived from the key`)
-  const deregistration = deregistrationOf(operation, id)
+  if (!isServiceId(id) && !followsFromKey(id, publicKey))
+    return fail('id_mismatch', `the id ${id} is not derived from the key`)
+  const deregistration = isServiceId(id) ? removalOf(fields.value) : deregistrationOf(operation, id)
   if (!deregistration.ok) return deregistration
-  if ((registration !== undefined) !== (operation.by === 'developer' && !isDeveloperId(id))) {
+  if ((registration !== undefined) !== (operation.by === 'developer' && isEntityId(id))) {
     return fail(
       'malformed',
       'a tombstone must contain a registration if a developer deregistered an entity, and only then',
@@ -103,6 +106,15 @@ class StoredTombstone extends StoredBytes implements Tombstone {
     this.form = head.form
     this.endsAtMs = head.endsAtMs
   }
+}
+
+const removalOf = ({ id, publicKey, operation }: TombstoneFields): Result<TimedOperation> => {
+  if (operation.kind !== 'remove_service' || operation.form !== 'native' || operation.by !== 'developer')
+    return fail('malformed', 'the tombstone of a service must contain its removal, signed by its owner')
+  const timed = timedOperation(operation)
+  return !timed.ok || namesService(timed.value.body, { id, publicKey })
+    ? timed
+    : fail('id_mismatch', 'the removal names another service')
 }
 
 const deregistrationOf = (operation: Operation, id: EntityId): Result<TimedOperation> => {
@@ -141,7 +153,7 @@ export const tombstoneChecks = (tombstone: Tombstone): Result<readonly Signature
   if (registration === undefined) return operationChecks(operation, { id, publicKey, proof: undefined })
   const record = makeRecord({ id, publicKey, operations: [registration] })
   if (!record.ok) return record
-  const signed = operationChecks(operation, { id, publicKey, proof: record.value.profile.developerProof })
+  const signed = operationChecks(operation, { id, publicKey, proof: ownerOf(record.value.profile) })
   const evidence = recordChecks(record.value)
   return signed.ok && evidence.ok ? ok([...signed.value, ...evidence.value]) : signed.ok ? evidence : signed
 }

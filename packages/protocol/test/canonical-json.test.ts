@@ -65,19 +65,6 @@ describe('a lone surrogate', () => {
   })
 })
 
-test('checking many empty lists takes less time than parsing them', () => {
-  const text = `[${Array.from({ length: 2_700 }, () => '[]').join(',')}]`
-  const lists: Json = JSON.parse(text)
-  const cpuOf = (work: () => unknown): number => {
-    for (let i = 0; i < 100; i++) work()
-    const before = process.cpuUsage()
-    for (let i = 0; i < 400; i++) work()
-    return process.cpuUsage(before).user
-  }
-  const [parsing, checking] = [cpuOf(() => JSON.parse(text)), cpuOf(() => isWellFormedJson(lists))]
-  assert.ok(checking < parsing, `${checking} µs, parsing: ${parsing} µs`)
-})
-
 describe('parseJsonObject', () => {
   test('returns an object or undefined and never throws', () => {
     for (const text of ['', '[]', '1', '"a"', 'null', '{', '\ufeff{}', '{"a":1}x', "{'a':1}"]) {

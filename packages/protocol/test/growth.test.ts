@@ -86,6 +86,7 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     run: 7,
     ready: true,
     isFounding: false,
+    isLeaving: true,
     supported: ['purge', 'later'],
     used: ['purge'],
     settings: [['heartbeat.interval_seconds', 30_000]],

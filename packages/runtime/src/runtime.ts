@@ -9,10 +9,12 @@ import { EntityService } from './api/entities.ts'
 import { EventFeed } from './api/event-feed.ts'
 import { HeartbeatService } from './api/heartbeats.ts'
 import { TransitionHistory } from './api/history.ts'
+import { LostConnections } from './api/lost-connections.ts'
 import { NameService } from './api/names.ts'
 import { Readiness } from './api/readiness.ts'
 import { RejectedBeats } from './api/rejected-beats.ts'
 import { SearchService } from './api/search.ts'
+import { OwnedServices } from './api/services.ts'
 import { Sessions } from './api/sessions.ts'
 import { Views } from './api/views.ts'
 import { StoredAuditChain } from './engine/audit-chain.ts'
@@ -107,7 +109,7 @@ class NodeRuntime implements Runtime {
   readonly #peers: Peers
   readonly #audit: StoredAuditChain
   readonly #observer: Observer
-  readonly #sessions = new Sessions()
+  readonly #sessions: Sessions
   readonly #history: TransitionHistory
   readonly #readiness: Readiness
   readonly #engine: EngineClient
@@ -132,6 +134,8 @@ class NodeRuntime implements Runtime {
       },
     })
     this.inside = { ...internals, inboxLength: () => this.#loop.length }
+    const lost = new LostConnections({ clock, timers: this.#timers, submit: (event) => this.#loop.submit(event) })
+    this.#sessions = new Sessions(lost, settings.intervalMs + settings.suspectMs)
     const signatures = new SignatureVerifier(init.verifier, state)
     const membership = new Membership({ clusterKey: init.clusterKey, signatures, decisions: state.decisions })
     this.#audit = new StoredAuditChain({ ...init, state, store, signatures, linksMax: settings.auditLinksMax })
@@ -184,6 +188,7 @@ class NodeRuntime implements Runtime {
       heartbeats: new HeartbeatService({ ...service, sessions: this.#sessions, intervalMs: settings.intervalMs }),
       developers: new DeveloperService({ ...service, dormant: new DormantStore(service) }),
       names: new NameService({ ...service, entities }),
+      services: new OwnedServices(service),
       search: new SearchService(service),
       cluster: this.#cluster,
       audit: this.#audit,
@@ -239,11 +244,14 @@ class NodeRuntime implements Runtime {
 
   drain(): void {
     this.#readiness.drain()
+    this.#peers.announceLeaving(true)
     this.#sessions.move(this.#cluster.otherUrls())
   }
 
   resume(): void {
     this.#readiness.resume()
+    this.#peers.announceLeaving(false)
+    this.#sessions.stay()
   }
 
   async stop(): Promise<void> {
@@ -281,6 +289,7 @@ class NodeRuntime implements Runtime {
       this.#observer.transition(note)
       this.#history.add(note)
     }
+    for (const note of effects.suspicions) this.#observer.suspicion(note)
     for (const change of effects.claims) this.#observer.claim(change)
     for (const notice of effects.notices) {
       this.#observer.notice(notice)

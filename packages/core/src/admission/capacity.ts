@@ -1,6 +1,6 @@
 /** Limits on the state of a node, so that clients and peers cannot exhaust its memory (B3). */
-import { type EntityId, type Entry, type Failure, fail } from '@rollcall/protocol'
-import { developerOf, unitsOf } from '../kinds/index.ts'
+import { type EntityId, type Entry, type Failure, fail, recordIn } from '@rollcall/protocol'
+import { unitsOf } from '../kinds/index.ts'
 import type { RegistryState } from '../state/state.ts'
 import { decisionProblem } from './removal.ts'
 
@@ -34,7 +34,7 @@ export const writeProblem = (state: RegistryState, entry: Entry): Failure | unde
   }
   const isNew = state.entities.get(entry.id)?.entry.kind !== entry.kind
   if (isBeyondCapacity(state, entry, isNew ? CLIENT_SHARE : 1)) return registryFull()
-  const developer = developerOf(entry)
+  const developer = recordIn(entry)?.developerId
   if (developer === undefined) return undefined
   const owned = state.owned.entities(developer)
   const { entitiesPerDeveloperMax } = state.settings

@@ -3,6 +3,7 @@ import type { EntryDelta } from '@rollcall/protocol'
 import type { RejectionReason } from '../engine/effects.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
+import { instanceRejection } from '../services/instances.ts'
 import { isBeyondCapacity } from './capacity.ts'
 import { isVoid } from './removal.ts'
 import { isExpired } from './unused.ts'
@@ -12,7 +13,7 @@ export const rejectionOf = (context: StepContext, delta: EntryDelta): RejectionR
   if (isVoid(context.state, delta)) return 'removed'
   if (context.state.inherited.ends(delta.entry)) return 'deregistered'
   if (isExpired(context, delta)) return 'unused'
-  return isBeyondCapacity(context.state, delta.entry) ? 'full' : undefined
+  return instanceRejection(context, delta) ?? (isBeyondCapacity(context.state, delta.entry) ? 'full' : undefined)
 }
 
 /**

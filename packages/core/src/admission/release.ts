@@ -1,5 +1,6 @@
 /** Releases the entities that no longer send heartbeats to this edge node (F3). */
 
+import { isServiceId } from '@rollcall/protocol'
 import type { StepContext } from '../engine/step-context.ts'
 import type { EntityState } from '../state/state.ts'
 
@@ -32,6 +33,8 @@ export const releaseIdle = (context: StepContext, limit: number): number => {
 }
 
 const isIdle = ({ state, nodeMs }: StepContext, { entry, live }: EntityState): boolean =>
+  // A service tells when the keys of its instances end (O3).
+  !(isServiceId(entry.id) && state.services.instances(entry.id).size > 0) &&
   // A deadline can be extended after a stall (L5).
   state.deadlines.deadlineMs(entry.id) === undefined &&
   (live.accepted === undefined || live.accepted.atMs <= nodeMs - state.settings.thresholdMs)

@@ -62,7 +62,9 @@ export const queueRemovals = (context: StepContext, { subjects }: SignedDecision
     const id = parseEntryId(subject)
     if (id === undefined) continue
     state.removals.push(id)
-    if (isDeveloperId(id)) for (const entity of state.owned.entities(id)) state.removals.push(entity)
+    if (!isDeveloperId(id)) continue
+    for (const entity of state.owned.entities(id)) state.removals.push(entity)
+    for (const service of state.services.all()) if (service.developerId === id) state.removals.push(service.id)
   }
 }
 

@@ -26,6 +26,8 @@ export interface Member {
   reportMs?: number
   /** Features of the member; undefined if they are unknown (V5). */
   supported?: readonly string[] | undefined
+  /** Its latest report announced a drain or a stop. */
+  isLeaving?: boolean
   /** Process that sent reports before the present one. If it sends another, both are running. */
   formerRun?: number
 }
@@ -144,6 +146,7 @@ export class Members {
     member.report = report
     member.reportMs = monotonicMs
     member.supported = report.supported
+    member.isLeaving = report.isLeaving
   }
 
   /** Records that two processes use the key of a node, which may be this one (C8). */

@@ -38,6 +38,8 @@ export const dormantIdsFor = (state: RegistryState, events: readonly RegistryInp
         return total.count === 0 ? [] : registeredIds(event.operation).filter(isAbsent)
       case 'developer':
         return [event.id].filter(isAbsent)
+      case 'service':
+        return [event.service.id].filter(isAbsent)
       case 'drop_dormant':
         return event.ids
       default:

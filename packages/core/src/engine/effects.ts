@@ -5,14 +5,22 @@ import type {
   EntityId,
   Entry,
   Feature,
+  GoodbyeReason,
   NodeId,
   Result,
+  ServiceId,
   SignedDecision,
   Status,
 } from '@rollcall/protocol'
 import type { Shown } from '../kinds/entry-rules.ts'
 import type { Claim } from '../names/claims.ts'
-import type { RegistryEvent, RevocationReason, TransitionKind, TransitionReason } from '../ports/registry/index.ts'
+import type {
+  RegistryEvent,
+  RevocationReason,
+  SuspicionReason,
+  TransitionKind,
+  TransitionReason,
+} from '../ports/registry/index.ts'
 import type { StoreOp } from '../ports/store.ts'
 import type { Token } from './events.ts'
 
@@ -25,6 +33,8 @@ export interface Effects {
   /** Entities whose search document may have changed. */
   readonly reindex: readonly EntityId[]
   readonly transitions: readonly TransitionNote[]
+  /** Active entities that became suspect or recovered (U1). */
+  readonly suspicions: readonly SuspicionNote[]
   /** Changed holders and lost claims of handles and names (N1). */
   readonly claims: readonly ClaimChange[]
   readonly notices: readonly Notice[]
@@ -42,16 +52,29 @@ export interface TransitionNote {
   readonly kind: TransitionKind
   readonly id: EntityId
   /** Texts that describe the entry. After its end, those of the last record. */
-  readonly labels: Pick<RegistryEvent, 'name' | 'category'>
+  readonly labels: Pick<RegistryEvent, 'name' | 'category' | 'developerId'>
   readonly from: Shown | 'unknown'
   /** `deregistered`: the entry was removed and left no tombstone. */
   readonly to: Shown | 'deregistered'
   readonly reason: TransitionReason
+  readonly goodbyeReason?: GoodbyeReason | undefined
+  /** Service of an instance. */
+  readonly serviceId?: ServiceId | undefined
   readonly homeNode: NodeId | undefined
   /** Time of the latest operation or heartbeat. */
   readonly changedAtMs: number
   /** True if this node made the change and gossips it. Undefined for removals, which are never gossiped. */
   readonly isOwn: boolean | undefined
+  readonly atMs: number
+}
+
+/** A change of `suspect`. It is no transition, because the status stays. */
+export interface SuspicionNote {
+  readonly id: EntityId
+  readonly name: string
+  readonly serviceId: ServiceId | undefined
+  /** Undefined if the entity has recovered. */
+  readonly reason: SuspicionReason | undefined
   readonly atMs: number
 }
 
@@ -89,7 +112,7 @@ export type Notice =
   | { readonly type: 'rejected'; readonly id: EntityId; readonly from: NodeId; readonly reason: RejectionReason }
 
 /** Reason for rejecting an entry of a peer. Append only. */
-export type RejectionReason = 'from_future' | 'removed' | 'unused' | 'full' | 'deregistered'
+export type RejectionReason = 'from_future' | 'removed' | 'unused' | 'full' | 'deregistered' | 'revoked' | 'expired'
 
 export interface Revocation {
   readonly id: EntityId

@@ -9,11 +9,18 @@ import type {
   NodeStatus,
   Operation,
   Report,
+  ServiceIdentity,
   SignedDecision,
 } from '@rollcall/protocol'
 
 /** Identifies the caller that waits for the outcome of an event. The answer returns it. */
 export type Token = unknown
+
+export interface ConnectionChange {
+  readonly id: EntityId
+  readonly sessionId: number
+  readonly isConnected: boolean
+}
 
 export type RegistryInput =
   | { readonly type: 'register'; readonly token: Token; readonly operation: Operation }
@@ -41,6 +48,15 @@ export type RegistryInput =
       readonly operation: Operation
       readonly developerKey: Uint8Array
     }
+  /** Creates, updates or removes a service. Signed by its owner. */
+  | {
+      readonly type: 'service'
+      readonly token: Token
+      readonly service: ServiceIdentity
+      readonly operation: Operation
+    }
+  /** Sessions of this node are lost, have stopped answering, or answer again (U2). */
+  | { readonly type: 'connections'; readonly changes: readonly ConnectionChange[] }
   | {
       readonly type: 'beat'
       readonly token: Token
@@ -56,8 +72,8 @@ export type RegistryInput =
       readonly deltas: readonly Delta[]
       /** Origin of the gossip message, or the peer that responded. */
       readonly from: NodeId
-      /** Only state received by gossip is known to all nodes (L3). */
-      readonly source: 'gossip' | 'sync' | 'fetch'
+      /** Only state received by gossip is known to all nodes (L3). `doubts`: missed goodbyes and suspicions (U6). */
+      readonly source: 'gossip' | 'sync' | 'fetch' | 'doubts'
     }
   | {
       readonly type: 'status'

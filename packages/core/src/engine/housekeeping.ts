@@ -7,6 +7,8 @@ import { removeFuture } from '../admission/withdraw.ts'
 import type { Member } from '../cluster/members.ts'
 import { purge } from '../dormant/purge.ts'
 import { expire, gossipRenewals } from '../liveness/beats.ts'
+import { watchOrphans } from '../liveness/orphans.ts'
+import { endInstances } from '../services/instances.ts'
 import { putClock, putMember } from '../state/rows.ts'
 import type { StepContext } from './step-context.ts'
 
@@ -27,6 +29,8 @@ export const tick = (context: StepContext): void => {
     beforeMs: context.monotonicMs,
     limit: WORK_PER_TICK_MAX - context.workDone,
   })
+  context.workDone += endInstances(context, WORK_PER_TICK_MAX - context.workDone)
+  context.workDone += watchOrphans(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += removeFuture(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += expireUnused(context, WORK_PER_TICK_MAX - context.workDone)
   context.workDone += releaseIdle(context, WORK_PER_TICK_MAX - context.workDone)

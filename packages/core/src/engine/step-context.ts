@@ -9,9 +9,12 @@ import {
   type EntityId,
   type Entry,
   entryDelta,
-  isDeveloperId,
+  goodbyeReasonOf,
+  isServiceId,
+  recordIn,
   type SignedDecision,
   type SilenceDelta,
+  type SuspicionDelta,
   type Tombstone,
 } from '@rollcall/protocol'
 import { isUsable, useFeature } from '../cluster/features.ts'
@@ -19,7 +22,9 @@ import type { DormantLookups, DormantTotal } from '../dormant/dormant.ts'
 import { putDormantTotal } from '../dormant/rows.ts'
 import type { Shown } from '../kinds/entry-rules.ts'
 import { claimsOf, rulesOf } from '../kinds/index.ts'
+import { endEventOf } from '../kinds/tombstone.ts'
 import { newestMs } from '../liveness/rules.ts'
+import { showSuspects } from '../liveness/shown-suspects.ts'
 import { merge } from '../merge/merge.ts'
 import { sameRegistration } from '../merge/order.ts'
 import type { Claim } from '../names/claims.ts'
@@ -77,6 +82,9 @@ export class StepContext {
   readonly #changes = new Map<EntityId, Change>()
   /** Latest beat or silence to gossip per entity. */
   readonly #liveness = new Map<EntityId, BeatDelta | SilenceDelta>()
+  readonly #suspicions = new Map<EntityId, SuspicionDelta>()
+  /** Entities that may have become suspect or recovered. */
+  readonly #doubted = new Set<EntityId>()
   /** Entities whose beat row must be written. */
   readonly #beats = new Set<EntityId>()
   readonly #claims = new Map<string, AffectedClaim>()
@@ -104,6 +112,7 @@ export class StepContext {
     if (entry === held?.entry) return undefined
     if (!this.state.usedFeatures.has('unknown_fields') && carriesUnknownFields(entry))
       useFeature(this, 'unknown_fields')
+    if (isServiceId(entry.id)) useFeature(this, 'services')
     return this.set(delta.id, entry, reason, options)
   }
 
@@ -118,7 +127,7 @@ export class StepContext {
   }
 
   /** Removes an entity without informing peers. */
-  remove(id: EntityId, reason: 'removed' | 'unused' | 'from_future' | Eviction): void {
+  remove(id: EntityId, reason: 'removed' | 'unused' | 'from_future' | 'expired' | 'revoked' | Eviction): void {
     this.touch(id, reason)
     this.#noteClaims(id, this.state.entities.get(id)?.entry, undefined)
     this.state.remove(id)
@@ -152,9 +161,15 @@ export class StepContext {
     return this.#changes.has(id)
   }
 
-  /** Gossips a beat or a silence at the end of the step. */
-  gossip(delta: BeatDelta | SilenceDelta): void {
-    this.#liveness.set(delta.id, delta)
+  /** Gossips a beat, a silence or a suspicion at the end of the step. */
+  gossip(delta: BeatDelta | SilenceDelta | SuspicionDelta): void {
+    if (delta.kind === 'suspicion') this.#suspicions.set(delta.id, delta)
+    else this.#liveness.set(delta.id, delta)
+  }
+
+  /** Records that an entity may have become suspect or recovered. */
+  checkSuspect(id: EntityId): void {
+    this.#doubted.add(id)
   }
 
   /** Gossips a dormant tombstone at the end of the step, because a peer gossiped a record that it ends (T5). */
@@ -195,6 +210,7 @@ export class StepContext {
     for (const notice of this.notices) {
       if (notice.type === 'decision') this.#audit({ ...decisionFact(notice.decision), atMs: this.nodeMs })
     }
+    const suspicions = showSuspects(this, [...this.#doubted, ...this.#changes.keys()])
     const { total } = this.state.dormant
     if (total !== this.#dormantBefore) this.store.push(putDormantTotal(total))
     // Without a change there is nothing to write, but the caller still expects durability. The known state may come
@@ -203,9 +219,10 @@ export class StepContext {
     return {
       store: this.store,
       durable: this.durable,
-      publish: [...publish, ...this.#liveness.values()],
-      reindex: [...new Set([...this.#changes.keys(), ...this.#beats])],
+      publish: [...publish, ...this.#liveness.values(), ...this.#suspicions.values()],
+      reindex: [...new Set([...this.#changes.keys(), ...this.#beats, ...this.#doubted])],
       transitions,
+      suspicions,
       claims: this.#claimChanges(),
       notices: this.notices,
       revoke: this.revoke,
@@ -245,12 +262,13 @@ export class StepContext {
     const rules = rulesOf(before)
     if (rules.isEnd || isEviction(reason)) return
     const note: TransitionNote = {
-      kind: isDeveloperId(id) ? 'developer_deregistered' : 'deregistered',
+      kind: endEventOf(id),
       id,
       labels: rules.labels(before),
       from: shown,
       to: 'deregistered',
       reason,
+      ...serviceOf(before),
       homeNode: undefined,
       changedAtMs: rules.newestOperationMs(before),
       isOwn: undefined,
@@ -281,6 +299,8 @@ export class StepContext {
       from: change.shown,
       to: entity.shown,
       reason: reasonOf(kind, change),
+      ...(kind === 'inactive' ? goodbyeOf(entity) : undefined),
+      ...(serviceOf(entity.entry) ?? serviceOf(change.before)),
       homeNode: entity.live.home,
       changedAtMs: Math.max(entity.item.timeMs, newestMs(entity.live)),
       isOwn: change.own || (isLiveness(kind) && entity.live.home === this.state.self),
@@ -291,6 +311,16 @@ export class StepContext {
 
 const labelsOf = (entry: Entry | undefined): TransitionNote['labels'] =>
   entry === undefined ? {} : rulesOf(entry).labels(entry)
+
+const serviceOf = (entry: Entry | undefined): Pick<TransitionNote, 'serviceId'> | undefined => {
+  const service = recordIn(entry)?.service
+  return service && { serviceId: service.id }
+}
+
+const goodbyeOf = ({ live }: EntityState): Pick<TransitionNote, 'goodbyeReason'> | undefined => {
+  const goodbyeReason = live.newest && goodbyeReasonOf(live.newest)
+  return goodbyeReason && { goodbyeReason }
+}
 
 /** Returns true for transitions caused by heartbeats. The home node gossips them. */
 const isLiveness = (kind: TransitionNote['kind']): boolean => kind === 'active' || kind === 'inactive'

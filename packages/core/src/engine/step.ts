@@ -24,9 +24,11 @@ import { keepUntil, noteUse } from '../admission/unused.ts'
 import { isUsable, knownFeatures, useFeature } from '../cluster/features.ts'
 import { dormantEnd, dropDormant, takeDormant } from '../dormant/purge.ts'
 import { processBeat, receiveBeat, receiveSilence } from '../liveness/beats.ts'
+import { changeConnections, receiveSuspicion } from '../liveness/suspicion.ts'
 import { developerOperation } from '../operations/developer-operations.ts'
 import { nameOperation } from '../operations/name-operations.ts'
 import { deregister, type OperationResult, register, update } from '../operations/operations.ts'
+import { serviceOperation } from '../services/service-operations.ts'
 import { putDecision, putSynced } from '../state/rows.ts'
 import type { RegistryState } from '../state/state.ts'
 import type { Effects } from './effects.ts'
@@ -64,6 +66,10 @@ const processEvent = (context: StepContext, event: RegistryInput): void => {
       return answer(context, event.token, developerOperation(context, event))
     case 'name':
       return answer(context, event.token, nameOperation(context, event))
+    case 'service':
+      return answer(context, event.token, serviceOperation(context, event))
+    case 'connections':
+      return changeConnections(context, event)
     case 'deltas':
       for (const delta of event.deltas) processDelta(context, delta, event)
       return
@@ -156,6 +162,7 @@ const processDelta = (context: StepContext, delta: Delta, event: Input<'deltas'>
   // A wrong clock cannot determine the age of beats (C6). They are requested again once the clock is correct.
   if (context.isClockWrong()) return
   if (delta.kind === 'beat') receiveBeat(context, delta, event)
+  else if (delta.kind === 'suspicion') receiveSuspicion(context, delta)
   else if (event.source === 'gossip') receiveSilence(context, delta)
 }
 

@@ -15,7 +15,7 @@ import {
 import type { InheritedBinding, Overlay } from './inherited-row.ts'
 
 export const withOverlay = (entry: Entry, overlay: Overlay): Entry => {
-  if (entry.kind === 'tombstone') return entry
+  if (entry.kind === 'tombstone' || entry.kind === 'service') return entry
   const operations = timedOperations(formatOf(entry).operations(entry))
   const later = operations.ok ? operations.value.filter(({ timeMs }) => timeMs > overlay.updatedAtMs) : []
   return entry.kind === 'record' ? overlaidRecord(entry, overlay, later) : overlaidDeveloper(entry, overlay, later)

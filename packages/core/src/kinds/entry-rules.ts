@@ -3,7 +3,7 @@ import type { Claim } from '../names/claims.ts'
 import type { RegistryEvent, TransitionKind } from '../ports/registry/index.ts'
 
 /** Status in counts and events. Only entities that send heartbeats are active or inactive. */
-export type Shown = Status | 'developer' | 'tombstone'
+export type Shown = Status | 'developer' | 'service' | 'tombstone'
 
 /** Form and time by which entries of the same id are ordered (M1). */
 export interface Standing {
@@ -23,7 +23,7 @@ export interface EntryRules<E extends Entry> {
   /** Returns the event to report for a new or changed entry. */
   readonly event: (entry: E, isNew: boolean) => TransitionKind
   /** Returns the texts that describe the entry in events. */
-  readonly labels: (entry: E) => Pick<RegistryEvent, 'name' | 'category'>
+  readonly labels: (entry: E) => Pick<RegistryEvent, 'name' | 'category' | 'developerId'>
   /** Returns the developer to whom a live entity belongs (N2). */
   readonly developer: (entry: E) => DeveloperId | undefined
   /** Returns the handles and names that the entry claims (N1). */

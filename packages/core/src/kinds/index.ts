@@ -3,12 +3,14 @@ import type { Claim } from '../names/claims.ts'
 import { developerRules } from './developer.ts'
 import type { EntryRules } from './entry-rules.ts'
 import { recordRules } from './record.ts'
+import { serviceRules } from './service.ts'
 import { tombstoneRules } from './tombstone.ts'
 
 /** All kinds of entries. The compiler reports a missing one. */
 const RULES: { readonly [K in EntryKind]: EntryRules<EntryOf<K>> } = {
   record: recordRules,
   developer: developerRules,
+  service: serviceRules,
   tombstone: tombstoneRules,
 }
 
@@ -17,7 +19,7 @@ export const rulesOf = <K extends EntryKind>({ kind }: { readonly kind: K }): En
 /** Returns the time of the latest operation of an entry. */
 export const newestOperationMs = (entry: Entry): number => rulesOf(entry).newestOperationMs(entry)
 
-/** Returns the developer to whom a live entity belongs. */
+/** Returns the developer to whom a live entity or service belongs. */
 export const developerOf = (entry: Entry): DeveloperId | undefined => rulesOf(entry).developer(entry)
 
 export const claimsOf = (entry: Entry | undefined): readonly Claim[] =>

@@ -13,10 +13,10 @@ export const recordRules: EntryRules<EntityRecord> = {
   claims: (record) => claimsOf(record),
 }
 
-/** Returns the claims on the display name and the full names. An entity without a developer has none. */
+/** Returns the claims on the display name and the full names. Instances, and entities without a developer, have none. */
 const claimsOf = (record: EntityRecord): readonly Claim[] => {
   const { developerId: developer, name: text, nameClaimMs, bindings } = record
-  if (developer === undefined) return []
+  if (developer === undefined || record.service !== undefined) return []
   const name: Claim = { kind: 'name', developer, text, timeMs: nameClaimMs, key: nameKey(developer, text) }
   const bound = bindings.map(({ name: text, claimMs: timeMs }): Claim => {
     return { kind: 'full_name', developer, text, timeMs, key: fullNameKey(developer, text) }

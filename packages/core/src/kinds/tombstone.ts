@@ -1,4 +1,5 @@
-import { isDeveloperId, type Tombstone } from '@rollcall/protocol'
+import { type EntityId, isDeveloperId, isServiceId, type Tombstone } from '@rollcall/protocol'
+import type { TransitionKind } from '../ports/registry/index.ts'
 import type { EntryRules } from './entry-rules.ts'
 
 export const tombstoneRules: EntryRules<Tombstone> = {
@@ -6,8 +7,14 @@ export const tombstoneRules: EntryRules<Tombstone> = {
   standing: ({ form, endsAtMs: timeMs }) => ({ form, timeMs }),
   newestOperationMs: ({ deregisteredAtMs }) => deregisteredAtMs,
   shown: () => 'tombstone',
-  event: ({ id }) => (isDeveloperId(id) ? 'developer_deregistered' : 'deregistered'),
+  event: ({ id }) => endEventOf(id),
   labels: () => ({}),
   developer: () => undefined,
   claims: () => [],
+}
+
+/** Returns the event to report when the entry with this id ends. */
+export const endEventOf = (id: EntityId): TransitionKind => {
+  if (isServiceId(id)) return 'service_removed'
+  return isDeveloperId(id) ? 'developer_deregistered' : 'deregistered'
 }

@@ -7,6 +7,8 @@ import type { StepContext } from '../engine/step-context.ts'
 import type { TransitionReason } from '../ports/registry/index.ts'
 import type { EntityState } from '../state/state.ts'
 import { detectDuplicate, detectRepeatedBeat } from './duplicates.ts'
+import { gossipBeat } from './gossip-beat.ts'
+import { reviewOrphan } from './orphans.ts'
 import {
   acceptBeat,
   applyGossipedBeat,
@@ -14,9 +16,9 @@ import {
   applySilence,
   endActivity,
   type Liveness,
-  markNewestGossiped,
   newestMs,
 } from './rules.ts'
+import { reviewSuspicion } from './suspicion.ts'
 
 export type BeatEvent = Extract<RegistryInput, { type: 'beat' }>
 type DeltasEvent = Extract<RegistryInput, { type: 'deltas' }>
@@ -41,14 +43,27 @@ export const processBeat = (context: StepContext, event: BeatEvent): BeatOutcome
   }
   if (beat.timeMs < newestMs(live)) return 'stale'
   detectDuplicate(context, live, event)
-  noteAcceptance(live, event, context.nodeMs)
   const isRenewal = live.active && beat.status === 'active'
-  if (acceptBeat(live, beat, { id, settings: state.settings })) {
-    if (isRenewal) state.renewals.add(id, context.monotonicMs)
+  const isAwaited = isRenewal && isReturn(context, live, event)
+  noteAcceptance(live, event, context.nodeMs)
+  if (acceptBeat(live, beat, { id, settings: state.settings }) || isAwaited) {
+    if (isRenewal && !isAwaited) state.renewals.add(id, context.monotonicMs)
     else gossipBeat(context, entity)
   }
+  reviewOrphan(context, entity, false)
   updateState(context, entity, { reason: beat.status === 'active' ? 'beat' : 'goodbye', isAcceptedHere: true })
   return 'accepted'
+}
+
+/** A client that reconnects to the same node in a loop must not cost every node a message each time. */
+const RECONNECT_PAUSE_MS = 1_000
+
+/** Returns true for a beat that ends a suspicion or prevents one: the first of a new connection (U4). */
+const isReturn = ({ state }: StepContext, live: Liveness, { sessionId, beat }: BeatEvent): boolean => {
+  if (live.suspicion?.isRefuted === false) return true
+  if (live.accepted === undefined) return true
+  if (live.accepted.sessionId >= sessionId) return false
+  return live.home !== state.self || beat.timeMs - (live.gossiped?.timeMs ?? 0) >= RECONNECT_PAUSE_MS
 }
 
 /** Changes the object in place: a new one for every beat would fragment the heap. */
@@ -57,7 +72,8 @@ const noteAcceptance = (live: Liveness, { sessionId, address, health }: BeatEven
   if (accepted?.sessionId === sessionId) {
     accepted.atMs = atMs
     accepted.health = health ?? accepted.health
-  } else live.accepted = { atMs, sessionId, address, health: health ?? accepted?.health }
+    accepted.isConnected = true
+  } else live.accepted = { atMs, sessionId, address, health: health ?? accepted?.health, isConnected: true }
 }
 
 /** Processes a verified beat from a peer, received by gossip (L3) or in response to a request (L7). */
@@ -71,10 +87,15 @@ export const receiveBeat = (context: StepContext, { id, beat }: BeatDelta, { fro
   const { live } = entity
   const now = { nodeMs: context.nodeMs, settings: state.settings }
   const reason = beat.status === 'active' ? 'beat' : 'goodbye'
-  if (source !== 'gossip') {
+  if (source === 'doubts') {
+    if (beat.status === 'active' || !live.active || beat.timeMs <= newestMs(live)) return
+    // A goodbye counts only by gossip, so that every node can answer it (L7a, U6).
+    context.gossip({ kind: 'beat', id, beat })
+  } else if (source !== 'gossip') {
     noteUse(context, entity.entry, beat)
-    if (applyRequestedBeat(live, beat, now)) updateState(context, entity, { reason, isAcceptedHere: false })
-    return
+    if (!applyRequestedBeat(live, beat, now)) return
+    reviewOrphan(context, entity, true)
+    return updateState(context, entity, { reason, isAcceptedHere: false })
   }
   const { home: homeBefore } = live
   const gossipedBeforeMs = live.gossiped?.timeMs
@@ -83,6 +104,8 @@ export const receiveBeat = (context: StepContext, { id, beat }: BeatDelta, { fro
   if (live.home === state.self && homeBefore !== state.self) context.arrivals.push(id)
   if (effect === 'answer') gossipBeat(context, entity)
   if (live.gossiped?.timeMs !== gossipedBeforeMs) context.keepBeat(id)
+  // A restarted node may first be asked for a beat, and then gossip it.
+  if (beat.timeMs >= newestMs(live)) reviewOrphan(context, entity, false)
   if (effect !== 'newer') return
   live.overtakenSession = live.accepted?.sessionId
   updateState(context, entity, { reason, isAcceptedHere: false })
@@ -120,6 +143,7 @@ export const expire = (context: StepContext, limit: number): number => {
     if (timeMs !== undefined) receiveSilence(context, { id, timeMs })
     ended++
   }
+  ended += state.doubts.takeUpTo(nodeMs - state.leaseMs, limit - ended).length
   if (context.monotonicMs < state.leasesHeldUntilMs) return ended
   for (const id of state.leases.takeUpTo(nodeMs - state.leaseMs, limit - ended)) {
     endLease(context, id)
@@ -159,16 +183,6 @@ const endLease = (context: StepContext, id: EntityId): void => {
   updateState(context, entity, { reason: 'lease_ended', isAcceptedHere: false })
 }
 
-const gossipBeat = (context: StepContext, { entry, live, shown }: EntityState): void => {
-  const { self } = context.state
-  const homeBefore = live.home
-  const beat = markNewestGossiped(live, self)
-  if (beat === undefined) return
-  if (live.home === self && (homeBefore !== self || shown !== 'active')) context.arrivals.push(entry.id)
-  context.gossip({ kind: 'beat', id: entry.id, beat })
-  context.keepBeat(entry.id)
-}
-
 /** Updates queues and the displayed status after a liveness rule changed an entity. */
 const updateState = (
   context: StepContext,
@@ -181,6 +195,8 @@ const updateState = (
   else state.leases.delete(entry.id)
   if (live.active && isAcceptedHere) state.deadlines.grant(entry.id, context.monotonicMs + state.settings.thresholdMs)
   else state.deadlines.end(entry.id)
+  reviewSuspicion(context, entity)
+  if (!live.active && reason !== 'lease_ended') state.doubts.set(entry.id, context.nodeMs)
   // A beat that only renews an active entity changes nothing that is displayed.
   if (state.shownNow(entity) !== entity.shown) context.touch(entry.id, reason)
 }

@@ -2,7 +2,15 @@
  * Rules that make an entity active or inactive because of heartbeats, silences and leases (L1 to L8). Each function
  * changes only the `Liveness` of one entity. The caller updates queues, messages and the store.
  */
-import { type Beat, type EntityId, type Entry, formatOf, type JsonObject, type NodeId } from '@rollcall/protocol'
+import {
+  type Beat,
+  type EntityId,
+  type Entry,
+  formatOf,
+  goodbyeReasonOf,
+  type JsonObject,
+  type NodeId,
+} from '@rollcall/protocol'
 import { type CoreSettings, leaseMs, renewalPeriodMs } from '../state/settings.ts'
 import { KeptBeat, keepBeat } from './kept-beat.ts'
 
@@ -35,7 +43,22 @@ export interface Liveness {
   echo?: { readonly sessionId: number; readonly timeMs: number } | undefined
   /** Monotonic time of the last detected use of the key by two processes. */
   duplicateMs?: number | undefined
+  /** Latest report or refutation that no later beat has overtaken (U2, U3). */
+  suspicion?: Suspicion | undefined
+  /** The node that accepted the newest beat is unreachable from this one (U5). */
+  isOrphan?: boolean
 }
+
+export interface Suspicion {
+  /** Time of the newest beat that the reporting node knew. */
+  readonly timeMs: number
+  readonly count: number
+  readonly isRefuted: boolean
+}
+
+/** Returns true if an active entity is probably dead (U1). */
+export const isSuspect = ({ active, suspicion, isOrphan }: Liveness): boolean =>
+  active && (isOrphan === true || suspicion?.isRefuted === false)
 
 export interface Acceptance {
   /** Time of this node's clock. */
@@ -43,6 +66,8 @@ export interface Acceptance {
   readonly sessionId: number
   readonly address: string
   health: JsonObject | undefined
+  /** False once the session is lost or stops answering. */
+  isConnected: boolean
 }
 
 /**
@@ -61,6 +86,8 @@ export const initialLiveness = (silenceMs = -1): Required<Liveness> => ({
   overtakenSession: undefined,
   echo: undefined,
   duplicateMs: undefined,
+  suspicion: undefined,
+  isOrphan: false,
 })
 
 /** Creates the initial state for this kind of entry. A node can keep a million tombstones, so theirs is small. */
@@ -125,7 +152,8 @@ export const acceptBeat = (
   keepNewest(live, beat)
   live.active = beat.status === 'active'
   // A goodbye is gossiped once. No other rule would repeat it.
-  if (!live.active) return live.gossiped?.status !== 'inactive'
+  if (!live.active)
+    return live.gossiped?.status !== 'inactive' || goodbyeReasonOf(live.gossiped) !== goodbyeReasonOf(beat)
   return !wasActive || periodOf(id, beat.timeMs, settings) > periodOf(id, gossipedMs(live), settings)
 }
 
@@ -183,7 +211,7 @@ export const markNewestGossiped = (live: Liveness, self: NodeId): Beat | undefin
 }
 
 /** Returns true if this node displays the entity as active and knows a later beat that was not gossiped yet (L8). */
-const knowsUngossipedBeat = (live: Liveness, timeMs: number): boolean =>
+export const knowsUngossipedBeat = (live: Liveness, timeMs: number): boolean =>
   live.active && (live.newest?.timeMs ?? -1) > timeMs && gossipedMs(live) <= timeMs
 
 /**

@@ -57,6 +57,12 @@ export class TimeBuckets {
     return this.#links.has(id)
   }
 
+  /** Returns the start of the bucket of an entity. */
+  timeOf(id: EntityId): number | undefined {
+    const link = this.#links.get(id)
+    return link && link.bucket.number * this.#bucketMs
+  }
+
   ids(): Iterable<EntityId> {
     return this.#links.keys()
   }

@@ -1,6 +1,5 @@
-import { type DeveloperId, type EntityId, type Entry, firstHashByteOf } from '@rollcall/protocol'
+import { type DeveloperId, type EntityId, type Entry, firstHashByteOf, recordIn } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
-import { developerOf } from '../kinds/index.ts'
 
 /**
  * Live entities by developer, based on the developer proofs in their records. A developer with a live entity exists
@@ -11,13 +10,13 @@ export class OwnedIndex {
   readonly #owned = new WideMap<DeveloperId, Set<EntityId>>(firstHashByteOf)
 
   add(entry: Entry): void {
-    const developer = developerOf(entry)
+    const developer = recordIn(entry)?.developerId
     if (developer !== undefined)
       this.#owned.set(developer, (this.#owned.get(developer) ?? new Set<EntityId>()).add(entry.id))
   }
 
   remove(entry: Entry): void {
-    const developer = developerOf(entry)
+    const developer = recordIn(entry)?.developerId
     if (developer === undefined) return
     const owned = this.#owned.get(developer)
     owned?.delete(entry.id)

@@ -11,6 +11,7 @@ import {
   fail,
   fieldsSet,
   identityFieldIn,
+  instanceProblem,
   isDeregistration,
   type JsonObject,
   makeRecord,
@@ -20,6 +21,7 @@ import {
   ok,
   operationContent,
   operationsOf,
+  ownerOf,
   parseProfile,
   profileProblem,
   type Result,
@@ -34,6 +36,7 @@ import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
 import { standing } from '../merge/order.ts'
 import { nameHolder } from '../names/claims.ts'
+import { secretProblem } from '../services/instances.ts'
 
 /** `timeMs`: time of the latest operation of the entry. */
 export type OperationResult = Result<{ readonly id: EntityId; readonly timeMs: number }>
@@ -66,8 +69,12 @@ export const register = (context: StepContext, operation: Operation): OperationR
   if (!accepted.ok) return accepted
   const profile = parseProfile(content.value.body)
   if (!profile.ok) return profile
+  const isInstance = profile.value.serviceProof !== undefined
+  if (isInstance && operation.form !== 'native')
+    return fail('form_mismatch', "service_proof needs the native form, because Zynd's signature does not cover it")
   const record = makeRecord({ id, publicKey, operations: [accepted.value] })
-  return record.ok ? write(context, record.value, { claimsName: true }) : record
+  if (!record.ok) return record
+  return secretProblem(context, record.value) ?? write(context, record.value, { claimsName: !isInstance })
 }
 
 /** Returns true if a registration may replace the live record (M7). */
@@ -81,14 +88,14 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
   const { record, operation, content } = owned.value
   if (operation.form === 'native') {
     const { entity_id: _, ...fields } = content.body
-    const fixed = identityFieldIn(fields)
+    const fixed = fields.service_proof === undefined ? identityFieldIn(fields) : 'service_proof'
     if (fixed !== undefined) return fail('validation_failed', `${fixed} identifies the entity and cannot be updated`)
   }
   if (fieldsSet(content.body).length === 0) {
     const skipped = skippedUpdate(context, record, { operation, body: content.body, known: UPDATE_MEMBERS })
     if (skipped !== undefined) return skipped
   }
-  const invalid = profileProblem(content.body)
+  const invalid = profileProblem(content.body) ?? instanceProblem(record.profile, content.body)
   if (invalid !== undefined) return invalid
   const next = recordWith(record, [operation])
   const claimsName = next.ok && next.value.name !== record.name
@@ -211,7 +218,7 @@ export const authorizeOperation = (
   const record = recordIn(held)
   if (record === undefined) return fail('entity_deregistered', `${id} was deregistered`)
   if (operation.by === 'developer') {
-    const owner = record.profile.developerProof?.publicKey
+    const owner = ownerOf(record.profile)?.publicKey
     if (owner === undefined || developerKey === undefined || !equalBytes(owner, developerKey)) {
       return fail('forbidden', 'the signer is not the developer of this entity')
     }

@@ -22,6 +22,9 @@ interface MetricSpec {
 
 export const METRICS = {
   entities: { kind: 'gauge', labels: ['status'], help: 'Entities by status, as seen by this node.' },
+  suspects: { kind: 'gauge', labels: [], help: 'Active entities whose connection is lost, as seen by this node.' },
+  suspicions_total: { kind: 'counter', labels: ['reason'], help: 'Times that an entity became suspect, by reason.' },
+  services: { kind: 'gauge', labels: [], help: 'Services with an owner.' },
   transitions_total: {
     kind: 'counter',
     labels: ['from', 'to', 'reason'],

@@ -17,6 +17,8 @@ export const restoreEntry = (state: RegistryState, { delta, item, beat }: Restor
   if (delta.beat !== undefined) live.proofOfUse ??= new KeptBeat(delta.beat)
   const entity = state.add(entry, item, live)
   if (live.active && live.gossiped !== undefined) state.leases.set(entry.id, live.gossiped.timeMs)
+  if (live.gossiped?.status === 'inactive' && live.gossiped.timeMs > nodeMs - state.leaseMs)
+    state.doubts.set(entry.id, live.gossiped.timeMs)
   state.show(entity)
 }
 

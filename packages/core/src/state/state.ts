@@ -21,6 +21,7 @@ import { Inherited } from '../inherited/inherited.ts'
 import type { Shown } from '../kinds/entry-rules.ts'
 import { claimsOf, rulesOf, unitsOf } from '../kinds/index.ts'
 import { DeadlineQueue } from '../liveness/deadline-queue.ts'
+import { Orphans } from '../liveness/orphans.ts'
 import { RenewalQueue } from '../liveness/renewal-queue.ts'
 import { beatOfUse, type Liveness, livenessFor, newestMs } from '../liveness/rules.ts'
 import { TimeBuckets } from '../liveness/time-buckets.ts'
@@ -28,6 +29,7 @@ import { type Item, itemOf } from '../merge/item.ts'
 import { sameRegistration, standing } from '../merge/order.ts'
 import { ClaimIndex } from '../names/claims.ts'
 import { OwnedIndex } from '../names/owned.ts'
+import { ServiceIndex } from '../services/service-index.ts'
 import { ItemSet } from '../sync/item-set.ts'
 import { type AuditHead, GENESIS } from './audit.ts'
 import { type CoreSettings, leaseMs, purgeIntervalMs, renewalDelayMs, unusedIntervalMs } from './settings.ts'
@@ -68,6 +70,11 @@ export class RegistryState {
   readonly renewals: RenewalQueue
   /** Silences that are not due yet, by their time (L6). */
   readonly earlySilences: TimeBuckets = new TimeBuckets()
+  /** Entities by the time of their latest goodbye, silence or suspicion, for one lease. A node that missed it asks (U6). */
+  readonly doubts: TimeBuckets = new TimeBuckets()
+  /** Entities that are shown as suspect (U1). */
+  readonly suspects: Set<EntityId> = new Set()
+  readonly orphans: Orphans = new Orphans()
   /** Registrations by time, kept until expiry (B2). */
   readonly unused: TimeBuckets
   /** Tombstones in memory by the time of their deregistration (T4). */
@@ -81,6 +88,7 @@ export class RegistryState {
   readonly claims: ClaimIndex = new ClaimIndex()
   /** Live entities of each developer (N2). */
   readonly owned: OwnedIndex = new OwnedIndex()
+  readonly services: ServiceIndex = new ServiceIndex(() => this.entities.values())
   readonly decisions: Decisions = new Decisions()
   readonly inherited: Inherited = new Inherited()
   /** Entries that may be invalid because of a decision. They are removed in batches (C3). */
@@ -115,6 +123,7 @@ export class RegistryState {
     active: 0,
     inactive: 0,
     developer: 0,
+    service: 0,
     tombstone: 0,
   }
 
@@ -159,6 +168,10 @@ export class RegistryState {
   get counts(): EntryCounts {
     const { active, inactive, tombstone } = this.#counts
     return { active, inactive, tombstones: tombstone }
+  }
+
+  get serviceCount(): number {
+    return this.#counts.service
   }
 
   /** Number of live developers with a record of their own. */
@@ -245,6 +258,7 @@ export class RegistryState {
     this.units += unitsOf(entry)
     this.claims.add(entry.id, claimsOf(entry))
     this.owned.add(entry)
+    this.services.add(entry)
     if (entry.kind === 'tombstone' && !this.inherited.isLocal(entry))
       this.tombstones.set(entry.id, entry.deregisteredAtMs)
   }
@@ -253,6 +267,7 @@ export class RegistryState {
     this.units -= unitsOf(entry)
     this.claims.remove(entry.id, claimsOf(entry))
     this.owned.remove(entry)
+    this.services.remove(entry)
     if (entry.kind === 'tombstone') this.tombstones.delete(entry.id)
   }
 
@@ -261,6 +276,7 @@ export class RegistryState {
     this.deadlines.end(id)
     this.earlySilences.delete(id)
     this.unused.delete(id)
+    this.doubts.delete(id)
   }
 
   #awaitUse(entry: Entry): void {

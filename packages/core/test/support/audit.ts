@@ -40,7 +40,7 @@ const auditDigest = (state: RegistryState): void => {
 }
 
 const auditCounts = (state: RegistryState): void => {
-  const counts: Record<Shown, number> = { active: 0, inactive: 0, developer: 0, tombstone: 0 }
+  const counts: Record<Shown, number> = { active: 0, inactive: 0, developer: 0, service: 0, tombstone: 0 }
   for (const { shown } of state.entities.values()) counts[shown]++
   const { active, inactive, developer, tombstone } = counts
   assert.equal(state.developers, developer, 'live developers')

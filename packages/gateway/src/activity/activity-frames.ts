@@ -19,6 +19,11 @@ const TYPES = {
   developer_registered: 'developer_registered',
   developer_updated: 'developer_updated',
   developer_deregistered: 'developer_deregistered',
+  service_created: 'service_created',
+  service_updated: 'service_updated',
+  service_removed: 'service_removed',
+  suspect: 'entity_became_suspect',
+  recovered: 'entity_recovered',
   handle_claimed: 'handle_claimed',
   handle_lost: 'handle_lost',
   handle_released: 'handle_released',
@@ -55,6 +60,7 @@ const isFirstSeen = (event: RegistryEvent): boolean => event.type === 'active' &
 
 const transitionData = (event: RegistryEvent): ActivityFrame['data'] => ({
   entity_id: event.entityId,
+  service_id: event.serviceId,
   name: event.name,
   category: event.category,
   status: event.to,

@@ -1,11 +1,12 @@
 import type { Principal } from '@rollcall/core'
 import {
   type DeveloperId,
-  developerIdOfProof,
+  developerIdOf,
   fail,
   type Operation,
   ok,
   operationContent,
+  ownerOf,
   parseProfile,
   type Result,
 } from '@rollcall/protocol'
@@ -21,8 +22,8 @@ export const mayRegister = (context: GatewayContext, principal: Principal, opera
   if (!content.ok) return content
   const profile = parseProfile(content.value.body)
   if (!profile.ok) return profile
-  const proof = profile.value.developerProof
-  return proof !== undefined && registrationDevelopers.includes(developerIdOfProof(proof))
+  const proof = ownerOf(profile.value)
+  return proof !== undefined && registrationDevelopers.includes(developerIdOf(proof.publicKey))
     ? ok(undefined)
     : fail('forbidden', 'this node accepts only entities of listed developers', { setting: 'registration.policy' })
 }
@@ -44,6 +45,19 @@ export const mayRegisterDeveloper = async (
   return registrationPolicy === 'token'
     ? withToken(principal)
     : fail('forbidden', 'this node accepts only listed developers', { setting: 'registration.policy' })
+}
+
+/** Applies the registration policy to a new service of this developer. */
+export const mayCreateService = (
+  context: GatewayContext,
+  principal: Principal,
+  owner: DeveloperId,
+): Result<undefined> => {
+  const { registrationPolicy, registrationDevelopers } = context.settings
+  if (registrationPolicy === 'token') return withToken(principal)
+  return registrationPolicy === 'open' || registrationDevelopers.includes(owner)
+    ? ok(undefined)
+    : fail('forbidden', 'this node accepts only services of listed developers', { setting: 'registration.policy' })
 }
 
 /** Names the setting in the failure, because the sender signed the request and may not expect that it needs a token. */

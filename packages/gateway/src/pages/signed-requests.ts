@@ -38,6 +38,16 @@ const developerFields = {
   profile_url: optional(text(LIMITS.urlCharsMax)),
 }
 
+const serviceName = { developer_public_key: Key, name: Type.String() }
+const serviceKeys = Type.Array(
+  Type.Object({
+    public_key: Key,
+    until: optional(Type.Integer({ description: 'End of the overlap of an earlier key, in milliseconds.' })),
+  }),
+  { maxItems: LIMITS.serviceKeysMax, description: 'Keys that may create instances. Replaces the whole list.' },
+)
+const expireSeconds = optional(Type.Number({ description: 'Time after which inactive instances disappear.' }))
+
 /** Members of `body` in the payload. */
 const BODIES: Readonly<Record<OperationKind, TProperties>> = {
   register: {
@@ -48,6 +58,7 @@ const BODIES: Readonly<Record<OperationKind, TProperties>> = {
     name: text(LIMITS.nameCharsMax),
     developer_id: optional(DeveloperId),
     developer_proof: optional(DeveloperProofSchema),
+    service_proof: optional(Type.Object({ ...serviceName, public_key: Key, signature: Type.String() })),
   },
   update: { entity_id: EntityId, ...entityFields },
   deregister: { entity_id: EntityId },
@@ -64,6 +75,9 @@ const BODIES: Readonly<Record<OperationKind, TProperties>> = {
     capability_tags: optional(Type.Array(text(LIMITS.tagCharsMax), { maxItems: LIMITS.tagsMax })),
   },
   release_name: { entity_id: EntityId, entity_name: Type.String() },
+  create_service: { ...serviceName, keys: serviceKeys, expire_seconds: expireSeconds },
+  update_service: { ...serviceName, keys: optional(serviceKeys), expire_seconds: expireSeconds },
+  remove_service: serviceName,
 }
 
 const exampleKey = (byte: number) =>
@@ -72,6 +86,8 @@ const entity = exampleKey(1)
 const developer = exampleKey(2)
 const entity_id = entityIdOf('agent', entity.publicKey)
 const developer_id = developerIdOf(developer.publicKey)
+const service = { developer_public_key: formatKey(developer.publicKey), name: 'checkout' }
+const keys = [{ public_key: formatKey(exampleKey(3).publicKey) }]
 
 const EXAMPLES: Readonly<Record<OperationKind, JsonObject>> = {
   register: {
@@ -90,6 +106,9 @@ const EXAMPLES: Readonly<Record<OperationKind, JsonObject>> = {
   release_handle: { developer_id, handle: 'alice' },
   bind_name: { entity_id, entity_name: 'weather', developer_handle: 'alice', version: '1.0.0' },
   release_name: { entity_id, entity_name: 'weather' },
+  create_service: { ...service, keys },
+  update_service: { ...service, keys },
+  remove_service: service,
 }
 
 const EXAMPLE_TIME_MS = 1_795_305_600_000

@@ -7,14 +7,26 @@ import { type Beat, type EntityId, type Failure, LIMITS, parseDocumentedFrame } 
 import type { GatewaySocket } from './gateway-socket.ts'
 import { type BeatError, HeartbeatSocket, REVOKED } from './heartbeat-socket.ts'
 import type { Caller, SocketContext } from './server-socket.ts'
+import type { SweepLimits } from './sweeper.ts'
 
 export class DocumentedSocket extends HeartbeatSocket {
   protected override readonly closesOnStrikes = false
   readonly #seen = new Set<EntityId>()
+  /** Sweep of the last accepted beat of each entity that has missed none since, oldest first. */
+  readonly #beatAt = new Map<EntityId, number>()
 
   constructor(ws: GatewaySocket, caller: Caller, context: SocketContext) {
     super('documented', ws, caller, context)
     this.openSession('documented', [])
+  }
+
+  override onSweep(sweep: number, limits: SweepLimits): void {
+    super.onSweep(sweep, limits)
+    for (const [id, beatAt] of this.#beatAt) {
+      if (sweep - beatAt < limits.missedBeat) return
+      this.#beatAt.delete(id)
+      this.session?.stall(id)
+    }
   }
 
   protected override onText(text: string): void {
@@ -45,6 +57,8 @@ export class DocumentedSocket extends HeartbeatSocket {
   }
 
   protected override sendAck(id: EntityId, beat: Beat, answer: BeatAnswer): void {
+    this.#beatAt.delete(id)
+    this.#beatAt.set(id, this.context.sweeper.sweeps)
     this.send({
       type: 'ack',
       agent_id: id,

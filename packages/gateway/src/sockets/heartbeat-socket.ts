@@ -18,6 +18,7 @@ export const REVOKED = {
   superseded: ['superseded', 'a newer session of this entity took over'],
   deregistered: ['entity_deregistered', 'the entity was deregistered by its owner'],
   removed: ['removed', 'the operator removed the entity'],
+  revoked: ['secret_revoked', 'the secret of the service was rotated, or the service was removed'],
 } as const satisfies Record<RevocationReason, readonly [BeatError, string]>
 
 const NO_OPTIONS = {}

@@ -18,6 +18,7 @@ import {
   bindBeat,
   type ClientFrame,
   type EntityId,
+  GOODBYE_REASONS,
   LIMITS,
   PROTOCOL_VERSION,
   parseClientFrame,
@@ -27,6 +28,7 @@ import {
 import { HELLO_SECONDS } from '../settings.ts'
 import type { GatewaySocket } from './gateway-socket.ts'
 import { type BeatError, HeartbeatSocket, REVOKED } from './heartbeat-socket.ts'
+import { Probe } from './probe.ts'
 import type { Caller, SocketContext } from './server-socket.ts'
 import type { SweepLimits } from './sweeper.ts'
 
@@ -41,6 +43,7 @@ export class NativeSocket extends HeartbeatSocket {
   /** Created on demand, because most sessions never lose an entity. */
   #revoked: Map<EntityId, RevocationReason> | undefined
   #isMovedSent = false
+  readonly #probe = new Probe()
 
   constructor(ws: GatewaySocket, caller: Caller, context: SocketContext) {
     super('native', ws, caller, context)
@@ -69,9 +72,18 @@ export class NativeSocket extends HeartbeatSocket {
       return
     }
     super.onSweep(sweep, limits)
+    if (!this.isOpen || this.session === undefined) return
+    const due = this.#probe.onSweep(sweep, this.lastActiveSweep, limits)
+    if (due === 'ping') this.ping()
+    else if (due === 'stall') this.session.stall()
+  }
+
+  protected override onPong(): void {
+    if (this.#probe.onLife('pong')) this.session?.resume()
   }
 
   protected override onText(text: string): void {
+    if (this.#probe.onLife('frame')) this.session?.resume()
     const frame = parseClientFrame(text)
     if (!frame.ok) {
       if (frame.code !== 'protocol_incompatible') this.rejectFrame(frame.message)
@@ -173,6 +185,7 @@ export class NativeSocket extends HeartbeatSocket {
         health_bytes: LIMITS.healthBytesMax,
       },
       nodes: registry.cluster.urls(),
+      goodbye_reasons: GOODBYE_REASONS,
     })
   }
 

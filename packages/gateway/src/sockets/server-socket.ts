@@ -60,7 +60,10 @@ export abstract class ServerSocket {
     ws.onClosing = (reason) => this.#closing(reason)
     ws.on('message', (data, isBinary) => this.#onFrame(data, isBinary))
     ws.on('ping', () => this.#recordActivity())
-    ws.on('pong', () => this.#recordActivity())
+    ws.on('pong', () => {
+      this.#recordActivity()
+      this.onPong()
+    })
     ws.on('error', (error) => context.log.debug('socket failed', { requestId: this.requestId, reason: error.message }))
     ws.on('close', () => this.#closed())
   }
@@ -98,6 +101,17 @@ export abstract class ServerSocket {
   protected abstract onError(error: unknown): void
   /** Called once when the socket starts to close. */
   protected abstract onEnd(): void
+
+  protected onPong(): void {}
+
+  protected ping(): void {
+    this.#ws.ping()
+  }
+
+  /** Number of the sweep after which the client last sent anything. */
+  protected get lastActiveSweep(): number {
+    return this.#lastActiveSweep
+  }
 
   protected send(frame: object): void {
     this.sendText(JSON.stringify(frame))

@@ -14,12 +14,27 @@ const SWEEP_MS_MIN = 20
 /** Number of unanswered pings after which a socket is closed. */
 export const PINGS_MAX = 2
 
+/**
+ * Silence after which a native socket is pinged, and time for its answer (U2). With beats every 30 s that makes two pings per
+ * beat, and a dead peer is noticed within 18 s.
+ */
+const PROBE_SECONDS = 11
+const PROBE_ANSWER_SECONDS = 6
+/** Zynd's clients send a beat every 30 s, whatever the node asks for. */
+const BEAT_SECONDS_MIN = 30
+const MISSED_BEAT_INTERVALS = 1.5
+
 /** Idle limits in sweeps. */
 export interface SweepLimits {
   readonly idle: number
   /** Infinity if pings are disabled. */
   readonly ping: number
   readonly hello: number
+  /** Infinity if pings are disabled. */
+  readonly probe: number
+  readonly probeAnswer: number
+  /** Time without a beat after which one counts as missed. */
+  readonly missedBeat: number
 }
 
 export class Sweeper {
@@ -42,6 +57,9 @@ export class Sweeper {
       idle: sweepsIn(idleLimitSeconds),
       ping: pingSeconds === 0 ? Number.POSITIVE_INFINITY : sweepsIn(pingSeconds),
       hello: sweepsIn(HELLO_SECONDS),
+      probe: pingSeconds === 0 ? Number.POSITIVE_INFINITY : sweepsIn(PROBE_SECONDS),
+      probeAnswer: sweepsIn(PROBE_ANSWER_SECONDS),
+      missedBeat: sweepsIn(MISSED_BEAT_INTERVALS * Math.max(BEAT_SECONDS_MIN, settings.intervalSeconds)),
     }
   }
 

@@ -12,10 +12,13 @@ import { type Beat, type EntityId, parseZyndFrame } from '@rollcall/protocol'
 import type { GatewaySocket } from './gateway-socket.ts'
 import { type BeatError, HeartbeatSocket, REVOKED } from './heartbeat-socket.ts'
 import type { Caller, SocketContext } from './server-socket.ts'
+import type { SweepLimits } from './sweeper.ts'
 
 export class ZyndSocket extends HeartbeatSocket {
   readonly #id: EntityId
   readonly #isAnswered: boolean
+  /** Sweep of the last accepted beat, until the next one is missed. */
+  #beatAt: number | undefined
 
   constructor(
     ws: GatewaySocket,
@@ -29,6 +32,14 @@ export class ZyndSocket extends HeartbeatSocket {
     this.openSession('zynd', [entity.id])
   }
 
+  /** These clients may not read, so pings prove nothing (U2). */
+  override onSweep(sweep: number, limits: SweepLimits): void {
+    super.onSweep(sweep, limits)
+    if (this.#beatAt === undefined || sweep - this.#beatAt < limits.missedBeat) return
+    this.#beatAt = undefined
+    this.session?.stall()
+  }
+
   protected override onText(text: string): void {
     const beat = parseZyndFrame(text)
     if (!beat.ok) {
@@ -40,6 +51,7 @@ export class ZyndSocket extends HeartbeatSocket {
   }
 
   protected override sendAck(id: EntityId, beat: Beat, answer: BeatAnswer): void {
+    this.#beatAt = this.context.sweeper.sweeps
     if (!this.#isAnswered) return
     this.send({
       type: 'ack',

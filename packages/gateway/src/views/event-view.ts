@@ -9,6 +9,8 @@ export const eventJson = (event: RegistryEvent): EventJson => ({
   at: isoTime(event.atMs),
   ...(event.entityId === undefined ? {} : { entity_id: event.entityId }),
   ...(event.developerId === undefined ? {} : { developer_id: event.developerId }),
+  ...(event.serviceId === undefined ? {} : { service_id: event.serviceId }),
+  ...(event.goodbyeReason === undefined ? {} : { goodbye_reason: event.goodbyeReason }),
   ...(event.handle === undefined ? {} : { handle: event.handle }),
   ...(event.fqan === undefined ? {} : { fqan: event.fqan }),
   ...(event.holder === undefined ? {} : { holder: event.holder }),

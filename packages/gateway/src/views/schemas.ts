@@ -7,6 +7,7 @@ import {
   ERRORS,
   type ErrorCode,
   FIELDS,
+  GOODBYE_REASONS,
   OPTIONAL_FIELDS,
   type OptionalField,
   STATUSES,
@@ -43,14 +44,17 @@ const FreeJson = Type.Optional(
   }),
 )
 
+const PLAIN_SHAPES: Readonly<Record<string, TSchema>> = {
+  array: Type.Array(Type.String()),
+  object: Type.Record(Type.String(), Type.String()),
+}
+
 /** Responses state no limits, because other nodes may admit longer values. */
 const optionalFields = Object.fromEntries(
   OPTIONAL_FIELDS.map((field) => {
     const { form, schema } = FIELDS[field].type
-    return [
-      field,
-      form === 'json' ? FreeJson : Type.Optional(schema.type === 'array' ? Type.Array(Type.String()) : Type.String()),
-    ]
+    const shape = PLAIN_SHAPES[String(schema.type)] ?? Type.String()
+    return [field, form === 'json' ? FreeJson : Type.Optional(shape)]
   }),
 ) as Record<OptionalField, typeof FreeJson>
 
@@ -89,7 +93,15 @@ export const EntitySchema = Type.Object(
         description: 'Reason why the entity does not hold the requested name: an error code, a colon and a message.',
       }),
     ),
+    service_id: Type.Optional(Type.String({ description: 'Service of which the entity is an instance.' })),
     status: StatusSchema,
+    suspect: Type.Boolean({ description: 'True if the entity is active, but its connection is lost.' }),
+    inactive_reason: Type.Optional(
+      Type.String({
+        enum: [...GOODBYE_REASONS, 'goodbye', 'silence'],
+        description: 'The reason that the goodbye stated, goodbye if it stated none, or silence without a goodbye.',
+      }),
+    ),
     last_heartbeat: Nullable(Time),
     as_of: Type.String({ format: 'date-time', description: 'Time at which last_heartbeat was known to be current.' }),
     home_node: Nullable(Type.String({ description: 'Id of the node that published the latest heartbeat.' })),
@@ -174,12 +186,14 @@ export const EventSchema = Type.Object(
     name: Type.Optional(Type.String()),
     category: Type.Optional(Type.String()),
     developer_id: Type.Optional(Type.String()),
+    service_id: Type.Optional(Type.String({ description: 'The service, or the service of the instance.' })),
     handle: Type.Optional(Type.String()),
     fqan: Type.Optional(Type.String()),
     holder: Type.Optional(Type.String({ description: 'Current holder of the lost handle or name.' })),
     from: Type.Optional(Type.String()),
     to: Type.Optional(Type.String()),
     reason: Type.Optional(Type.String()),
+    goodbye_reason: Type.Optional(Type.String({ enum: GOODBYE_REASONS })),
     home_node: Type.Optional(Type.String()),
     attendant: Type.Optional(deprecated(Type.String(), 'home_node')),
   },

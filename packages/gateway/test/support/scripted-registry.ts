@@ -26,6 +26,7 @@ import type {
   RequestContext,
   Search,
   SearchAnswer,
+  Services,
   SessionInit,
   Transition,
 } from '@rollcall/core'
@@ -61,7 +62,7 @@ export class ScriptedRegistry implements Registry {
     readonly context?: RequestContext
   }[] = []
   readonly beats: { readonly id: EntityId; readonly beat: Beat; readonly source: BeatSource }[] = []
-  readonly sessions: (SessionInit & { readonly added: EntityId[]; isClosed: boolean })[] = []
+  readonly sessions: (SessionInit & { readonly added: EntityId[]; readonly signs: string[]; isClosed: boolean })[] = []
   readonly searches: SearchRequest[] = []
   readonly listeners = new Set<(event: RegistryEvent) => void>()
   readonly subscriptions: (string | undefined)[] = []
@@ -120,11 +121,13 @@ export class ScriptedRegistry implements Registry {
       return this.onBeat(id, beat)
     },
     openSession: (init) => {
-      const open = { ...init, added: [] as EntityId[], isClosed: false }
+      const open = { ...init, added: [] as EntityId[], signs: [] as string[], isClosed: false }
       this.sessions.push(open)
       return {
         id: this.sessions.length,
         add: (id) => void open.added.push(id),
+        stall: (id) => void open.signs.push(id === undefined ? 'stall' : `stall ${id}`),
+        resume: () => void open.signs.push('resume'),
         close: () => {
           open.isClosed = true
         },
@@ -141,6 +144,17 @@ export class ScriptedRegistry implements Registry {
       ),
     get: async (id) => this.#developer(id),
     isSignedBy: async () => ok(this.signed),
+  }
+
+  /** Has no services. `test/services.test.ts` tests their routes with the real registry. */
+  readonly services: Services = {
+    apply: async () => fail('service_not_found', 'no such service'),
+    remove: async () => fail('service_not_found', 'no such service'),
+    get: () => undefined,
+    locate: async () => fail('service_not_found', 'no such service'),
+    find: () => undefined,
+    list: () => ({ services: [], total: 0 }),
+    instances: () => [],
   }
 
   readonly names: Names = {

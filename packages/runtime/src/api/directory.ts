@@ -26,6 +26,7 @@ import {
   NO_PROFILE,
   nameProblem,
   ok,
+  ownerOf,
   type Result,
   recordIn,
 } from '@rollcall/protocol'
@@ -53,7 +54,8 @@ export class Directory {
     }
     if (entry !== undefined) return fail('developer_not_found', `${id} was deregistered`)
     const [first] = owned
-    const publicKey = first && recordIn(this.#state.entities.get(first)?.entry)?.profile.developerProof?.publicKey
+    const profile = first && recordIn(this.#state.entities.get(first)?.entry)?.profile
+    const publicKey = profile && ownerOf(profile)?.publicKey
     const sinceMs = this.#oldestRegistrationMs(owned)
     if (publicKey === undefined || sinceMs === undefined) {
       return fail('developer_not_found', `${id} is not registered, and no live entity has a proof signed by it`)
@@ -97,7 +99,7 @@ export class Directory {
     return this.#handles(id, developer?.handle?.text).handle
   }
 
-  /** Returns the live entity that holds a name under the holder of a handle. */
+  /** Returns the live entity or the service that holds a name under the holder of a handle. */
   resolve({ handle, name }: { readonly handle: string; readonly name: string }): EntityState | undefined {
     const developer = this.#state.claims.holder(handleKey(handle))
     if (developer === undefined || !isDeveloperId(developer)) return undefined
@@ -127,6 +129,14 @@ export class Directory {
       const asks = profile.entityName !== undefined
       const why = fail('validation_failed', 'entity_name requires a developer proof, and the record has none')
       return { developerHandle: undefined, fqan: undefined, nameProblem: asks ? why : undefined }
+    }
+    if (record.service !== undefined) {
+      const handle = this.handleOf(developer)
+      return {
+        developerHandle: handle,
+        fqan: handle && this.fqan({ handle, name: record.name }),
+        nameProblem: undefined,
+      }
     }
     const view = this.#fullNameOf(record, developer, asked)
     const holder = this.#state.claims.holder(nameKey(developer, profile.name))

@@ -16,8 +16,9 @@ import {
   ok,
   operationChecks,
   operationContent,
+  ownerOf,
   parseProfile,
-  proofCheck,
+  proofChecks,
   type Result,
   registrant,
 } from '@rollcall/protocol'
@@ -60,18 +61,26 @@ export class EntityService implements Entities {
     const profile = parseProfile(content.value.body)
     if (!profile.ok) return profile
     const { id, publicKey } = entity.value
-    const proof = profile.value.developerProof
+    const { serviceProof } = profile.value
+    const proof = ownerOf(profile.value)
     if (!(await signatures.verifyAll(operationChecks(operation, { id, publicKey, proof })))) {
       return fail('signature_invalid', 'the registration is not signed by its key')
     }
-    if (proof !== undefined && !(await signatures.verify(proofCheck(publicKey, proof)))) {
-      return fail('signature_invalid', 'the developer proof is not signed by the developer')
+    if (proof !== undefined && !(await signatures.verifyAll(ok(proofChecks(publicKey, profile.value))))) {
+      return serviceProof === undefined
+        ? fail('signature_invalid', 'the developer proof is not signed by the developer')
+        : fail('signature_invalid', 'the service proof is not signed by the key that it names')
     }
     const rejected = readiness.rejectsWrites()
     if (rejected !== undefined) return rejected
     // Zynd's signature covers neither the time nor all fields. On a node that missed the registration, a stranger could
     // register the entity again with the published signature and another address (G3b).
     if (operation.form === 'zynd') await fetcher.ensure(id, 'registration')
+    if (serviceProof !== undefined && state.services.get(serviceProof.id) === undefined) {
+      // The client gives up if the service does not exist, so a guess must not say so.
+      const unsure = readiness.rejectsReads({ isCertain: await fetcher.ensure(serviceProof.id) })
+      if (unsure !== undefined) return unsure
+    }
     const written = await engine.write((token) => ({ type: 'register', token, operation }), context)
     return written.ok ? views.written(id, written.value.entry) : written
   }
@@ -140,7 +149,7 @@ export class EntityService implements Entities {
     const view = await this.locate(id)
     if (!view.ok) return view
     const { record } = view.value
-    const proof = record.profile.developerProof
+    const proof = ownerOf(record.profile)
     const checks = operationChecks(operation, { id, publicKey: record.publicKey, proof })
     if (!checks.ok) return checks
     if (!(await signatures.verifyAll(checks))) {

@@ -69,7 +69,8 @@ export class HeartbeatService implements Heartbeats {
 
   async #process(id: EntityId, beat: Beat, source: BeatSource): Promise<Processed> {
     const { state, fetcher, signatures, readiness, engine, metrics, clock, rejectedBeats } = this.#init
-    if (!readiness.acceptsHeartbeats) return { outcome: 'storage_error', status: 'inactive' }
+    const isAccepted = beat.status === 'active' ? readiness.acceptsHeartbeats : readiness.acceptsGoodbyes
+    if (!isAccepted) return { outcome: 'storage_error', status: 'inactive' }
     const isCertain = await fetcher.ensure(id)
     const entry = state.entities.get(id)?.entry
     const record = recordIn(entry)
@@ -96,6 +97,7 @@ export class HeartbeatService implements Heartbeats {
       rejectedBeats.add(id, rejection)
       return { ...answer, message: rejection.message }
     }
+    if (answer.outcome === 'accepted') this.#init.sessions.noteBeat(sessionId, id)
     if (answer.outcome === 'accepted' && previousMs !== undefined) {
       metrics.observe('heartbeat_gap_seconds', Math.max(0, beat.timeMs - previousMs) / 1000)
     }

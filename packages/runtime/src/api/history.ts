@@ -12,7 +12,7 @@ import {
   type TransitionKind,
   type TransitionNote,
 } from '@rollcall/core'
-import { isDeveloperId, parseEntityId, parseNodeId, recordIn } from '@rollcall/protocol'
+import { isEntityId, parseEntityId, parseNodeId, recordIn } from '@rollcall/protocol'
 import { RecentTransitions } from './recent-transitions.ts'
 
 export interface TransitionHistoryInit {
@@ -38,7 +38,7 @@ export class TransitionHistory implements History {
   }
 
   add({ kind, id, labels: { name = '' }, from, to, reason, homeNode, atMs, changedAtMs }: TransitionNote): void {
-    if (isDeveloperId(id)) return
+    if (!isEntityId(id)) return
     const oldestMs = this.#transitions.add({ kind, id, name, from, to, reason, homeNode, atMs, changedAtMs })
     this.#completeSinceMs = oldestMs ?? this.#completeSinceMs
   }

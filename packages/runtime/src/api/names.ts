@@ -43,6 +43,8 @@ export class NameService implements Names {
     const view = await entities.locate(id)
     if (!view.ok) return view
     const { publicKey, profile } = view.value.record
+    if (profile.serviceProof !== undefined)
+      return fail('forbidden', `${id} is an instance, and has the name of its service`)
     const proof = profile.developerProof
     if (proof === undefined) return fail('forbidden', `${id} carries no developer proof, so no developer can name it`)
     if (!(await signatures.verifyAll(operationChecks(operation, { id, publicKey, proof })))) {

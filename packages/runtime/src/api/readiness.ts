@@ -85,7 +85,12 @@ export class Readiness {
    * them.
    */
   get acceptsHeartbeats(): boolean {
-    return !this.#isDraining && !this.#isStopping && !this.#isIsolated && this.#init.loop.failing === undefined
+    return !this.#isDraining && this.acceptsGoodbyes
+  }
+
+  /** A client that stops while this node drains has no reason to move first. */
+  get acceptsGoodbyes(): boolean {
+    return !this.#isStopping && !this.#isIsolated && this.#init.loop.failing === undefined
   }
 
   /** True for an edge node without a full node, which would otherwise keep its agents from nodes that others can see. */

@@ -2,21 +2,29 @@
  * A registry without the entities that a principal may not see. Every method is listed, so that a new one does not compile
  * until it is filtered here. The counts and digests of nodes describe all entities.
  */
-import type { AuditLink, DeveloperView, EntityView, Registry, SearchAnswerHit } from '@rollcall/core'
-import { type EntityId, fail, ok, parseEntityId, type Result, type SearchRequest } from '@rollcall/protocol'
+import type { AuditLink, DeveloperView, EntityView, Registry, SearchAnswerHit, ServiceView } from '@rollcall/core'
+import {
+  type EntityId,
+  fail,
+  ok,
+  parseEntityId,
+  parseServiceId,
+  type Result,
+  type SearchRequest,
+} from '@rollcall/protocol'
 
 /** Items read at once. */
 const PAGE = 100
 
 interface Restriction {
   readonly all: Registry
-  /** Returns true for the id of a hidden entity, and false for other ids and values. */
+  /** Returns true for the id of a hidden entity or service, and false for other ids and values. */
   readonly isHidden: (id: unknown) => boolean
 }
 
 export const restricted = (all: Registry, maySee: (id: EntityId) => boolean): Registry => {
   const isHidden = (text: unknown): boolean => {
-    const id = typeof text === 'string' ? parseEntityId(text) : undefined
+    const id = typeof text === 'string' ? (parseEntityId(text) ?? parseServiceId(text)) : undefined
     return id !== undefined && !maySee(id)
   }
   const restriction = { all, isHidden }
@@ -25,6 +33,7 @@ export const restricted = (all: Registry, maySee: (id: EntityId) => boolean): Re
     heartbeats: heartbeatsOf(restriction),
     developers: developersOf(restriction),
     names: namesOf(restriction),
+    services: servicesOf(restriction),
     search: searchOf(restriction),
     cluster: clusterOf(restriction),
     audit: auditOf(restriction),
@@ -160,6 +169,30 @@ const namesOf = (restriction: Restriction): Registry['names'] => {
   }
 }
 
+const servicesOf = ({ all: { services }, isHidden }: Restriction): Registry['services'] => {
+  const masked = (view: ServiceView): ServiceView => (isHidden(view.rival?.id) ? { ...view, rival: undefined } : view)
+  const ifShown = (view: ServiceView | undefined) =>
+    view === undefined || isHidden(view.id) ? undefined : masked(view)
+  const maskedResult = (view: Result<ServiceView>): Result<ServiceView> => (view.ok ? ok(masked(view.value)) : view)
+  return {
+    // The owner signed these requests, and may see its service.
+    apply: async (operation, context) => maskedResult(await services.apply(operation, context)),
+    remove: (operation, context) => services.remove(operation, context),
+    get: (id) => ifShown(services.get(id)),
+    locate: async (id) =>
+      isHidden(id)
+        ? fail('service_not_found', `the service ${id} does not exist`)
+        : maskedResult(await services.locate(id)),
+    find: (name) => ifShown(services.find(name)),
+    list: ({ offset, limit, ...filter }) => {
+      const all = services.list({ ...filter, offset: 0, limit: Number.MAX_SAFE_INTEGER }).services
+      const found = all.flatMap((view) => ifShown(view) ?? [])
+      return { services: found.slice(offset, offset + limit), total: found.length }
+    },
+    instances: (id) => (isHidden(id) ? [] : services.instances(id).filter((instance) => !isHidden(instance.id))),
+  }
+}
+
 const searchOf = ({ all: { search }, isHidden }: Restriction): Registry['search'] => {
   /** Reads all matches, because the index counts hidden ones too. */
   const matches = async (request: SearchRequest): Promise<Result<{ hits: SearchAnswerHit[]; asOfMs: number }>> => {
@@ -232,7 +265,7 @@ const eventsOf = ({ all: { events }, isHidden }: Restriction): Registry['events'
     events.subscribe({
       ...options,
       listener: (event) => {
-        if (isHidden(event.entityId)) return
+        if (isHidden(event.entityId) || isHidden(event.serviceId)) return
         const { holder, ...withoutHolder } = event
         options.listener(isHidden(holder) ? withoutHolder : event)
       },

@@ -7,18 +7,21 @@ import {
   type EntityState,
   type EntityView,
   initialLiveness,
+  isSuspect,
   itemOf,
   type Mesh,
   type NodeView,
   type RegistryState,
 } from '@rollcall/core'
 import {
+  type Beat,
   base16,
   type EntityId,
   type EntityRecord,
   type Entry,
   type Failure,
   fail,
+  goodbyeReasonOf,
   type NodeId,
   ok,
   type Result,
@@ -84,11 +87,15 @@ export class Views {
     const nowMs = Math.round(this.#clock.wallMs())
     const shownMs = DUPLICATE_SHOWN_THRESHOLDS * this.#settings.thresholdMs
     const isActive = state.shownNow(entity) === 'active'
-    const lastBeatMs = beatOfUse(entity.live)?.timeMs
+    const lastBeat = beatOfUse(entity.live)
+    const lastBeatMs = lastBeat?.timeMs
+    const { developerHandle, fqan, nameProblem } = this.#directory.nameOf(record, name)
     return {
       id: record.id,
       record,
       status: isActive ? 'active' : 'inactive',
+      suspect: isSuspect(entity.live),
+      inactiveReason: isActive ? undefined : lastBeat && inactiveReasonOf(lastBeat),
       lastBeatMs,
       // Gossip carries only one heartbeat per renewal period for entities at other nodes.
       asOfMs: home === undefined || home === state.self ? nowMs : Math.min(nowMs, newest?.timeMs ?? nowMs),
@@ -97,7 +104,9 @@ export class Views {
       health: accepted?.health,
       // An active entity has a working key and clock, so a rejected heartbeat did not come from its process.
       lastRejection: isActive ? undefined : this.#rejectedBeats.lastSince(record.id, lastBeatMs ?? 0),
-      ...this.#directory.nameOf(record, name),
+      developerHandle,
+      fqan,
+      nameProblem,
     }
   }
 
@@ -177,6 +186,9 @@ export class Views {
     return [mine, ...others.sort((a, b) => (a.id < b.id ? -1 : 1))]
   }
 }
+
+const inactiveReasonOf = (beat: Beat): EntityView['inactiveReason'] =>
+  beat.status === 'active' ? 'silence' : (goodbyeReasonOf(beat) ?? 'goodbye')
 
 const rounded = (ms: number | undefined): number | undefined =>
   ms === undefined ? undefined : Math.round(10 * ms) / 10

@@ -8,10 +8,11 @@ import type {
   Notice,
   RegistryEvent,
   RegistryState,
+  SuspicionNote,
   TransitionKind,
   TransitionNote,
 } from '@rollcall/core'
-import { type EntityId, isDeveloperId, type SignedDecision } from '@rollcall/protocol'
+import { type EntityId, isDeveloperId, isServiceId, type SignedDecision } from '@rollcall/protocol'
 import { documentTerms } from '@rollcall/search'
 import type { Directory } from '../api/directory.ts'
 import type { EventFeed } from '../api/event-feed.ts'
@@ -47,25 +48,41 @@ export class Observer {
 
   transition(note: TransitionNote): void {
     const { state, metrics, log, feed } = this.#init
-    const { kind, id, labels, from, to, reason, homeNode, atMs, isOwn } = note
+    const { kind, id, labels, from, to, reason, homeNode, atMs, isOwn, serviceId, goodbyeReason } = note
     metrics.count('transitions_total', { from, to, reason })
     if (homeNode === state.self) this.arrival(id)
     log.info(TRANSITIONS[kind], {
       entityName: labels.name,
       id,
       reason,
+      ...(goodbyeReason === undefined ? {} : { goodbyeReason }),
       ...(homeNode === undefined ? {} : { homeNode }),
     })
     feed.publish({
       type: kind,
       atMs: Math.round(atMs),
-      ...(isDeveloperId(id) ? { developerId: id } : { entityId: id }),
+      ...subjectOf(id),
+      ...(serviceId === undefined ? {} : { serviceId }),
+      ...(goodbyeReason === undefined ? {} : { goodbyeReason }),
       from,
       to,
       reason,
       ...(isOwn === undefined ? {} : { isOwn }),
       ...(homeNode === undefined ? {} : { homeNode }),
       ...labels,
+    })
+  }
+
+  suspicion({ id, name, serviceId, reason, atMs }: SuspicionNote): void {
+    const { metrics, log, feed } = this.#init
+    if (reason !== undefined) metrics.count('suspicions_total', { reason })
+    log.info(reason === undefined ? 'entity recovered' : 'entity is suspect', { entityName: name, id, reason })
+    feed.publish({
+      ...(reason === undefined ? { type: 'recovered' } : { type: 'suspect', reason }),
+      atMs: Math.round(atMs),
+      entityId: id,
+      name,
+      ...(serviceId === undefined ? {} : { serviceId }),
     })
   }
 
@@ -98,7 +115,7 @@ export class Observer {
     const { directory } = this.#init
     const handle = kind === 'name' || developer === undefined ? undefined : directory.handleOf(developer)
     return {
-      entityId: id,
+      ...subjectOf(id),
       name: text,
       ...(developer === undefined ? {} : { developerId: developer }),
       ...(handle === undefined ? {} : { handle, fqan: directory.fqan({ handle, name: text }) }),
@@ -124,6 +141,11 @@ export class Observer {
   }
 }
 
+const subjectOf = (id: EntityId): Partial<RegistryEvent> => {
+  if (isServiceId(id)) return { serviceId: id }
+  return isDeveloperId(id) ? { developerId: id } : { entityId: id }
+}
+
 /** Event types per kind of claim. Registrations and updates already report new plain names. */
 const CLAIM_EVENTS: Record<ClaimKind, { [E in 'claimed' | 'lost' | 'released']?: RegistryEvent['type'] }> = {
   handle: { claimed: 'handle_claimed', lost: 'handle_lost', released: 'handle_released' },
@@ -140,6 +162,9 @@ const TRANSITIONS: Record<TransitionKind, string> = {
   developer_registered: 'developer registered',
   developer_updated: 'developer updated',
   developer_deregistered: 'developer deregistered',
+  service_created: 'service created',
+  service_updated: 'service updated',
+  service_removed: 'service removed',
 }
 
 const READY_ALONE = 'reached no other node since the start; accepting requests with the stored data'

@@ -15,6 +15,8 @@ export const workOf = (
   switch (event.type) {
     case 'deltas':
       return event.deltas.reduce((sum, delta) => sum + (delta.kind === 'entry' ? unitsOf(delta.entry) : 1), 0)
+    case 'connections':
+      return event.changes.length
     case 'register':
       return Math.floor(event.operation.text.length / CHARS_PER_DELTA)
     case 'update':

@@ -117,6 +117,8 @@ export class ClusterHealth {
     const { active, inactive, tombstones } = state.counts
     metrics.gauge('entities', active, { status: 'active' })
     metrics.gauge('entities', inactive, { status: 'inactive' })
+    metrics.gauge('suspects', state.suspects.size)
+    metrics.gauge('services', state.serviceCount)
     metrics.gauge('tombstones', tombstones)
     metrics.gauge('dormant_tombstones', dormantCount(state))
     metrics.gauge('graves', dormantCount(state))

@@ -138,6 +138,7 @@ const found = (entry: Entry, isActive: boolean): Found => {
   const common = { changedAtMs: timeMs, hash }
   if (entry.kind === 'tombstone') return { ...common, status: 'deregistered', name: '' }
   if (entry.kind === 'developer') return { ...common, status: 'registered', name: entry.profile.name }
+  if (entry.kind === 'service') return { ...common, status: 'registered', name: entry.name }
   return { ...common, status: isActive ? 'active' : 'inactive', name: entry.name }
 }
 

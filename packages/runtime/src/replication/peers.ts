@@ -193,6 +193,12 @@ export class Peers {
     for (const peer of this.#init.mesh.connectedPeers()) this.#syncSoon(peer)
   }
 
+  /** Tells the peers whether the agents of this node are moving away, so that they wait longer for them (U5). */
+  announceLeaving(isLeaving: boolean): void {
+    this.#reports.isLeaving = isLeaving
+    this.#reports.refresh()
+  }
+
   handlers(): MeshHandlers {
     return {
       admits: (peer, certificate) => this.#init.membership.admits(peer, certificate),

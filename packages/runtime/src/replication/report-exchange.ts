@@ -43,6 +43,7 @@ export const sharedSettings = (settings: RuntimeSettings): Report['settings'] =>
   })
 
 export class ReportExchange {
+  isLeaving = false
   readonly #init: ReportExchangeInit
   /** The report that each connected peer received last, and the monotonic time of that exchange. */
   readonly #sent = new Map<NodeId, { readonly bytes: Uint8Array; readonly atMs: number }>()
@@ -115,6 +116,7 @@ export class ReportExchange {
       run: state.run,
       ready: state.ready,
       isFounding: state.isNew && connected > 0 && mesh.problems.length === 0,
+      isLeaving: this.isLeaving,
       supported: FEATURE_NAMES,
       used: [...state.usedFeatures],
       settings: sharedSettings(settings),

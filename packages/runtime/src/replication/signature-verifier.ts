@@ -48,8 +48,8 @@ export class SignatureVerifier {
    * same message.
    */
   async verifyDelta(delta: Delta, keys: ReadonlyMap<EntityId, Uint8Array> = NO_KEYS): Promise<Verification> {
-    // The signature of the gossip message covers a silence, and its time decides whether it applies (L6).
-    if (delta.kind === 'silence') return 'valid'
+    // The signature of the gossip message covers these, and their time decides whether they apply (L6, U3).
+    if (delta.kind === 'silence' || delta.kind === 'suspicion') return 'valid'
     const held = this.#state.entities.get(delta.id)?.entry
     if (delta.kind === 'beat') return this.#verifyBeat(delta, recordIn(held)?.publicKey ?? keys.get(delta.id))
     const { id, entry, beat } = delta

@@ -126,7 +126,7 @@ const dormantMismatch = (node: SimNode): Mismatch | undefined => {
 }
 
 const countMismatch = (state: RegistryState): Mismatch | undefined => {
-  const counts: Record<Shown, number> = { active: 0, inactive: 0, developer: 0, tombstone: 0 }
+  const counts: Record<Shown, number> = { active: 0, inactive: 0, developer: 0, service: 0, tombstone: 0 }
   for (const { shown } of state.entities.values()) counts[shown]++
   const { active, inactive, tombstones } = state.counts
   const agree = active === counts.active && inactive === counts.inactive && tombstones === counts.tombstone

@@ -20,7 +20,7 @@ class PersistThenPublish implements Checker {
     const transitions = envelope.ok ? decodeTransitions(envelope.value.payload, envelope.value.origin) : envelope
     if (!transitions.ok) return this.#world.fail(this.name, `${node.name} published an undecodable message`)
     for (const delta of transitions.value.deltas) {
-      if (delta.kind === 'silence') continue
+      if (delta.kind === 'silence' || delta.kind === 'suspicion') continue
       const onDisk = entryOnDisk(node, delta.id)
       // Another operation may supersede a beat that waits for its batch.
       if (

@@ -4,6 +4,7 @@ import type {
   EntityRecord,
   EntityType,
   Failure,
+  GoodbyeReason,
   JsonObject,
   NodeId,
   Operation,
@@ -49,6 +50,10 @@ export interface EntityView {
   readonly record: EntityRecord
   /** Status on this node (L1). */
   readonly status: Status
+  /** True if the entity is active, but its connection is lost (U1). */
+  readonly suspect?: boolean
+  /** Why an entity that has sent beats is inactive: the reason of its goodbye, `goodbye` if it stated none, or `silence`. */
+  readonly inactiveReason?: GoodbyeReason | 'goodbye' | 'silence' | undefined
   /** Time of the newest known beat, in the entity's clock; undefined before the first. */
   readonly lastBeatMs: number | undefined
   /** Wall time up to which `lastBeatMs` is known to be the newest. */

@@ -1,5 +1,5 @@
 /** The feed of transitions, resumable by cursor. */
-import type { DeveloperId, EntityId, NodeId } from '@rollcall/protocol'
+import type { DeveloperId, EntityId, GoodbyeReason, NodeId, ServiceId } from '@rollcall/protocol'
 
 export interface Events {
   /** Cursor of the newest event: a subscription since it misses nothing from now on. */
@@ -13,11 +13,15 @@ export interface Events {
 
 export type EntityTransitionKind = 'registered' | 'updated' | 'active' | 'inactive' | 'deregistered'
 export type DeveloperTransitionKind = 'developer_registered' | 'developer_updated' | 'developer_deregistered'
-export type TransitionKind = EntityTransitionKind | DeveloperTransitionKind
+export type ServiceTransitionKind = 'service_created' | 'service_updated' | 'service_removed'
+export type TransitionKind = EntityTransitionKind | DeveloperTransitionKind | ServiceTransitionKind
+/** An active entity became suspect, or is healthy again (U1). */
+export type SuspicionKind = 'suspect' | 'recovered'
+export type SuspicionReason = 'connection_lost' | 'node_unreachable'
 /**
  * Cause of a transition. Active: `beat`. Inactive: `silence`, `goodbye`, `lease_ended`, or `from_future` after the clock of
- * this node was wrong. Deregistered: `owner`, `removed` by an operator, `unused` without any heartbeat, or `from_future`.
- * Otherwise `owner`.
+ * this node was wrong. Deregistered: `owner`, `removed` by an operator, `unused` without any heartbeat, or `from_future`;
+ * an instance also `expired`, or `revoked` with its secret. Otherwise `owner`.
  */
 export type TransitionReason =
   | 'owner'
@@ -28,6 +32,8 @@ export type TransitionReason =
   | 'from_future'
   | 'removed'
   | 'unused'
+  | 'expired'
+  | 'revoked'
 /** Changes of the holder of a handle or name (N1). `*_lost`: an older claim took it from this claimant. */
 export type ClaimEventKind =
   | 'handle_claimed'
@@ -39,11 +45,13 @@ export type ClaimEventKind =
 
 export interface RegistryEvent {
   readonly cursor: string
-  readonly type: TransitionKind | ClaimEventKind | 'gap'
+  readonly type: TransitionKind | SuspicionKind | ClaimEventKind | 'gap'
   readonly atMs: number
   readonly entityId?: EntityId
   /** Set for events about a developer, a handle or a name. */
   readonly developerId?: DeveloperId
+  /** Set for events about a service or one of its instances. */
+  readonly serviceId?: ServiceId
   readonly handle?: string
   readonly fqan?: string
   /** The new holder of what was lost. */
@@ -53,7 +61,9 @@ export interface RegistryEvent {
   readonly from?: string
   readonly to?: string
   /** Cause of a transition, or of the loss of a claim. */
-  readonly reason?: TransitionReason | 'conflict_duplicate_name'
+  readonly reason?: TransitionReason | SuspicionReason | 'conflict_duplicate_name'
+  /** Reason that a goodbye stated. */
+  readonly goodbyeReason?: GoodbyeReason
   readonly homeNode?: NodeId
   /** This node made the change and gossips it. */
   readonly isOwn?: boolean

@@ -51,8 +51,13 @@ export interface Session {
    * ones (L8c), and a claim without a signature proves nothing. Idempotent.
    */
   add(id: EntityId): void
+  /** Reports that the client has stopped answering, or that one of its entities has missed a beat (U2). */
+  stall(id?: EntityId): void
+  /** Reports that the client answers again. */
+  resume(): void
+  /** Ends the session. Its entities become suspect unless they said goodbye or return soon. */
   close(): void
 }
 
 /** Reason why a session no longer serves an entity. */
-export type RevocationReason = 'superseded' | 'deregistered' | 'removed'
+export type RevocationReason = 'superseded' | 'deregistered' | 'removed' | 'revoked'

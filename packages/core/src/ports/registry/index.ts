@@ -15,6 +15,7 @@ import type { History } from './history.ts'
 import type { Names } from './names.ts'
 import type { Principal } from './principal.ts'
 import type { Search } from './search.ts'
+import type { Services } from './services.ts'
 
 /** The only way of an adapter to the registry. */
 export interface GuardedRegistry {
@@ -30,6 +31,7 @@ export interface Registry {
   readonly heartbeats: Heartbeats
   readonly developers: Developers
   readonly names: Names
+  readonly services: Services
   readonly search: Search
   readonly cluster: Cluster
   readonly audit: AuditChain
@@ -47,3 +49,4 @@ export type * from './history.ts'
 export type * from './names.ts'
 export * from './principal.ts'
 export type * from './search.ts'
+export * from './services.ts'

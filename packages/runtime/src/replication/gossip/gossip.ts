@@ -9,6 +9,7 @@ import {
   type Envelope,
   encodeTransitions,
   envelopeCheck,
+  isServiceId,
   LIMITS,
   type MemberSigner,
   type NodeId,
@@ -141,7 +142,10 @@ export class Gossip {
     this.#init.gaps.arrived(origin, transitions.value.run, transitions.value.number)
     if (!this.#init.state.isEdge()) return this.#submitDeltas(envelope.value, transitions.value)
     // An edge node verifies only the entities that it holds, so it must not forward the message (F3).
-    const deltas = transitions.value.deltas.filter(({ id }) => this.#init.state.entities.has(id))
+    const { entities, services } = this.#init.state
+    const deltas = transitions.value.deltas.filter(
+      ({ id }) => entities.has(id) || (isServiceId(id) && services.instances(id).size > 0),
+    )
     const verdict = await this.#submitDeltas(envelope.value, { ...transitions.value, deltas })
     return verdict === 'accept' ? 'ignore' : verdict
   }

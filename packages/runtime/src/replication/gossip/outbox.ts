@@ -51,7 +51,5 @@ export class Outbox {
   }
 }
 
-/**
- * A new entry replaces the waiting one of the same entity. Heartbeats and silences replace each other independently.
- */
-const keyOf = (delta: Delta): string => (delta.kind === 'entry' ? delta.id : `beat ${delta.id}`)
+/** A delta replaces the waiting one of its entity and kind. Heartbeats and silences count as one kind. */
+const keyOf = ({ kind, id }: Delta): string => (kind === 'entry' ? id : `${kind === 'silence' ? 'beat' : kind} ${id}`)

@@ -1,8 +1,8 @@
 /**
  * Requests heartbeats that gossip may have lost (L7). After a start, a stall or a new connection, this node asks each
- * member for the heartbeats of unexpired leases. Answers are paged, which bounds the cost of a request.
+ * member for the heartbeats of unexpired leases, and then for the goodbyes and suspicions since (U6). Answers are paged, which bounds the cost of a request.
  */
-import type { RegistryState } from '@rollcall/core'
+import { doubtAbout, isUsable, type RegistryState } from '@rollcall/core'
 import { type BeatDelta, type Delta, type EntityId, LIMITS, type NodeId } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 
@@ -13,10 +13,22 @@ export interface BeatCursor {
   readonly after: EntityId | undefined
 }
 
+export interface DoubtPage {
+  readonly deltas: readonly Delta[]
+  /** Undefined on the last page. */
+  readonly next: BeatCursor | undefined
+}
+
+export interface DoubtExchange {
+  readonly ask: (cursor: BeatCursor) => Promise<DoubtPage>
+  readonly apply: (doubts: readonly Delta[]) => Promise<unknown>
+}
+
 export interface BeatExchange {
   readonly ask: (cursor: BeatCursor) => Promise<readonly Delta[]>
   /** Verifies and applies heartbeats. */
   readonly apply: (beats: readonly BeatDelta[]) => Promise<unknown>
+  readonly doubts?: DoubtExchange
 }
 
 /** Enough for more than a million entities. */
@@ -59,6 +71,8 @@ export class BeatCatchUp {
     this.#due.delete(peer)
     try {
       await this.#request(sinceMs, exchange)
+      const isOffered = this.#state.members.get(peer)?.supported?.includes('suspects') === true
+      if (exchange.doubts !== undefined && isOffered) await this.#requestDoubts(sinceMs, exchange.doubts)
     } catch (error) {
       this.#require(peer, sinceMs)
       throw error
@@ -76,6 +90,35 @@ export class BeatCatchUp {
       await apply(beats.filter((delta) => this.#isNewer(delta)))
       cursor = next
     }
+  }
+
+  async #requestDoubts(sinceMs: number, { ask, apply }: DoubtExchange): Promise<void> {
+    let cursor: BeatCursor = { sinceMs, after: undefined }
+    for (let page = 0; page < PAGES_MAX; page++) {
+      const { deltas, next } = await ask(cursor)
+      await apply(deltas.filter((delta) => this.#isNewDoubt(delta)))
+      if (next === undefined) return
+      if (!isAfter(next, cursor)) throw new Error('invalid page of suspicions: not in ascending order')
+      cursor = next
+    }
+  }
+
+  #isNewDoubt(delta: Delta): boolean {
+    if (this.#state.entities.get(delta.id)?.live.active !== true) return false
+    if (delta.kind === 'beat') return this.#isNewer(delta)
+    return delta.kind === 'suspicion' && isUsable(this.#state, 'suspects')
+  }
+
+  doubts({ sinceMs, after }: BeatCursor): DoubtPage {
+    const { doubts } = this.#state
+    const deltas: Delta[] = []
+    for (const id of doubts.from(sinceMs, after)) {
+      const doubt = doubtAbout(this.#state, id)
+      if (doubt !== undefined) deltas.push(doubt)
+      if (deltas.length >= LIMITS.syncBeatsMax)
+        return { deltas, next: { sinceMs: doubts.timeOf(id) ?? sinceMs, after: id } }
+    }
+    return { deltas, next: undefined }
   }
 
   /** Returns the page of heartbeats at a cursor. Omits goodbyes and silent entities, which only gossip carries (L8). */

@@ -199,6 +199,10 @@ export class SyncClient {
     return this.#init.beats.run(peer, {
       ask: async (cursor) => (await this.#ask(peer, { type: 'beats', ...cursor }, 'page')).deltas,
       apply: (beats) => this.#init.intake.accept(beats, peer),
+      doubts: {
+        ask: (cursor) => this.#ask(peer, { type: 'doubts', ...cursor }, 'doubted'),
+        apply: (doubts) => this.#init.intake.accept(doubts, peer, 'doubts'),
+      },
     })
   }
 

@@ -16,7 +16,7 @@ export interface IntakeInit {
   readonly settled: (queues: QueueSelection) => Promise<void>
 }
 
-type Source = 'sync' | 'fetch'
+type Source = 'sync' | 'fetch' | 'doubts'
 type Keys = ReturnType<typeof keysIn> | undefined
 
 /** Entries verified and submitted at a time: verification takes milliseconds. */
@@ -42,7 +42,7 @@ export class Intake {
       await this.#init.fairQueue.next(from)
       valid.push(...(await this.#submit(slice, { from, source, keys })))
     }
-    await this.#init.settled(source === 'sync' ? 'both' : 'clients')
+    await this.#init.settled(source === 'fetch' ? 'clients' : 'both')
     return valid
   }
 

@@ -25,7 +25,7 @@ import {
   unpackEntryId,
   WALL_MS_MAX,
 } from '@rollcall/protocol'
-import type { BeatCursor } from './beat-catch-up.ts'
+import type { BeatCursor, DoubtPage } from './beat-catch-up.ts'
 
 export type SyncMessage =
   /** Compares ranges without a repair; also the answer. Starts a sync with the digest of the whole set, and ends it. */
@@ -41,12 +41,27 @@ export type SyncMessage =
    */
   | ({ readonly type: 'beats' } & BeatCursor)
   | { readonly type: 'page'; readonly deltas: readonly Delta[] }
+  /** Requests goodbyes and suspicions from a cursor on (U6). Answered with `doubted`, whose `next` continues the list. */
+  | ({ readonly type: 'doubts' } & BeatCursor)
+  | ({ readonly type: 'doubted' } & DoubtPage)
   /** Answers `get`, `dormant` and `refresh` with as many entries as fit, in order. As a request, it pushes entries. */
   | { readonly type: 'deltas'; readonly deltas: readonly Delta[] }
   /** Answers a node while another repair holds the lock. */
   | { readonly type: 'busy' }
 
-const TYPES = ['hello', 'ranges', 'get', 'deltas', 'busy', 'beats', 'page', 'refresh', 'dormant'] as const
+const TYPES = [
+  'hello',
+  'ranges',
+  'get',
+  'deltas',
+  'busy',
+  'beats',
+  'page',
+  'refresh',
+  'dormant',
+  'doubts',
+  'doubted',
+] as const
 const CLAIMS = { skip: 0, fingerprint: 1, list: 2 } as const
 
 export const encodeSync = (message: SyncMessage): Uint8Array => {
@@ -60,7 +75,14 @@ export const encodeSync = (message: SyncMessage): Uint8Array => {
     case 'refresh':
       return encode(['refresh', itemsLayout(message.items)])
     case 'beats':
-      return encode(['beats', message.sinceMs, message.after === undefined ? null : packEntryId(message.after)])
+    case 'doubts':
+      return encode([message.type, ...cursorLayout(message)])
+    case 'doubted':
+      return encode([
+        'doubted',
+        message.deltas.map((delta) => deltaLayout(delta)),
+        message.next === undefined ? null : cursorLayout(message.next),
+      ])
     case 'deltas':
     case 'page':
       return encode([message.type, message.deltas.map((delta) => deltaLayout(delta))])
@@ -88,9 +110,26 @@ export const decodeSync = (bytes: Uint8Array): Result<SyncMessage> =>
       case 'busy':
         return { type }
       case 'beats':
-        return { type, sinceMs: reader.uint('since'), after: reader.optional(() => readPackedId(reader)) }
+      case 'doubts':
+        return { type, ...readCursor(reader) }
+      case 'doubted':
+        return {
+          type,
+          deltas: readDeltas(reader, LIMITS.syncBeatsMax).deltas,
+          next: reader.optional(() => reader.nested('next', readCursor)),
+        }
     }
   })
+
+const cursorLayout = ({ sinceMs, after }: BeatCursor): readonly Encodable[] => [
+  sinceMs,
+  after === undefined ? null : packEntryId(after),
+]
+
+const readCursor = (reader: Reader): BeatCursor => ({
+  sinceMs: reader.uint('since'),
+  after: reader.optional(() => readPackedId(reader)),
+})
 
 /** Reads ranges from newest to oldest. Overlapping ranges would each cost a comparison of their whole content (S1). */
 const readRanges = (reader: Reader): Range[] => {

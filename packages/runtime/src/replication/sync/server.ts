@@ -51,7 +51,7 @@ export class SyncServer {
   async #reply(request: SyncMessage, from: NodeId): Promise<SyncMessage> {
     const { state, lock, fairQueue, intake, beats, dormant, onRepaired } = this.#init
     // The entries of an edge node must not pass for the whole set (S4). Only its heartbeats may be missing elsewhere.
-    if (state.isEdge() && request.type !== 'beats') return { type: 'busy' }
+    if (state.isEdge() && request.type !== 'beats' && request.type !== 'doubts') return { type: 'busy' }
     if (!this.#isAdmitted(from)) return { type: 'busy' }
     switch (request.type) {
       case 'hello':
@@ -76,12 +76,15 @@ export class SyncServer {
         return this.#refresh(request.items)
       case 'beats':
         return { type: 'page', deltas: beats.page(request) }
+      case 'doubts':
+        return { type: 'doubted', ...beats.doubts(request) }
       case 'deltas':
         if (!lock.admit(from)) return { type: 'busy' }
         await intake.accept(request.deltas, from)
         return { type: 'deltas', deltas: [] }
       case 'busy':
       case 'page':
+      case 'doubted':
         // These are answers, not requests.
         return { type: 'busy' }
     }

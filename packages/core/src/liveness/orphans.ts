@@ -1,0 +1,96 @@
+/**
+ * Suspects the entities that no node watches: their node is unreachable, or it restarted and they did not return (U5). No
+ * report can arrive about them.
+ */
+import type { NodeId } from '@rollcall/protocol'
+import { isUsable } from '../cluster/features.ts'
+import type { Member } from '../cluster/members.ts'
+import type { StepContext } from '../engine/step-context.ts'
+import type { EntityState, RegistryState } from '../state/state.ts'
+import type { Liveness } from './rules.ts'
+import { reportSuspect } from './suspicion.ts'
+
+/** A node that announced its stop may be away this many times as long as one that fails. */
+const LEAVING_PATIENCE = 4
+/** Changing one entity costs about as much as checking this many. */
+const CHECKS_PER_CHANGE = 64
+
+export class Orphans {
+  readonly unreachable: Set<NodeId> = new Set()
+  /** Entities that the running scan has not checked yet. */
+  scan: Iterator<EntityState> | undefined
+  /** Monotonic time until which the entities of this node may take to return after its start. */
+  returnByMs: number | undefined
+  hasWaited = false
+}
+
+/** Returns the node that accepted the newest beat. A beat in Zynd's forms does not name it. */
+const attendantOf = ({ newest, gossiped, home }: Liveness): NodeId | undefined =>
+  newest?.node ?? (newest?.timeMs === gossiped?.timeMs ? home : undefined)
+
+const isUnreachable = ({ state, monotonicMs }: StepContext, { heardMs, isLeaving }: Member): boolean =>
+  monotonicMs - heardMs >= state.settings.suspectMs * (isLeaving === true ? LEAVING_PATIENCE : 1)
+
+/** Follows the reachability of members, and checks entities after each change. Returns the work done, at most `limit`. */
+export const watchOrphans = (context: StepContext, limit: number): number => {
+  const { state } = context
+  const { orphans } = state
+  if (isUsable(state, 'suspects') && hasChanged(context)) orphans.scan = state.entities.values()
+  for (let work = 0; work < limit && orphans.scan !== undefined; work += 1 / CHECKS_PER_CHANGE) {
+    const { done, value: entity } = orphans.scan.next()
+    if (done === true) {
+      orphans.scan = undefined
+      return Math.floor(work)
+    }
+    if (entity.live.active && check(context, entity)) work++
+  }
+  return orphans.scan === undefined ? 0 : limit
+}
+
+const hasChanged = (context: StepContext): boolean => {
+  const { orphans, members, settings, ready } = context.state
+  let isChanged = false
+  for (const member of members.all()) {
+    if (isUnreachable(context, member) === orphans.unreachable.has(member.id)) continue
+    if (!orphans.unreachable.delete(member.id)) orphans.unreachable.add(member.id)
+    isChanged = true
+  }
+  for (const id of orphans.unreachable) if (members.get(id) === undefined) orphans.unreachable.delete(id)
+  if (orphans.hasWaited || !ready) return isChanged
+  // Clients that lost this node back off for up to an interval, and Zynd's send their first beat only then.
+  orphans.returnByMs ??= context.monotonicMs + settings.intervalMs + settings.suspectMs
+  orphans.hasWaited = context.monotonicMs >= orphans.returnByMs
+  return isChanged || orphans.hasWaited
+}
+
+/** Returns true if the entity changed. */
+const check = (context: StepContext, entity: EntityState): boolean => {
+  const { state } = context
+  const { live } = entity
+  const attendant = attendantOf(live)
+  if (attendant === state.self) {
+    if (!state.orphans.hasWaited || live.accepted !== undefined || live.suspicion?.isRefuted === false) return false
+    reportSuspect(context, entity)
+    return true
+  }
+  return attendant !== undefined && setOrphan(context, entity, isStillOrphan(state, live, attendant))
+}
+
+/** A node that is back in a new process has lost its connections. One that was forgotten will not come back. */
+const isStillOrphan = ({ orphans, members }: RegistryState, live: Liveness, attendant: NodeId): boolean =>
+  orphans.unreachable.has(attendant) ||
+  (live.isOrphan === true &&
+    (live.newest?.timeMs ?? 0) < (members.get(attendant)?.status?.run ?? Number.POSITIVE_INFINITY))
+
+/** Decides again after a later beat. Only one that was requested from a third node can be from an unreachable one. */
+export const reviewOrphan = (context: StepContext, entity: EntityState, isRequested: boolean): void => {
+  const attendant = isRequested ? attendantOf(entity.live) : undefined
+  setOrphan(context, entity, attendant !== undefined && context.state.orphans.unreachable.has(attendant))
+}
+
+const setOrphan = (context: StepContext, { entry, live }: EntityState, isOrphan: boolean): boolean => {
+  if (isOrphan === (live.isOrphan === true)) return false
+  live.isOrphan = isOrphan
+  context.checkSuspect(entry.id)
+  return true
+}

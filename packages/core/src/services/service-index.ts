@@ -1,0 +1,64 @@
+/** Services and their instances, derived from the entries. */
+import { compareText, type EntityId, type Entry, type ServiceId, type ServiceRecord } from '@rollcall/protocol'
+import { TimeBuckets } from '../liveness/time-buckets.ts'
+import { BareNames } from './bare-names.ts'
+
+const NONE: ReadonlySet<EntityId> = new Set()
+
+export class ServiceIndex {
+  readonly names: BareNames
+  /** Instances by the time at which their key or their life may end (O3, O4). */
+  readonly checks: TimeBuckets = new TimeBuckets()
+  readonly #services = new Map<ServiceId, ServiceRecord>()
+  readonly #instances = new Map<ServiceId, Set<EntityId>>()
+  #sorted: readonly ServiceRecord[] | undefined
+
+  /** @param entries returns all entries that were added */
+  constructor(entries: () => Iterable<{ readonly entry: Entry }>) {
+    this.names = new BareNames(entries)
+  }
+
+  add(entry: Entry): void {
+    this.names.add(entry)
+    if (entry.kind === 'service') {
+      this.#services.set(entry.id, entry)
+      this.#changed(entry.id)
+    } else if (entry.kind === 'record' && entry.service !== undefined) {
+      const { id } = entry.service
+      this.#instances.set(id, (this.#instances.get(id) ?? new Set<EntityId>()).add(entry.id))
+      this.checks.set(entry.id, 0)
+    }
+  }
+
+  remove(entry: Entry): void {
+    this.names.remove(entry)
+    if (entry.kind === 'service') {
+      this.#services.delete(entry.id)
+      this.#changed(entry.id)
+    } else if (entry.kind === 'record' && entry.service !== undefined) {
+      const instances = this.#instances.get(entry.service.id)
+      instances?.delete(entry.id)
+      if (instances?.size === 0) this.#instances.delete(entry.service.id)
+      this.checks.delete(entry.id)
+    }
+  }
+
+  get(id: ServiceId): ServiceRecord | undefined {
+    return this.#services.get(id)
+  }
+
+  instances(id: ServiceId): ReadonlySet<EntityId> {
+    return this.#instances.get(id) ?? NONE
+  }
+
+  /** Returns all services in ascending order of name, then of id. */
+  all(): readonly ServiceRecord[] {
+    this.#sorted ??= [...this.#services.values()].sort((a, b) => compareText(a.name, b.name) || compareText(a.id, b.id))
+    return this.#sorted
+  }
+
+  #changed(id: ServiceId): void {
+    this.#sorted = undefined
+    for (const instance of this.instances(id)) this.checks.set(instance, 0)
+  }
+}

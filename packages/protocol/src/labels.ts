@@ -1,0 +1,97 @@
+/** Labels of entities, and the selection of instances by version, labels and tags (O7). */
+import { isJsonObject, type Json } from './canonical-json.ts'
+import type { FieldType } from './field-types.ts'
+import { LIMITS } from './limits.ts'
+import { type Failure, fail, ok, type Result } from './result.ts'
+import { foldText, quoteText } from './user-text.ts'
+
+export type EntityLabels = Readonly<Record<string, string>>
+
+export interface Label {
+  readonly key: string
+  /** Undefined selects all entities that have the key. */
+  readonly value: string | undefined
+}
+
+/** Admits the keys of Kubernetes and Docker. Without a colon or an equals sign, `key:value` has one meaning. */
+const KEY = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._/-]*$/u
+
+const invalid = (field: string, what: string): Failure => fail('validation_failed', `${field} ${what}`, { field })
+
+const labelProblem = (field: string, key: string, value: Json): Failure | undefined => {
+  const { labelKeyCharsMax, labelValueCharsMax } = LIMITS
+  if (!KEY.test(key) || [...key].length > labelKeyCharsMax) {
+    const expected = `1 to ${labelKeyCharsMax} letters, digits, dots, hyphens, underscores and slashes`
+    return invalid(field, `has the key ${quoteText(key)}; expected ${expected}, starting with a letter or digit`)
+  }
+  if (typeof value !== 'string') return invalid(field, `has a value for ${key} that is not a string`)
+  const chars = [...value].length
+  return chars > labelValueCharsMax
+    ? invalid(field, `has ${chars} characters for ${key}, at most ${labelValueCharsMax} are allowed`)
+    : undefined
+}
+
+export const labelMap: FieldType<EntityLabels | undefined> = {
+  form: 'plain',
+  schema: {
+    type: 'object',
+    additionalProperties: { type: 'string', maxLength: LIMITS.labelValueCharsMax },
+    maxProperties: LIMITS.labelsMax,
+  },
+  problem: (value, field) => {
+    if (!isJsonObject(value)) return invalid(field, 'is not an object, such as {"env": "prod"}')
+    const labels = Object.entries(value)
+    if (labels.length > LIMITS.labelsMax)
+      return invalid(field, `has ${labels.length} entries, at most ${LIMITS.labelsMax} are allowed`)
+    return labels.map(([key, text]) => labelProblem(field, key, text ?? null)).find((problem) => problem !== undefined)
+  },
+  read: (value) => {
+    const labels = isJsonObject(value) ? Object.entries(value) : []
+    const texts = labels.filter((label): label is [string, string] => typeof label[1] === 'string')
+    return texts.length === 0 ? undefined : Object.fromEntries(texts)
+  },
+}
+
+/** Parses `env:prod`, `env=prod` or `env`. */
+export const parseLabel = (text: string, field = 'label'): Result<Label> => {
+  const at = text.search(/[:=]/)
+  const key = (at < 0 ? text : text.slice(0, at)).trim()
+  const value = at < 0 ? undefined : text.slice(at + 1).trim()
+  return labelProblem(field, key, value ?? '') ?? ok({ key, value })
+}
+
+/** All conditions must hold. An absent or empty one lets every entity pass. Texts compare as `foldText` has them. */
+export interface Selector {
+  readonly version?: string | undefined
+  readonly labels?: readonly Label[] | undefined
+  readonly allTags?: readonly string[] | undefined
+  readonly anyTags?: readonly string[] | undefined
+}
+
+/** The members of a profile that a selector reads. */
+export interface Selectable {
+  readonly version?: string | undefined
+  readonly labels?: EntityLabels | undefined
+  readonly tags: readonly string[]
+}
+
+/** Returns a version as it compares: `v2.0.0` is `2.0.0`. */
+export const foldVersion = (version: string): string => foldText(version).replace(/^v(?=\d)/, '')
+
+export const isSelected = (
+  profile: Selectable,
+  { version, labels = [], allTags = [], anyTags = [] }: Selector,
+): boolean => {
+  if (version !== undefined && version !== '' && foldVersion(profile.version ?? '') !== foldVersion(version))
+    return false
+  if (!labels.every((label) => hasLabel(profile.labels ?? {}, label))) return false
+  const hasTag = (wanted: string): boolean => profile.tags.some((tag) => foldText(tag) === foldText(wanted))
+  return allTags.every(hasTag) && (anyTags.length === 0 || anyTags.some(hasTag))
+}
+
+const hasLabel = (labels: EntityLabels, wanted: Label): boolean =>
+  Object.entries(labels).some(
+    ([key, value]) =>
+      foldText(key) === foldText(wanted.key) &&
+      (wanted.value === undefined || foldText(value) === foldText(wanted.value)),
+  )
