@@ -2,10 +2,12 @@
  * Types of the fields of entities and developers. A node validates a value when a client sends it, and only reads it when
  * a peer does, because the peer may have other limits (V2).
  */
+
 import { type Json, type JsonObject, textsIn } from './canonical-json.ts'
 import { LIMITS } from './limits.ts'
 import { type Failure, fail } from './result.ts'
 import { utf8 } from './text.ts'
+import { parseHttpUrl, withoutCredentials } from './url.ts'
 
 export interface FieldType<T = unknown> {
   /** Form in which a value is kept: as it is, as a URL, or as JSON text. */
@@ -59,21 +61,28 @@ const urlText = limitedText(LIMITS.urlCharsMax)
 export const httpUrl: FieldType<string> = {
   form: 'url',
   schema: urlText.schema,
-  problem: (value, field) =>
-    urlText.problem(value, field) ??
-    (value === '' || HTTP_URL.test(String(value)) ? undefined : invalid(field, 'is not an http or https URL')),
-  // Clients and proxies follow these URLs, so no other scheme may reach them.
-  read: (value) => (typeof value === 'string' && HTTP_URL.test(value) ? value : ''),
+  problem: (value, field) => urlText.problem(value, field) ?? urlProblem(String(value), field),
+  // Clients and proxies follow these URLs, so no other scheme may reach them. Older nodes admitted passwords.
+  read: (value) => (typeof value === 'string' && HTTP_URL.test(value) ? withoutCredentials(value.trimEnd()) : ''),
+}
+
+const urlProblem = (text: string, field: string): Failure | undefined => {
+  if (text === '') return undefined
+  const url = parseHttpUrl(text, { field })
+  if (!url.ok) return url
+  return HTTP_URL.test(text) ? undefined : invalid(field, 'starts with a space')
 }
 
 /** Any JSON value, shown as JSON text. */
 export const freeJson: FieldType<string> = {
   form: 'json',
   schema: { description: `Any JSON of at most ${LIMITS.freeJsonBytesMax / 1024} KiB.` },
-  problem: (value, field) =>
-    utf8(JSON.stringify(value)).length <= LIMITS.freeJsonBytesMax
+  problem: (value, field) => {
+    const bytes = utf8(JSON.stringify(value)).length
+    return bytes <= LIMITS.freeJsonBytesMax
       ? undefined
-      : invalid(field, `has more than ${LIMITS.freeJsonBytesMax} bytes as JSON`),
+      : invalid(field, `has ${bytes} bytes as JSON, at most ${LIMITS.freeJsonBytesMax / 1024} KiB are allowed`)
+  },
   read: (value) => JSON.stringify(value),
 }
 

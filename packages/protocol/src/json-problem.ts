@@ -1,5 +1,7 @@
 /** Locates errors in JSON. The messages of `JSON.parse` often lack the position, and they quote text that may be a key. */
 
+import { LIMITS } from './limits.ts'
+
 type Expected = 'value' | 'name' | 'colon' | 'comma'
 
 const SPACE = /[ \t\r\n]*/y
@@ -54,6 +56,11 @@ export const jsonProblem = (text: string): string | undefined => {
     previous = start
   }
 }
+
+/** Returns why `parseJsonObject` rejected a text. */
+export const jsonObjectProblem = (text: string): string =>
+  jsonProblem(text) ??
+  (text.trimStart().startsWith('{') ? `more than ${LIMITS.jsonDepthMax} levels of nesting` : 'expected a JSON object')
 
 const endOf = (pattern: RegExp, text: string, at: number): number => {
   pattern.lastIndex = at

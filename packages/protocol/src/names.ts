@@ -4,7 +4,9 @@
  * Lookups ignore the host, because every node of a cluster has all names. Clients often send the name of another host,
  * or none.
  */
+
 import { fail, ok, type Result } from './result.ts'
+import { foldText, quoteText } from './user-text.ts'
 
 /** Components of the full name of an entity. */
 export interface Fqan {
@@ -43,10 +45,13 @@ export const checkedName = (what: 'handle' | 'entity_name', text: unknown): Resu
   if (typeof text !== 'string') return fail('validation_failed', `${what} is not a string`, { field: what })
   const problem = what === 'handle' ? handleProblem(text) : nameProblem(text)
   if (problem === undefined) return ok(text)
-  return fail('validation_failed', `invalid ${what} ${JSON.stringify(text.slice(0, 80))}: ${problem}`, {
+  return fail('validation_failed', `invalid ${what} ${quoteText(text)}: ${problem}`, {
     field: what,
   })
 }
+
+/** Returns a handle as people type it, such as `@Ada-Labs`, in the form in which it is claimed. */
+export const foldHandle = (text: string): string => foldText(text).replace(/^@(?=.)/, '')
 
 export const formatFqan = (fqan: Pick<Fqan, 'host' | 'handle' | 'name'>): string =>
   `${fqan.host}/${fqan.handle}/${fqan.name}`
@@ -62,7 +67,7 @@ export const parseFqan = (text: string): Fqan | undefined => {
     .split('#')
   const [path = '', version = '', ...beyond] = withoutCapability.replace(/^@/, '').split('@')
   if (beyond.length > 0) return undefined
-  const parts = partsOf(path.toLowerCase())
+  const parts = partsOf(foldText(path))
   if (parts === undefined) return undefined
   const { host, handle, name } = parts
   return nameProblem(handle) === undefined && nameProblem(name) === undefined

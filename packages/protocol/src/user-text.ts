@@ -1,13 +1,18 @@
 /** Cuts, compares and prints text that people wrote. */
 
 const ASCII = /^[ -~]*$/
+/** JSON can express half a character, and then strict parsers reject the whole document. */
+const LONE_SURROGATES = /\p{Cs}/gu
+const IGNORABLE = /\p{Default_Ignorable_Code_Point}/gu
 let segmenter: Intl.Segmenter | undefined
 
 /**
  * Returns at most `max` code points. It cuts only between characters as people see them, so emoji and accents stay
  * whole. The result depends on the version of Unicode: use it for display, not for replicated state.
  */
-export const cutText = (text: string, max: number): string => {
+export const cutText = (text: string, max: number): string => cutWhole(text, max).replace(LONE_SURROGATES, '\uFFFD')
+
+const cutWhole = (text: string, max: number): string => {
   if (text.length <= max) return text
   let end = 0
   for (let count = 0; count < max && end < text.length; count++) end += (text.codePointAt(end) ?? 0) > 0xffff ? 2 : 1
@@ -17,13 +22,15 @@ export const cutText = (text: string, max: number): string => {
   return text.slice(0, segmenter.segment(text.slice(0, end + 2)).containing(end)?.index || end)
 }
 
-/** Returns the form in which names, tags, categories and handles compare: trimmed, without case, in NFC. */
+/**
+ * Returns the form in which names, tags, categories and handles compare: trimmed, without case and invisible
+ * characters, in NFKC. It is a key, not a text to show.
+ */
 export const foldText = (text: string): string => {
-  const lower = text.trim().toLowerCase()
+  if (ASCII.test(text)) return text.trim().toLowerCase()
+  const lower = text.replace(IGNORABLE, '').normalize('NFKD').trim().toLowerCase()
   // The way through uppercase joins ß with ss, as Unicode's case folding does.
-  return ASCII.test(lower)
-    ? lower
-    : lower.normalize('NFD').toUpperCase().toLowerCase().replaceAll('ς', 'σ').normalize('NFC')
+  return lower.toUpperCase().toLowerCase().replaceAll('ς', 'σ').normalize('NFC')
 }
 
 /** Control characters, line separators and characters that change the text direction. */
@@ -40,4 +47,33 @@ export const quoteText = (text: string, max = 80): string => {
     JSON.stringify(cut === text ? text : `${cut}…`),
     (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
+}
+
+/** Returns the name that `text` most likely misspells, or undefined if none is close. */
+export const nearestName = (text: string, names: Iterable<string>): string | undefined => {
+  const wanted = text.toLowerCase()
+  let nearest: string | undefined
+  let editsMax = Math.max(wanted.length < 4 ? 1 : 2, Math.floor(wanted.length / 4))
+  for (const name of names) {
+    if (Math.abs(name.length - wanted.length) > editsMax) continue
+    const edits = editDistance(wanted, name.toLowerCase())
+    if (edits > editsMax) continue
+    nearest = name
+    editsMax = edits - 1
+  }
+  return nearest
+}
+
+/** Levenshtein distance, computed row by row. */
+const editDistance = (a: string, b: string): number => {
+  let row = Array.from({ length: b.length + 1 }, (_, at) => at)
+  for (let i = 1; i <= a.length; i++) {
+    const next = [i]
+    for (let j = 1; j <= b.length; j++) {
+      const change = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1)
+      next.push(Math.min(change, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1))
+    }
+    row = next
+  }
+  return row[b.length] ?? 0
 }

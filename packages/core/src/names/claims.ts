@@ -3,7 +3,14 @@
  * wins, then the least id. The result depends only on the state, so all nodes agree after a split. The next claim takes
  * over when the holder is deregistered (N1).
  */
-import { compareText, type DeveloperId, type EntityId, type EntityRecord } from '@rollcall/protocol'
+import {
+  compareText,
+  type DeveloperId,
+  type EntityId,
+  type EntityRecord,
+  foldHandle,
+  foldText,
+} from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 
 /** `name`: display name of an entity. `full_name`: name bound by its developer, below the developer's handle. */
@@ -20,8 +27,8 @@ export interface Claim {
   readonly key: string
 }
 
-export const handleKey = (handle: string): string => `@${handle}`
-export const nameKey = (developer: DeveloperId, name: string): string => `${developer} ${name}`
+export const handleKey = (handle: string): string => `@${foldHandle(handle)}`
+export const nameKey = (developer: DeveloperId, name: string): string => `${developer} ${foldText(name)}`
 export const fullNameKey = (developer: DeveloperId, name: string): string => `${developer}/${name}`
 
 /** The only claim on a key. Most keys have one, and a map for each would take 200 bytes more. */

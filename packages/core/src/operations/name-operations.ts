@@ -1,6 +1,7 @@
 /** Binds and releases names of entities. The developer whose proof is in the record signs these operations (N3). */
 import {
   type BindingFields,
+  cutText,
   developerIdOf,
   developerIn,
   type EntityId,
@@ -58,7 +59,7 @@ const bindingProblem = (
   if (fields.handle !== '') {
     const holder = claims.holder(handleKey(fields.handle))
     if (holder === undefined)
-      return fail('developer_not_found', `no developer holds the handle ${fields.handle.slice(0, 80)}`)
+      return fail('developer_not_found', `no developer holds the handle ${cutText(fields.handle, 80)}`)
     if (holder !== developer) return fail('forbidden', `the handle ${fields.handle} is held by another developer`)
   }
   const claimed = developerIn(context.state.entities.get(developer)?.entry)?.handle?.text

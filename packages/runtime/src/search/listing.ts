@@ -4,6 +4,7 @@ import {
   type EntityId,
   type EntityRecord,
   entityTypeOf,
+  foldText,
   parseDeveloperId,
   recordIn,
   tombstoneIn,
@@ -78,7 +79,7 @@ export class Listing {
       const ids = this.#owned(developerId, filter)
       return { entities: this.#read(ids.slice(offset, offset + limit)), total: ids.length }
     }
-    const ids = category === undefined ? this.#all : this.#categories.get(category.toLowerCase())
+    const ids = category === undefined ? this.#all : this.#categories.get(foldText(category))
     if (ids === undefined) return { entities: [], total: 0 }
     const start = Math.max(
       ids.countBefore(idPrefix),
@@ -96,7 +97,7 @@ export class Listing {
   #owned(developerId: string, { type, category, idPrefix = '', after }: ListFilter): EntityId[] {
     const developer = parseDeveloperId(developerId)
     const ids = developer === undefined ? [] : [...this.#state.owned.entities(developer)]
-    const wanted = category?.toLowerCase()
+    const wanted = category && foldText(category)
     return this.#read(ids.filter((id) => id.startsWith(idPrefix) && (after === undefined || id > after)))
       .filter(({ record }) => type === undefined || entityTypeOf(record.id) === type)
       .filter(({ record }) => wanted === undefined || categoryOf(record) === wanted)
@@ -131,4 +132,4 @@ const fullPage = <T>(
   return page
 }
 
-const categoryOf = (record: EntityRecord | undefined): string | undefined => record?.category.toLowerCase()
+const categoryOf = (record: EntityRecord | undefined): string | undefined => record && foldText(record.category)

@@ -12,7 +12,7 @@ export const EXAMPLES: readonly SearchDocument[] = [text, `${text}. ${text}`].ma
   type: 'agent',
   name: 'Weather-Bot HTTPServer',
   category: 'Data & Travel',
-  tags: ['Finance', 'running shoes'],
+  tags: ['Finance', 'running shoes', ' Straße, Cafe\u0301'],
   summary,
   capabilityWords: ['summarise meetings', 'bookings'],
   developerId: 'developer',

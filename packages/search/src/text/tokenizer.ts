@@ -9,6 +9,7 @@
  *
  * Rejected: Intl.Segmenter. Its dictionaries differ between ICU versions, so nodes could index a record differently.
  */
+import { foldText } from '@rollcall/protocol'
 import { LABEL_CHARS_MAX, TOKEN_CODE_POINTS_MAX, VALUE_CHARS_MAX } from '../limits.ts'
 
 /** A run of letters and digits. */
@@ -77,7 +78,7 @@ export const queryTokens = (text: string): string[] => {
 }
 
 /** Normalizes a tag, category or handle, which are compared as a whole. */
-export const foldLabel = (label: string): string => fold(label.slice(0, LABEL_CHARS_MAX)).trim()
+export const foldLabel = (label: string): string => foldText(label.slice(0, LABEL_CHARS_MAX))
 
 const eachToken = (text: string, withSingles: boolean, take: (word: string) => void): void => {
   const folded = foldWords(splitCamelCase(text.slice(0, VALUE_CHARS_MAX), withSingles))
