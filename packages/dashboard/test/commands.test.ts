@@ -39,3 +39,10 @@ test('names and addresses of strangers stay one word in a shell', () => {
   )
   assert.equal(addOf({ entity_url: 'javascript:alert(1)' }), `curl ${ORIGIN}/v1/entities/zns:1`)
 })
+
+test('curl sends one request to an address with braces or brackets', () => {
+  for (const query of ['{a,b}', '[1-3]']) {
+    const [request] = usesOf(entity({ entity_url: `http://agent/?q=${query}` }), ORIGIN, [])
+    assert.equal(request?.text, `curl --globoff "http://agent/?q=${query}"`)
+  }
+})

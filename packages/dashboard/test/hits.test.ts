@@ -15,3 +15,7 @@ describe('the results of a search', () => {
     assert.deepEqual(frequentTags(agents, 2), ['sun', 'wind'])
   })
 })
+
+test('spellings of a tag count as one', () => {
+  assert.deepEqual(frequentTags([{ tags: ['b', 'AI'] }, { tags: ['ai '] }], 3), ['AI', 'b'])
+})

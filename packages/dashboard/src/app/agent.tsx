@@ -1,6 +1,8 @@
 /** One agent: why it is silent, its last 24 hours, and how to reach it. */
+
 import { useEffect, useState } from 'preact/hooks'
 import { type Entity, type History, useApi } from './api.ts'
+import { NODE_URL } from './base.ts'
 import { type CardStatus, cardStatus, useCard } from './card.ts'
 import { decisionsOn, doctorCommand, toolsOf, usesOf } from './commands.ts'
 import { type Check, checksOf } from './diagnosis.ts'
@@ -134,7 +136,7 @@ const Diagnosis = ({ id, checks }: { id: string; checks: readonly Check[] }) => 
     <p class="quiet">
       This command asks all nodes. On the machine of the agent, it also checks its key and connection.
     </p>
-    <Copy label="diagnosis" text={doctorCommand(id, location.origin)} />
+    <Copy label="diagnosis" text={doctorCommand(id, NODE_URL)} />
   </Section>
 )
 
@@ -142,12 +144,10 @@ const Uses = ({ entity, protocols }: { entity: Entity; protocols: readonly strin
   const { value: info } = useApi<{ readonly mcp: boolean }>('/v1/info')
   return (
     <Section title="Use it">
-      <Snippets
-        snippets={[{ label: 'Address', text: entity.entity_url }, ...usesOf(entity, location.origin, protocols)]}
-      />
+      <Snippets snippets={[{ label: 'Address', text: entity.entity_url }, ...usesOf(entity, NODE_URL, protocols)]} />
       <details>
         <summary>Find all agents from other tools</summary>
-        <Snippets snippets={toolsOf(location.origin, info?.mcp === true)} />
+        <Snippets snippets={toolsOf(NODE_URL, info?.mcp === true)} />
       </details>
       <details>
         <summary>Remove or ban it</summary>
@@ -155,7 +155,7 @@ const Uses = ({ entity, protocols }: { entity: Entity; protocols: readonly strin
           The cluster key signs these decisions. Run the command where this key is, and add <code>--data</code> with the
           data directory of that node.
         </p>
-        <Snippets snippets={decisionsOn(entity.entity_id, location.origin)} />
+        <Snippets snippets={decisionsOn(entity.entity_id, NODE_URL)} />
       </details>
     </Section>
   )

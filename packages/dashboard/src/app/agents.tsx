@@ -1,7 +1,7 @@
 /** Search over all agents, as clients see it. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type ApiError, type Entity, type Loaded, recall, remember, request, type SearchAnswer, useApi } from './api.ts'
-import { frequentTags } from './hits.ts'
+import { folded, frequentTags } from './hits.ts'
 import { useLive } from './live.ts'
 import { AgentRow, Problem, Section, useHistories, useNow, useSteady } from './parts.tsx'
 import { Link, navigate, useUrl } from './router.tsx'
@@ -206,7 +206,8 @@ const NothingFound = ({ url, inactive }: { url: URL; inactive: number }) => {
 const Tags = ({ url, agents }: { url: URL; agents: readonly Entity[] }) => {
   const chosen = url.searchParams.get('tag')
   const frequent = frequentTags(agents, TAGS)
-  const tags = chosen === null || frequent.includes(chosen) ? frequent : [chosen, ...frequent]
+  const isChosen = (tag: string): boolean => chosen !== null && folded(chosen) === folded(tag)
+  const tags = chosen === null || frequent.some(isChosen) ? frequent : [chosen, ...frequent]
   if (tags.length === 0) return null
   return (
     <Section title="Tags">
@@ -215,8 +216,8 @@ const Tags = ({ url, agents }: { url: URL; agents: readonly Entity[] }) => {
           <Link
             key={tag}
             class="chip"
-            href={pathWith(url, { tag: chosen === tag ? '' : tag })}
-            aria-current={chosen === tag ? 'true' : undefined}
+            href={pathWith(url, { tag: isChosen(tag) ? '' : tag })}
+            aria-current={isChosen(tag) ? 'true' : undefined}
           >
             {tag}
           </Link>
@@ -228,7 +229,7 @@ const Tags = ({ url, agents }: { url: URL; agents: readonly Entity[] }) => {
 
 const Categories = ({ url }: { url: URL }) => {
   const { value } = useApi<{ counts: Readonly<Record<string, number>> }>('/v1/categories')
-  const chosen = url.searchParams.get('category')
+  const chosen = folded(url.searchParams.get('category') ?? '')
   const largest = Object.entries(value?.counts ?? {}).sort(([, a], [, b]) => b - a)
   if (largest.length === 0) return null
   return (
@@ -238,8 +239,8 @@ const Categories = ({ url }: { url: URL }) => {
           <Link
             key={name}
             class="chip"
-            href={pathWith(url, { category: chosen === name ? '' : name })}
-            aria-current={chosen === name ? 'true' : undefined}
+            href={pathWith(url, { category: chosen === folded(name) ? '' : name })}
+            aria-current={chosen === folded(name) ? 'true' : undefined}
           >
             {name} <span class="num">{count.toLocaleString('en-US')}</span>
           </Link>

@@ -1,5 +1,7 @@
 /** Reads the API of this node. */
+
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { PREFIX } from './base.ts'
 
 export interface Entity {
   readonly entity_id: string
@@ -135,7 +137,7 @@ export const request = async <T>(path: string, init: RequestInit = {}): Promise<
   const fail = (): never => {
     throw new ApiError('unreachable', 'This node does not answer.')
   }
-  const response = await fetch(path, { signal: AbortSignal.timeout(TIMEOUT_MS), ...init }).catch(fail)
+  const response = await fetch(PREFIX + path, { signal: AbortSignal.timeout(TIMEOUT_MS), ...init }).catch(fail)
   // Proxies send errors in other formats.
   const body = await response.json().catch(() => (response.ok ? fail() : {}))
   const { error = 'failed', message = `The node answered ${response.status}.` } = body

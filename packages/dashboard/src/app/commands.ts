@@ -17,8 +17,8 @@ export const usesOf = (entity: Entity, origin: string, protocols: readonly strin
   return [
     ...(isMcp && endpoint !== undefined ? [{ label: 'Claude Code', text: claudeMcpAdd(slugOf(name), endpoint) }] : []),
     ...(isA2a ? [{ label: 'A2A client for JavaScript', text: a2aClient(`${record}/`) }] : []),
-    ...(isMcp || isA2a || endpoint === undefined ? [] : [{ label: 'Request', text: `curl ${endpoint}` }]),
-    { label: 'Record as JSON', text: `curl ${record}` },
+    ...(isMcp || isA2a || endpoint === undefined ? [] : [{ label: 'Request', text: curl(endpoint) }]),
+    { label: 'Record as JSON', text: curl(record) },
   ]
 }
 
@@ -44,6 +44,9 @@ export const doctorCommand = (id: string, origin: string): string => `rollcall d
 const a2aClient = (url: string): string => `import { ClientFactory } from '@a2a-js/sdk/client'
 
 const client = await new ClientFactory().createFromUrl('${url}')`
+
+/** Without the option, curl expands `{a,b}` and `[1-3]` to several requests. */
+const curl = (url: string): string => `curl ${/[{}[\]]/.test(url) ? '--globoff ' : ''}${url}`
 
 const claudeMcpAdd = (name: string, url: string): string => `claude mcp add --transport http ${name} ${url}`
 

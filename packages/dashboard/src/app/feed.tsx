@@ -1,5 +1,7 @@
 /** Everything that happens, as it happens, or from a position on. */
+
 import { useState } from 'preact/hooks'
+import { folded } from './hits.ts'
 import { type RegistryEvent, useLive } from './live.ts'
 import { EventItem, useNow } from './parts.tsx'
 import { POSITION_EVENTS_MAX, usePosition } from './position.ts'
@@ -85,7 +87,7 @@ const Events = ({ events, filter, empty }: { events: readonly RegistryEvent[]; f
   const shown = events.filter((event) => {
     const { type, name, entity_id, handle, developer_id } = event
     const text = [type, eventText(event), name, entity_id, handle, developer_id].join(' ')
-    return text.toLowerCase().includes(filter.toLowerCase())
+    return folded(text).includes(folded(filter))
   })
   if (shown.length === 0) return <p class="quiet">{filter === '' ? empty : 'No event matches.'}</p>
   return (

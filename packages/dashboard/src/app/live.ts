@@ -1,6 +1,8 @@
 /** Follows the event stream of this node, once for the whole page. */
+
 import { useEffect, useState } from 'preact/hooks'
 import { type Cluster, type ClusterNode, type History, request } from './api.ts'
+import { PREFIX } from './base.ts'
 
 export interface RegistryEvent {
   readonly cursor: string
@@ -70,7 +72,7 @@ export const listen = (source: EventSource, onEvent: (event: RegistryEvent) => v
 
 export const connect = (): void => {
   const since = newest === undefined ? '' : `&since=${encodeURIComponent(newest)}`
-  const source = new EventSource(`/v1/events?cluster=true${since}`)
+  const source = new EventSource(`${PREFIX}/v1/events?cluster=true${since}`)
   let silence: ReturnType<typeof setTimeout> | undefined
   const expectMore = (): void => {
     clearTimeout(silence)

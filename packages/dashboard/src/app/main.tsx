@@ -1,8 +1,10 @@
 /** Starts the dashboard. */
+
 import { render } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { Agent } from './agent.tsx'
 import { Agents, Find } from './agents.tsx'
+import { PREFIX } from './base.ts'
 import { Feed } from './feed.tsx'
 import { connect, loadEarlier, useLive } from './live.ts'
 import { Nodes } from './nodes.tsx'
@@ -58,7 +60,7 @@ const App = () => {
       </header>
       {viewOf(pathname)}
       <footer>
-        <a href="/docs">API</a>
+        <a href={`${PREFIX}/docs`}>API</a>
         {self === undefined ? null : (
           <span class="version num">
             {nodeName(self)} · {self.version}

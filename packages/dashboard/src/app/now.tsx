@@ -1,5 +1,7 @@
 /** The first view: who is alive, who fell silent and why, and whether the nodes agree. */
+
 import { type History, type SearchAnswer, type Transition, useApi } from './api.ts'
+import { NODE_URL, PREFIX } from './base.ts'
 import { type Live, useLive } from './live.ts'
 import { AgentRow, Copy, EventItem, Problem, Section, Unreachable, useHistories, useNow, useSteady } from './parts.tsx'
 import { agentPath, Link } from './router.tsx'
@@ -159,11 +161,11 @@ const Empty = () => (
     <p>Register an agent and keep it alive. It appears here within a second.</p>
     <Copy
       label="command"
-      text={`rollcall keys new\nrollcall run --registry ${location.origin} --name my-agent --url http://localhost:5000 -- node agent.js`}
+      text={`rollcall keys new\nrollcall run --registry ${NODE_URL} --name my-agent --url http://localhost:5000 -- node agent.js`}
     />
     <p>
       Or use a client library and the{' '}
-      <a class="inline" href="/docs">
+      <a class="inline" href={`${PREFIX}/docs`}>
         API of this node
       </a>
       .

@@ -1,6 +1,8 @@
 /** Sections for operators: the audit log, and actions that need an admin token. */
+
 import { useState } from 'preact/hooks'
 import { ApiError, type AuditReport, type Cluster, request, useApi } from './api.ts'
+import { NODE_URL } from './base.ts'
 import { removeNode } from './commands.ts'
 import { Section, Snippets } from './parts.tsx'
 import { auditText, isDead, isJoining, nodeName } from './words.ts'
@@ -115,7 +117,7 @@ export const Operator = ({ cluster }: { cluster: Cluster }) => {
         These actions concern only this node. <code>rollcall token mint</code> creates a token, and{' '}
         <code>rollcall node forget</code> removes a dead node from the lists of all nodes.
       </p>
-      <Snippets snippets={cluster.nodes.filter(isDead).map((node) => removeNode(node, location.origin))} />
+      <Snippets snippets={cluster.nodes.filter(isDead).map((node) => removeNode(node, NODE_URL))} />
     </Section>
   )
 }

@@ -1,5 +1,7 @@
 /** Follows the events from a position in the feed on, which a link names by its cursor. */
+
 import { useEffect, useState } from 'preact/hooks'
+import { PREFIX } from './base.ts'
 import { listen, type RegistryEvent } from './live.ts'
 
 /** Events to load. A link continues after the last one. */
@@ -19,7 +21,7 @@ export const usePosition = (cursor: string | undefined): Position => {
   useEffect(() => {
     setPosition(START)
     if (cursor === undefined) return
-    const source = new EventSource(`/v1/events?since=${encodeURIComponent(cursor)}`)
+    const source = new EventSource(`${PREFIX}/v1/events?since=${encodeURIComponent(cursor)}`)
     const events: RegistryEvent[] = []
     source.addEventListener('gap', () => {
       if (events.length === 0) setPosition({ ...START, isGone: true })

@@ -1,18 +1,21 @@
 /** Navigates between the views. Each view is a URL that can be shared. */
+
 import type { AnchorHTMLAttributes, ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { PREFIX } from './base.ts'
 
 const CHANGED = 'rollcall:navigated'
 
 export const navigate = (to: string, { replace = false } = {}): void => {
-  if (replace) history.replaceState(null, '', to)
+  if (replace) history.replaceState(null, '', PREFIX + to)
   else {
-    history.pushState(null, '', to)
+    history.pushState(null, '', PREFIX + to)
     scrollTo(0, 0)
   }
   dispatchEvent(new Event(CHANGED))
 }
 
+/** Returns the URL of the view, without the prefix of a proxy and a trailing slash. */
 export const useUrl = (): URL => {
   const [href, setHref] = useState(location.href)
   useEffect(() => {
@@ -24,7 +27,9 @@ export const useUrl = (): URL => {
       removeEventListener(CHANGED, onChange)
     }
   }, [])
-  return new URL(href)
+  const url = new URL(href)
+  url.pathname = url.pathname.slice(PREFIX.length).replace(/\/+$/, '')
+  return url
 }
 
 /**
@@ -38,7 +43,9 @@ export const useFocus = ({ href, pathname }: URL): void => {
     last.current = { href, pathname }
     if (lastHref === href || document.activeElement !== document.body) return
     const main = document.querySelector('main')
-    const link = left.startsWith('/agents/') ? main?.querySelector<HTMLElement>(`a[href="${CSS.escape(left)}"]`) : null
+    const link = left.startsWith('/agents/')
+      ? main?.querySelector<HTMLElement>(`a[href="${CSS.escape(PREFIX + left)}"]`)
+      : null
     if (main !== null) main.tabIndex = -1
     const target = link ?? main
     target?.focus({ preventScroll: true })
@@ -50,7 +57,7 @@ type LinkProps = AnchorHTMLAttributes & { readonly href: string; readonly childr
 export const Link = ({ href, children, ...rest }: LinkProps) => (
   <a
     {...rest}
-    href={href}
+    href={PREFIX + href}
     onClick={(event) => {
       if (event.metaKey || event.ctrlKey || event.shiftKey || event.button !== 0) return
       event.preventDefault()
