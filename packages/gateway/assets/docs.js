@@ -91,7 +91,7 @@ const filter = (word) => {
 }
 
 const run = async () => {
-  const response = await fetch('/openapi.json')
+  const response = await fetch(new URL('../openapi.json', import.meta.url))
   if (!response.ok) throw new Error(`the node responded with status ${response.status}`)
   const description = await response.json()
   document.getElementById('about').firstChild.textContent =

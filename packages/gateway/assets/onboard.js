@@ -55,7 +55,10 @@ const register = async (pair, publicKey) => {
   const signed = new TextEncoder().encode(JSON.stringify(fields))
   const signature = `ed25519:${base64(new Uint8Array(await crypto.subtle.sign('Ed25519', pair.privateKey, signed)))}`
   try {
-    const response = await fetch('/v1/developers', { method: 'POST', body: JSON.stringify({ ...fields, signature }) })
+    const response = await fetch(new URL('../v1/developers', import.meta.url), {
+      method: 'POST',
+      body: JSON.stringify({ ...fields, signature }),
+    })
     if (!response.ok) console.warn(`developer registration failed: ${response.status}`)
   } catch (error) {
     console.warn(`developer registration failed: ${error.message}`)

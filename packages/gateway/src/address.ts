@@ -1,14 +1,18 @@
 /** Network addresses of callers, as used by logs and rate limits. */
+
 import type { IncomingMessage } from 'node:http'
+import { parseIp } from '@rollcall/protocol'
 
 /**
  * Returns the caller's address. Behind a trusted proxy, it is the last entry of X-Forwarded-For, which the proxy wrote
- * itself. Callers can forge the earlier entries.
+ * itself. Callers can forge the earlier entries. An entry that is no IP address counts as the proxy.
  */
 export const addressOf = (request: IncomingMessage, trustProxy: boolean): string => {
   const forwarded = trustProxy ? request.headers['x-forwarded-for'] : undefined
-  const last = typeof forwarded === 'string' ? forwarded.split(',').at(-1)?.trim() : undefined
-  return plain(last === undefined || last === '' ? (request.socket.remoteAddress ?? '') : last)
+  const last = typeof forwarded === 'string' ? forwarded.split(',').findLast((entry) => entry.trim() !== '') : undefined
+  // Some proxies append the port to an IPv6 address without brackets.
+  const named = last === undefined ? undefined : (parseIp(last) ?? parseIp(last.replace(/:\d+$/, '')))
+  return (named ?? parseIp(request.socket.remoteAddress ?? ''))?.address ?? ''
 }
 
 /**
@@ -33,5 +37,3 @@ export const isLoopbackAddress = (address: string): boolean => address === '::1'
 /** Returns true if the Host header is a loopback name. */
 export const isLoopbackHost = (host: string): boolean =>
   /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])(?::\d{1,5})?$/i.test(host)
-
-const plain = (address: string): string => (address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address)

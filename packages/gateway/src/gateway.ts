@@ -41,13 +41,16 @@ export const createGateway = (init: GatewayInit): Gateway => {
   const sweeper = new Sweeper(clock, table, settings)
   const feeds = new EventFeeds(shared)
   const extension = init.extension?.(shared)
-  const routes = [...gatewayRoutes({ init, shared, feeds, unread: transport.unread }), ...(extension?.routes ?? [])]
+  const native = gatewayRoutes({ init, shared, feeds, unread: transport.unread })
+  const routes = [...native, ...(extension?.routes ?? [])]
   const app = makeApp(transport)
   app.addHook('preClose', async () => extension?.stop())
   app.register(async (scope) => {
     await describeRoutes(scope, shared)
     scope.register(async (described) => {
-      for (const declared of routes) mountRoute(described, declared, { contextOf, forwarder })
+      const { corsOrigins } = settings
+      for (const declared of routes)
+        mountRoute(described, declared, { contextOf, forwarder, corsOrigins, isNative: native.includes(declared) })
     })
   })
   const upgrades = new UpgradeHandler({ ...transport, contextOf, routes, feeds, table, sweeper }, app.server)

@@ -10,6 +10,7 @@
  */
 export { AddressCounts } from './address-counts.ts'
 export { entityInPath, FILTER_CHARS_MAX, LIST_FILTERS, listFilterOf } from './api/request-parts.ts'
+export { SELECTOR_FIELDS, selectorOf } from './api/selector.ts'
 export { Cards } from './cards/cards.ts'
 export { type EntityProtocol, type HeldCards, protocolOf, protocolsSpokenBy } from './cards/protocols.ts'
 export type { GatewayContext, GatewayInfo, SharedContext } from './context.ts'

@@ -4,7 +4,7 @@
  * The defaults are high on purpose. All clients may share one address behind a NAT or a Docker bridge, and the existing
  * SDKs never retry a 429 (zynd-wire.md §4).
  */
-import { LIMITS } from '@rollcall/protocol'
+import { LIMITS, parseHttpUrl } from '@rollcall/protocol'
 
 /** Access control for registrations: everyone, holders of an admin token, or entities of listed developers. */
 export const REGISTRATION_POLICIES = ['open', 'token', 'developers'] as const
@@ -166,7 +166,8 @@ export const FEED_COMMENT_MS = 15_000
 
 /** Merges `overrides` into the defaults. Throws a RangeError that names the setting, its value and its bound. */
 export const gatewaySettings = (overrides: Partial<GatewaySettings>): GatewaySettings => {
-  const settings = { ...GATEWAY_DEFAULTS, ...overrides }
+  const corsOrigins = (overrides.corsOrigins ?? GATEWAY_DEFAULTS.corsOrigins).map(originOf)
+  const settings = { ...GATEWAY_DEFAULTS, ...overrides, corsOrigins }
   for (const [name, value] of Object.entries(settings)) {
     if (typeof value === 'number' && !(value >= 0 && Number.isFinite(value))) {
       throw new RangeError(`invalid ${name}: expected a number >= 0, got ${value}`)
@@ -184,4 +185,10 @@ export const gatewaySettings = (overrides: Partial<GatewaySettings>): GatewaySet
     )
   }
   return settings
+}
+
+/** Returns an origin as browsers send it: in lowercase, without a default port and a trailing slash. */
+const originOf = (text: string): string => {
+  const url = parseHttpUrl(text)
+  return url.ok ? url.value.origin : text
 }

@@ -11,7 +11,9 @@ test('the API documentation page loads no external resources and is also served 
     assert.equal(page.status, 200, path)
     assert.match(page.headers.get('content-security-policy') ?? '', /default-src 'none'/)
     const html = await page.text()
-    const loaded = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, address]) => address)
+    const loaded = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, address = '']) =>
+      new URL(address, url + path).href.replace(url, ''),
+    )
     assert.deepEqual(loaded, ['/dashboard/icon.svg', '/pages/page.css', '/pages/docs.js', '/openapi.json'])
     for (const address of loaded) assert.equal((await fetch(`${url}${address}`)).status, 200)
   }

@@ -63,7 +63,7 @@ test('every dashboard path returns the same page, whose policy allows only its o
   const texts = await Promise.all(pages.map((page) => page.text()))
   assert.deepEqual([pages.map(({ status }) => status), new Set(texts).size], [[200, 200, 200, 200, 200], 1])
   assert.match(pages[0]?.headers.get('content-security-policy') ?? '', /script-src 'self' 'sha256-[^']+';/)
-  const paths = [...(texts[0] ?? '').matchAll(/(?:href|src)="(\/dashboard\/[^"]+)"/g)].map(([, path]) => path)
+  const paths = [...(texts[0] ?? '').matchAll(/(?:href|src)="\.(\/dashboard\/[^"]+)"/g)].map(([, path]) => path)
   assert.ok(paths.length > 10)
   for (const path of paths) {
     const file = await fetch(url + path)

@@ -103,7 +103,7 @@ test('browsers receive a page without external resources that cannot be framed',
   assert.equal(page.headers.get('referrer-policy'), 'no-referrer')
   const html = await page.text()
   assert.doesNotMatch(html, /<script(?![^>]*src=)|\son\w+=|style=/)
-  const loaded = [...html.matchAll(/(?:src|href)="(\/[^"]+)"/g)].map(([, path]) => path)
+  const loaded = [...html.matchAll(/(?:src|href)="\.(\/[^"]+)"/g)].map(([, path]) => path)
   assert.deepEqual(loaded, ['/dashboard/icon.svg', '/pages/page.css', '/pages/onboard.js'])
   const types = ['image/svg+xml', 'text/css', 'text/javascript']
   for (const [index, path] of loaded.entries()) {

@@ -58,8 +58,8 @@ describe('parseSearch (zynd-wire §4.2)', () => {
       limit: 7,
       offset: 0,
     })
-    assert.deepEqual(requestOf({ tags: 'a, b,,c' })?.tags, ['a', 'b', 'c'])
-    assert.deepEqual(requestOf({ category: 'finance, data' })?.categories, ['finance', 'data'])
+    assert.deepEqual(requestOf({ tags: 'a, b,,c' })?.tags, ['a', 'b', 'c', 'a, b,,c'])
+    assert.deepEqual(requestOf({ category: 'finance, data' })?.categories, ['finance', 'data', 'finance, data'])
   })
 
   test('all aliases of the status are accepted', () => {
@@ -175,7 +175,7 @@ test('GET and POST searches are equivalent', async (t) => {
   const body = {
     query: 'stock news',
     status: 'any',
-    category: ['finance', 'data'],
+    category: ['finance,data'],
     tags: ['a', 'b'],
     entity_type: 'agent',
     max_results: 5,

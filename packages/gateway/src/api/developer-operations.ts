@@ -1,5 +1,6 @@
 import {
   copyOf,
+  cutText,
   type DeveloperId,
   developerOf,
   fail,
@@ -18,9 +19,9 @@ import {
 import type { FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
-import { signedRequestSchema } from '../pages/signed-requests.ts'
 import type { Input } from '../routing/input.ts'
 import { zyndSignaturesDisabled } from './entity-operations.ts'
+import { signedInput } from './signed-input.ts'
 
 /** Signed operation with its parsed content. */
 export interface ParsedOperation {
@@ -29,10 +30,8 @@ export interface ParsedOperation {
 }
 
 /** Parses an operation whose Zynd form has the signature in the body. */
-export const signedInBody = (kind: OperationKind): Input<ParsedOperation> => ({
-  schema: () => signedRequestSchema(kind),
-  read: (request, context) => operationInBody(context, request, kind),
-})
+export const signedInBody = (kind: OperationKind): Input<ParsedOperation> =>
+  signedInput(kind, (request, context) => operationInBody(context, request, kind))
 
 const operationInBody = (
   context: GatewayContext,
@@ -60,13 +59,11 @@ const operationInBody = (
 export const signedInHeader = (
   kind: OperationKind,
   textOf: (request: FastifyRequest, context: GatewayContext) => Result<string>,
-): Input<ParsedOperation> => ({
-  schema: () => signedRequestSchema(kind),
-  read: (request, context) => {
+): Input<ParsedOperation> =>
+  signedInput(kind, (request, context) => {
     const text = textOf(request, context)
     return text.ok ? operationInHeader(context, request, { kind, text: text.value }) : text
-  },
-})
+  })
 
 const operationInHeader = (
   context: GatewayContext,
@@ -110,7 +107,7 @@ export const signatureInHeader = (context: GatewayContext, request: FastifyReque
 export const developerOfPath = (text: string): Result<DeveloperId> => {
   const id = parseDeveloperId(text)
   return id === undefined
-    ? fail('developer_not_found', `${text.slice(0, 80)} is not a valid developer id`)
+    ? fail('developer_not_found', `${cutText(text, 80)} is not a valid developer id`)
     : ok(copyOf(id))
 }
 

@@ -9,6 +9,7 @@ import { readListPage } from '../paging/list-page.ts'
 import { field } from '../routing/fields.ts'
 import { converted, inPath, inQuery } from '../routing/input.ts'
 import { jsonAnswer, mapResult, type Route, route } from '../routing/route.ts'
+import { withWarnings } from '../routing/warnings.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { stampOf } from '../views/deprecated.ts'
 import { isoTime } from '../views/entity-view.ts'
@@ -48,7 +49,9 @@ const listRoute = (id: string, what: 'entities' | 'agents'): Route =>
       if (!developer.ok) return developer
       const { text, count, total, hasMore } = await readListPage(context, { developerId, ...query })
       const { offset } = query
-      const rest = JSON.stringify({ developer_id: developerId, count, total, offset, has_more: hasMore })
+      const rest = JSON.stringify(
+        withWarnings(reply, { developer_id: developerId, count, total, offset, has_more: hasMore }),
+      )
       return jsonAnswer(reply, `{"entities":[${text}],"agents":[${text}],${rest.slice(1)}`)
     },
   })

@@ -3,8 +3,6 @@
 import {
   type EntityId,
   ERRORS,
-  type Failure,
-  fail,
   isSignedRequest,
   type Operation,
   operationContent,
@@ -14,15 +12,16 @@ import {
   zyndRegistration,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import type { FastifyReply } from 'fastify'
 import type { SharedContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { sendFailure } from '../http/errors.ts'
-import { signedRequestSchema } from '../pages/signed-requests.ts'
 import { readListPage } from '../paging/list-page.ts'
 import { payForText } from '../request-cost.ts'
 import { field, withoutEmpty } from '../routing/fields.ts'
-import { type Input, inQuery } from '../routing/input.ts'
+import { inQuery } from '../routing/input.ts'
 import { jsonAnswer, mapResult, type Route, route } from '../routing/route.ts'
+import { withWarnings } from '../routing/warnings.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { withFields } from '../views/entity-view.ts'
 import { EntityRef } from '../views/schemas.ts'
@@ -38,25 +37,27 @@ import {
   pageLimit,
   requestContext,
 } from './request-parts.ts'
+import { signedInput } from './signed-input.ts'
 import { withRegistrationLimits } from './write-limits.ts'
 
-const RegisteredSchema = Type.Intersect([EntityRef, Type.Object({ message: Type.String() })])
+const WarningsSchema = Type.Optional(
+  Type.Array(Type.String(), { description: 'Parts of the request that had no effect.' }),
+)
+const RegisteredSchema = Type.Intersect([EntityRef, Type.Object({ message: Type.String(), warnings: WarningsSchema })])
 const ListSchema = Type.Object({
   entities: Type.Array(EntityRef),
   count: Type.Integer({ description: 'Number of entities in this response.' }),
   total: Type.Integer(),
   offset: Type.Integer(),
   has_more: Type.Boolean(),
+  warnings: WarningsSchema,
 })
 
-const registration: Input<Operation> = {
-  schema: () => signedRequestSchema('register'),
-  read: (request, { settings }) => {
-    const body = bodyText(request)
-    if (isSignedRequest(body)) return parseSignedRequest('register', body)
-    return settings.zyndSignatures ? zyndRegistration(body) : zyndSignaturesDisabled('this form of registration')
-  },
-}
+const registration = signedInput('register', (request, { settings }) => {
+  const body = bodyText(request)
+  if (isSignedRequest(body)) return parseSignedRequest('register', body)
+  return settings.zyndSignatures ? zyndRegistration(body) : zyndSignaturesDisabled('this form of registration')
+})
 
 const { entity_type: ENTITY_TYPE, ...OTHER_FILTERS } = LIST_FILTERS
 
@@ -74,7 +75,8 @@ export const entitiesRoutes = ({ settings }: SharedContext): readonly Route[] =>
       tag: 'entities',
       responses: { 201: RegisteredSchema },
     },
-    sendFailure: (reply, failure) => sendFailure(reply, withoutConflictText(failure)),
+    sendFailure: (reply, failure) =>
+      sendFailure(ERRORS[failure.code].http === 409 ? reply : withoutConflictText(reply), failure),
     policy: ({ context, request, body }) => mayRegister(context, request.principal, body),
     handler: async ({ context, request, body: operation }) => {
       const id = idOfOperation(operation)
@@ -106,7 +108,7 @@ export const entitiesRoutes = ({ settings }: SharedContext): readonly Route[] =>
     handler: async ({ context, reply, query: { limit, offset, after, type, id_prefix: idPrefix, ...filters } }) => {
       const filter = { ...listFilterOf({ ...filters, entity_type: type }), ...withoutEmpty({ idPrefix, after }) }
       const { text, count, total, hasMore } = await readListPage(context, { ...filter, limit, offset })
-      const rest = JSON.stringify({ count, total, offset, has_more: hasMore })
+      const rest = JSON.stringify(withWarnings(reply, { count, total, offset, has_more: hasMore }))
       return jsonAnswer(reply, `{"entities":[${text}],${rest.slice(1)}`)
     },
   }),
@@ -120,11 +122,15 @@ const idOfOperation = (operation: Operation): Result<EntityId> => {
 }
 
 /**
- * Removes the text "409" from failures with another status. An id or timestamp in a message can contain it, and Zynd's
- * Python SDK treats any failed registration with "409" as a conflict (zynd-wire.md §4.1).
+ * Writes the digits "409" in an answer with a JSON escape, and leaves out numbers that have them. An id or a size in a
+ * message can contain them, and Zynd's Python SDK treats any failed registration with "409" as a conflict (zynd-wire.md
+ * §4.1).
  */
-const withoutConflictText = (failure: Failure): Failure => {
-  const { code, message, details } = failure
-  if (ERRORS[code].http === 409 || !JSON.stringify({ message, details }).includes('409')) return failure
-  return fail(code, ERRORS[code].meaning)
-}
+const withoutConflictText = (reply: FastifyReply): FastifyReply =>
+  reply
+    .type('application/json; charset=utf-8')
+    .serializer((body: unknown) =>
+      JSON.stringify(body, (_, value: unknown) =>
+        typeof value === 'number' && String(value).includes('409') ? undefined : value,
+      ).replaceAll('409', '40\\u0039'),
+    )

@@ -9,8 +9,8 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { bodyText } from '../http/body.ts'
-import { signedRequestSchema } from '../pages/signed-requests.ts'
 import type { Input } from '../routing/input.ts'
+import { signedInput } from './signed-input.ts'
 
 interface SignedCall {
   readonly kind: 'update' | 'deregister'
@@ -77,8 +77,7 @@ export const zyndSignaturesDisabled = (what: string) =>
   })
 
 /** Reads the possible operations of an update or a deregistration. */
-export const entityOperations = (kind: SignedCall['kind']): Input<readonly Operation[]> => ({
-  schema: () => signedRequestSchema(kind),
-  read: (request, { settings: { zyndSignatures } }) =>
+export const entityOperations = (kind: SignedCall['kind']): Input<readonly Operation[]> =>
+  signedInput(kind, (request, { settings: { zyndSignatures } }) =>
     operationsOfCall({ kind, body: bodyText(request), authorization: request.headers.authorization, zyndSignatures }),
-})
+  )

@@ -3,7 +3,18 @@
  */
 
 import type { DeveloperView } from '@rollcall/core'
-import { fail, handleProblem, LIMITS, ok, parseJsonObject, type Result, releaseText, utf8 } from '@rollcall/protocol'
+import {
+  cutText,
+  fail,
+  foldHandle,
+  handleProblem,
+  LIMITS,
+  ok,
+  parseJsonObject,
+  type Result,
+  releaseText,
+  utf8,
+} from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
@@ -16,10 +27,10 @@ import { BindingRef, HandleAnswerSchema, HandleAvailableSchema, HandleSchema } f
 import { bindingJson, handleJson } from '../views/naming-view.ts'
 import { AnyObject } from '../views/schemas.ts'
 import { developerOfBody, signatureInHeader, signedInBody, signedInHeader } from './developer-operations.ts'
-import { PAGE_OFFSET, pageLimit, requestContext } from './request-parts.ts'
+import { HANDLE_SEGMENT, PAGE_OFFSET, pageLimit, requestContext } from './request-parts.ts'
 import { withKeyLimit } from './write-limits.ts'
 
-const params = inPath({ handle: field.segment() })
+const params = inPath({ handle: HANDLE_SEGMENT })
 const tag = 'developers'
 
 /** Returns the developer that holds a handle. */
@@ -27,7 +38,7 @@ export const holderOf = (context: GatewayContext, handle: string): Result<Develo
   const ready = readyOr503(context)
   if (!ready.ok) return ready
   const holder = context.registry.names.holderOf(handle)
-  return holder === undefined ? fail('not_found', `handle ${handle.slice(0, 80)} is not claimed`) : ok(holder)
+  return holder === undefined ? fail('not_found', `handle ${cutText(handle, 80)} is not claimed`) : ok(holder)
 }
 
 const namesRoute = (id: string, what: 'entities' | 'agents'): Route =>
@@ -90,10 +101,11 @@ export const handlesRoutes: readonly Route[] = [
     cost: 'read',
     served: 'forwarded',
     needsReady: true,
-    params,
+    // A claim must be in lowercase, so another spelling of a free handle is not available.
+    params: inPath({ handle: field.segment() }),
     docs: { summary: 'Check if a handle can be claimed', tag, responses: { 200: HandleAvailableSchema } },
     handler: ({ context, params: { handle } }) => {
-      const reason = handleProblem(handle) ?? heldReason(context.registry.names.holderOf(handle))
+      const reason = heldReason(context.registry.names.holderOf(foldHandle(handle))) ?? handleProblem(handle)
       return ok({ handle, available: reason === undefined, ...(reason === undefined ? {} : { reason }) })
     },
   }),

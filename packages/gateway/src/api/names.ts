@@ -2,12 +2,17 @@
 
 import type { EntityView } from '@rollcall/core'
 import {
+  cutText,
   type EntityId,
   fail,
+  foldHandle,
+  foldText,
   type JsonObject,
+  LIMITS,
   nameProblem,
   ok,
   parseEntityId,
+  quoteText,
   type Result,
   releaseText,
 } from '@rollcall/protocol'
@@ -16,6 +21,7 @@ import { payForEntity } from '../request-cost.ts'
 import { field } from '../routing/fields.ts'
 import { converted, inPath } from '../routing/input.ts'
 import { type Call, mapResult, type Route, route } from '../routing/route.ts'
+import { warn } from '../routing/warnings.ts'
 import {
   BindingAnswerSchema,
   BindingRef,
@@ -27,7 +33,7 @@ import {
 import { bindingJson, resolvedJson, versionsJson } from '../views/naming-view.ts'
 import { type ParsedOperation, signedInBody, signedInHeader } from './developer-operations.ts'
 import { holderOf } from './handles.ts'
-import { requestContext } from './request-parts.ts'
+import { HANDLE_SEGMENT, requestContext } from './request-parts.ts'
 import { withKeyLimit } from './write-limits.ts'
 
 const tag = 'developers'
@@ -35,7 +41,10 @@ const NAME_DIFFERS = fail('validation_failed', 'the name in the body differs fro
 const SIGNED_BINDING =
   'Body: a native signed request, or {developer_handle, entity_name, entity_id, version, capability_tags, signature} as Zynd signs it. The signer must be the developer in the proof of the entity.'
 
-const nameInPath = inPath({ handle: field.segment(), name: field.segment() })
+const nameInPath = inPath({
+  handle: HANDLE_SEGMENT,
+  name: field.convert(field.segment(), (text) => ok(foldText(text))),
+})
 
 /** Adds the entity that holds the name in the path. */
 export const namedEntityInPath = converted(nameInPath, ({ handle, name }, context) => {
@@ -43,7 +52,7 @@ export const namedEntityInPath = converted(nameInPath, ({ handle, name }, contex
   if (!holder.ok) return holder
   const entity = context.registry.names.resolve({ handle, name })
   return entity?.fqan === undefined
-    ? fail('not_found', `name ${`${handle}/${name}`.slice(0, 100)} is not bound`)
+    ? fail('not_found', `name ${cutText(`${handle}/${name}`, 100)} is not bound`)
     : ok({ handle, name, entity, fqan: entity.fqan })
 })
 
@@ -57,7 +66,7 @@ export const namesRoutes: readonly Route[] = [
     body: signedInBody('bind_name'),
     docs: {
       summary: 'Bind a name to an entity',
-      description: `${SIGNED_BINDING} Idempotent. A new version is appended to the list of versions.`,
+      description: `${SIGNED_BINDING} Idempotent. A new version is appended to the list of versions. \`warnings\` names the versions that are dropped for it.`,
       tag,
       responses: { 201: BindingAnswerSchema },
     },
@@ -79,7 +88,8 @@ export const namesRoutes: readonly Route[] = [
     },
     handler: async (call) => {
       const { entity_name: name, developer_handle: handle = call.params.handle } = call.body.body
-      if (name !== call.params.name || handle !== call.params.handle) return NAME_DIFFERS
+      if (name !== call.params.name || typeof handle !== 'string' || foldHandle(handle) !== call.params.handle)
+        return NAME_DIFFERS
       return mapResult(await bind(call), boundJson)
     },
   }),
@@ -122,16 +132,17 @@ export const namesRoutes: readonly Route[] = [
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
-    params: nameInPath,
+    // A binding must be in lowercase, so another spelling of a free name is not available.
+    params: inPath({ handle: HANDLE_SEGMENT, name: field.segment() }),
     docs: { summary: 'Check if a name can be bound under a handle', tag, responses: { 200: NameAvailableSchema } },
     handler: ({ context, params: { handle, name } }) => {
       const fields = { developer: handle, entity_name: name }
-      const problem = nameProblem(name)
-      if (problem !== undefined) return ok({ ...fields, available: false, reason: problem })
       const holder = holderOf(context, handle)
+      const existing = holder.ok ? context.registry.names.resolve({ handle, name: foldText(name) }) : undefined
+      const problem = existing === undefined ? nameProblem(name) : undefined
+      if (problem !== undefined) return ok({ ...fields, available: false, reason: problem })
       if (!holder.ok)
         return holder.code === 'not_found' ? ok({ ...fields, available: false, reason: holder.message }) : holder
-      const existing = context.registry.names.resolve({ handle, name })
       if (existing === undefined) return ok({ ...fields, available: true })
       return ok({ ...fields, available: false, reason: `held by ${existing.id}`, existing_entity_id: existing.id })
     },
@@ -153,11 +164,12 @@ export const namesRoutes: readonly Route[] = [
       tag,
       responses: { 200: NameReleasedSchema },
     },
-    handler: async ({ context, request, params: { name, entity, fqan }, body: { operation, body } }) => {
+    handler: async ({ context, request, reply, params: { name, entity, fqan }, body: { operation, body } }) => {
       if (operation.form === 'native' && body.entity_name !== name) return NAME_DIFFERS
       const released = await withKeyLimit(context, entity.id, () =>
         context.registry.names.apply(entity.id, operation, requestContext(request)),
       )
+      if (released.ok) warn(reply, droppedVersions(entity, released.value))
       return mapResult(released, () => ({ fqan, entity_id: entity.id, message: 'released' }))
     },
   }),
@@ -168,22 +180,36 @@ const boundJson = (view: EntityView) => ({ ...bindingJson(view), message: 'bound
 const bind = async ({
   context,
   request,
+  reply,
   body: { operation, body },
 }: Call<unknown, undefined, ParsedOperation>): Promise<Result<EntityView>> => {
   const id = entityOf(body)
   if (!id.ok) return id
   const paid = await payForEntity(context, request.callerAddress, id.value)
   if (!paid.ok) return paid
+  const before = await context.registry.entities.get(id.value, 'local')
   const bound = await withKeyLimit(context, id.value, () =>
     context.registry.names.apply(id.value, operation, requestContext(request)),
   )
+  if (before.ok && bound.ok) warn(reply, droppedVersions(before.value, bound.value))
   if (!bound.ok || bound.value.fqan !== undefined) return bound
   // The developer got and lost its handle while the request was served, so there is no full name to answer with.
   return bound.value.nameProblem ?? fail('conflict_duplicate_name', 'the name is no longer held by this entity')
 }
 
+/** Returns a warning for each version that a write pushed out of the record. */
+const droppedVersions = (before: EntityView, after: EntityView): string[] =>
+  after.record.bindings.flatMap(({ name, versions }) =>
+    (before.record.bindings.find((other) => other.name === name)?.versions ?? [])
+      .filter(({ version }) => versions.every((kept) => kept.version !== version))
+      .map(
+        ({ version }) =>
+          `version ${quoteText(version)} of ${name} was dropped: an entity keeps its latest ${LIMITS.nameVersionsMax} versions and releases of names`,
+      ),
+  )
+
 const entityOf = (body: JsonObject): Result<EntityId> => {
   const text = typeof body.entity_id === 'string' ? body.entity_id : ''
   const id = parseEntityId(text)
-  return id === undefined ? fail('entity_not_found', `${text.slice(0, 80)} is not a valid entity id`) : ok(id)
+  return id === undefined ? fail('entity_not_found', `${cutText(text, 80)} is not a valid entity id`) : ok(id)
 }

@@ -5,6 +5,7 @@
 
 import {
   copyOf,
+  cutText,
   type EntityId,
   type JsonObject,
   LIMITS,
@@ -17,8 +18,9 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
+import { bodyText } from '../http/body.ts'
 import { field, parseFields, schemaOfFields, type Values, withoutEmpty } from '../routing/fields.ts'
-import { type Input, NO_JSON_OBJECT } from '../routing/input.ts'
+import { type Input, noJsonObject } from '../routing/input.ts'
 import { mapResult } from '../routing/route.ts'
 import { developerHandle, entityType, PAGE_OFFSET } from './request-parts.ts'
 
@@ -45,7 +47,7 @@ const ignoredFields = (fields: JsonObject): string[] =>
   Object.keys(fields)
     .filter((name) => !SEARCH_FIELDS.has(name))
     .slice(0, IGNORED_MAX)
-    .map((name) => name.slice(0, IGNORED_CHARS_MAX))
+    .map((name) => cutText(name, IGNORED_CHARS_MAX))
 
 const CURSOR_CHARS_MAX = 1024
 const STATUS: Readonly<Record<string, Status | 'any'>> = {
@@ -78,16 +80,16 @@ const FILTERS = {
   include_inactive: field.flag(),
   entity_type: field.alias(entityType({ description: 'agent or service.' }), 'type'),
   category: {
-    ...field.words(),
+    ...field.labels(),
     schema: Type.Optional(
-      Type.String({ description: 'Matches entities of any of these categories, separated by commas.' }),
+      Type.String({ description: 'Matches entities of this category, or of any of its parts between commas.' }),
     ),
   },
   name: field.text(LIMITS.queryCharsMax, { description: 'Matches entities with this name, ignoring case.' }),
   developer_id: field.text(LIMITS.categoryCharsMax),
   developer_handle: developerHandle(LIMITS.nameCharsMax),
   cursor: field.text(CURSOR_CHARS_MAX, { description: 'next_cursor of the previous response.' }),
-  tags: field.alias(field.words({ description: 'Matches entities with any of these tags, ignoring case.' }), 'tag'),
+  tags: field.alias(field.labels({ description: 'Matches entities with any of these tags, ignoring case.' }), 'tag'),
   skills: field.alias(field.words({ description: 'Raises the score of entities with these skills.' }), 'skill'),
 }
 
@@ -141,7 +143,7 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
   schema: () => SearchSchema,
   read: (request, { settings }) => {
     const fields = fieldsOf(request)
-    if (fields === undefined) return NO_JSON_OBJECT
+    if (fields === undefined) return noJsonObject(bodyText(request))
     const enrich = TARGET.enrich.read(fields.enrich, 'enrich')
     const input = parseSearch(fields, { defaultLimit: settings.searchDefaultLimit, maxLimit: settings.searchMaxLimit })
     return mapResult(input, (input) => ({ input, hasCards: enrich.ok && enrich.value, ignored: ignoredFields(fields) }))

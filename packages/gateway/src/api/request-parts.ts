@@ -1,7 +1,17 @@
 /** Parts that the requests of several routes have in common. */
 
 import type { RequestContext } from '@rollcall/core'
-import { copyOf, type EntityId, type EntityType, fail, ok, parseEntityId, type Result } from '@rollcall/protocol'
+import {
+  copyOf,
+  cutText,
+  type EntityId,
+  type EntityType,
+  fail,
+  foldHandle,
+  ok,
+  parseEntityId,
+  type Result,
+} from '@rollcall/protocol'
 import type { SchemaOptions } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
 import type { EntityFilter } from '../paging/entity-pages.ts'
@@ -20,11 +30,13 @@ export const requestContext = (request: FastifyRequest): RequestContext => ({
  */
 export const idOfPath = (text: string): Result<EntityId> => {
   const id = parseEntityId(text)
-  if (id === undefined) return fail('entity_not_found', `${text.slice(0, 80)} is not a valid entity id`)
+  if (id === undefined) return fail('entity_not_found', `${cutText(text, 80)} is not a valid entity id`)
   return { ok: true, value: copyOf(id) }
 }
 
 export const ID_SEGMENT: Field<string> = field.segment({ description: 'Colons may be percent-encoded.' })
+
+export const HANDLE_SEGMENT: Field<string> = field.convert(field.segment(), (text) => ok(foldHandle(text)))
 
 export const entityInPath = inPath({ id: field.convert(ID_SEGMENT, idOfPath) })
 
@@ -52,10 +64,10 @@ export const entityType = (options: SchemaOptions): Field<EntityType | undefined
 
 export const developerHandle = (charsMax: number): Field<string> =>
   field.convert(field.text(charsMax, { description: 'Handle of the developer.' }), (text) =>
-    ok(text.replace(/^@(?=.)/, '')),
+    ok(foldHandle(text) || text),
   )
 
-/** Filters of lists, which match exactly. */
+/** Filters of lists, which match whole values. */
 export const LIST_FILTERS = {
   category: field.text(FILTER_CHARS_MAX),
   entity_type: entityType({ enum: ['agent', 'service'] }),

@@ -1,7 +1,8 @@
 /** `POST /v1/search` and `GET /v1/search`. */
 
 import type { EntityView, SearchAnswer, SearchAnswerHit } from '@rollcall/core'
-import { type EntityId, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
+import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
+import type { FastifyRequest } from 'fastify'
 import type { CardResult } from '../cards/cards.ts'
 import type { GatewayContext } from '../context.ts'
 import { withDeadline } from '../deadline.ts'
@@ -9,6 +10,7 @@ import { bodyText } from '../http/body.ts'
 import { queryOf } from '../routing/input.ts'
 import { readyOr503 } from '../routing/readiness.ts'
 import { type Route, type RouteDocs, route } from '../routing/route.ts'
+import { unknownNames } from '../routing/warnings.ts'
 import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
 import { type SearchAnswerJson, SearchAnswerSchema } from '../views/schemas.ts'
 import { type ParsedSearch, SEARCH_FIELDS, type SearchInput, searchIn } from './parse-search.ts'
@@ -18,6 +20,11 @@ const CARD_CHARS_MAX = 512 * 1024
 
 const docs: RouteDocs = { summary: 'Search entities', tag: 'search', responses: { 200: SearchAnswerSchema } }
 
+const bodyFields = (request: FastifyRequest): JsonObject | undefined => {
+  const body = bodyText(request)
+  return body === '' ? {} : (parseJsonObject(body) ?? formFields(body))
+}
+
 export const searchRoutes: readonly Route[] = [
   route({
     id: 'search',
@@ -25,10 +32,10 @@ export const searchRoutes: readonly Route[] = [
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
-    body: searchIn((request) => {
-      const body = bodyText(request)
-      return body === '' ? {} : (parseJsonObject(body) ?? formFields(body))
-    }),
+    body: {
+      ...searchIn(bodyFields),
+      warnings: (request) => unknownNames('member', bodyFields(request) ?? {}, [...SEARCH_FIELDS]),
+    },
     docs,
     handler: ({ context, request, body }) => search(context, body, request.callerAddress),
   }),
@@ -149,7 +156,8 @@ const nothing = (context: GatewayContext): SearchAnswer => ({
 
 const cardJson = (shown: CardResult | undefined) => {
   const card = shown === undefined ? undefined : parseJsonObject(shown.text)
-  if (shown === undefined || card === undefined) return {}
+  // Half a character in one card would make strict parsers reject all results.
+  if (shown === undefined || card === undefined || !isWellFormedJson(card)) return {}
   return { card, card_signature: shown.signature, card_age_seconds: shown.ageSeconds }
 }
 

@@ -7,7 +7,15 @@
  * own cards.
  */
 import type { Clock, EntityView, Log, Metrics } from '@rollcall/core'
-import { type EntityId, type Failure, ok, parseJsonObject, type Result, type Verifier } from '@rollcall/protocol'
+import {
+  type EntityId,
+  type Failure,
+  jsonObjectProblem,
+  ok,
+  parseJsonObject,
+  type Result,
+  type Verifier,
+} from '@rollcall/protocol'
 import { limitKeyOf } from '../address.ts'
 import type { GatewaySettings } from '../settings.ts'
 import { isPublicAddress } from './addresses.ts'
@@ -244,7 +252,8 @@ export class Cards {
     const text = fetched.value
     if (separatorsIn(text) > SEPARATORS_MAX) return invalid('too many JSON values')
     const card = parseJsonObject(text)
-    if (card === undefined) return unavailable('not_json', `${url.host} returned no JSON object`)
+    if (card === undefined)
+      return unavailable('not_json', `${url.host} returned no JSON object: ${jsonObjectProblem(text)}`)
     const check = await verifyCard(text, entity, verifier)
     if (check.signature === 'invalid') return invalid(check.reason)
     const { signature } = check

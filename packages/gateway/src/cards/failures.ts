@@ -26,3 +26,6 @@ export const unavailable = (
 ): CardFailure => fail(reason === 'too_large' ? 'card_too_large' : 'card_unavailable', message, { reason, ...details })
 
 export const invalid = (reason: string): CardFailure => fail('card_invalid', `invalid agent card: ${reason}`)
+
+export const tooLarge = (host: string, bytesMax: number): CardFailure =>
+  unavailable('too_large', `the card at ${host} is larger than ${bytesMax} bytes`, { bytes_max: bytesMax })

@@ -1,9 +1,11 @@
 /** Fetches text from an untrusted URL. Limits time, size and redirects, and checks the address of every hop. */
+
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { isIP } from 'node:net'
-import { fromSavedUtf8, ok, type Result } from '@rollcall/protocol'
-import { type CardFailure, unavailable } from './failures.ts'
+import { cutText, ok, type Result } from '@rollcall/protocol'
+import { decodeBody } from './decode.ts'
+import { type CardFailure, tooLarge, unavailable } from './failures.ts'
 import { guardedLookup, PrivateAddressError, type Resolve } from './guarded-lookup.ts'
 
 const REDIRECTS_MAX = 3
@@ -88,7 +90,7 @@ const timeout = (url: URL): CardFailure => unavailable('timeout', `${url.host} d
 const failureOf = (url: URL, error: Error, signal: AbortSignal): CardFailure => {
   if (signal.aborted) return timeout(url)
   if (error instanceof PrivateAddressError) return privateAddress(url.hostname)
-  return unavailable('unreachable', `${url.host} is unreachable: ${error.message.slice(0, 200)}`)
+  return unavailable('unreachable', `${url.host} is unreachable: ${cutText(error.message, 200)}`)
 }
 
 const readResponse = (
@@ -108,19 +110,18 @@ const readResponse = (
   }
   const chunks: Buffer[] = []
   let bytes = 0
-  const tooLarge = (): void =>
-    done(unavailable('too_large', `the card at ${url.host} is larger than ${bytesMax} bytes`, { bytes_max: bytesMax }))
   if (Number(headers['content-length']) > bytesMax) {
-    tooLarge()
+    done(tooLarge(url.host, bytesMax))
     return
   }
   response.on('data', (chunk: Buffer) => {
     bytes += chunk.length
-    if (bytes > bytesMax) tooLarge()
+    if (bytes > bytesMax) done(tooLarge(url.host, bytesMax))
     else chunks.push(chunk)
   })
-  response.on('end', () => {
-    const text = fromSavedUtf8(Buffer.concat(chunks))
-    done(text === undefined ? unavailable('not_json', `${url.host} returned invalid UTF-8`) : ok({ text }))
+  response.on('end', async () => {
+    const encoding = headers['content-encoding'] ?? ''
+    const text = await decodeBody(Buffer.concat(chunks), { host: url.host, encoding, bytesMax })
+    done(text.ok ? ok({ text: text.value }) : text)
   })
 }

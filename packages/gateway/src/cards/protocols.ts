@@ -1,7 +1,7 @@
 /** The protocols that an entity speaks. */
 
 import type { EntityView } from '@rollcall/core'
-import { protocolsOf } from '@rollcall/protocol'
+import { foldText, protocolsOf } from '@rollcall/protocol'
 import type { Cards } from '../cards/cards.ts'
 
 /** `api`: described by an OpenAPI document. */
@@ -18,7 +18,7 @@ const A2A_CARD_PATH = '/.well-known/agent-card.json'
  */
 export const protocolsSpokenBy = (entity: EntityView, cards: HeldCards): readonly EntityProtocol[] => {
   const { profile } = entity.record
-  const named = new Set([...protocolsOf(profile.capabilitySummary), ...profile.tags].map((name) => name.toLowerCase()))
+  const named = new Set([...protocolsOf(profile.capabilitySummary), ...profile.tags].map(foldText))
   const spoken: EntityProtocol[] = []
   if (named.has('mcp')) spoken.push('mcp')
   if (named.has('a2a') || profile.url.endsWith(A2A_CARD_PATH) || cards.hasA2a(entity)) spoken.push('a2a')

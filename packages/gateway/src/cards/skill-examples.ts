@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { isJsonObject, isWellFormedJson, type JsonObject } from '@rollcall/protocol'
 
 const EXAMPLES_MAX = 5
 const CHARS_MAX = 200
@@ -10,6 +10,6 @@ export const skillExamples = ({ skills }: JsonObject): readonly string[] => {
     isJsonObject(skill) && Array.isArray(skill.examples) ? skill.examples : [],
   )
   const isShort = (example: unknown): example is string =>
-    typeof example === 'string' && example !== '' && example.length <= CHARS_MAX
+    typeof example === 'string' && example !== '' && example.length <= CHARS_MAX && isWellFormedJson(example)
   return [...new Set(examples.filter(isShort))].slice(0, EXAMPLES_MAX)
 }

@@ -1,4 +1,5 @@
 /** Verifies the signatures of agent cards as the A2A specification defines them (§8.4). */
+
 import {
   canonicalJson,
   formatKey,
@@ -10,6 +11,7 @@ import {
   type Verifier,
   webKeyOf,
 } from '@rollcall/protocol'
+import { withoutOlderMembers } from './older-members.ts'
 
 export interface SignedCard {
   readonly card: JsonObject
@@ -21,7 +23,7 @@ export interface SignedCard {
 
 /**
  * Returns `verified` if one signature is valid with the registered key, `invalid` if none is but one names this key, and
- * `unverified` if all name other keys.
+ * `unverified` if all name other keys or the signature does not cover all that the card says.
  */
 export const verifyStandardSignatures = async ({
   card,
@@ -38,21 +40,26 @@ export const verifyStandardSignatures = async ({
     if (typeof header?.kid === 'string' && names.has(header.kid)) isClaimed = true
     if (header?.alg !== 'EdDSA' && header?.alg !== 'Ed25519') continue
     const signature = Buffer.from(entry.signature, 'base64url')
-    for (const payload of payloads) {
-      if (await verifier.verify(publicKey, utf8(`${entry.protected}.${payload}`), signature)) return 'verified'
+    for (const [payload, verdict] of payloads) {
+      if (await verifier.verify(publicKey, utf8(`${entry.protected}.${payload}`), signature)) return verdict
     }
   }
   return isClaimed ? 'invalid' : 'unverified'
 }
 
 /**
- * Returns the payloads that signers use: the card without `signatures`, as it is and without empty members. The
+ * Returns the payloads that signers use, each with its verdict: the card without `signatures`, as it is and without empty members. The
  * specification keeps required members even if they are empty. The SDKs for JavaScript and Python omit them.
  */
-const payloadsOf = ({ signatures: _, ...card }: JsonObject): readonly string[] =>
-  [...new Set([canonicalJson(card), canonicalJson(withoutEmpty(card) ?? {})])].map((text) =>
-    Buffer.from(text).toString('base64url'),
-  )
+const payloadsOf = ({ signatures: _, ...card }: JsonObject): ReadonlyMap<string, 'verified' | 'unverified'> => {
+  const encoded = (value: Json | undefined): string => Buffer.from(canonicalJson(value ?? {})).toString('base64url')
+  const payloads = new Map<string, 'verified' | 'unverified'>()
+  for (const form of [card, withoutEmpty(card)]) payloads.set(encoded(form), 'verified')
+  if (card.url === undefined || card.supportedInterfaces === undefined) return payloads
+  const { signed, isRepeated } = withoutOlderMembers(card)
+  const payload = encoded(withoutEmpty(signed))
+  return payloads.has(payload) ? payloads : payloads.set(payload, isRepeated ? 'verified' : 'unverified')
+}
 
 /** Removes empty texts, lists, objects and nulls at every level. Returns undefined if nothing remains. */
 const withoutEmpty = (value: Json | undefined): Json | undefined => {

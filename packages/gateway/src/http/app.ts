@@ -5,7 +5,7 @@
  * overload check → body → turn → route → metrics.
  */
 
-import { type Failure, fail } from '@rollcall/protocol'
+import { cutText, type Failure, fail } from '@rollcall/protocol'
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { addressOf, limitKeyOf } from '../address.ts'
 import { requestIdOf } from '../request-id.ts'
@@ -44,7 +44,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     // Invalid URLs do not reach the hooks.
     frameworkErrors: (error, request, reply) => {
       setCommonHeaders(request, reply, settings.corsOrigins)
-      sendFailure(reply, fail('malformed', error.message.slice(0, 300)))
+      sendFailure(reply, fail('malformed', cutText(error.message, 300)))
     },
   })
   // By default, Node drops headers after the first 2,000. Without its Content-Length, the body of a reinjected request
@@ -85,7 +85,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     done(null, payload)
   })
   app.setErrorHandler((error, request, reply) => {
-    const failure = failureOf(error)
+    const failure = failureOf(error, settings.bodyBytesMax)
     if (failure !== undefined) return sendFailure(reply, failure)
     log.error('request failed', { requestId: request.id, method: request.method, path: loggedPath(request), error })
     return sendFailure(reply, fail('internal_error', 'internal error; see the node log for this request id'))

@@ -11,8 +11,11 @@ export const takeRawBodies = (app: FastifyInstance): void => {
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => {
     const text = typeof body === 'string' ? body : fromSavedUtf8(body)
-    if (text === undefined) done(new FailureError(fail('malformed', 'invalid body: expected UTF-8 text')))
-    else done(null, text)
+    if (text !== undefined) done(null, text)
+    else
+      done(
+        new FailureError(fail('malformed', `invalid body: expected UTF-8 text, got ${encodingOf(Buffer.from(body))}`)),
+      )
   })
   app.addHook('onRequest', (request, _reply, done) => {
     // Fastify rejects an invalid Content-Type before it calls a custom parser.
@@ -30,3 +33,10 @@ export const takeRawBodies = (app: FastifyInstance): void => {
 
 /** Returns the body as received, without a byte order mark, or an empty string. */
 export const bodyText = (request: FastifyRequest): string => (typeof request.body === 'string' ? request.body : '')
+
+/** Describes bytes that are not UTF-8. PowerShell writes UTF-16. */
+export const encodingOf = (bytes: Buffer): string => {
+  const start = bytes.toString('hex', 0, 2)
+  if (start === 'fffe' || start === 'feff') return 'UTF-16'
+  return start === '1f8b' ? 'data compressed with gzip' : 'invalid UTF-8'
+}

@@ -1,10 +1,12 @@
 /** Sets the headers common to all responses: CORS, caching and browser security. */
+import { type Failure, fail, quoteText } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 
-const EXPOSED = 'Age, Date, ETag, Retry-After, X-Card-Signature, X-Card-Stale, X-Request-Id'
+const EXPOSED = 'Age, Date, ETag, Retry-After, X-Card-Signature, X-Card-Stale, X-Consul-Index, X-Request-Id, X-Warning'
+const ALLOWED =
+  'Content-Type, Authorization, X-Request-Id, Last-Event-ID, MCP-Protocol-Version, Mcp-Method, Mcp-Name, A2A-Version'
 const PREFLIGHT = {
   'access-control-allow-methods': 'GET, POST, PUT, DELETE, OPTIONS',
-  'access-control-allow-headers': 'Content-Type, Authorization, X-Request-Id, Last-Event-ID',
   'access-control-max-age': '600',
 }
 
@@ -24,5 +26,21 @@ export const setCommonHeaders = (request: FastifyRequest, reply: FastifyReply, o
   reply.header('access-control-expose-headers', EXPOSED)
 }
 
-/** Responds to a preflight request. Zynd's registry uses status 204 (zynd-wire.md §10). */
-export const sendPreflight = (reply: FastifyReply): FastifyReply => reply.headers(PREFLIGHT).code(204).send()
+/**
+ * Responds to a preflight request. Zynd's registry uses status 204 (zynd-wire.md §10). It allows every header that the
+ * page asks for: MCP derives names of headers from the parameters of tools, and no answer depends on cookies.
+ */
+export const sendPreflight = (reply: FastifyReply): FastifyReply => {
+  const asked = reply.request.headers['access-control-request-headers']
+  reply.header('access-control-allow-headers', asked ? `${ALLOWED}, ${asked}` : ALLOWED)
+  return reply.headers(PREFLIGHT).code(204).send()
+}
+
+/** Returns the failure for a request from a web page whose origin is not allowed. Other clients send no origin. */
+export const originFailure = (
+  { headers: { origin } }: FastifyRequest,
+  origins: readonly string[],
+): Failure | undefined =>
+  origin === undefined || origins.includes('*') || origins.includes(origin)
+    ? undefined
+    : fail('forbidden', `the origin ${quoteText(origin)} is not in security.cors_origins`)

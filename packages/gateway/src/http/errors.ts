@@ -45,10 +45,11 @@ export const rateLimited = (what: string, waitSeconds: number): Failure =>
   fail('rate_limited', `${what}; retry after ${waitSeconds} s`, { retry_after_seconds: waitSeconds })
 
 /** Returns the failure that a thrown error represents, or undefined for internal errors. */
-export const failureOf = (error: unknown): Failure | undefined => {
+export const failureOf = (error: unknown, bodyBytesMax: number): Failure | undefined => {
   if (error instanceof FailureError) return error.failure
   if (!isFastifyError(error)) return undefined
-  if (error.code === 'FST_ERR_CTP_BODY_TOO_LARGE') return fail('payload_too_large', 'request body too large')
+  if (error.code === 'FST_ERR_CTP_BODY_TOO_LARGE')
+    return fail('payload_too_large', `the request body is larger than ${bodyBytesMax} bytes (limits.body_bytes)`)
   const status = error.statusCode
   if (status === undefined || status < 400 || status >= 500) return undefined
   return fail('malformed', error.message)

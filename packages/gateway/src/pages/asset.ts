@@ -1,9 +1,10 @@
 /** Serves the files of the folder `assets`. The pages load no resources from other hosts. */
 
+import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { extname } from 'node:path'
 import { ok, type Result } from '@rollcall/protocol'
-import type { FastifyReply } from 'fastify'
+import type { FastifyReply, FastifyRequest } from 'fastify'
 import { ASSETS_URL } from '../assets-url.ts'
 import type { Route } from '../routing/route.ts'
 
@@ -15,10 +16,10 @@ const TYPES: Readonly<Record<string, string>> = {
 }
 
 /** Allows scripts and styles from this node only. Forbids frames, forms and string-to-script conversions. */
-export const contentPolicy = (inlineScript = ''): string =>
+export const contentPolicy = (inlineScripts: readonly string[] = []): string =>
   [
     "default-src 'none'",
-    `script-src 'self' ${inlineScript}`.trimEnd(),
+    ["script-src 'self'", ...inlineScripts.map(hashOf)].join(' '),
     "style-src 'self'",
     "img-src 'self'",
     "connect-src 'self'",
@@ -28,7 +29,19 @@ export const contentPolicy = (inlineScript = ''): string =>
     "require-trusted-types-for 'script'",
   ].join('; ')
 
+const hashOf = (script: string): string => `'sha256-${createHash('sha256').update(script).digest('base64')}'`
+
 const POLICY = contentPolicy()
+
+/**
+ * Makes the paths in a page relative to the requested one. A proxy can serve the node under a prefix, of which the node
+ * does not learn.
+ */
+export const withRelativePaths = (html: string, { declared, url }: FastifyRequest): string => {
+  const segments = declared?.endpoint.match(/\/[^/]/g)?.length ?? 0
+  const levels = url.split('?')[0]?.endsWith('/') ? segments : segments - 1
+  return html.replace(/(?<=")\/(?=[a-z])/g, levels > 0 ? '../'.repeat(levels) : './')
+}
 
 export const typeOf = (name: string): string => TYPES[extname(name)] ?? 'text/plain; charset=utf-8'
 
@@ -38,7 +51,7 @@ export const loadAsset = (name: string): ((reply: FastifyReply) => Result<string
   const type = typeOf(name)
   return (reply) => {
     reply.header('content-security-policy', POLICY).type(type)
-    return ok(text)
+    return ok(name.endsWith('.html') ? withRelativePaths(text, reply.request) : text)
   }
 }
 

@@ -4,17 +4,23 @@ import { createHash } from 'node:crypto'
 import { loadDashboard } from '@rollcall/dashboard'
 import { ok } from '@rollcall/protocol'
 import { notModified, type Route } from '../routing/route.ts'
-import { contentPolicy, pageRoute, typeOf } from './asset.ts'
+import { contentPolicy, pageRoute, typeOf, withRelativePaths } from './asset.ts'
 
 const VIEWS = ['/', '/agents', '/agents/:id', '/nodes', '/feed']
 
+/** Proxies pass on both `/prefix` and `/prefix/` as `/`. Relative paths need the slash. */
+const ADD_SLASH =
+  "if(!location.pathname.endsWith('/'))history.replaceState(null,'',location.pathname+'/'+location.search+location.hash)"
+
 export const dashboardRoutes = (): readonly Route[] => {
   const { page, importMap, files } = loadDashboard()
-  const policy = contentPolicy(`'sha256-${createHash('sha256').update(importMap).digest('base64')}'`)
   const views = VIEWS.map((path) =>
-    pageRoute(path, ({ reply }) => {
-      reply.header('content-security-policy', policy).type(typeOf('index.html'))
-      return ok(page)
+    pageRoute(path, ({ request, reply }) => {
+      const first = path === '/' ? [ADD_SLASH] : []
+      reply.header('content-security-policy', contentPolicy([...first, withRelativePaths(importMap, request)]))
+      reply.type(typeOf('index.html'))
+      const scripts = first.map((script) => `<script>${script}</script>`).join('')
+      return ok(withRelativePaths(page, request).replace('</title>', `</title>${scripts}`))
     }),
   )
   const assets = files.map(({ path, text }) => {

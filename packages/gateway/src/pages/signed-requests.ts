@@ -80,6 +80,9 @@ const BODIES: Readonly<Record<OperationKind, TProperties>> = {
   remove_service: serviceName,
 }
 
+/** Returns the members that the body of an operation may have. */
+export const membersOf = (kind: OperationKind): readonly string[] => Object.keys(BODIES[kind])
+
 const exampleKey = (byte: number) =>
   makeDeveloperKey({ next: () => 0, bytes: (length) => new Uint8Array(length).fill(byte) }).signer
 const entity = exampleKey(1)

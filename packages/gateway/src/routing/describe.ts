@@ -8,9 +8,11 @@ import type { Route } from './route.ts'
 export const describeRoute = (declared: Route | undefined): FastifySchema => {
   if (declared === undefined || declared.docs === 'unlisted') return { hide: true }
   const { id, access, params, query, body } = declared
-  const { summary, description, tag, responses, produces } = declared.docs
+  const { summary, description, tag, responses, produces, error: own } = declared.docs
+  // Rate limits and other checks before the route answer in the common format.
+  const schema = own === undefined ? ErrorRef : { anyOf: [own, ErrorRef] }
   // Errors are JSON also where the other responses are not.
-  const error = produces === undefined ? ErrorRef : { content: { 'application/json': { schema: ErrorRef } } }
+  const error = produces === undefined ? schema : { content: { 'application/json': { schema } } }
   return {
     operationId: id,
     summary,

@@ -1,4 +1,15 @@
-import { type Failure, fail, type Json, type JsonObject, LIMITS, ok, type Result } from '@rollcall/protocol'
+import {
+  cutText,
+  type Failure,
+  fail,
+  foldText,
+  type Json,
+  type JsonObject,
+  LIMITS,
+  ok,
+  type Result,
+  textsIn,
+} from '@rollcall/protocol'
 import { type SchemaOptions, type TObject, type TProperties, type TSchema, Type } from '@sinclair/typebox'
 
 export interface Field<T> {
@@ -16,14 +27,17 @@ export type Values<F extends Fields> = { readonly [Name in keyof F]: F[Name] ext
 export const invalidField = (name: string, expected: string): Failure =>
   fail('validation_failed', `invalid ${name}: expected ${expected}`, { field: name })
 
+/** Counts code points, as the limits of records do. */
+const fits = (value: string, charsMax: number): boolean => value.length <= charsMax || [...value].length <= charsMax
+
 /** Trimmed text; empty if it is not set. */
 const text = (charsMax: number, options: SchemaOptions = {}): Field<string> => ({
   schema: Type.Optional(Type.String(options)),
   read: (value = '', name) => {
     if (typeof value !== 'string') return invalidField(name, 'a string')
     const trimmed = value.trim()
-    if (trimmed.length <= charsMax) return ok(trimmed)
-    return invalidField(name, `at most ${charsMax} characters, got ${trimmed.length}`)
+    if (fits(trimmed, charsMax)) return ok(trimmed)
+    return invalidField(name, `at most ${charsMax} characters, got ${[...trimmed].length}`)
   },
 })
 
@@ -45,7 +59,7 @@ const limit = (standard: number, maximum: number): Field<number> =>
 
 const flag = (options: SchemaOptions = {}): Field<boolean> => ({
   schema: Type.Optional(Type.Boolean(options)),
-  read: (value) => ok(value === true || value === 'true' || value === '1'),
+  read: (value) => ok(/^\s*(?:true|yes|on|1)\s*$/i.test(typeof value === 'object' ? '' : String(value))),
 })
 
 /** Words in a list, in a text with commas, or both. */
@@ -57,11 +71,25 @@ const words = (options: SchemaOptions = {}): Field<readonly string[]> => ({
     const found = parts.flatMap(commaSeparated)
     const { queryFilterValuesMax: entriesMax, tagCharsMax } = LIMITS
     if (found.length > entriesMax) return invalidField(name, `at most ${entriesMax} entries, got ${found.length}`)
-    const long = found.find((word) => word.length > tagCharsMax)
+    const long = found.find((word) => !fits(word, tagCharsMax))
     if (long === undefined) return ok(found)
-    return invalidField(name, `entries of at most ${tagCharsMax} characters, got ${long.length}`)
+    return invalidField(name, `entries of at most ${tagCharsMax} characters, got ${[...long].length}`)
   },
 })
+
+/** Tags or categories. They can contain commas, so a text with commas stands for itself and for each of its parts. */
+const labels = (options: SchemaOptions = {}): Field<readonly string[]> => {
+  const parts = words(options)
+  return {
+    ...parts,
+    read: (value, name) => {
+      const read = parts.read(value, name)
+      if (!read.ok) return read
+      const wholes = textsIn([value ?? ''].flat()).filter((one) => one.includes(',') && /[^\s,]/.test(one))
+      return ok([...read.value, ...wholes])
+    },
+  }
+}
 
 export const commaSeparated = (list: string): string[] =>
   list
@@ -73,11 +101,11 @@ export const commaSeparated = (list: string): string[] =>
 const choice = <const T>(choices: Readonly<Record<string, T>>, options: SchemaOptions = {}): Field<T> => ({
   schema: Type.Optional(Type.String(options)),
   read: (value = '', name) => {
-    const wanted = typeof value === 'string' ? value.toLowerCase() : undefined
+    const wanted = typeof value === 'string' ? foldText(value) : undefined
     const chosen = Object.entries(choices).find(([word]) => word === wanted)
     if (chosen !== undefined) return ok(chosen[1])
     const allowed = Object.keys(choices).filter((word) => word !== '')
-    return invalidField(name, `one of ${allowed.join(', ')}, got ${JSON.stringify(value).slice(0, 80)}`)
+    return invalidField(name, `one of ${allowed.join(', ')}, got ${cutText(JSON.stringify(value), 80)}`)
   },
 })
 
@@ -101,7 +129,7 @@ const convert = <A, B>(base: Field<A>, next: (value: A, name: string) => Result<
 
 const alias = <T>(base: Field<T>, ...aliases: string[]): Field<T> => ({ ...base, aliases })
 
-export const field = { text, count, limit, flag, words, choice, segment, ignored, convert, alias }
+export const field = { text, count, limit, flag, words, labels, choice, segment, ignored, convert, alias }
 
 /** Reads the fields in the order of their declaration. Returns the first failure. */
 export const parseFields = <F extends Fields>(fields: F, given: JsonObject): Result<Values<F>> => {
@@ -119,6 +147,9 @@ export const parseFields = <F extends Fields>(fields: F, given: JsonObject): Res
 /** Clients send unused aliases as empty strings, so a non-empty alias takes precedence. */
 const nameInUse = (given: JsonObject, names: readonly string[]): string | undefined =>
   names.find((name) => (given[name] ?? '') !== '')
+
+export const namesOfFields = (fields: Fields): readonly string[] =>
+  Object.entries(fields).flatMap(([name, { aliases = [] }]) => [name, ...aliases])
 
 export const schemaOfFields = (fields: Fields): TObject => {
   const properties: TProperties = {}

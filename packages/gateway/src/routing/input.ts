@@ -1,14 +1,25 @@
-import { type Failure, fail, type JsonObject, parseJsonObject, type Result } from '@rollcall/protocol'
+import {
+  cutText,
+  type Failure,
+  fail,
+  type JsonObject,
+  jsonObjectProblem,
+  parseJsonObject,
+  type Result,
+} from '@rollcall/protocol'
 import type { TSchema } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
-import { type Fields, parseFields, schemaOfFields, type Values } from './fields.ts'
+import { type Fields, namesOfFields, parseFields, schemaOfFields, type Values } from './fields.ts'
+import { unknownNames } from './warnings.ts'
 
 export interface Input<T> {
   /** Returns the schema for OpenAPI. Some take time to build, and most nodes never serve that document. */
   schema(): TSchema
   read(request: FastifyRequest, context: GatewayContext): Result<T>
+  /** Returns warnings about the parts of a body that have no effect. */
+  warnings?(request: FastifyRequest): readonly string[]
 }
 
 export const inPath = <F extends Fields>(fields: F): Input<Values<F>> => ({
@@ -27,27 +38,29 @@ export const inQuery = <F extends Fields>(fields: F): Input<Values<F>> => ({
 export const filtersInQuery = <F extends Fields>(fields: F): Input<Values<F>> => ({
   schema: () => schemaOfFields(fields),
   read: (request) => {
-    const unknown = Object.keys(queryOf(request)).find((name) => !Object.hasOwn(fields, name))
+    const known = namesOfFields(fields)
+    const unknown = Object.keys(queryOf(request)).find((name) => !known.includes(name))
     if (unknown === undefined) return parseFields(fields, queryOf(request))
-    const expected = Object.keys(fields).join(', ')
-    return fail('validation_failed', `unknown filter ${unknown.slice(0, 80)}: expected one of ${expected}`)
+    return fail('validation_failed', `unknown filter ${cutText(unknown, 80)}: expected one of ${known.join(', ')}`)
   },
 })
 
-export const NO_JSON_OBJECT: Failure = fail('malformed', 'invalid body: expected a JSON object')
+/** Returns the failure for a body that is no JSON object, with the position of the error. */
+export const noJsonObject = (text: string): Failure => fail('malformed', `invalid body: ${jsonObjectProblem(text)}`)
 
 /** Reads a JSON object. Other bodies fail, or count as empty if `other` is `empty`. */
 export const inBody = <F extends Fields>(fields: F, other: 'fails' | 'empty' = 'fails'): Input<Values<F>> => ({
   schema: () => schemaOfFields(fields),
   read: (request) => {
     const body = parseJsonObject(bodyText(request))
-    return body === undefined && other === 'fails' ? NO_JSON_OBJECT : parseFields(fields, body ?? {})
+    return body === undefined && other === 'fails' ? noJsonObject(bodyText(request)) : parseFields(fields, body ?? {})
   },
+  warnings: (request) => unknownNames('member', parseJsonObject(bodyText(request)) ?? {}, namesOfFields(fields)),
 })
 
 /** Checks or converts the value of another input. */
 export const converted = <A, B>(base: Input<A>, next: (value: A, context: GatewayContext) => Result<B>): Input<B> => ({
-  schema: base.schema,
+  ...base,
   read: (request, context) => {
     const read = base.read(request, context)
     return read.ok ? next(read.value, context) : read

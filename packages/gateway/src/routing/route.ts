@@ -46,6 +46,8 @@ export interface RouteRules {
   readonly hasHead?: false
   /** Hides the response from web pages of other origins. */
   readonly hasCors?: false
+  /** Answers 403 to web pages whose origin `security.cors_origins` does not list, as MCP requires. */
+  readonly checksOrigin?: true
   /** Keeps the query out of the log. */
   readonly hasSecretQuery?: true
   readonly headers?: Readonly<Record<string, string>>
@@ -59,6 +61,8 @@ export interface RouteDocs {
   readonly tag: 'entities' | 'search' | 'developers' | 'heartbeat' | 'events' | 'node'
   /** Schemas by status. The lowest status is that of a success. */
   readonly responses: Readonly<Record<number, TSchema>>
+  /** Format in which `sendFailure` of the route sends errors. */
+  readonly error?: TSchema
   /** Media type, if it is not JSON. */
   readonly produces?: string
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Clock, Registry } from '@rollcall/core'
-import { compareText } from '@rollcall/protocol'
+import { compareText, foldText } from '@rollcall/protocol'
 import { entityPages } from '../paging/entity-pages.ts'
 import { nextIteration } from '../paging/pages.ts'
 
@@ -41,12 +41,13 @@ export class TaxonomyReader {
   }
 
   async #count(): Promise<Taxonomy> {
-    const categories = new Map<string, number>()
-    const tags = new Map<string, number>()
+    const categories = new Map<string, Label>()
+    const tags = new Map<string, Label>()
     for (const page of entityPages(this.#registry)) {
       for (const { record } of page) {
-        add(categories, record.category)
-        for (const tag of new Set(record.profile.tags)) add(tags, tag)
+        add(categories, foldText(record.category), record.category)
+        const distinct = new Map(record.profile.tags.toReversed().map((tag) => [foldText(tag), tag]))
+        for (const [key, tag] of distinct) add(tags, key, tag)
       }
       await nextIteration()
     }
@@ -54,19 +55,29 @@ export class TaxonomyReader {
   }
 }
 
-const add = (counts: Map<string, number>, name: string): void => {
-  if (name === '') return
-  counts.set(name, (counts.get(name) ?? 0) + 1)
-  if (counts.size <= COUNTED_MAX) return
-  for (const [other] of mostFrequent(counts).slice(COUNTED_MAX / 2)) counts.delete(other)
+interface Label {
+  /** The last of its spellings in the order of text, which prefers lowercase. */
+  spelling: string
+  count: number
 }
 
-const mostFrequent = (counts: ReadonlyMap<string, number>): (readonly [string, number])[] =>
-  [...counts].sort(([a, ofA], [b, ofB]) => ofB - ofA || compareText(a, b))
+const add = (labels: Map<string, Label>, key: string, written: string): void => {
+  if (key === '') return
+  const label = labels.get(key) ?? { spelling: '', count: 0 }
+  const spelling = written === label.spelling ? written : written.trim().normalize('NFC')
+  if (compareText(spelling, label.spelling) > 0) label.spelling = spelling
+  if (++label.count === 1) labels.set(key, label)
+  if (labels.size <= COUNTED_MAX) return
+  for (const [other] of mostFrequent(labels).slice(COUNTED_MAX / 2)) labels.delete(other)
+}
 
-const listed = (counts: ReadonlyMap<string, number>): Readonly<Record<string, number>> =>
+const mostFrequent = (labels: ReadonlyMap<string, Label>): (readonly [string, Label])[] =>
+  [...labels].sort(([a, ofA], [b, ofB]) => ofB.count - ofA.count || compareText(a, b))
+
+const listed = (labels: ReadonlyMap<string, Label>): Readonly<Record<string, number>> =>
   Object.fromEntries(
-    mostFrequent(counts)
+    mostFrequent(labels)
       .slice(0, LISTED_MAX)
+      .map(([, { spelling, count }]) => [spelling, count] as const)
       .sort(([a], [b]) => compareText(a, b)),
   )
