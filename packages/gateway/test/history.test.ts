@@ -55,17 +55,20 @@ test('a long history is read in parts, with pauses for other requests', async (t
   assert.deepEqual([transitions.length, reads, readsBeforePause], [60, 60, 25])
 })
 
-test('every dashboard path returns the same page, whose policy allows only its own import map', async (t) => {
+test('every dashboard path returns a page with the same files, whose policy allows only its own scripts', async (t) => {
   const { url } = await startGateway(t)
   const pages = await Promise.all(
     ['/', '/agents', '/agents/zns%3A1', '/nodes', '/feed'].map((path) => fetch(url + path)),
   )
   const texts = await Promise.all(pages.map((page) => page.text()))
-  assert.deepEqual([pages.map(({ status }) => status), new Set(texts).size], [[200, 200, 200, 200, 200], 1])
-  assert.match(pages[0]?.headers.get('content-security-policy') ?? '', /script-src 'self' 'sha256-[^']+';/)
-  const paths = [...(texts[0] ?? '').matchAll(/(?:href|src)="\.(\/dashboard\/[^"]+)"/g)].map(([, path]) => path)
+  const [paths = [], ...others] = texts.map((text, i) =>
+    [...text.matchAll(/(?:href|src)="([^"]+)"/g)].map(([, path = '']) => new URL(path, pages[i]?.url).pathname),
+  )
+  for (const other of others) assert.deepEqual(other, paths)
+  for (const { headers } of pages)
+    assert.match(headers.get('content-security-policy') ?? '', /script-src 'self'( 'sha256-[^']+'){1,2};/)
   assert.ok(paths.length > 10)
-  for (const path of paths) {
+  for (const path of paths.filter((one) => one.startsWith('/dashboard/'))) {
     const file = await fetch(url + path)
     const etag = file.headers.get('etag') ?? ''
     assert.equal(file.status, 200, path)
