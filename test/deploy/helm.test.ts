@@ -1,68 +1,114 @@
-/** Renders the Helm chart and checks the result with the schemas of Kubernetes and with the node. */
+/** Installs the Helm chart at a real API server, and loads what the server stored as the settings of a node. */
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { type TestContext, test } from 'node:test'
-import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { atDesk, type Desk, type Ended, Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
-import { pypiProgram } from '../clients/support/pypi-program.ts'
+import { type ApiServer, withApiServer } from './api-server.ts'
 
 const CHART = join(repoRoot, 'deploy/helm/rollcall')
 const VALUES = `
+terminationGracePeriodSeconds: 90
+metricsPort: 9102
+nodeOptions: --max-old-space-size=700
 settings:
-  http.trust_proxy: true
   limits.reads_per_address_per_minute: 1000000
-  registration.policy: token
+  http:
+    trust_proxy: true
+    mcp: false
+    public_url: https://$(POD_NAME).example.org/
+  bloom:
+    false_positive_rate: 0.001
+  sync:
+    interval_seconds: 2m
+  security:
+    cors_origins: [https://a.example, https://b.example]
+  log:
+    level: null
 `
+
+interface Pod {
+  readonly terminationGracePeriodSeconds: number
+  readonly containers: readonly [Container]
+}
 
 interface Container {
   readonly args: readonly string[]
   readonly env: readonly { readonly name: string; readonly value?: string }[]
+  readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
 }
 
-const run = (program: string, ...args: readonly string[]): string => {
-  const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' })
-  assert.equal(status, 0, `${program} ${args.join(' ')}:\n${stdout}${stderr}`)
-  return stdout
-}
+const helm = (desk: Desk, ...args: readonly string[]): Promise<Ended> =>
+  new Running(spawn('helm', args, { env: desk.environment })).ended
 
-/** Reads the container of the stateful set. Python, because the validator includes its YAML parser. */
-const containerIn = (python: string, file: string): Container => {
-  const script = `import json, sys, yaml
-sets = [each for each in yaml.safe_load_all(open(sys.argv[1])) if each["kind"] == "StatefulSet"]
-print(json.dumps(sets[0]["spec"]["template"]["spec"]["containers"][0]))`
-  return JSON.parse(run(python, '-c', script, file))
-}
-
-/** Returns the settings of a pod as its node reads them. */
-const settingsIn = async (desk: Desk, { args, env }: Container): Promise<string> => {
-  const variables = env.map(({ name, value = '' }) => [name, value.replace('$(POD_NAME)', 'registry-0')])
-  const environment = { ROLLCALL_CONFIG: join(repoRoot, 'deploy/config/image.toml'), ...Object.fromEntries(variables) }
+/** Returns the pod of the release, and its settings as the node reads them. */
+const deployed = async (desk: Desk, server: ApiServer, ...command: readonly string[]) => {
+  const done = await helm(desk, ...command, `--kubeconfig=${server.kubeconfig}`)
+  assert.equal(done.code, 0, done.stderr)
+  const path = '/apis/apps/v1/namespaces/default/statefulsets/registry'
+  const pod = (await server.read<{ spec: { template: { spec: Pod } } }>(path)).spec.template.spec
+  const [{ args, env, ports }] = pod.containers
+  const expanded = (text = ''): string => text.replace('$(POD_NAME)', 'registry-0')
+  const environment: Record<string, string> = {
+    ROLLCALL_CONFIG: join(repoRoot, 'deploy/config/image.toml'),
+    ...Object.fromEntries(env.map(({ name, value }) => [name, expanded(value)])),
+  }
   assert.deepEqual(args.slice(0, 2), ['node', 'start'])
-  const { code, stdout, stderr } = await desk.run(['node', 'config', 'show', ...args.slice(2)], environment)
-  assert.equal(code, 0, stderr)
-  return stdout
+  const shown = await desk.call(['node', 'config', 'show', '--quiet', ...args.slice(2).map(expanded)], environment)
+  assert.deepEqual([shown.code, shown.stderr], [0, ''])
+  const metricsPort = ports.find(({ name }) => name === 'metrics')?.containerPort
+  return { pod, environment, metricsPort, settings: shown.stdout.split('\n') }
 }
 
-const checkChart = async (t: TestContext, desk: Desk): Promise<void> => {
-  if (spawnSync('helm', ['version']).status !== 0) return t.skip('helm is not installed')
-  const validator = await pypiProgram('kubernetes-validate==1.37.0', 'kubernetes-validate')
-  if ('missing' in validator) return t.skip(validator.missing)
+const portsOf = async (server: ApiServer, service: string): Promise<readonly number[]> => {
+  const path = `/api/v1/namespaces/default/services/${service}`
+  return (await server.read<{ spec: { ports: readonly { port: number }[] } }>(path)).spec.ports.map(({ port }) => port)
+}
+
+const assertHas = (settings: readonly string[], expected: readonly string[]): void =>
+  assert.deepEqual(
+    expected.filter((line) => !settings.includes(line)),
+    [],
+  )
+
+const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
   const values = desk.path('values.yaml')
   await writeFile(values, VALUES)
-  run('helm', 'lint', '--strict', CHART, '--values', values)
+  const policy = '--set=settings.registration.policy=token'
+  const three = await deployed(desk, server, 'install', 'registry', CHART, '--values', values, policy)
+  assertHas(three.settings, [
+    'registration.policy=token',
+    'limits.reads_per_address_per_minute=1000000',
+    'http.trust_proxy=true',
+    'http.mcp=false',
+    'http.public_url=https://registry-0.example.org',
+    'bloom.false_positive_rate=0.001',
+    'sync.interval_seconds=120',
+    'security.cors_origins=["https://a.example","https://b.example"]',
+    'log.level=info',
+    'metrics.listen=0.0.0.0:9102',
+  ])
+  assert.match(three.settings.join(), /registry-2\.registry-nodes/)
+  assert.deepEqual([three.pod.terminationGracePeriodSeconds, three.metricsPort], [90, 9102])
+  assert.equal(three.environment.NODE_OPTIONS, '--max-semi-space-size=16 --max-old-space-size=700')
+  assert.deepEqual(await portsOf(server, 'registry-nodes'), [8080, 9001, 9102])
+  assert.deepEqual(await portsOf(server, 'registry'), [8080], 'metrics are not offered beside the API')
 
-  const render = async (replicas: number): Promise<string> => {
-    const file = desk.path('rendered.yaml')
-    await writeFile(file, run('helm', 'template', 'registry', CHART, '--values', values, `--set=replicas=${replicas}`))
-    run(validator.program, '--strict', file)
-    return settingsIn(desk, containerIn(join(dirname(validator.program), 'python'), file))
-  }
-  const three = await render(3)
-  assert.match(three, /registry-2\.registry-nodes/)
-  assert.match(three, /1000000/)
-  assert.match(await render(1), /^mesh\.join +\[\] /m, 'a single node waits for no other')
+  const one = await deployed(desk, server, 'upgrade', 'registry', CHART, '--reset-values', '--set=replicas=1')
+  assertHas(one.settings, ['mesh.join=[]', 'metrics.listen=', 'registration.policy=open'])
+  assert.deepEqual([one.pod.terminationGracePeriodSeconds, one.metricsPort], [30, undefined])
+  assert.equal(one.environment.NODE_OPTIONS, undefined)
+
+  const again = '--set=settings.limits.reads_per_address_per_minute=5'
+  const twice = await helm(desk, 'template', 'registry', CHART, '--values', values, again)
+  assert.match(twice.stderr, /limits\.reads_per_address_per_minute is given twice/)
 }
 
-test('the Helm chart renders valid objects and settings', (t) => atBuiltDesk((desk) => checkChart(t, desk)))
+test('Kubernetes accepts the objects of the Helm chart, and the node its settings', (t) => {
+  const programs = { helm: 'version', etcd: '--version', 'kube-apiserver': '--version' }
+  const [missing] = Object.entries(programs).find(([name, flag]) => spawnSync(name, [flag]).status !== 0) ?? []
+  if (missing !== undefined) return t.skip(`${missing} is not installed`)
+  return atDesk((desk) => withApiServer(desk.home, (server) => checkChart(desk, server)))
+})

@@ -7,9 +7,20 @@ replicas: 3
 # Secret with the file cluster.key. Anyone who can read it can add members to the cluster.
 clusterKeySecret: rollcall-cluster-key
 
-# Settings of all nodes, such as registration.policy: token. deploy/config/default.toml explains them. Lists are texts with
-# commas.
+# Settings of all nodes, nested or with dots. deploy/config/default.toml explains them. For example:
+#   registration:
+#     policy: token
+#   security.cors_origins: [https://example.org]
 settings: {}
+
+# Port that serves /metrics without a token, on each pod and on the service NAME-nodes. 0: none.
+metricsPort: 0
+
+# Time that a node has to move its sessions and close its store, before Kubernetes kills it.
+terminationGracePeriodSeconds: 30
+
+# Options for Node.js, such as --max-old-space-size=2048, as a text or a list.
+nodeOptions: ""
 
 # Size of the volume of each node.
 storage: 10Gi

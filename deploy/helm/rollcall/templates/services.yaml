@@ -27,3 +27,7 @@ spec:
       port: 8080
     - name: mesh
       port: 9001
+    {{- with .Values.metricsPort }}
+    - name: metrics
+      port: {{ . }}
+    {{- end }}

@@ -7,6 +7,8 @@
 {{- $join = append $join (printf "/dns4/%s-%d.%s/tcp/9001/ws" $name . $nodes) }}
 {{- end }}
 {{- end }}
+{{- $settings := dict }}
+{{- include "rollcall.settings" (dict "settings" .Values.settings "prefix" "" "found" $settings) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -24,6 +26,9 @@ spec:
       labels: {{- include "rollcall.labels" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
+      {{- if not (kindIs "invalid" .Values.terminationGracePeriodSeconds) }}
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | toJson | trimAll "\"" }}
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -45,9 +50,8 @@ spec:
           args:
             - node
             - start
-            {{- range $key, $value := .Values.settings }}
-            {{- /* Helm prints large numbers as 1e+06, unlike JSON. */}}
-            - {{ printf "--set=%s=%s" $key (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
+            {{- range $key, $value := $settings }}
+            - {{ printf "--set=%s=%s" $key $value | quote }}
             {{- end }}
           env:
             - name: POD_NAME
@@ -62,11 +66,24 @@ spec:
               value: {{ join "," $join | quote }}
             - name: ROLLCALL_MESH_CLUSTER_KEY_FILE
               value: /cluster/cluster.key
+            {{- with .Values.metricsPort }}
+            - name: ROLLCALL_METRICS_LISTEN
+              value: 0.0.0.0:{{ . }}
+            {{- end }}
+            {{- with .Values.nodeOptions }}
+            # Replaces the variable of the image, so it repeats that option.
+            - name: NODE_OPTIONS
+              value: {{ print "--max-semi-space-size=16 " (join " " .) | quote }}
+            {{- end }}
           ports:
             - name: http
               containerPort: 8080
             - name: mesh
               containerPort: 9001
+            {{- with .Values.metricsPort }}
+            - name: metrics
+              containerPort: {{ . }}
+            {{- end }}
           # A node loads its store before it answers.
           startupProbe:
             httpGet:
