@@ -8,6 +8,9 @@ import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
 
+// Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
+process.on('SIGUSR1', () => undefined)
+
 const entry = import.meta.resolve('@rollcall/cli')
 
 if (existsSync(fileURLToPath(entry))) {
@@ -17,7 +20,7 @@ if (existsSync(fileURLToPath(entry))) {
   // Import conditions cannot change at run time, so the sources need their own process.
   const flags = ['--import', import.meta.resolve('tsx'), '--conditions=@rollcall/source']
   const child = spawn(process.execPath, [...flags, ...process.argv.slice(1)], { stdio: 'inherit' })
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2']) {
     // At a terminal, Ctrl-C already reaches the child.
     process.on(signal, () => (signal === 'SIGINT' && process.stdin.isTTY ? undefined : child.kill(signal)))
   }

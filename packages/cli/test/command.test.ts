@@ -58,7 +58,7 @@ describe('command line', () => {
     [['update', ID], /nothing to change/],
     [['update', ID, '--set', 'color=red'], /unknown field .*; expected one of name, entity_url/],
     [['update', ID, '--set', 'entity_pricing={'], /invalid JSON/],
-    [['--registry', 'ftp://x', 'search'], /expected an http or https URL/],
+    [['--registry', 'ftp://x', 'search'], /is not an http or https URL/],
     [['node', 'check', '--set', 'heartbeat.color=red'], /heartbeat\.color/],
     [['node', 'config', 'show', '--set', 'nonsense'], /section\.key=value/],
     [['node', 'drain'], /needs an admin token/],

@@ -10,6 +10,7 @@ import {
   fromBase64,
   isJsonObject,
   type JsonObject,
+  jsonProblem,
   ok,
   PUBLIC_KEY_BYTES,
   parseJsonObject,
@@ -53,8 +54,11 @@ export const formatKeyFile = (pair: KeyPair): string => {
  */
 export const parseKeyFile = (text: string): Result<KeyPair> => {
   const file = parseJsonObject(text)
-  if (file === undefined) return fail('malformed', 'the key file is not a JSON object')
-  const secret = typeof file.private_key === 'string' ? fromBase64(file.private_key) : undefined
+  if (file === undefined) {
+    const problem = text.startsWith('-----BEGIN') ? 'it is in PEM format' : jsonProblem(text)
+    return fail('malformed', `the key file is not a JSON object${problem === undefined ? '' : `: ${problem}`}`)
+  }
+  const secret = typeof file.private_key === 'string' ? fromBase64(file.private_key.trim()) : undefined
   if (secret?.length !== SEED_BYTES && secret?.length !== SEED_BYTES + PUBLIC_KEY_BYTES) {
     return fail('malformed', 'private_key is not 32 or 64 bytes in base64')
   }
@@ -90,6 +94,6 @@ const derivationIn = (value: JsonObject): Derivation | undefined => {
 /** Parses a base64 public key. Zynd's tools write it with or without the prefix `ed25519:`. */
 const keyIn = (value: unknown): Uint8Array | undefined => {
   if (typeof value !== 'string') return undefined
-  const bytes = fromBase64(value.replace(/^ed25519:/, ''))
+  const bytes = fromBase64(value.trim().replace(/^ed25519:/, ''))
   return bytes?.length === PUBLIC_KEY_BYTES ? bytes : undefined
 }

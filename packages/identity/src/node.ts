@@ -1,5 +1,6 @@
 export { generateSeed } from './derivation.ts'
-export { readInputFile, readTextFile } from './input-file.ts'
+export { decodeLossyText, decodeText, encodingError, readInputFile, readTextFile } from './input-file.ts'
+export { type InputPath, parsePath, withoutQuotes } from './input-path.ts'
 export { type Derivation, formatKeyFile, type KeyPair, keyPairOf, parseKeyFile } from './key-file.ts'
 export { readKeyFile, writeKeyFile } from './key-store.ts'
 export { NativeVerifier, type NativeVerifierInit, nativeSigner } from './native.ts'

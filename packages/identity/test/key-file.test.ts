@@ -143,7 +143,7 @@ describe('a key file on disk', () => {
     const text = `\ufeff${formatKeyFile(first).replaceAll('\n', '\r\n')}`
     await writeFile(path, text)
     assert.deepEqual(await readKeyFile(path), { ok: true, value: first })
-    await writeFile(path, text, 'utf16le')
+    await writeFile(path, `${text}ü`, 'latin1')
     await assert.rejects(readKeyFile(path), /edited\.json is not UTF-8 text/)
   })
 

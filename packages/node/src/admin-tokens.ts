@@ -1,14 +1,16 @@
 /**
  * Tokens for operator requests such as draining a node. The file (`security.admin_token_file`) has one JSON object per
- * line, with the SHA-256 of a token and never the token itself. Tokens have 256 random bits, so a plain hash is safe
+ * line, with the SHA-256 of a token and never the token itself. Comments start with #. Tokens have 256 random bits, so a plain hash is safe
  * against guessing.
  */
+
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, lchownSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Log } from '@rollcall/core'
 import type { TokenScope } from '@rollcall/gateway'
 import { readTextFile } from '@rollcall/identity/node'
+import { cutText, isJsonObject, jsonProblem } from '@rollcall/protocol'
 import type { Config } from './config/index.ts'
 
 const SCOPES: readonly TokenScope[] = ['admin', 'read']
@@ -28,6 +30,7 @@ const PREFIX = 'rca_'
 const TOKEN_BYTES = 32
 const ID_BYTES = 4
 const NOTE_CHARS_MAX = 200
+const LINE_CHARS_MAX = 4096
 const TOKENS_MAX = 1000
 const OWNER_ONLY = 0o600
 
@@ -40,11 +43,19 @@ export const adminTokenFile = ({ security, node }: Pick<Config, 'security' | 'no
  * Reads the tokens of a file, oldest first. Returns none if the file is missing. @throws Error that names the first
  * invalid line.
  */
-export const listTokens = (file: string): readonly AdminToken[] => {
-  if (!existsSync(file)) return []
-  return readTextFile(file)
-    .split('\n')
-    .flatMap((line, index) => (line.trim() === '' ? [] : [parseLine(line, `${file}, line ${index + 1}`)]))
+export const listTokens = (file: string): readonly AdminToken[] => readLines(file).flatMap(({ token }) => token ?? [])
+
+/** A line of the file. Changes keep the text of the other lines, with their comments. */
+interface Line {
+  readonly text: string
+  readonly token?: AdminToken
+}
+
+const readLines = (file: string): readonly Line[] => {
+  const content = existsSync(file) ? readTextFile(file).trimEnd() : ''
+  return (content === '' ? [] : content.split('\n')).map((text, index) =>
+    /^\s*(?:#|\/\/|$)/.test(text) ? { text } : { text, token: parseLine(text, `${file}, line ${index + 1}`) },
+  )
 }
 
 /** Creates a token and appends its hash to the file. The token cannot be recovered later. */
@@ -53,8 +64,8 @@ export const mintToken = (
   note: string,
   scope: TokenScope = 'admin',
 ): { readonly token: string; readonly entry: AdminToken } => {
-  const tokens = listTokens(file)
-  if (tokens.length >= TOKENS_MAX)
+  const lines = readLines(file)
+  if (lines.filter((line) => line.token !== undefined).length >= TOKENS_MAX)
     throw new Error(`too many tokens in ${file} (limit ${TOKENS_MAX}); revoke unused ones`)
   const token = PREFIX + randomBytes(TOKEN_BYTES).toString('base64url')
   const entry = {
@@ -62,9 +73,10 @@ export const mintToken = (
     sha256: digestOf(token),
     scope,
     createdAt: new Date().toISOString(),
-    note: note.slice(0, NOTE_CHARS_MAX),
+    note: cutText(note, NOTE_CHARS_MAX),
   }
-  writeTokens(file, [...tokens, entry])
+  const { createdAt, ...rest } = entry
+  writeLines(file, [...lines, { text: JSON.stringify({ ...rest, created_at: createdAt }) }])
   return { token, entry }
 }
 
@@ -72,10 +84,10 @@ export const mintToken = (
  * Removes a token from the file. Returns false for an unknown id. Running nodes apply the change at the next request.
  */
 export const revokeToken = (file: string, id: string): boolean => {
-  const tokens = listTokens(file)
-  const kept = tokens.filter((token) => token.id !== id)
-  if (kept.length === tokens.length) return false
-  writeTokens(file, kept)
+  const lines = readLines(file)
+  const kept = lines.filter(({ token }) => token?.id !== id)
+  if (kept.length === lines.length) return false
+  writeLines(file, kept)
   return true
 }
 
@@ -120,19 +132,21 @@ const versionOf = (file: string): string => {
 }
 
 const parseLine = (line: string, place: string): AdminToken => {
-  const invalid = new Error(`invalid admin token in ${place}; create one with: rollcall token mint`)
-  let fields: unknown
-  try {
-    fields = JSON.parse(line)
-  } catch (error) {
-    invalid.cause = error
-    throw invalid
-  }
-  if (typeof fields !== 'object' || fields === null) throw invalid
-  const { id, sha256, scope: name = 'admin', created_at, note } = fields as Record<string, unknown>
-  const scope = SCOPES.find((known) => known === name)
-  if (typeof id !== 'string' || typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256)) throw invalid
-  if (scope === undefined) throw invalid
+  const invalid = (cause: string): Error =>
+    new Error(`invalid admin token in ${place}; create one with: rollcall token mint (${cause})`)
+  if (line.trim().startsWith(PREFIX)) throw invalid('the line is a token, and the file holds only hashes')
+  // A text in the object may contain a # too.
+  const json = /^(?:"(?:[^"\\]|\\.)*"|[^"#])*(?=#)/.exec(line.slice(0, LINE_CHARS_MAX))?.[0] ?? line
+  const problem = jsonProblem(json)
+  if (problem !== undefined) throw invalid(problem.replace('line 1, ', ''))
+  const fields: unknown = JSON.parse(json)
+  if (!isJsonObject(fields)) throw invalid('the line is not a JSON object')
+  const { id, sha256: hash, scope: name = 'admin', created_at, note } = fields
+  const scope = SCOPES.find((known) => known === String(name).trim().toLowerCase())
+  const sha256 = String(hash).trim().toLowerCase()
+  if (typeof id !== 'string') throw invalid('id is not a text')
+  if (!/^[0-9a-f]{64}$/.test(sha256)) throw invalid('sha256 is not 64 hexadecimal digits')
+  if (scope === undefined) throw invalid(`scope is not one of ${SCOPES.join(', ')}`)
   return {
     id,
     sha256,
@@ -143,11 +157,10 @@ const parseLine = (line: string, place: string): AdminToken => {
 }
 
 /** Replaces the file atomically, so that a running node never reads a partial list. */
-const writeTokens = (file: string, tokens: readonly AdminToken[]): void => {
+const writeLines = (file: string, lines: readonly Line[]): void => {
   mkdirSync(dirname(file), { recursive: true })
   const draft = `${file}.${process.pid}.new`
-  const lines = tokens.map(({ createdAt, ...rest }) => `${JSON.stringify({ ...rest, created_at: createdAt })}\n`)
-  writeFileSync(draft, lines.join(''), { mode: OWNER_ONLY })
+  writeFileSync(draft, lines.map(({ text }) => `${text}\n`).join(''), { mode: OWNER_ONLY })
   // Otherwise the node could read no token after an operator changed the file as root.
   if (process.getuid?.() === 0) {
     const { uid, gid } = statSync(file, { throwIfNoEntry: false }) ?? statSync(dirname(file))

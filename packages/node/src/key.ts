@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { nativeSigner } from '@rollcall/identity/node'
 import { equalBytes, type NodeId, nodeIdOf, type Signer } from '@rollcall/protocol'
-import { loadSeedFile, SEED_BYTES, type SeedFile } from './seed-file.ts'
+import { loadSeedFile, SEED_BYTES, type SeedFile, wrongLength } from './seed-file.ts'
 
 export const KEY_FILE = 'node.key'
 
@@ -33,7 +33,7 @@ export const loadNodeKey = async (dataDir: string, invitedSeed?: Uint8Array): Pr
   })
   if (file.seed.length !== SEED_BYTES) {
     throw new NodeKeyError(
-      `invalid node key ${path}: expected ${SEED_BYTES} bytes, got ${file.seed.length}. Restore it from a backup; a new key changes the identity of this node.`,
+      `invalid node key ${path}: ${wrongLength(file.seed)}. Restore it from a backup; a new key changes the identity of this node.`,
     )
   }
   const signer = nativeSigner(file.seed)

@@ -1,9 +1,7 @@
 /** Determines the public URL of this node. */
 import { createServer } from 'node:net'
 import { hostname } from 'node:os'
-import type { HostPort } from './config/index.ts'
-
-const ALL_INTERFACES: ReadonlySet<string> = new Set(['0.0.0.0', '::', '[::]'])
+import { formatHostPort, type HostPort, isUnspecified } from '@rollcall/protocol'
 
 /**
  * Replaces port 0 with a free port. Other nodes and clients learn the URL before the API listens, so the port must be
@@ -25,6 +23,5 @@ export const withPort = (at: HostPort): Promise<HostPort> => {
 /** Returns `http.public_url` without trailing slashes. If it is empty, returns the URL of the listen address. */
 export const publicUrl = (configured: string, at: HostPort, scheme: 'http' | 'https' = 'http'): string => {
   if (configured !== '') return configured.replace(/\/+$/, '')
-  const host = ALL_INTERFACES.has(at.host) ? hostname() : at.host
-  return `${scheme}://${host.includes(':') ? `[${host}]` : host}:${at.port}`
+  return `${scheme}://${formatHostPort({ ...at, host: isUnspecified(at.host) ? hostname() : at.host })}`
 }

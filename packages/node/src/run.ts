@@ -1,5 +1,6 @@
 /** Runs a node as a process: configuration, signals and exit code. */
-import type { Result } from '@rollcall/protocol'
+import { withoutQuotes } from '@rollcall/identity/node'
+import { maskControls, type Result } from '@rollcall/protocol'
 import { type Environment, loadConfig, type NodeOptions } from './config/index.ts'
 import { type Invitation, parseInvitation } from './membership/index.ts'
 import { type RunningNode, startNode } from './start.ts'
@@ -26,7 +27,9 @@ export const runNode = async (options: NodeOptions): Promise<number> => {
   }
   const invitation = invitationIn(process.env)
   if (invitation?.ok === false) {
-    complain([`invalid ${INVITATION_VARIABLE}: ${invitation.message}. Copy the complete invitation.`])
+    const isAddress = /[:/]/.test(process.env[INVITATION_VARIABLE] ?? '')
+    const remedy = isAddress ? 'Addresses belong in ROLLCALL_MESH_JOIN.' : 'Copy the complete invitation.'
+    complain([`invalid ${INVITATION_VARIABLE}: ${invitation.message}. ${remedy}`])
     return USAGE
   }
   const signals = listenForSignals()
@@ -56,11 +59,11 @@ export const INVITATION_VARIABLE = 'ROLLCALL_JOIN'
 
 const invitationIn = (environment: Environment): Result<Invitation> | undefined => {
   const text = environment[INVITATION_VARIABLE] ?? ''
-  return text === '' ? undefined : parseInvitation(text)
+  return withoutQuotes(text.trim()) === '' ? undefined : parseInvitation(text)
 }
 
 const complain = (sentences: readonly string[]): void => {
-  for (const sentence of sentences) process.stderr.write(`${sentence}\n`)
+  for (const sentence of sentences) process.stderr.write(`${maskControls(sentence)}\n`)
 }
 
 interface SignalListener {

@@ -1,7 +1,7 @@
 /** Reads and creates files with an Ed25519 seed of 32 bytes: node keys and cluster keys. */
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { generateSeed, readInputFile, writeSecretFile } from '@rollcall/identity/node'
+import { decodeText, generateSeed, readInputFile, writeSecretFile } from '@rollcall/identity/node'
 
 export const SEED_BYTES = 32
 const OWNER_ONLY_FOLDER = 0o700
@@ -27,7 +27,16 @@ export const loadSeedFile = async (path: string, seed: Uint8Array = generateSeed
   return { seed: found, isNew, isExposed: ((await stat(path)).mode & OTHERS) !== 0 }
 }
 
-/** Reads a file of any length. Returns undefined if it is missing. */
+/** Describes content of the wrong length, with the mistake that usually causes it. */
+export const wrongLength = (content: Uint8Array): string => {
+  const expected = `expected ${SEED_BYTES} bytes, got ${content.length}`
+  if (/^\r?\n$/.test(Buffer.from(content.subarray(SEED_BYTES)).toString()))
+    return `${expected}; a line end follows the key`
+  const isText = content.length > SEED_BYTES && decodeText(content) !== undefined
+  return isText ? `${expected}; the file is text, and a key is binary` : expected
+}
+
+/** Reads a file without checking its length. Returns undefined if it is missing. */
 export const readSeedFile = async (path: string): Promise<Uint8Array | undefined> => {
   try {
     return new Uint8Array(readInputFile(path))

@@ -14,12 +14,13 @@ import { type DnsInit, discoveryRoutes, domainOf, InstanceIndexes, startDns } fr
 import { createGateway } from '@rollcall/gateway'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import type { Verifier } from '@rollcall/protocol'
+import { type HostPort, parseHostPort } from '@rollcall/protocol'
 import { createRuntime, EVERYONE, guardRegistry, type Runtime, type RuntimeInit } from '@rollcall/runtime'
 import { addPeer } from './add-peer.ts'
 import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { backupHeader, encodeBackup } from './backup/index.ts'
 import { ClosingStack } from './closing-stack.ts'
-import { type Config, type HostPort, parseHostPort } from './config/index.ts'
+import type { Config } from './config/index.ts'
 import { markLargeHeapInBackground } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
 import { KEY_FILE } from './key.ts'
@@ -266,6 +267,6 @@ const openDns = async (
 /** Parses an address that `loadConfig` has already validated. */
 const requireHostPort = (text: string): HostPort => {
   const at = parseHostPort(text)
-  if (at === undefined) throw new Error(`${text} is not HOST:PORT`)
-  return at
+  if (!at.ok) throw new Error(at.message)
+  return at.value
 }

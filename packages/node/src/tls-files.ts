@@ -7,7 +7,7 @@ import { unwatchFile, watchFile } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import type { Log } from '@rollcall/core'
 import type { TlsCredentials, TlsSource } from '@rollcall/gateway'
-import { readInputFile } from '@rollcall/identity/node'
+import { decodeLossyText, readInputFile } from '@rollcall/identity/node'
 import type { Config } from './config/index.ts'
 
 type Files = Pick<Config['http'], 'tlsCertificateFile' | 'tlsKeyFile'>
@@ -66,10 +66,10 @@ class TlsFiles implements TlsSource {
 
 const read = ({ tlsCertificateFile, tlsKeyFile }: Files): Content => {
   // Comments in PEM files may have any encoding.
-  const cert = readInputFile(tlsCertificateFile).toString()
+  const cert = decodeLossyText(readInputFile(tlsCertificateFile))
   const spkiFingerprint = parsed(tlsCertificateFile, 'a certificate', () => spkiFingerprintOf(cert))
   if (tlsKeyFile === '') return { spkiFingerprint, credentials: undefined }
-  const credentials = { cert, key: readInputFile(tlsKeyFile).toString() }
+  const credentials = { cert, key: decodeLossyText(readInputFile(tlsKeyFile)) }
   const key = parsed(tlsKeyFile, 'a private key without a password', () => createPrivateKey(credentials.key))
   if (!new X509Certificate(cert).checkPrivateKey(key))
     throw new Error(`${tlsKeyFile} is not the key of ${tlsCertificateFile}`)

@@ -6,12 +6,12 @@ import { after, describe, test } from 'node:test'
 import {
   type Config,
   ConfigError,
-  checkValue,
   environmentName,
   FAST_PROFILE,
   loadConfig,
   type NodeOptions,
   profileAssignments,
+  readValue,
   SETTINGS,
   showConfig,
 } from '@rollcall/node'
@@ -128,13 +128,13 @@ describe('errors', () => {
       problemsOf({ http: 'here' }),
       /^invalid http\.listen = here \(flag --http\): expected HOST:PORT with a port/,
     )
-    assert.match(problemsOf({ join: ['node-b:9001'] }), /^invalid mesh\.join = \["node-b:9001"\] \(flag --join\)/)
+    assert.match(problemsOf({ join: ['node-b'] }), /^invalid mesh\.join = "node-b" \(flag --join\).*has no port/)
     assert.match(problemsOf({ set: ['node.mode=half'] }), /expected one of full, edge\.$/)
     assert.match(
       problemsOf({ set: ['gossip.batch_window_ms=1.5'] }),
       /expected a whole number of milliseconds from 0 to 1000/,
     )
-    assert.match(problemsOf({ set: ['security.zynd_signatures=yes'] }), /expected true or false/)
+    assert.match(problemsOf({ set: ['security.zynd_signatures=maybe'] }), /expected true or false/)
     assert.match(problemsOf({ set: ['node.name'] }), /expected section\.key=value/)
   })
 
@@ -144,9 +144,7 @@ describe('errors', () => {
     assert.match(problemsOf({ config: join(folder, 'none.toml') }), /^cannot read configuration file .*: ENOENT/)
   })
 
-  test('a number or text with the wrong quotes is reported with the reason', () => {
-    const quoted = fileWith('[heartbeat]\ninterval_seconds = "30"\n')
-    assert.match(problemsOf({ config: quoted }), /^invalid heartbeat\.interval_seconds = "30" .* expected a number/)
+  test('a text with the wrong quotes is reported with the reason', () => {
     const curly = fileWith('[node]\nname = “a”\n')
     assert.match(problemsOf({ config: curly }), /line 2, column 8: .*expected "text" in straight quotes/)
   })
@@ -224,7 +222,7 @@ describe('L11: constraints between settings', () => {
 describe('the list of settings', () => {
   test('every default is valid, and every key is section.name with a unique variable', () => {
     for (const setting of SETTINGS) {
-      assert.deepEqual(checkValue(setting, setting.default), setting.default, setting.key)
+      assert.deepEqual(readValue(setting, setting.default, '/home'), { value: setting.default }, setting.key)
       assert.match(setting.key, /^[a-z]+\.[a-z]+(_[a-z]+)*$/)
       assert.match(setting.reason, /[.]$/)
     }
@@ -234,11 +232,9 @@ describe('the list of settings', () => {
   test('numbers outside their bounds are rejected', () => {
     for (const setting of SETTINGS) {
       if (setting.kind !== 'number' && setting.kind !== 'integer') continue
-      assert.equal(checkValue(setting, setting.min), setting.min)
-      assert.equal(checkValue(setting, setting.max), setting.max)
-      assert.equal(checkValue(setting, setting.min - 0.01), undefined)
-      assert.equal(checkValue(setting, setting.max + 1), undefined)
-      assert.equal(checkValue(setting, Number.NaN), undefined)
+      for (const value of [setting.min, setting.max]) assert.deepEqual(readValue(setting, value, ''), { value })
+      for (const value of [setting.min - 0.01, setting.max + 1, Number.NaN])
+        assert.deepEqual(readValue(setting, value, ''), { cause: '' })
     }
   })
 
@@ -268,7 +264,7 @@ describe('formats', () => {
     for (const good of ['127.0.0.1:0', 'localhost:65535', '[::]:8080', 'node-a.example:80']) {
       assert.ok(allowed('http.listen', good), good)
     }
-    for (const bad of ['', '8080', ':8080', '127.0.0.1', '127.0.0.1:65536', '::1:80', '[::1', 'http://a:80']) {
+    for (const bad of ['', '8080', ':8080', '127.0.0.1', '127.0.0.1:65536', '::1:80', '[::1', 'https://a:80']) {
       assert.ok(!allowed('http.listen', bad), bad)
     }
   })
@@ -282,7 +278,7 @@ describe('formats', () => {
       `/dns/a/tcp/443/tls/ws/p2p/${id}`,
     ]
     for (const address of good) assert.ok(allowed('mesh.listen', address), address)
-    const bad = ['', 'a:1', '/ip4/300.0.0.1/tcp/1/ws', '/ip4/1.1.1.1/tcp/1', '/ip4/1.1.1.1/tcp/70000/ws']
+    const bad = ['', 'a', '/ip4/300.0.0.1/tcp/1/ws', '/ip4/1.1.1.1/tcp/1', '/ip4/1.1.1.1/tcp/70000/ws']
     for (const address of [...bad, `/ip4/1.1.1.1/tcp/1/ws/p2p/${id}x`])
       assert.ok(!allowed('mesh.join', address) || address === '', address)
   })
@@ -295,7 +291,7 @@ describe('formats', () => {
         !allowed('http.public_url', 'http://a?b'),
     )
     assert.ok(
-      allowed('security.cors_origins', '*') && allowed('security.cors_origins', 'http://a:80,https://b') === false,
+      allowed('security.cors_origins', '*') && allowed('security.cors_origins', 'http://a:80,ftp://b') === false,
     )
     assert.ok(!allowed('security.cors_origins', 'https://b/path'))
   })

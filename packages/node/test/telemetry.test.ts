@@ -220,3 +220,19 @@ describe('system clock and random', () => {
     assert.notDeepEqual(random.bytes(32), random.bytes(32))
   })
 })
+
+test('no log line has a control character, a change of direction or a password', () => {
+  for (const format of ['pretty', 'json'] as const) {
+    let written = ''
+    const destination = new Writable({
+      write(chunk, _encoding, done) {
+        written += chunk
+        done()
+      },
+    })
+    const text = 'a\u009b\u202e\u001b\nb http://ada:made-up-word@a.example/'
+    new PinoLog({ level: 'info', format, destination }).info(text, { name: text, nested: [{ text }] })
+    assert.match(written, /b http:\/\/a\.example\//)
+    assert.doesNotMatch(written.trimEnd(), /[\p{Cc}\u202e]|made-up-word/u)
+  }
+})

@@ -1,11 +1,12 @@
 import { RollcallError } from '@rollcall/client'
 import type { Command } from 'commander'
-import { type ChainResult, verifyNode } from '../audit/verify.ts'
-import { collectWitnesses, type Place } from '../audit/witnesses.ts'
+import type { ChainResult } from '../audit/verify.ts'
+import type { Place } from '../audit/witnesses.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
+import { checkRegistries } from '../remote/registry.ts'
 
 interface Options {
   readonly node?: readonly string[]
@@ -31,14 +32,14 @@ export const auditVerify = (command: Command) => {
     .option('--all-nodes', 'verify every node of the cluster')
   return async (context: Context, options: Options): Promise<number> => {
     const { urls } = context.registries
-    const named = options.node ?? []
+    const named = options.node === undefined ? [] : checkRegistries({ urls: options.node, source: '--node' }).urls
     if (options.allNodes === true && named.length > 0) {
       throw new UsageError('--node and --all-nodes cannot be combined.')
     }
-    const wrong = named.find((url) => !/^https?:\/\/[^\s/]+/i.test(url))
-    if (wrong !== undefined)
-      throw new UsageError(`invalid --node ${JSON.stringify(wrong)}: expected an http or https URL.`)
-    const trimmed = [...new Set([...named, ...urls].map((url) => url.replace(/\/+$/, '')))]
+    // Imported on demand: other commands start faster without the core.
+    const { verifyNode } = await import('../audit/verify.ts')
+    const { collectWitnesses } = await import('../audit/witnesses.ts')
+    const trimmed = [...new Set([...named, ...urls])]
     const cluster = await context.progress('collecting remembered heads', collectWitnesses(context, trimmed))
     const chosen =
       options.allNodes === true ? cluster.places : placesOf(trimmed.slice(0, named.length || 1), cluster.places)

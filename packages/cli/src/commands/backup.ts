@@ -1,4 +1,4 @@
-import { errorOfAnswer, RollcallError } from '@rollcall/client'
+import { errorOfAnswer, proxiedFetch, RollcallError } from '@rollcall/client'
 import type { BackupSummary } from '@rollcall/node'
 import type { Command } from 'commander'
 import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
@@ -20,7 +20,8 @@ export const backup = (command: Command) => {
     .argument('<file>', 'file to write, readable only by its owner')
     .option('--online', 'back up the running node at --registry, without its key; needs an admin token')
     .option('--force', 'overwrite an existing file')
-  return async (context: Context, file: string, options: Options): Promise<undefined> => {
+  return async (context: Context, text: string, options: Options): Promise<undefined> => {
+    const file = context.path(text, 'the backup file')
     const overwrite = { overwrite: options.force === true }
     const summary = await withBackups(async ({ makeBackup, saveBackup }) => {
       if (options.online !== true) {
@@ -61,7 +62,7 @@ async function* bytesFrom(registry: string, token: string): AsyncGenerator<Uint8
 
 const fetched = async (url: string, token: string, registry: string): Promise<Response> => {
   try {
-    return await fetch(url, { headers: { authorization: `Bearer ${token}` }, redirect: 'error' })
+    return await proxiedFetch(url, { headers: { authorization: `Bearer ${token}` }, redirect: 'error' })
   } catch (error) {
     const cause = error instanceof Error ? (error.cause ?? error) : error
     const reason = cause instanceof Error ? cause.message : String(cause)

@@ -1,4 +1,4 @@
-import { parseNodeId } from '@rollcall/protocol'
+import { isUnspecified, parseNodeId, type Result } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { withClusterKey } from '../credentials/cluster-key.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
@@ -22,12 +22,9 @@ export const clusterInvite = (command: Command) => {
   return async (context: Context, nodeId: string | undefined, options: Options): Promise<undefined> => {
     const id = nodeId === undefined ? undefined : parseNodeId(nodeId)
     if (nodeId !== undefined && id === undefined) throw new UsageError(`invalid node id ${nodeId}: expected 12D3KooW…`)
-    const invited = await withClusterKey(context, options, (config, { invite, isMultiaddr }) => {
+    const invited = await withClusterKey(context, options, (config, { invite, parseMultiaddr }) => {
       const [, port = ''] = /\/tcp\/(\d+)/.exec(config.mesh.listen) ?? []
-      const addresses = options.address?.map((address) => multiaddrOf(address, port))
-      const malformed = addresses?.find((address) => !isMultiaddr(address))
-      if (malformed !== undefined)
-        throw new UsageError(`invalid --address ${malformed}: expected a WebSocket multiaddr`)
+      const addresses = options.address?.map((address) => reachable(parseMultiaddr(address, Number(port))))
       return invite(config, { ...(id && { nodeId: id }), ...(addresses && { addresses }), nowMs: context.nowMs() })
     })
     context.result({
@@ -41,9 +38,10 @@ export const clusterInvite = (command: Command) => {
   }
 }
 
-const multiaddrOf = (text: string, defaultPort: string): string => {
-  if (text.startsWith('/')) return text
-  const [, host = '', port = defaultPort] = /^([^:/\s]+)(?::(\d+))?$/.exec(text) ?? []
-  if (host === '') throw new UsageError(`invalid --address ${text}: expected HOST, HOST:PORT or a multiaddr`)
-  return `/${/^[\d.]+$/.test(host) ? 'ip4' : 'dns4'}/${host}/tcp/${port}/ws`
+const reachable = (address: Result<string>): string => {
+  if (!address.ok) throw new UsageError(`invalid --address: ${address.message}`)
+  const [, , host = '', , port] = address.value.split('/')
+  if (isUnspecified(host) || port === '0')
+    throw new UsageError(`invalid --address: no node can connect to ${address.value}`)
+  return address.value
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
-import { readContexts, writeContexts } from '../remote/named-contexts.ts'
+import { readContexts, savedName, writeContexts } from '../remote/named-contexts.ts'
 import { checkRegistries } from '../remote/registry.ts'
 
 /** `rollcall context add`: saves the registries of a cluster under a name, and replaces earlier ones. */
@@ -9,9 +9,10 @@ export const contextAdd = (command: Command) => {
     .description('save the registries of a cluster under a name')
     .argument('<name>', 'name of the context')
     .argument('<url...>', 'registry URLs; later ones are fallbacks')
-  return async (context: Context, name: string, urls: readonly string[]): Promise<undefined> => {
-    checkRegistries({ urls, source: `context ${name}` })
+  return async (context: Context, text: string, written: readonly string[]): Promise<undefined> => {
+    const { urls } = checkRegistries({ urls: written, source: `context ${text}` })
     const saved = readContexts(context.environment)
+    const name = savedName(saved, text)
     writeContexts(context.environment, { ...saved, registries: new Map([...saved.registries, [name, urls]]) })
     context.result({ json: { name, registries: urls }, quiet: [name], human: [`saved ${name}: ${urls.join(', ')}`] })
     if (saved.current !== name) context.note(`use it with: rollcall context use ${name}`)

@@ -1,12 +1,13 @@
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
-import { readContexts, registriesOf, writeContexts } from '../remote/named-contexts.ts'
+import { readContexts, registriesOf, savedName, writeContexts } from '../remote/named-contexts.ts'
 
 /** `rollcall context remove`: removes a saved context. Without a current one, commands use the default registry. */
 export const contextRemove = (command: Command) => {
   command.description('remove a saved context').argument('<name>', 'name of the context')
-  return async (context: Context, name: string): Promise<undefined> => {
+  return async (context: Context, text: string): Promise<undefined> => {
     const { current, registries } = readContexts(context.environment)
+    const name = savedName({ current, registries }, text)
     registriesOf({ current, registries }, name)
     writeContexts(context.environment, {
       current: current === name ? undefined : current,

@@ -26,11 +26,11 @@ export const dev = (command: Command) => {
     .option('--mesh-port <port>', 'mesh port of the first node; the others follow', integer(1, PORT_MAX), 9001)
     .option('--fast', "heartbeats every second, inactive after 10 s; too fast for Zynd's SDKs")
     .option('--no-open', 'do not open the dashboard in a browser')
-  return async (_: Context, options: ClusterOptions): Promise<number> => {
+  return async (context: Context, options: ClusterOptions): Promise<number> => {
     checkOptions(options)
     // Imported on demand: other commands start faster without the mesh.
     const { Cluster } = await import('../dev/cluster.ts')
-    return new Cluster(options).run()
+    return new Cluster({ ...options, data: context.path(options.data, '--data') }).run()
   }
 }
 

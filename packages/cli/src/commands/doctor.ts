@@ -3,7 +3,6 @@ import type { KeyPair } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { CHECKS, type CheckResult, runChecks } from '../doctor/checks.ts'
-import { Doctor } from '../doctor/doctor.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, LocalError } from '../program/failure.ts'
 import { ENTITY, findEntity } from '../remote/find-entity.ts'
@@ -23,7 +22,7 @@ export const doctor = (command: Command) => {
     options: { readonly takeOver?: boolean },
   ): Promise<number> => {
     const key = await keyIfAny(context)
-    const registry = (context.registries.urls[0] ?? '').replace(/\/+$/, '')
+    const registry = context.registries.urls[0] ?? ''
     const own = key === undefined ? undefined : entityIdOf('agent', key.publicKey)
     const id = text === undefined ? own : await findIfAnswered(context, text)
     const noEntity =
@@ -31,6 +30,8 @@ export const doctor = (command: Command) => {
         ? `no entity to check: pass its id or create a key (no key file at ${context.keyPath})`
         : `the node could not look up ${text}; its complete id needs no lookup`
     const target = { registry, id, noEntity, key, keyPath: context.keyPath, takeOver: options.takeOver === true }
+    // Imported on demand: other commands start faster without sockets.
+    const { Doctor } = await import('../doctor/doctor.ts')
     const diagnosis = new Doctor(context, target)
     const isHuman = !context.json && !context.quiet
     if (isHuman) context.line(`${registry}${id === undefined ? '' : `, ${id}`}`)

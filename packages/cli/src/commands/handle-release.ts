@@ -1,10 +1,13 @@
+import { foldText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { developerInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
 
 /** `rollcall handle release`: releases a handle and all full names under it. */
 export const handleRelease = (command: Command) => {
-  command.description('release a handle of the current developer key').argument('<handle>', 'handle to release')
+  command
+    .description('release a handle of the current developer key')
+    .argument('<handle>', 'handle to release', foldText)
   return async (context: Context, handle: string): Promise<undefined> => {
     const developer = await developerInUse(context)
     const answer = await context.progress('releasing', developer.releaseHandle(handle))

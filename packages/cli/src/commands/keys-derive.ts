@@ -28,11 +28,12 @@ export const keysDerive = (command: Command) => {
       developerPublicKey: developer.publicKey,
       entityIndex: options.index,
     })
-    if (options.out !== undefined) {
-      const written = await writeKeyFile(options.out, pair, { overwrite: options.force === true })
+    const out = options.out === undefined ? undefined : context.path(options.out, '--out')
+    if (out !== undefined) {
+      const written = await writeKeyFile(out, pair, { overwrite: options.force === true })
       if (!written.ok) throw new LocalError(written)
     }
-    const view = keyView(pair, options.out)
+    const view = keyView(pair, out)
     context.result({ json: view, quiet: [view.agent_id], human: keyFacts(view) })
     if (options.out === undefined) context.note('the key was not saved; pass --out FILE to save it')
   }

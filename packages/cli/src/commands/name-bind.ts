@@ -1,3 +1,4 @@
+import { foldText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { developerInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
@@ -11,7 +12,7 @@ export const nameBind = (command: Command) => {
   command
     .description('bind a full name to an entity of the current developer key')
     .argument('<entity>', ENTITY)
-    .argument('<name>', 'name under the handle, of a-z, 0-9 and -')
+    .argument('<name>', 'name under the handle, of a-z, 0-9 and -', foldText)
     .option('--version-label <text>', 'version label of the name', '')
   return async (
     context: Context,

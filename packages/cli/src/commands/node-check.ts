@@ -18,7 +18,8 @@ export const nodeCheck = (command: Command) => {
     const { loadConfig, openTls, PinoLog } = await import('@rollcall/node')
     const loaded = loadConfig(options, context.environment)
     if (!loaded.ok) return reportProblems(context, loaded.problems)
-    for (const warning of loaded.warnings) context.note(warning)
+    for (const warning of loaded.warnings) context.warn(warning)
+    const warnings = loaded.warnings.length === 0 ? {} : { warnings: loaded.warnings }
     const { http, log, node } = loaded.config
     const folder = node.dataDir
     const problem = tlsProblem(() => openTls(http, new PinoLog(log))) ?? (await writeProblem(folder))
@@ -26,7 +27,13 @@ export const nodeCheck = (command: Command) => {
     const store = await storeCheck(folder)
     if ('problem' in store) return reportProblems(context, [store.problem], EXIT.failed)
     context.result({
-      json: { ok: true, problems: [], data_dir: folder, ...(store.json === null ? {} : { store: store.json }) },
+      json: {
+        ok: true,
+        problems: [],
+        data_dir: folder,
+        ...warnings,
+        ...(store.json === null ? {} : { store: store.json }),
+      },
       quiet: ['ok'],
       human: [`ok: the configuration is valid and ${folder} is writable`, ...store.lines],
     })

@@ -10,23 +10,19 @@ import { withNodeOptions } from './node-start.ts'
 export const nodeConfigShow = (command: Command) => {
   withNodeOptions(command.description('show every setting with its value and source'))
   return async (context: Context, options: NodeOptions): Promise<number> => {
-    const { ConfigError, loadConfig, showConfig } = await import('@rollcall/node')
-    try {
-      const settings = showConfig(options, context.environment)
-      context.result({
-        json: settings,
-        quiet: settings.map(({ key, value }) => `${key}=${value}`),
-        human: table(
-          ['SETTING', 'VALUE', 'SOURCE'],
-          settings.map(({ key, value, source }) => [key, value, source]),
-        ),
-      })
-      const loaded = loadConfig(options, context.environment)
-      for (const warning of loaded.ok ? loaded.warnings : []) context.note(warning)
-      return EXIT.ok
-    } catch (error) {
-      if (error instanceof ConfigError) return reportProblems(context, error.problems)
-      throw error
-    }
+    const { loadConfig, shownSettings } = await import('@rollcall/node/config')
+    const loaded = loadConfig(options, context.environment)
+    if (!loaded.ok) return reportProblems(context, loaded.problems)
+    const settings = shownSettings(loaded)
+    context.result({
+      json: settings,
+      quiet: settings.map(({ key, value }) => `${key}=${value}`),
+      human: table(
+        ['SETTING', 'VALUE', 'SOURCE'],
+        settings.map(({ key, value, source }) => [key, value, source]),
+      ),
+    })
+    for (const warning of loaded.warnings) context.warn(warning)
+    return EXIT.ok
   }
 }

@@ -5,6 +5,7 @@ import { adminToken, type TokenOptions, withTokenOption } from '../credentials/a
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, LocalError } from '../program/failure.ts'
 import { type ClusterView, clusterViews } from '../remote/cluster-views.ts'
+import { named } from '../remote/find-node.ts'
 
 /**
  * `rollcall node forget`: removes a dead node from the lists of the given registries. Other nodes are not asked: each
@@ -59,7 +60,7 @@ const forgetAt = async (
 
 /** @throws LocalError if no node or several match, or if the node is not dead. */
 const findDead = (nodes: readonly ClusterNode[], text: string): ClusterNode => {
-  const found = nodes.filter(({ name, node_id: id }) => name === text || id === text)
+  const found = [...new Set([...named(nodes, text), ...nodes.filter(({ node_id: id }) => id === text)])]
   const dead = found.filter(({ state }) => state === 'dead')
   const [first] = dead
   if (first !== undefined && dead.length === 1) return first

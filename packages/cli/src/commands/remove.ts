@@ -1,5 +1,5 @@
 import type { RollcallClient } from '@rollcall/client'
-import { type JsonObject, parseEntityId, type Subject, UNUSED } from '@rollcall/protocol'
+import { foldText, type JsonObject, parseDuration, parseEntityId, type Subject, UNUSED } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { withClusterKey } from '../credentials/cluster-key.ts'
 import { decideAll } from '../credentials/decide.ts'
@@ -100,7 +100,7 @@ const findOld = async (
   const nowMs = context.nowMs()
   const latestMs = nowMs - durationMs(olderThan)
   const earliestMs = newerThan === undefined ? 0 : nowMs - durationMs(newerThan)
-  const text = search?.toLowerCase()
+  const text = search === undefined ? undefined : foldText(search)
   const matching = new Set<string>()
   const others = new Set<string>()
   let newestMs = 0
@@ -138,14 +138,10 @@ async function* allEntries(client: RollcallClient): AsyncGenerator<readonly Json
 }
 
 const wordsOf = ({ name, summary, category, tags, entity_url }: JsonObject): string =>
-  JSON.stringify([name, summary, category, tags, entity_url]).toLowerCase()
-
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+  foldText([name, summary, category, tags, entity_url].flat().join('\n'))
 
 const durationMs = (text: string): number => {
-  const [, digits = '', unit = ''] = /^(\d{1,6})([smhd])$/.exec(text) ?? []
-  const unitMs = UNIT_MS[unit]
-  if (unitMs === undefined)
-    throw new UsageError(`invalid duration ${text}: expected a value such as 30s, 10m, 2h or 1d`)
-  return Number(digits) * unitMs
+  const duration = parseDuration(text)
+  if (!duration.ok) throw new UsageError(`invalid duration: ${duration.message}`)
+  return duration.value
 }

@@ -10,9 +10,10 @@ export const restore = (command: Command) => {
     .option('--force', 'move existing data aside')
   return async (
     context: Context,
-    file: string,
+    text: string,
     options: DataOptions & { readonly force?: boolean },
   ): Promise<undefined> => {
+    const file = context.path(text, 'the backup file')
     const folder = await dataFolder(context, options)
     const replace = options.force === true
     const restored = await withBackups(({ restoreBackup }) =>

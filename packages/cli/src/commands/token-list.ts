@@ -8,7 +8,7 @@ export const tokenList = (command: Command) => {
   withTokenFileOptions(command.description('list the admin tokens of a node'))
   return async (context: Context, options: TokenFileOptions): Promise<undefined> => {
     const file = await tokenFile(context, options)
-    const { listTokens } = await import('@rollcall/node')
+    const { listTokens } = await import('@rollcall/node/admin-tokens')
     const tokens = listTokens(file).map(({ id, scope, createdAt, note }) => ({
       id,
       scope,

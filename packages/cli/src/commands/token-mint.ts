@@ -19,7 +19,7 @@ export const tokenMint = (command: Command) => {
     )
   return async (context: Context, options: Options): Promise<undefined> => {
     const file = await tokenFile(context, options)
-    const { mintToken } = await import('@rollcall/node')
+    const { mintToken } = await import('@rollcall/node/admin-tokens')
     const { token, entry } = mintToken(file, options.note, options.scope)
     const { id, scope, createdAt, note } = entry
     context.result({ json: { id, token, scope, created_at: createdAt, note, file }, quiet: [token], human: [token] })

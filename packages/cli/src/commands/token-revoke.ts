@@ -10,7 +10,7 @@ export const tokenRevoke = (command: Command) => {
   )
   return async (context: Context, id: string, options: TokenFileOptions): Promise<undefined> => {
     const file = await tokenFile(context, options)
-    const { revokeToken } = await import('@rollcall/node')
+    const { revokeToken } = await import('@rollcall/node/admin-tokens')
     if (!revokeToken(file, id)) {
       throw new LocalError({ ok: false, code: 'not_found', message: `no token ${id} in ${file}` })
     }

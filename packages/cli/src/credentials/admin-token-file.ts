@@ -14,8 +14,8 @@ export const withTokenFileOptions = (command: Command): Command =>
 
 /** @throws UsageError if the configuration is invalid or the node has no data directory yet. */
 export const tokenFile = async (context: Context, options: TokenFileOptions): Promise<string> => {
-  if (options.file !== undefined && options.file !== '') return options.file
-  const { adminTokenFile } = await import('@rollcall/node')
+  if (options.file !== undefined && options.file !== '') return context.path(options.file, '--file')
+  const { adminTokenFile } = await import('@rollcall/node/admin-tokens')
   const config = await nodeConfig(context, options)
   const { node, security } = config
   if (security.adminTokenFile === '' && !existsSync(node.dataDir))

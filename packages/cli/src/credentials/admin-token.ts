@@ -1,4 +1,5 @@
 /** Admin token for commands that only an operator may run, and for registrations at closed nodes. */
+import { withoutQuotes } from '@rollcall/identity/node'
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -27,7 +28,10 @@ export const registrationToken = (context: Context, { token }: TokenOptions): { 
 
 /** @throws UsageError if the token is invalid. */
 const givenToken = (context: Context, token: string | undefined): string | undefined => {
-  const given = (token ?? context.environment.ROLLCALL_ADMIN_TOKEN ?? '').trim()
+  const given = withoutQuotes((token ?? context.environment.ROLLCALL_ADMIN_TOKEN ?? '').trim()).replace(
+    /^Bearer +/i,
+    '',
+  )
   if (given === '') return undefined
   if (/^[\w-]+$/.test(given)) return given
   throw new UsageError('invalid admin token: expected letters, digits, _ and - without quotes.')

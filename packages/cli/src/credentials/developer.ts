@@ -9,7 +9,11 @@ import type { Context } from '../program/context.ts'
 /** @throws LocalError if the key cannot be read. */
 export const developerInUse = async (context: Context): Promise<DeveloperClient> => {
   const { seed } = await context.key()
-  return new DeveloperClient({ registries: context.registries.urls, signer: nativeSigner(seed) })
+  return new DeveloperClient({
+    registries: context.registries.urls,
+    signer: nativeSigner(seed),
+    onWarning: (text) => context.warn(text),
+  })
 }
 
 /** Parses a full name such as `registry/handle/name` or `handle/name`. */

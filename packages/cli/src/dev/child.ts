@@ -2,6 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
+import { cutText } from '@rollcall/protocol'
 
 export type ChildInit = {
   name: string
@@ -50,7 +51,7 @@ export class Child {
   /** Returns the last lines of the log. */
   tail(): readonly string[] {
     const lines = readFileSync(this.logFile, 'utf8').trimEnd().split('\n')
-    return lines.slice(-TAIL_LINES).map((line) => line.slice(0, TAIL_LINE_CHARS))
+    return lines.slice(-TAIL_LINES).map((line) => cutText(line, TAIL_LINE_CHARS))
   }
 
   /** Sends SIGTERM, then SIGKILL after `waitMs`. Returns true if the process had to be killed. */

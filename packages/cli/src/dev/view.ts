@@ -1,4 +1,6 @@
 /** Queries the nodes for the status of entities and prints it as a table. */
+import { fitted } from '../output/table.ts'
+import { terminalLine, terminalText } from '../output/terminal.ts'
 
 const REQUEST_TIMEOUT_MS = 900
 const DEFAULT_COLUMNS = 120
@@ -151,7 +153,8 @@ export class Screen {
     return Math.max(2, Math.floor((this.#out.rows || DEFAULT_ROWS) / 2) - 2)
   }
 
-  draw(lines: readonly string[]): void {
+  draw(unmasked: readonly string[]): void {
+    const lines = unmasked.map(terminalLine)
     const before = this.#lines
     this.#lines = lines
     if (this.#out.isTTY === true) {
@@ -163,7 +166,8 @@ export class Screen {
   }
 
   /** Prints a permanent line above the table. */
-  print(line: string): void {
+  print(unmasked: string): void {
+    const line = terminalText(unmasked)
     if (this.#out.isTTY === true) this.#redraw(`${line}\n`)
     else this.#out.write(`${line}\n`)
   }
@@ -182,7 +186,7 @@ export class Screen {
     // A terminal of unknown size reports 0.
     const columns = this.#out.columns || DEFAULT_COLUMNS
     const rows = this.#out.rows || DEFAULT_ROWS
-    const cut = lines.map((line) => (line.length < columns ? line : `${line.slice(0, columns - 2)}…`))
+    const cut = lines.map((line) => fitted(line, columns - 1))
     if (cut.length < rows) return cut
     return [...cut.slice(0, rows - 3), `… ${cut.length - rows + 2} more lines`, ...cut.slice(-1)]
   }

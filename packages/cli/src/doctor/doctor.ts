@@ -5,7 +5,14 @@
  * its heartbeats, so the doctor sends none. It also sends none for the entity of another key. If the doctor's heartbeat
  * made the entity active, it sends a goodbye at the end.
  */
-import { type ClusterNode, type Entity, RollcallError, type SessionEntity, sessionEntity } from '@rollcall/client'
+import {
+  type ClusterNode,
+  type Entity,
+  proxyFor,
+  RollcallError,
+  type SessionEntity,
+  sessionEntity,
+} from '@rollcall/client'
 import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf, entityTypeOf } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
@@ -52,7 +59,8 @@ export class Doctor {
   }
 
   checks(): readonly Check[] {
-    const endpoint = endpointOf(this.#target.registry)
+    // Only the proxy may be able to resolve and reach the registry.
+    const endpoint = endpointOf(proxyFor(this.#target.registry)?.origin ?? this.#target.registry)
     return [
       { name: 'dns', requires: [], run: () => checkName(endpoint) },
       { name: 'tcp', requires: ['dns'], run: () => checkPort(endpoint) },

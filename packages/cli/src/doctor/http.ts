@@ -1,4 +1,5 @@
 /** Checks that a registry answers over HTTP, is ready, and has the same clock as this machine. */
+import { proxiedFetch } from '@rollcall/client'
 import { isJsonObject, parseJsonObject } from '@rollcall/protocol'
 import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, passed, skipped } from './checks.ts'
@@ -79,7 +80,7 @@ type Answered =
 const ask = async (url: string, nowMs: () => number): Promise<Answered> => {
   const sentMs = nowMs()
   try {
-    const response = await fetch(url, { redirect: 'manual', signal: AbortSignal.timeout(TIMEOUT_MS) })
+    const response = await proxiedFetch(url, { redirect: 'manual', signal: AbortSignal.timeout(TIMEOUT_MS) })
     const roundTripMs = nowMs() - sentMs
     const date = { askedMs: sentMs + roundTripMs / 2, text: response.headers.get('date'), roundTripMs }
     return { status: response.status, text: await response.text(), date }

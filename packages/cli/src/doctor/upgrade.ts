@@ -2,7 +2,9 @@
  * Checks that WebSocket upgrades reach the node. If not, names the missing header and the proxy settings that forward
  * it.
  */
+
 import type { IncomingMessage } from 'node:http'
+import { proxyOptions } from '@rollcall/client/node'
 import { isJsonObject, parseJsonObject } from '@rollcall/protocol'
 import { WebSocket } from 'ws'
 import { EXIT } from '../program/failure.ts'
@@ -23,7 +25,12 @@ export interface UpgradeCheck {
 
 export const checkUpgrade = (registry: string): Promise<UpgradeCheck> => {
   const url = `${registry.replace(/^http/i, 'ws')}/v1/session`
-  const socket = new WebSocket(url, { perMessageDeflate: false, handshakeTimeout: TIMEOUT_MS, maxPayload: 64 * 1024 })
+  const socket = new WebSocket(url, {
+    perMessageDeflate: false,
+    handshakeTimeout: TIMEOUT_MS,
+    maxPayload: 64 * 1024,
+    ...proxyOptions(url),
+  })
   // Listen now: the first frame of the node may arrive together with the handshake.
   const session = new Session(socket)
   return new Promise((resolve) => {

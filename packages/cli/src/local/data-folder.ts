@@ -1,6 +1,7 @@
 /** Configuration and data directory of a node on this machine. */
-import { readFile } from 'node:fs/promises'
+
 import { parseEnv } from 'node:util'
+import { decodeLossyText, readInputFile } from '@rollcall/identity/node'
 import type { Config, NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
@@ -21,10 +22,11 @@ export const withDataOptions = (command: Command): Command =>
 
 /** Loads the configuration of the node that the options name. @throws UsageError if it is invalid. */
 export const nodeConfig = async (context: Context, options: DataOptions): Promise<Config> => {
-  const { loadConfig } = await import('@rollcall/node')
+  const { loadConfig } = await import('@rollcall/node/config')
   const loaded = loadConfig(options, await nodeEnvironment(options, context.environment))
-  if (loaded.ok) return loaded.config
-  throw new UsageError(loaded.problems.join(' '))
+  if (!loaded.ok) throw new UsageError(loaded.problems.join(' '))
+  for (const warning of loaded.warnings) context.warn(warning)
+  return loaded.config
 }
 
 /** @throws UsageError if the configuration is invalid. */
@@ -39,7 +41,11 @@ export const nodeEnvironment = async (
 ): Promise<Environment> => {
   const chosen = data ?? config ?? environment.ROLLCALL_NODE_DATA_DIR ?? environment.ROLLCALL_CONFIG
   if (chosen !== undefined) return environment
-  // Most machines have no service, and only its user may read the file.
-  const text = await readFile(file, 'utf8').catch(() => '')
-  return { ...parseEnv(text), ...environment }
+  try {
+    return { ...parseEnv(decodeLossyText(readInputFile(file))), ...environment }
+  } catch (error) {
+    // Most machines have no service, and only its user may read the file.
+    if (error instanceof Error && 'code' in error) return environment
+    throw error
+  }
 }

@@ -1,13 +1,13 @@
 /** Environment of the command, and files in the home directory of the user. */
 import { homedir } from 'node:os'
 import { readTextFile } from '@rollcall/identity/node'
-import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { isJsonObject, type JsonObject, jsonProblem } from '@rollcall/protocol'
 import { UsageError } from '../program/failure.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /** Home directory. HOME takes precedence, so that tests and services can set it. */
-export const homeOf = (environment: Environment): string => environment.HOME ?? homedir()
+export const homeOf = (environment: Environment): string => environment.HOME || homedir()
 
 const REMEDY = 'correct it, remove it or pass --registry'
 
@@ -15,7 +15,10 @@ const REMEDY = 'correct it, remove it or pass --registry'
 export const readJsonFile = (path: string): JsonObject | undefined => {
   let file: unknown
   try {
-    file = JSON.parse(readTextFile(path))
+    const text = readTextFile(path)
+    const problem = jsonProblem(text)
+    if (problem !== undefined) throw new Error(problem)
+    file = JSON.parse(text)
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
     throw new UsageError(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}; ${REMEDY}.`)

@@ -1,6 +1,5 @@
 /** Describes the store of a data directory for `rollcall node check`. */
 import { join } from 'node:path'
-import { StoreError } from '@rollcall/core'
 import type { StoreReport } from '@rollcall/node'
 import type { Json } from '@rollcall/protocol'
 
@@ -8,6 +7,7 @@ export type StoreCheck = { readonly problem: string } | { readonly json: Json; r
 
 export const storeCheck = async (dataDir: string): Promise<StoreCheck> => {
   const { checkStore, storeSentence } = await import('@rollcall/node')
+  const { StoreError } = await import('@rollcall/core')
   try {
     const report = await checkStore(join(dataDir, 'store'))
     return report === undefined ? { json: null, lines: [] } : describe(report)

@@ -1,5 +1,6 @@
 /** Makes untrusted text safe for terminals. Names, summaries and errors come from other users and nodes. */
 import { randomUUID } from 'node:crypto'
+import { maskControls, withoutCredentials } from '@rollcall/protocol'
 
 /**
  * Placeholder for the start of a color code until the line is written. It is random, so untrusted text cannot contain
@@ -7,18 +8,22 @@ import { randomUUID } from 'node:crypto'
  */
 export const COLOR_START: string = `\u001b${randomUUID()}[`
 
-/** Control characters, line separators and characters that change the text direction. */
-const UNSAFE = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
-
 /** Returns one line without control characters, except the color codes of this program. */
 export const terminalLine = (text: string): string =>
   text
     .split(COLOR_START)
-    .map((part) => part.replace(UNSAFE, '�'))
+    .map((part) => maskControls(part))
     .join('\u001b[')
 
 /** Returns equivalent JSON with all unsafe characters escaped. */
 export const terminalJson = (value: unknown, indent = 0): string =>
-  JSON.stringify(value, null, indent).replace(UNSAFE, (char) =>
+  maskControls(JSON.stringify(value, null, indent), (char) =>
     char === '\n' ? char : `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
+
+/** Like `terminalLine`, for a text of several lines. */
+export const terminalText = (text: string): string => text.split('\n').map(terminalLine).join('\n')
+
+/** Removes the passwords of URLs from a message, which may repeat an argument. */
+export const withoutPasswords = (message: string): string =>
+  message.replace(/\b(?:https?|wss?):\/\/[^\s"\\]{1,2048}/gi, withoutCredentials)

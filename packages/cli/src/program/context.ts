@@ -1,15 +1,15 @@
 /** Context of a command: streams, global options, registry and key. */
 import { join } from 'node:path'
 import { RollcallClient } from '@rollcall/client'
-import { type KeyPair, readKeyFile } from '@rollcall/identity/node'
+import { type KeyPair, parsePath, readKeyFile } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
 import { type Environment, homeOf } from '../local/home.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
 import { drawScreen } from '../output/screen.ts'
 import { type Style, styleFor } from '../output/style.ts'
-import { terminalJson, terminalLine } from '../output/terminal.ts'
+import { terminalJson, terminalLine, withoutPasswords } from '../output/terminal.ts'
 import { type ChosenRegistries, chooseRegistries, type RegistryOptions } from '../remote/registry.ts'
-import { LocalError } from './failure.ts'
+import { LocalError, UsageError } from './failure.ts'
 
 /** Global options. */
 export interface CommonOptions extends RegistryOptions {
@@ -49,6 +49,7 @@ export class Context {
   readonly #options: CommonOptions
   readonly #stdout: Stream
   readonly #stderr: Stream
+  readonly #warned = new Set<string>()
 
   constructor(options: CommonOptions, io: Streams) {
     this.#options = options
@@ -76,21 +77,29 @@ export class Context {
     { timeoutMs }: { readonly timeoutMs?: number } = {},
   ): RollcallClient {
     const timeouts = timeoutMs === undefined ? {} : { attemptTimeoutMs: timeoutMs, deadlineMs: timeoutMs }
-    return new RollcallClient({ registries, ...timeouts, ...(signer === undefined ? {} : { signer }) })
+    const onWarning = (text: string): void => this.warn(text)
+    return new RollcallClient({ registries, onWarning, ...timeouts, ...(signer === undefined ? {} : { signer }) })
   }
 
   /** Path of the key file: --key, ROLLCALL_KEY, or the default in the home directory. */
   get keyPath(): string {
-    const { ROLLCALL_KEY: variable } = this.environment
-    if (this.#options.key !== undefined) return this.#options.key
-    return variable !== undefined && variable !== ''
-      ? variable
-      : join(homeOf(this.environment), '.rollcall', 'key.json')
+    const variable = this.environment.ROLLCALL_KEY?.trim() ?? ''
+    if (this.#options.key !== undefined) return this.path(this.#options.key, '--key')
+    const path = this.path(variable, 'ROLLCALL_KEY')
+    return path === '' ? join(homeOf(this.environment), '.rollcall', 'key.json') : path
+  }
+
+  /** Returns the path that a user means, as `parsePath` does. @throws UsageError that names `source`. */
+  path(text: string, source: string): string {
+    const parsed = parsePath(text, homeOf(this.environment))
+    if (!parsed.ok) throw new UsageError(`invalid ${source}: ${parsed.message}`)
+    if (parsed.value.warning !== undefined) this.warn(`${source} ${parsed.value.warning}.`)
+    return parsed.value.path
   }
 
   /** @throws LocalError `not_found` if the key file is missing, `malformed` if it is invalid. */
   async key(path: string = this.keyPath): Promise<KeyPair> {
-    const pair = await readKeyFile(path)
+    const pair = await readKeyFile(this.path(path, 'the key file'))
     if (pair.ok) return pair.value
     if (pair.code !== 'not_found') throw new LocalError(pair)
     throw new LocalError({
@@ -135,9 +144,15 @@ export class Context {
     if (!this.quiet && !this.json) this.#stderr.write(`${terminalLine(text)}\n`)
   }
 
+  /** Prints a warning once. With --json, standard error is reserved for the report of a failure. */
+  warn(text: string): void {
+    if (!this.json && !this.#warned.has(text)) this.printError(`rollcall: warning: ${text}`)
+    this.#warned.add(text)
+  }
+
   /** Prints an error to standard error in every output mode. */
   printError(text: string): void {
-    this.#stderr.write(`${terminalLine(text)}\n`)
+    this.#stderr.write(`${terminalLine(withoutPasswords(text))}\n`)
   }
 
   /** Shows a progress line while `work` is pending, on terminals only. */

@@ -1,17 +1,24 @@
-import { terminalJson, terminalLine } from '../output/terminal.ts'
+import { terminalJson, terminalLine, terminalText, withoutPasswords } from '../output/terminal.ts'
 import { Context, type Streams } from './context.ts'
 import { candidateLines, reportOf, reportText } from './failure.ts'
-import { makeProgram } from './program.ts'
+import { COMMAND_NAMES, makeProgram } from './program.ts'
+
+const LINGER_MS = 300
 
 /** Runs the command line of this process. Resolves with the exit code of `runCommand`. */
-export const main = (args: readonly string[]): Promise<number> => {
+export const main = async (args: readonly string[]): Promise<number> => {
   const { stdout, stderr, env: environment } = process
   // The reader may close the pipe early, as in `rollcall search | head`.
   stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(0)
     throw error
   })
-  return runCommand(args, { stdout, stderr, environment })
+  // A closed terminal must not end `run` before its goodbye.
+  stderr.on('error', () => undefined)
+  const exit = await runCommand(args, { stdout, stderr, environment })
+  // An aborted connect to a registry that drops packets would keep the wrapper alive for seconds.
+  if (args.find((arg) => COMMAND_NAMES.has(arg)) === 'run') setTimeout(() => process.exit(exit), LINGER_MS).unref()
+  return exit
 }
 
 /**
@@ -26,7 +33,8 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
     (code) => {
       exit = code
     },
-    { writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(text) },
+    { writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(terminalText(withoutPasswords(text))) },
+    { hasVersionValue: hasVersionValue(args) },
   )
   try {
     await program.parseAsync(withoutCarriageReturns(args), { from: 'user' })
@@ -36,7 +44,7 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
     if (!('isPrinted' in report)) {
       const asJson = program.opts<{ json?: boolean }>().json === true
       const lines = asJson ? [jsonReport(report)] : [reportText(report), ...candidateLines(report)].map(terminalLine)
-      stderr.write(`${lines.join('\n')}\n`)
+      stderr.write(`${withoutPasswords(lines.join('\n'))}\n`)
     }
     return report.exit
   }
@@ -49,6 +57,12 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
 const withoutCarriageReturns = (args: readonly string[]): readonly string[] => {
   const end = args.indexOf('--')
   return args.map((arg, at) => (end === -1 || at < end ? arg.replace(/\r$/, '') : arg))
+}
+
+/** Returns true if --version has a value, as in `register --version 2.0.0`. It then belongs to the command. */
+const hasVersionValue = (args: readonly string[]): boolean => {
+  const own = args.slice(1, args.includes('--') ? args.indexOf('--') : undefined)
+  return own.some((arg, at) => arg.startsWith('--version=') || (arg === '--version' && /^[^-]/.test(own[at + 1] ?? '')))
 }
 
 const jsonReport = ({ exit: _, ...report }: { readonly exit: number }): string => terminalJson(report)

@@ -1,5 +1,6 @@
 /** Table of commands. Each command is implemented in the file of its name. */
-import { Command, type OutputConfiguration } from 'commander'
+import { unknownVariables } from '@rollcall/node/variables'
+import { type Argument, Command, type Option, type OutputConfiguration } from 'commander'
 import { auditVerify } from '../commands/audit-verify.ts'
 import { backup } from '../commands/backup.ts'
 import { ban } from '../commands/ban.ts'
@@ -116,15 +117,18 @@ const VERBS: Readonly<Record<string, Verb>> = {
   version,
 }
 
+export const COMMAND_NAMES: ReadonlySet<string> = new Set(Object.keys({ ...GROUPS, ...VERBS }))
+
 export const makeProgram = (
   contextOf: (options: CommonOptions) => Context,
   exitWith: (code: number) => void,
   output: OutputConfiguration = {},
+  { hasVersionValue = false }: { readonly hasVersionValue?: boolean } = {},
 ): Command => {
   const program = new Command('rollcall')
     .configureOutput(output)
     .description('A distributed registry for AI agents and services.')
-    .version(VERSION, '-V, --version', 'print the version')
+    .version(VERSION, hasVersionValue ? '-V' : '-V, --version', 'print the version')
     .option('--registry <url>', 'registry URL; repeatable, later ones are fallbacks', collect)
     .option('--context <name>', 'saved context whose registries to use')
     .option('--key <file>', 'key file (default: $ROLLCALL_KEY or ~/.rollcall/key.json)')
@@ -137,9 +141,11 @@ export const makeProgram = (
   const add = (parent: Command, name: string, verb: Verb): void => {
     const command = inherit(parent.command(name), parent)
     const action = verb(command)
+    for (const input of [...command.options, ...command.registeredArguments]) acceptAnyCase(input)
     command.addHelpText('after', () => examplesText(pathOf(command)))
     command.action(async (...args: unknown[]) => {
       const context = contextOf(program.opts<CommonOptions>())
+      if (!REPORT_VARIABLES.has(verb)) warnOfMistypedVariables(context)
       exitWith((await action(context, ...(args as never[]))) ?? 0)
     })
   }
@@ -155,6 +161,21 @@ export const makeProgram = (
   }
   for (const [name, verb] of Object.entries(VERBS)) add(program, name, verb)
   return program
+}
+
+/** Commands that report unknown variables with the other warnings of their configuration. */
+const REPORT_VARIABLES: ReadonlySet<Verb> = new Set<Verb>([nodeStart, nodeCheck, nodeConfigShow])
+
+/** A variable that resembles none of ours may belong to the user's own program. */
+const warnOfMistypedVariables = (context: Context): void => {
+  for (const { meant, warning } of unknownVariables(context.environment)) if (meant !== undefined) context.warn(warning)
+}
+
+/** Lets `--type Agent` mean `agent`. */
+const acceptAnyCase = (input: Option | Argument): void => {
+  const { argChoices, parseArg } = input
+  if (argChoices === undefined || parseArg === undefined) return
+  input.argParser((text, before: unknown) => parseArg.call(input, text.trim().toLowerCase(), before))
 }
 
 const examplesText = (path: readonly string[]): string => {

@@ -3,6 +3,7 @@ import { type Entity, type RollcallClient, RollcallError } from '@rollcall/clien
 import {
   type EntityId,
   entityIdOf,
+  foldText,
   isJsonObject,
   type JsonObject,
   parseEntityId,
@@ -31,11 +32,11 @@ const CANDIDATES_MAX = 10
  */
 export const findEntity = async (context: Context, text: string | undefined): Promise<EntityId> => {
   if (text === undefined) return ownEntity(context)
-  const id = parseEntityId(text)
+  const id = parseEntityId(foldText(text))
   if (id !== undefined) return id
   const client = context.client()
   // Tables show shortened ids with an ellipsis.
-  const found = await context.progress(`looking for ${text}`, matches(client, text.replace(/…$/, '')))
+  const found = await context.progress(`looking for ${text}`, matches(client, text.trim().replace(/…$/, '')))
   const [first, second] = found
   const only = second === undefined ? parseEntityId(String(first?.entity_id)) : undefined
   if (only !== undefined) return only
@@ -50,7 +51,7 @@ export const findEntity = async (context: Context, text: string | undefined): Pr
 
 /** Like `findEntity`, but also accepts the complete id of a developer or a node. */
 export const findSubjects = (context: Context, texts: readonly string[]): Promise<readonly Subject[]> =>
-  Promise.all(texts.map(async (text) => parseSubject(text) ?? findEntity(context, text)))
+  Promise.all(texts.map(async (text) => parseSubject(text.trim()) ?? findEntity(context, text)))
 
 /** Returns the agent or service of the current key, whichever is registered; the agent if neither is. */
 const ownEntity = async (context: Context): Promise<EntityId> => {
@@ -81,7 +82,7 @@ const matches = async (client: RollcallClient, text: string): Promise<readonly J
 
 const byName = async (client: RollcallClient, name: string): Promise<readonly Entity[]> => {
   const { results } = await client.search({ name, status: 'any', limit: NAMES_MAX })
-  return results.filter((hit) => hit.name?.toLowerCase() === name.toLowerCase())
+  return results.filter((hit) => foldText(hit.name ?? '') === foldText(name))
 }
 
 const byPrefix = async (client: RollcallClient, text: string): Promise<readonly JsonObject[]> => {

@@ -1,5 +1,5 @@
 /** Finds the node that an argument names: by id, by the start of an id, or by name. */
-import { type NodeId, parseNodeId } from '@rollcall/protocol'
+import { foldText, type NodeId, parseNodeId } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 
@@ -15,7 +15,9 @@ export const findNode = async (context: Context, text: string): Promise<NodeId> 
   if (id !== undefined) return id
   const { nodes } = await context.progress('fetching the list of nodes', context.client().cluster())
   const isStart = text.length > ID_START.length && text.startsWith(ID_START)
-  const found = nodes.filter(({ name, node_id }) => name === text || (isStart && node_id.startsWith(text)))
+  const found = [
+    ...new Set([...named(nodes, text), ...nodes.filter(({ node_id }) => isStart && node_id.startsWith(text))]),
+  ]
   const ids = found.map(({ node_id }) => node_id)
   if (ids.length > 1) throw new UsageError(`several nodes match ${text}; pass an id: ${ids.join(', ')}`)
   const only = parseNodeId(ids[0] ?? '')
@@ -25,4 +27,10 @@ export const findNode = async (context: Context, text: string): Promise<NodeId> 
     exit: EXIT.notFound,
     message: `no node has the name or id ${text}; see \`rollcall node peers\``,
   })
+}
+
+/** Returns the nodes with exactly this name, or else those whose name compares alike. */
+export const named = <T extends { readonly name: string }>(nodes: readonly T[], text: string): readonly T[] => {
+  const exact = nodes.filter(({ name }) => name === text)
+  return exact.length > 0 ? exact : nodes.filter(({ name }) => foldText(name) === foldText(text))
 }

@@ -1,7 +1,7 @@
 /** Named contexts: the registries of several clusters, saved in `~/.rollcall/contexts.json`. */
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { isJsonObject, type Json } from '@rollcall/protocol'
+import { foldText, isJsonObject, type Json, withoutCredentials } from '@rollcall/protocol'
 import { type Environment, homeOf, readJsonFile } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
 
@@ -24,7 +24,8 @@ export const readContexts = (environment: Environment): NamedContexts => {
     throw new UsageError(`contexts in ${path} is not a JSON object.`)
   for (const [name, urls] of Object.entries(contexts ?? {})) {
     if (!isTexts(urls)) throw new UsageError(`context ${name} in ${path} is not a list of URLs: ["https://…"].`)
-    registries.set(name, urls)
+    // Earlier releases saved passwords.
+    registries.set(name, urls.map(withoutCredentials))
   }
   return { current, registries }
 }
@@ -41,9 +42,16 @@ export const writeContexts = (environment: Environment, { current, registries }:
   renameSync(temporary, path)
 }
 
+/** Returns the spelling under which a name is saved, or the trimmed name if it is new. */
+export const savedName = ({ registries }: NamedContexts, name: string): string =>
+  registries.has(name)
+    ? name
+    : ([...registries.keys()].find((saved) => foldText(saved) === foldText(name)) ?? name.trim())
+
 /** @throws UsageError if there is no context of this name. */
-export const registriesOf = ({ registries }: NamedContexts, name: string): readonly string[] => {
-  const urls = registries.get(name)
+export const registriesOf = (contexts: NamedContexts, name: string): readonly string[] => {
+  const { registries } = contexts
+  const urls = registries.get(savedName(contexts, name))
   if (urls !== undefined) return urls
   const names = [...registries.keys()].join(', ') || 'none'
   throw new UsageError(`no context ${name}; saved contexts: ${names}. Add one with \`rollcall context add NAME URL\`.`)

@@ -1,5 +1,8 @@
 /** Chooses the registry of a command. */
+
 import { join } from 'node:path'
+import { registryUrls } from '@rollcall/client'
+import { withoutQuotes } from '@rollcall/identity/node'
 import { type Environment, homeOf, readJsonFile } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
 import { type NamedContexts, readContexts, registriesOf } from './named-contexts.ts'
@@ -23,25 +26,29 @@ export interface RegistryOptions {
 /**
  * Uses the first of: --registry, --context, ROLLCALL_REGISTRY_URL, ZYND_REGISTRY_URL, the current context, Zynd's
  * configuration file, a node on this machine. Variables may list several URLs, separated by commas. @throws UsageError if
- * a URL is not http or https.
+ * a URL is invalid.
  */
 export const chooseRegistries = (options: RegistryOptions, environment: Environment): ChosenRegistries =>
   checkRegistries(firstSet(options, environment))
 
-/** Returns `chosen`. @throws UsageError if a URL is not http or https. */
-export const checkRegistries = (chosen: ChosenRegistries): ChosenRegistries => {
-  const wrong = chosen.urls.find((url) => !/^https?:\/\/[^\s/]+/i.test(url))
-  if (wrong === undefined) return chosen
-  throw new UsageError(`invalid registry ${JSON.stringify(wrong)} (${chosen.source}): expected an http or https URL.`)
+/** Returns `chosen` with its URLs in one spelling. @throws UsageError if there is none, or if one is invalid. */
+export const checkRegistries = ({ urls: written, source }: ChosenRegistries): ChosenRegistries => {
+  let urls: readonly string[]
+  try {
+    urls = registryUrls(written.map((url) => withoutQuotes(url.trim())))
+  } catch (error) {
+    throw error instanceof RangeError ? new UsageError(`${error.message} (${source})`) : error
+  }
+  if (urls.length === 0) throw new UsageError(`invalid registry: the URL is empty (${source})`)
+  return { urls, source }
 }
 
 const firstSet = ({ registry = [], context }: RegistryOptions, environment: Environment): ChosenRegistries => {
   if (registry.length > 0) return { urls: registry, source: '--registry' }
   if (context !== undefined) return fromContext(readContexts(environment), context)
   for (const name of ['ROLLCALL_REGISTRY_URL', 'ZYND_REGISTRY_URL']) {
-    const urls = (environment[name] ?? '').split(',').map((url) => url.trim())
-    const given = urls.filter((url) => url !== '')
-    if (given.length > 0) return { urls: given, source: name }
+    const text = environment[name] ?? ''
+    if (/[^\s,"']/.test(text)) return { urls: [text], source: name }
   }
   const contexts = readContexts(environment)
   if (contexts.current !== undefined) return fromContext(contexts, contexts.current)

@@ -8,11 +8,13 @@
  * An old backup does not revive entities: the first sync applies all changes since then (T2). The other nodes still
  * remember newer links of the audit chain. They report its tail as missing, which is correct (A1).
  */
+
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { lchown, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { lchown, mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StoreError } from '@rollcall/core'
+import { readInputFile } from '@rollcall/identity/node'
 import { writeRows } from '@rollcall/store-level'
 import { ADMIN_TOKEN_FILE } from '../admin-tokens.ts'
 import { KEY_FILE } from '../key.ts'
@@ -83,7 +85,7 @@ const keyOf = async (file: string): Promise<Uint8Array | undefined> => {
 /** Returns true if the key in the directory stays: it equals the key in the backup, or the backup has none. */
 const hasKey = async (dataDir: string, seed: Uint8Array | undefined): Promise<boolean> => {
   const path = join(dataDir, KEY_FILE)
-  return existsSync(path) && (seed === undefined || (await readFile(path)).equals(seed))
+  return existsSync(path) && (seed === undefined || readInputFile(path).equals(seed))
 }
 
 /** Writes the rows in their format. The first start migrates them, as it does any store. */

@@ -1,83 +1,96 @@
-/** Validates text settings and describes their expected format. */
-import { isIPv4, isIPv6 } from 'node:net'
-import { parseDeveloperId, parseNodeId } from '@rollcall/protocol'
-import type { Format } from './setting.ts'
+/** Parses text settings into one spelling, and describes their expected format. */
+import {
+  formatHostPort,
+  parseDeveloperId,
+  parseHostPort,
+  parseHttpUrl,
+  parseNodeId,
+  type Result,
+  withoutCredentials,
+} from '@rollcall/protocol'
+import { parseMultiaddr } from './multiaddr.ts'
+import type { Format, Reading } from './setting.ts'
 
 interface FormatRule {
   /** Completes "expected …". */
   readonly words: string
-  readonly holds: (text: string) => boolean
+  readonly read: (text: string) => Reading<string>
 }
 
-/** Host and port of `HOST:PORT`. IPv6 hosts are in brackets. Port 0 selects a free port. */
-export interface HostPort {
-  readonly host: string
-  readonly port: number
-}
+const readingOf = (result: Result<string>): Reading<string> =>
+  result.ok ? { value: result.value } : { cause: result.message }
 
-/** Parses `HOST:PORT`. Returns undefined for any other text. */
-export const parseHostPort = (text: string): HostPort | undefined => {
-  const match = /^(?:\[([^\]]+)\]|([^:[\]\s/]+)):(\d{1,5})$/.exec(text)
-  if (match === null) return undefined
-  const [, bracketed, plain, digits] = match
-  const port = Number(digits)
-  if (port > 65_535 || (bracketed !== undefined && !isIPv6(bracketed))) return undefined
-  return { host: bracketed ?? plain ?? '', port }
-}
+const valid = (value: string | undefined): Reading<string> => (value === undefined ? { cause: '' } : { value })
 
-const isHttpUrl = (text: string): boolean => {
-  if (!URL.canParse(text)) return false
-  const { protocol, search, hash } = new URL(text)
-  return (protocol === 'http:' || protocol === 'https:') && search === '' && hash === ''
-}
+const optional =
+  (read: FormatRule['read']): FormatRule['read'] =>
+  (text) =>
+    text === '' ? { value: '' } : read(text)
 
-const HOST_PROTOCOLS: Readonly<Record<string, (host: string) => boolean>> = {
-  ip4: isIPv4,
-  ip6: isIPv6,
-  dns: (host) => host !== '',
-  dns4: (host) => host !== '',
-  dns6: (host) => host !== '',
-}
-
-/** Accepts WebSocket multiaddrs such as `/ip4/127.0.0.1/tcp/9001/ws`, with or without `/p2p/<peer id>`. */
-export const isMultiaddr = (text: string): boolean => {
-  const match = /^\/(\w+)\/([^/]+)\/tcp\/(\d{1,5})(?:\/ws|\/wss|\/tls\/ws)(?:\/p2p\/([^/]+))?$/.exec(text)
-  if (match === null) return false
-  const [, protocol = '', host = '', port, peer] = match
-  return (
-    HOST_PROTOCOLS[protocol]?.(host) === true &&
-    Number(port) <= 65_535 &&
-    (peer === undefined || parseNodeId(peer) !== undefined)
+const readListen = (written: string): Reading<string> => {
+  const text = written.replace(/^(?:http|tcp):\/\//i, '').replace(/\/$/, '')
+  const [, port] = /^:?(\d{1,5})$/.exec(text) ?? []
+  if (port !== undefined)
+    return { cause: `write 127.0.0.1:${port} for this machine only, or 0.0.0.0:${port} for all interfaces` }
+  // The system resolves short forms of IPv4, such as 0 and 127.1.
+  const whole = text.replace(/^[\d.]+(?=:\d+$)/, (host) =>
+    URL.canParse(`http://${host}`) ? new URL(`http://${host}`).hostname : host,
   )
+  const at = parseHostPort(whole)
+  return at.ok ? { value: formatHostPort(at.value) } : { cause: at.message }
 }
 
-const isOrigin = (text: string): boolean => text === '*' || (isHttpUrl(text) && new URL(text).origin === text)
+/** Returns the URL without a slash at its end. Only a port or a local host tells the scheme of a text without one. */
+const readUrl = (text: string): Reading<string> => {
+  const isBare = !text.includes('://')
+  const [, host = '', port] = /^(.*?)(?::(\d+))?(?:\/|$)/.exec(withoutCredentials(text)) ?? []
+  const defaultScheme = port === '443' || port === '8443' ? 'https' : 'http'
+  const url = parseHttpUrl(text, { defaultScheme })
+  if (!url.ok) return { cause: url.message }
+  if (isBare && port === undefined && !/^(?:localhost|127\.[\d.]+|\[::1\])$/i.test(host))
+    return { cause: 'the scheme is unknown: write http:// or https:// first' }
+  const { origin, path, query, fragment } = url.value
+  if (query + fragment !== '') return { cause: 'the URL has a part after ? or #' }
+  const value = origin + path.replace(/\/+$/, '')
+  return isBare ? { value, warning: `has no scheme; using ${value}` } : { value }
+}
+
+/** Returns a URL that earlier releases accepted. A node with such a setting must still start. */
+const formerUrl = (text: string): URL | undefined => {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  return url !== undefined && /^https?:$/.test(url.protocol) && url.search + url.hash === '' ? url : undefined
+}
+
+const readPublishedUrl = (text: string): Reading<string> => {
+  const reading = readUrl(text)
+  const former = formerUrl(text)
+  if ('value' in reading || former === undefined) return reading
+  const repaired = readUrl(former.origin + former.pathname)
+  const value = 'value' in repaired ? repaired.value : ''
+  return { value, warning: `is not used as written: ${reading.cause}. Using ${value || 'the default'}` }
+}
+
+const readOrigin = (text: string): Reading<string> => {
+  if (text === '*') return { value: text }
+  const reading = readUrl(text)
+  if ('value' in reading)
+    return new URL(reading.value).pathname === '/' ? reading : { cause: 'an origin has no path; remove it' }
+  return formerUrl(text)?.origin === text ? { value: text, warning: `may never match: ${reading.cause}` } : reading
+}
 
 export const FORMATS: Readonly<Record<Format, FormatRule>> = {
   name_host: {
     words: 'a host name: 1 to 253 of a-z, 0-9, hyphens and dots',
-    holds: (text) => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(text),
+    read: (text) => valid(/^([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)[./]?$/.exec(text.toLowerCase())?.[1]),
   },
-  host_port: {
-    words: 'HOST:PORT with a port from 0 to 65535',
-    holds: (text) => parseHostPort(text) !== undefined,
-  },
-  optional_host_port: {
-    words: 'empty or HOST:PORT with a port from 0 to 65535',
-    holds: (text) => text === '' || parseHostPort(text) !== undefined,
-  },
+  host_port: { words: 'HOST:PORT with a port from 0 to 65535', read: readListen },
+  optional_host_port: { words: 'empty or HOST:PORT with a port from 0 to 65535', read: optional(readListen) },
   multiaddr: {
-    words: 'a WebSocket multiaddr such as /dns4/node-b/tcp/9001/ws',
-    holds: isMultiaddr,
+    words: 'HOST:PORT or a WebSocket multiaddr such as /dns4/node-b/tcp/9001/ws',
+    read: (text) => readingOf(parseMultiaddr(text)),
   },
-  optional_url: {
-    words: 'empty or an http:// or https:// URL without a query',
-    holds: (text) => text === '' || isHttpUrl(text),
-  },
-  developer_id: {
-    words: 'a developer id (zns:dev:…)',
-    holds: (text) => parseDeveloperId(text) !== undefined,
-  },
-  peer_id: { words: 'a node id (12D3KooW…)', holds: (text) => parseNodeId(text) !== undefined },
-  origin: { words: '* or an origin such as https://example.org', holds: isOrigin },
+  optional_url: { words: 'empty or an http:// or https:// URL without a query', read: optional(readPublishedUrl) },
+  developer_id: { words: 'a developer id (zns:dev:…)', read: (text) => valid(parseDeveloperId(text.toLowerCase())) },
+  peer_id: { words: 'a node id (12D3KooW…)', read: (text) => valid(parseNodeId(text)) },
+  origin: { words: '* or an origin such as https://example.org', read: readOrigin },
 }

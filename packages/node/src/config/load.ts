@@ -1,12 +1,14 @@
 /** Loads the configuration from flags, environment, file and defaults, and validates it. */
-import { hostname } from 'node:os'
+import { homedir, hostname } from 'node:os'
+import { parsePath } from '@rollcall/identity/node'
 import { type Config, toConfig } from './config.ts'
 import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
 import { contradictions, loweredSkewSeconds } from './relations.ts'
 import type { SettingValue } from './setting.ts'
 import { SETTINGS, type SettingKey } from './settings.ts'
-import { type Environment, fromEnvironment, fromFile, fromFlags, type NodeOptions } from './sources.ts'
-import { checkValue, describeAllowed, showValue } from './values.ts'
+import { fromEnvironment, fromFile, fromFlags, type NodeOptions } from './sources.ts'
+import { describeAllowed, readValue, showValue } from './values.ts'
+import { type Environment, unknownVariables } from './variables.ts'
 
 export type LoadedConfig =
   | {
@@ -23,20 +25,26 @@ export type LoadedConfig =
  * overrides the defaults. The file is `options.config` or ROLLCALL_CONFIG. Reports every problem, not only the first.
  */
 export const loadConfig = (options: NodeOptions, environment: Environment): LoadedConfig => {
-  const file = options.config ?? environment.ROLLCALL_CONFIG ?? ''
+  const home = environment.HOME || homedir()
+  const named = parsePath((options.config ?? environment.ROLLCALL_CONFIG ?? '').trim(), home)
+  if (!named.ok) return { ok: false, problems: [`invalid configuration file: ${named.message}.`] }
+  const { path: file, warning: fileWarning } = named.value
   const gathered = [...(file === '' ? [] : [fromFile(file)]), fromEnvironment(environment), fromFlags(options)]
   const problems = gathered.flatMap((part) => part.problems)
+  const remarks = new Map<SettingKey, readonly string[]>()
   const values = new Map<SettingKey, SettingValue>(SETTINGS.map((setting) => [setting.key, setting.default]))
   const sources = new Map<SettingKey, string>(SETTINGS.map((setting) => [setting.key, 'default']))
   for (const { setting, raw, source } of gathered.flatMap((part) => part.given)) {
-    const value = checkValue(setting, raw)
-    if (value === undefined) {
+    const reading = readValue(setting, raw, home)
+    if ('cause' in reading) {
+      const cause = reading.cause === '' ? '' : `; ${reading.cause}`
       problems.push(
-        `invalid ${setting.key} = ${showValue(setting, raw)} (${source}): expected ${describeAllowed(setting)}.`,
+        `invalid ${setting.key} = ${showValue(setting, raw)} (${source}): expected ${describeAllowed(setting)}${cause}.`,
       )
       continue
     }
-    values.set(setting.key, value)
+    remarks.set(setting.key, reading.warning === undefined ? [] : [`${setting.key} (${source}) ${reading.warning}.`])
+    values.set(setting.key, reading.value)
     sources.set(setting.key, source)
   }
   if (values.get('node.name') === '') values.set('node.name', hostname())
@@ -46,6 +54,8 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
     const isUnused = key === 'mesh.psk_file' && (values.get(key) === '' || values.get('mesh.cluster_key_file') !== '')
     return `${key} (${source}) is deprecated. ${isUnused ? 'It has no effect here: mesh.cluster_key_file replaces it.' : reason}`
   })
+  if (fileWarning !== undefined) warnings.push(`the path of the configuration file ${fileWarning}.`)
+  warnings.push(...[...remarks.values()].flat(), ...unknownVariables(environment).map(({ warning }) => warning))
   const skew = loweredSkewSeconds(toConfig(values))
   if (skew !== undefined) {
     warnings.push(

@@ -37,6 +37,8 @@ export interface TextSetting extends Described {
    * itself.
    */
   readonly secretFile?: true
+  /** The value is the path of a file or directory that is no secret. */
+  readonly path?: true
 }
 
 export interface FlagSetting extends Described {
@@ -68,3 +70,6 @@ export interface ListSetting extends Described {
 }
 
 export type SettingValue = string | number | boolean | readonly string[]
+
+/** A parsed value, with what the operator should change, or why there is none. An empty cause says nothing more. */
+export type Reading<T = SettingValue> = { readonly value: T; readonly warning?: string } | { readonly cause: string }

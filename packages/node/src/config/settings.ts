@@ -1,5 +1,5 @@
 /** All settings of a node, in the order of deploy/config/default.toml. A test finds settings that no code reads. */
-import { REGISTRATION_POLICIES } from '@rollcall/gateway'
+import type { REGISTRATION_POLICIES } from '@rollcall/gateway'
 import { LIMITS, NODE_MODES } from '@rollcall/protocol'
 import { CARD_SETTINGS } from './card-settings.ts'
 import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
@@ -18,6 +18,7 @@ export const SETTINGS = [
   {
     key: 'node.data_dir',
     kind: 'text',
+    path: true,
     default: './data',
     reason:
       'Directory for the key and the store of this node. Must be on persistent storage and used by one process only.',
@@ -70,6 +71,7 @@ export const SETTINGS = [
   {
     key: 'http.tls_certificate_file',
     kind: 'text',
+    path: true,
     default: '',
     reason:
       'Certificate (PEM) of this node or its reverse proxy. The proof of identity of this node includes its key fingerprint. Reloaded when it changes. Empty: no fingerprint.',
@@ -121,7 +123,8 @@ export const SETTINGS = [
   {
     key: 'registration.policy',
     kind: 'choice',
-    choices: REGISTRATION_POLICIES,
+    // Repeated here, because loading the gateway would delay every command.
+    choices: ['open', 'token', 'developers'] as const satisfies typeof REGISTRATION_POLICIES,
     default: 'open',
     reason:
       'Registrations that this node accepts: all, only those with an admin token, or only those with the proof of a listed developer.',

@@ -1,8 +1,9 @@
 import { propertyName, splitKey } from './config.ts'
-import { loadConfig } from './load.ts'
+import { type LoadedConfig, loadConfig } from './load.ts'
 import { SETTINGS } from './settings.ts'
-import type { Environment, NodeOptions } from './sources.ts'
+import type { NodeOptions } from './sources.ts'
 import { showValue } from './values.ts'
+import type { Environment } from './variables.ts'
 
 /** One line of `rollcall node config show`. */
 export interface ShownSetting {
@@ -27,6 +28,11 @@ export class ConfigError extends Error {
 export const showConfig = (options: NodeOptions, environment: Environment = process.env): readonly ShownSetting[] => {
   const loaded = loadConfig(options, environment)
   if (!loaded.ok) throw new ConfigError(loaded.problems)
+  return shownSettings(loaded)
+}
+
+/** Like `showConfig`, for a configuration that is already loaded. A pipe can be read only once. */
+export const shownSettings = (loaded: LoadedConfig & { readonly ok: true }): readonly ShownSetting[] => {
   const sections: Readonly<Record<string, Readonly<Record<string, unknown>>>> = loaded.config
   return SETTINGS.map((setting) => {
     const [section, name] = splitKey(setting.key)

@@ -1,10 +1,11 @@
 /** Reads settings from a TOML file, the environment and flags. */
 import { TomlError } from 'smol-toml'
 import { splitKey } from './config.ts'
+import { nearest } from './nearest.ts'
 import type { Setting } from './setting.ts'
 import { SETTINGS, type SettingKey } from './settings.ts'
 import { readTomlFile } from './toml-file.ts'
-import { fromText } from './values.ts'
+import { type Environment, environmentName, isServiceLink, PREFIX } from './variables.ts'
 
 /** Unvalidated value with a description of its source. */
 export interface Given {
@@ -34,46 +35,18 @@ export interface NodeOptions {
   readonly set?: readonly string[]
 }
 
-export type Environment = Readonly<Record<string, string | undefined>>
-
 const settingOf = (key: string): Given['setting'] | undefined => SETTINGS.find((setting) => setting.key === key)
 
-/** Parses the text value of a setting, or reports an unknown setting. */
-const fromKeyAndText = (key: string, text: string, source: string): Gathered => {
-  const setting = settingOf(key)
-  if (setting === undefined) return { given: [], problems: [unknownKey(key, source)] }
-  return { given: [{ setting, raw: fromText(setting, text), source }], problems: [] }
-}
+/** A variable from a file with Windows line endings ends with a carriage return. */
+const fromKeyAndText = (key: string, text: string, source: string): Gathered => fromEntry(key, text.trim(), source)
+
+const CURRENT_KEYS = SETTINGS.filter((setting) => !('deprecated' in setting)).map(({ key }) => key)
 
 const unknownKey = (key: string, source: string): string => {
-  const near = nearest(key)
-  return near === undefined
-    ? `unknown setting ${key} (${source}).`
-    : `unknown setting ${key} (${source}); did you mean ${near}?`
-}
-
-/** Returns the setting with the most similar name, if any is close. */
-const nearest = (key: string): string | undefined => {
-  const ranked = SETTINGS.filter((setting) => !('deprecated' in setting)).map((setting) => ({
-    key: setting.key,
-    edits: edits(key, setting.key),
-  }))
-  const best = ranked.reduce((a, b) => (b.edits < a.edits ? b : a))
-  return best.edits <= Math.max(2, key.length / 4) ? best.key : undefined
-}
-
-/** Levenshtein distance, computed row by row. */
-const edits = (a: string, b: string): number => {
-  let row = Array.from({ length: b.length + 1 }, (_, at) => at)
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const change = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1)
-      next.push(Math.min(change, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1))
-    }
-    row = next
-  }
-  return row[b.length] ?? 0
+  const near = nearest(key.slice(0, 200), CURRENT_KEYS)
+  if (near === undefined) return `unknown setting ${key} (${source}).`
+  const variable = source.startsWith('environment') ? ` (${environmentName(near)})` : ''
+  return `unknown setting ${key} (${source}); did you mean ${near}${variable}?`
 }
 
 const join = (parts: readonly Gathered[]): Gathered => ({
@@ -106,34 +79,25 @@ const fromEntry = (key: string, raw: unknown, source: string): Gathered => {
   return { given: [{ setting, raw, source }], problems: [] }
 }
 
+const SYNTAX_HINTS: readonly (readonly [RegExp, string])[] = [
+  [/escape|non-hex/, '; a backslash in double quotes starts an escape, so write a Windows path in single quotes'],
+  [/invalid (?:value|number|date)|leading zero/, '; expected "text" in straight quotes, a number, true or false'],
+]
+
 const fileProblem = (path: string, error: unknown): string => {
   if (error instanceof TomlError) {
     const [what = ''] = error.message.split('\n')
-    const hint = what.endsWith('invalid value') ? '; expected "text" in straight quotes, a number, true or false' : ''
+    const [, hint = ''] = SYNTAX_HINTS.find(([pattern]) => pattern.test(what)) ?? []
     return `invalid configuration file ${path}: line ${error.line}, column ${error.column}: ${what.trim()}${hint}.`
   }
   return `cannot read configuration file ${path}: ${error instanceof Error ? error.message : String(error)}.`
 }
 
-const PREFIX = 'ROLLCALL_'
-
-/** `heartbeat.interval_seconds` → `ROLLCALL_HEARTBEAT_INTERVAL_SECONDS`. */
-export const environmentName = (key: string): string => PREFIX + key.replace('.', '_').toUpperCase()
-
 const SECTIONS: ReadonlySet<string> = new Set(SETTINGS.map(({ key }) => splitKey(key)[0]))
 
 /**
- * Matches variables that Kubernetes sets in every container for each service. A service `rollcall-node` sets
- * ROLLCALL_NODE_SERVICE_HOST, for example.
- */
-const isServiceLink = (variable: string, text: string): boolean =>
-  /_SERVICE_(HOST|PORT(_\w+)?)$/.test(variable) ||
-  /_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(variable) ||
-  (variable.endsWith('_PORT') && /^\w+:\/\//.test(text))
-
-/**
- * Reads settings from the environment. Rejects variables that start with a section but name no setting. Other ROLLCALL_
- * variables, such as ROLLCALL_REGISTRY_URL, belong to other programs.
+ * Reads settings from the environment. Rejects variables that start with a section but name no setting.
+ * `unknownVariables` finds the other mistyped ones.
  */
 export const fromEnvironment = (environment: Environment): Gathered =>
   join(

@@ -1,24 +1,21 @@
-import { readInputFile, readTextFile } from '@rollcall/identity/node'
+import { decodeLossyText, decodeText, encodingError, readInputFile } from '@rollcall/identity/node'
 import { parse } from 'smol-toml'
 
 type Document = Readonly<Record<string, unknown>>
 
-/** Parses a file in UTF-8. Its comments may have another encoding. @throws TomlError, or Error like `readTextFile`. */
+/** Parses a file. Its comments may have any encoding. @throws TomlError, or Error like `readTextFile`. */
 export const readTomlFile = (path: string): Document => {
-  let text: string
-  try {
-    text = readTextFile(path)
-  } catch (error) {
-    const document = withLostCharacters(path)
-    if (document === undefined || JSON.stringify(document).includes('\uFFFD')) throw error
-    return document
-  }
-  return parse(text)
+  const bytes = readInputFile(path)
+  const text = decodeText(bytes)
+  if (text !== undefined) return parse(text)
+  const document = withLostCharacters(bytes)
+  if (document === undefined || JSON.stringify(document).includes('\uFFFD')) throw encodingError(path)
+  return document
 }
 
-const withLostCharacters = (path: string): Document | undefined => {
+const withLostCharacters = (bytes: Uint8Array): Document | undefined => {
   try {
-    return parse(new TextDecoder().decode(readInputFile(path)))
+    return parse(decodeLossyText(bytes))
   } catch {
     return undefined
   }

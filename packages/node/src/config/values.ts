@@ -1,7 +1,9 @@
 /** Parses, validates and prints the values of settings. */
 import { existsSync } from 'node:fs'
+import { parsePath, withoutQuotes } from '@rollcall/identity/node'
+import { cutText, maskControls, parseDuration, quoteText, withoutCredentials } from '@rollcall/protocol'
 import { FORMATS } from './formats.ts'
-import type { ListSetting, NumberSetting, Setting, SettingValue } from './setting.ts'
+import type { ListSetting, NumberSetting, Reading, Setting, TextSetting } from './setting.ts'
 
 const TEXT_CHARS_MAX = 4096
 
@@ -26,46 +28,79 @@ export const describeAllowed = (setting: Setting): string => {
   }
 }
 
-/**
- * Trims a text and converts it to the type of the setting, without validation: `"30"` becomes 30, `"x"` stays text where a number
- * is expected.
- */
-export const fromText = (setting: Setting, untrimmed: string): unknown => {
-  // A variable from a file with Windows line endings ends with a carriage return.
-  const text = untrimmed.trim()
-  if (setting.kind === 'list') return text === '' ? [] : text.split(',').map((part) => part.trim())
-  if (setting.kind === 'flag') return text === 'true' ? true : text === 'false' ? false : text
-  if (setting.kind !== 'integer' && setting.kind !== 'number') return text
-  return /^-?\d+(\.\d+)?(e-?\d+)?$/i.test(text) ? Number(text) : text
-}
+const INVALID = { cause: '' } as const
 
-/** Returns the value if it is valid, else undefined. */
-export const checkValue = (setting: Setting, raw: unknown): SettingValue | undefined => {
+/** Parses and validates a value of the file, or the text of a variable or flag. `home` replaces `~` in paths. */
+export const readValue = (setting: Setting, raw: unknown, home: string): Reading => {
+  if (setting.kind === 'text') return typeof raw === 'string' ? readText(setting, raw, home) : INVALID
+  if (setting.kind === 'list') return readList(setting, raw)
+  if (typeof raw === 'object') return INVALID
+  const word = bare(String(raw)).toLowerCase()
+  if (/\s#/.test(word)) return { cause: 'move the comment to a line of its own' }
   switch (setting.kind) {
     case 'flag':
-      return typeof raw === 'boolean' ? raw : undefined
-    case 'integer':
-    case 'number':
-      return checkNumber(setting, raw)
-    case 'choice':
-      return typeof raw === 'string' && setting.choices.includes(raw) ? raw : undefined
-    case 'list':
-      return checkList(setting, raw)
-    case 'text':
-      if (typeof raw !== 'string' || raw.length > TEXT_CHARS_MAX) return undefined
-      return setting.format === undefined || FORMATS[setting.format].holds(raw) ? raw : undefined
+      if (/^(?:true|t|yes|y|on|1|enabled?)$/.test(word)) return { value: true }
+      return /^(?:false|f|no|n|off|0|disabled?)$/.test(word) ? { value: false } : INVALID
+    case 'choice': {
+      const value = word === 'warning' ? 'warn' : word
+      return setting.choices.includes(value) ? { value } : INVALID
+    }
+    default:
+      return readNumber(setting, word)
   }
 }
 
-const checkNumber = (setting: NumberSetting, raw: unknown): number | undefined => {
-  if (typeof raw !== 'number' || !(raw >= setting.min && raw <= setting.max)) return undefined
-  return setting.kind === 'number' || Number.isInteger(raw) ? raw : undefined
+const bare = (text: string): string => withoutQuotes(text.trim()).trim()
+
+const readText = (setting: TextSetting, text: string, home: string): Reading => {
+  if (text.length > TEXT_CHARS_MAX) return INVALID
+  if (setting.format !== undefined) return FORMATS[setting.format].read(bare(text))
+  if (setting.path !== true && setting.secretFile !== true) return { value: bare(text) }
+  const parsed = parsePath(text, home)
+  if (!parsed.ok) return { cause: parsed.message }
+  const { path: value, warning } = parsed.value
+  return warning === undefined ? { value } : { value, warning }
 }
 
-const checkList = (setting: ListSetting, raw: unknown): readonly string[] | undefined => {
-  if (!Array.isArray(raw) || raw.length > setting.max) return undefined
-  const items = raw.filter((item): item is string => typeof item === 'string' && FORMATS[setting.format].holds(item))
-  return items.length === raw.length ? items : undefined
+const readNumber = (setting: NumberSetting, word: string): Reading => {
+  if (/\d,\d/.test(word)) return { cause: 'a comma is ambiguous: write 1.5 or 1500' }
+  if (setting.unit === 'bytes' && /\d ?[kmg]b?$/.test(word))
+    return { cause: 'the unit may count in 1000 or 1024: write KiB, MiB or GiB' }
+  const value = numberIn(word.replace(/(?<=\d)_(?=\d)/g, ''), setting.unit)
+  const isValid = value >= setting.min && value <= setting.max && (setting.kind === 'number' || Number.isInteger(value))
+  return isValid ? { value } : INVALID
+}
+
+/** Returns the number in the unit of its setting, or NaN. */
+const numberIn = (word: string, unit: string): number => {
+  if (/^[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?$/.test(word)) return Number(word)
+  if (unit === 'seconds' || unit === 'milliseconds') {
+    const duration = parseDuration(word)
+    return duration.ok ? duration.value / (unit === 'seconds' ? 1000 : 1) : Number.NaN
+  }
+  const [, amount, prefix = ''] = /^(\d+(?:\.\d+)?) ?(?:([kmg])ib?|b)$/.exec(word) ?? []
+  return unit === 'bytes' ? Number(amount) * 1024 ** ['', 'k', 'm', 'g'].indexOf(prefix) : Number.NaN
+}
+
+const readList = (setting: ListSetting, raw: unknown): Reading => {
+  const items: unknown = typeof raw === 'string' ? itemsIn(raw) : raw
+  if (!Array.isArray(items)) return INVALID
+  if (items.length > setting.max) return { cause: `it has ${items.length}` }
+  const values: string[] = []
+  let warning: string | undefined
+  for (const [index, item] of items.entries()) {
+    const reading = typeof item === 'string' ? FORMATS[setting.format].read(bare(item)) : INVALID
+    if ('cause' in reading) return { cause: `item ${index + 1}: ${reading.cause || 'invalid'}` }
+    values.push(reading.value)
+    warning ??= reading.warning
+  }
+  return warning === undefined ? { value: values } : { value: values, warning }
+}
+
+/** Splits at commas and spaces, also within the brackets of TOML or JSON. A password may contain a comma. */
+const itemsIn = (written: string): readonly string[] => {
+  const text = bare(written).replace(/^\[(\s*(?:["'/*].*|\w+:\/\/.*)?)\]$/s, '$1')
+  return text.includes('@') ? [text] : text.split(/[\s,]+/).filter((item) => item !== '')
 }
 
 const SHOWN_CHARS_MAX = 200
@@ -75,8 +110,18 @@ export const showValue = (setting: Setting, value: unknown): string => {
   if (setting.kind === 'text' && setting.secretFile === true && value !== '') {
     return typeof value === 'string' && existsSync(value) ? value : '********'
   }
-  // The quotes of "30" show why it is not a number.
-  const isText = typeof value === 'string' && (setting.kind === 'text' || setting.kind === 'choice')
-  const text = isText ? value : (JSON.stringify(value) ?? String(value))
-  return text.length > SHOWN_CHARS_MAX ? `${text.slice(0, SHOWN_CHARS_MAX)}…` : text
+  const shown = 'format' in setting ? withoutPasswords(value) : value
+  const isText = typeof shown === 'string' && (setting.kind === 'text' || setting.kind === 'choice')
+  if (isText && maskControls(shown) !== shown) return quoteText(shown, SHOWN_CHARS_MAX)
+  const text = isText ? shown : (JSON.stringify(shown) ?? String(shown))
+  const cut = cutText(text, SHOWN_CHARS_MAX)
+  return cut === text ? text : `${cut}…`
+}
+
+/** The text may be a list, in which a password cannot be told from the items before it. */
+const withoutPasswords = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(withoutPasswords)
+  if (typeof value !== 'string') return value
+  const text = withoutCredentials(value)
+  return /:.*:.*@/.test(text.slice(0, TEXT_CHARS_MAX)) ? `…${text.slice(text.lastIndexOf('@') + 1)}` : text
 }

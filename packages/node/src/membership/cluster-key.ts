@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { nativeSigner } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { loadSeedFile, readSeedFile, SEED_BYTES } from '../seed-file.ts'
+import { loadSeedFile, readSeedFile, SEED_BYTES, wrongLength } from '../seed-file.ts'
 import { seedOfPreSharedKey } from './pre-shared-key.ts'
 
 export const CLUSTER_KEY_FILE = 'cluster.key'
@@ -54,6 +54,6 @@ export const createClusterKey = async (path: string): Promise<Signer> => signerO
 const signerOf = (path: string, seed: Uint8Array): Signer => {
   if (seed.length === SEED_BYTES) return nativeSigner(seed)
   throw new ClusterKeyError(
-    `invalid cluster key ${path}: expected ${SEED_BYTES} bytes, got ${seed.length}. Restore it from a copy; no node can join the cluster without it.`,
+    `invalid cluster key ${path}: ${wrongLength(seed)}. Restore it from a copy; no node can join the cluster without it.`,
   )
 }

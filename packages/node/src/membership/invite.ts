@@ -2,7 +2,8 @@ import { networkInterfaces } from 'node:os'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
 import { issueCertificate, type NodeId, nodeIdOf } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { formatInvitation } from './invitation.ts'
+import { ClusterKeyError } from './cluster-key.ts'
+import { ADDRESSES_MAX, formatInvitation, parseInvitation } from './invitation.ts'
 import { requireClusterKey } from './sign-decision.ts'
 
 export interface InviteOptions {
@@ -21,7 +22,7 @@ export interface Invited {
 
 /**
  * Creates an invitation with a signed certificate. Works while the node is stopped and changes nothing on it. @throws
- * ClusterKeyError if this machine does not have the cluster key.
+ * ClusterKeyError if this machine does not have the cluster key, or if no node could use the invitation.
  */
 export const invite = async (config: Config, options: InviteOptions): Promise<Invited> => {
   const cluster = await requireClusterKey(config)
@@ -30,14 +31,20 @@ export const invite = async (config: Config, options: InviteOptions): Promise<In
   const certificate = issueCertificate(cluster, nodeId, options.nowMs)
   const addresses = options.addresses ?? ownAddresses(config)
   const invitation = formatInvitation({ seed, certificate, clusterKey: cluster.publicKey, addresses })
+  const read = parseInvitation(invitation)
+  if (!read.ok) throw new ClusterKeyError(`an invitation holds at most ${ADDRESSES_MAX} addresses: ${read.message}`)
   return { nodeId, invitation, addresses }
 }
 
 /** Lists the addresses at which other machines can reach this node. */
 const ownAddresses = ({ mesh }: Config): readonly string[] => {
   if (mesh.announce.length > 0) return mesh.announce
-  if (!mesh.listen.startsWith('/ip4/0.0.0.0/')) return [mesh.listen]
+  const [all, rest] = /^\/(?:ip4\/0\.0\.0\.0|ip6\/::)(\/.*)/.exec(mesh.listen) ?? []
+  if (all === undefined) return [mesh.listen]
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
-  const outside = interfaces.filter(({ family, internal }) => family === 'IPv4' && !internal)
-  return outside.map(({ address }) => mesh.listen.replace('0.0.0.0', address))
+  // A server on :: accepts IPv4 too. A link-local address is useless without its interface.
+  const outside = interfaces.filter(
+    ({ family, internal, scopeid }) => !internal && (family === 'IPv4' || (all.startsWith('/ip6') && scopeid === 0)),
+  )
+  return outside.slice(0, ADDRESSES_MAX).map(({ family, address }) => `/ip${family.at(-1)}/${address}${rest}`)
 }

@@ -1,10 +1,12 @@
 /** Derives a cluster key from the file in `mesh.psk_file`. All later versions must derive the same key. */
+
 import { hkdfSync } from 'node:crypto'
+import { decodeLossyText } from '@rollcall/identity/node'
 import { SEED_BYTES } from '../seed-file.ts'
 
 /** Returns undefined if the file is not a swarm key of libp2p. Line endings and the case of digits do not matter. */
 export const seedOfPreSharedKey = (file: Uint8Array): Uint8Array | undefined => {
-  const [, , line = ''] = new TextDecoder().decode(file).split(/\r\n|\r|\n/)
+  const [, , line = ''] = decodeLossyText(file).split('\n')
   const digits = line.trim()
   if (!/^[0-9a-f]{64}$/i.test(digits)) return undefined
   return new Uint8Array(hkdfSync('sha256', Buffer.from(digits, 'hex'), '', 'rollcall cluster key', SEED_BYTES))

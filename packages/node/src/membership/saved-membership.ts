@@ -2,11 +2,22 @@
  * Keeps the membership of a node twice: in the store, so that backups include it, and in a file beside the store, so
  * that a node whose store is lost finds its cluster again (C4).
  */
-import { open, readFile, rename, stat } from 'node:fs/promises'
+
+import { open, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Store } from '@rollcall/core'
+import { readTextFile } from '@rollcall/identity/node'
 import type { KnownPeer } from '@rollcall/mesh-libp2p'
-import { CERTIFICATE_BYTES, decodeWith, encode, LIMITS, PUBLIC_KEY_BYTES, parseNodeId, utf8 } from '@rollcall/protocol'
+import {
+  CERTIFICATE_BYTES,
+  decodeWith,
+  encode,
+  jsonProblem,
+  LIMITS,
+  PUBLIC_KEY_BYTES,
+  parseNodeId,
+  utf8,
+} from '@rollcall/protocol'
 import { syncFolder } from '../backup/write-file.ts'
 import { isMultiaddr } from '../config/index.ts'
 import { ClusterKeyError } from './cluster-key.ts'
@@ -29,7 +40,6 @@ const MEMBERSHIP_KEY = utf8('membership')
 const MEMBERS_KEY = utf8('member_addresses')
 const ROW_BYTES_MAX = 8_192
 /** Room for `LIMITS.membersMax` members with eight long addresses each. */
-const FILE_BYTES_MAX = 4 << 20
 const OWNER_ONLY = 0o600
 
 /** @throws ClusterKeyError if the row is damaged. */
@@ -53,8 +63,10 @@ export const readStoredMembership = async (store: Store): Promise<Membership | u
 /** Returns undefined if the file is missing, and the reason if it is unusable. */
 export const readMembershipFile = async (path: string): Promise<Membership | { problem: string } | undefined> => {
   try {
-    if ((await stat(path)).size > FILE_BYTES_MAX) throw new Error(`more than ${FILE_BYTES_MAX} bytes`)
-    const file = fieldsOf(parseJson(await readFile(path)))
+    const text = readTextFile(path)
+    const problem = jsonProblem(text)
+    if (problem !== undefined) throw new Error(problem)
+    const file = fieldsOf(JSON.parse(text))
     if (file.format !== FORMAT) throw new Error(`expected format ${FORMAT}; a newer version may have written it`)
     const addresses = textsOf('addresses', file.addresses)
     if (!addresses.every(isMultiaddr)) throw new Error('invalid addresses')

@@ -2,6 +2,7 @@ import type { Log, LogFields } from '@rollcall/core'
 import { type DestinationStream, type Logger, pino, stdSerializers } from 'pino'
 import pretty from 'pino-pretty'
 import { LineLimit } from './line-limit.ts'
+import { maskedJsonLine, safeJsonLine } from './safe-line.ts'
 
 export interface PinoLogInit {
   /** Minimum level. */
@@ -34,6 +35,7 @@ export class PinoLog implements Log {
       base: init.fields ?? {},
       timestamp: () => `,"time":"${new Date().toISOString()}"`,
       formatters: { level: (label: string) => ({ level: label }) },
+      hooks: { streamWrite: isPretty ? maskedJsonLine : safeJsonLine },
       serializers: { err: stdSerializers.errWithCause, error: stdSerializers.errWithCause },
     }
     const { destination } = init
