@@ -9,11 +9,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { FailoverAgent, moreBeats } from '../e2e/support/beating.ts'
+import type { EntityId, EntityRecord } from '@rollcall/protocol'
+import { change, startViews } from '../../packages/discovery/test/harness.ts'
 import { freePort } from '../e2e/support/free-port.ts'
-import { Cluster } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
-import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import { documented } from './support/documented.ts'
 
 /** Sends a request for a host name to a port of this machine. Returns the status and the body. */
@@ -24,33 +23,31 @@ const request = async (port: number, host: string): Promise<string> => {
 
 /** Both ways in which Traefik can find agents. */
 const PROVIDERS = {
-  http: (url: string) => documented('docs/traefik.md', 'providers:', { 'http://127.0.0.1:8081': url }),
-  consulCatalog: async (url: string) => `providers:
-  consulCatalog:
-    endpoint:
-      address: ${new URL(url).host}
-    refreshInterval: 1s
-    defaultRule: Host(\`{{ .Name }}.rollcall.internal\`)
-`,
+  http: (url: string) => documented('docs/traefik.md', 'pollInterval', { 'http://127.0.0.1:8081': url }),
+  consulCatalog: (url: string) =>
+    documented('docs/traefik.md', 'consulCatalog', { '127.0.0.1:8081': new URL(url).host }),
 }
 
-test('Traefik forwards requests to an agent until its goodbye', async (t) => {
+test('Traefik forwards requests to the healthy instances of a name, and never to those of a similar name', async (t) => {
   if (spawnSync('traefik', ['version']).status !== 0) return t.skip('traefik is not installed')
-  const server = createServer((_, response) => response.end('sunny')).listen(0, '127.0.0.1')
-  const cluster = await Cluster.start(1)
+  const { url, add, registry } = await startViews(t)
   const folder = await mkdtemp(join(tmpdir(), 'rollcall-traefik-'))
-  t.after(async () => {
-    server.close()
-    await cluster.stop()
-    await rm(folder, { recursive: true })
+  t.after(() => rm(folder, { recursive: true }))
+  const serve = async (seed: number, name: string, more: Partial<EntityRecord> = {}): Promise<EntityId> => {
+    const server = createServer((_, response) => response.end(`${seed}`)).listen(0, '127.0.0.1')
+    t.after(() => server.close())
+    await once(server, 'listening')
+    return add(seed, { name, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }, more)
+  }
+  const [first, second] = [await serve(1, 'Weather'), await serve(2, 'Weather')]
+  await serve(3, 'Checkout Shop')
+  const bound = await serve(4, 'Till', {
+    bindings: [{ name: 'checkout', claimMs: 0, version: '', capabilityTags: [], versions: [] }],
   })
-  const { url } = cluster.node(0)
-  const agent = new ZyndAgent('Weather')
-  const entity_url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  assert.equal((await agent.register(url, { entity_url })).status, 201)
-  const beating = new FailoverAgent(agent, [url])
-  t.after(() => beating.stop())
-  await moreBeats([beating], 1)
+  registry.knownNames.set('shop/checkout', registry.known.get(bound) ?? assert.fail())
+  change(registry, bound, { developerHandle: 'shop' })
+  await serve(5, 'C++ helper')
+  await serve(6, 'C# helper')
 
   const ports: number[] = []
   for (const [provider, settings] of Object.entries(PROVIDERS)) {
@@ -71,11 +68,22 @@ ${await settings(url)}global:
     })
     ports.push(port)
   }
-  const answer = async (expected: RegExp): Promise<void> => {
+  const answers = async (name: string, ...expected: readonly string[]): Promise<void> => {
     for (const port of ports)
-      await until(20_000, String(expected), async () => expected.test(await request(port, 'weather.rollcall.internal')))
+      await until(20_000, `${expected} for ${name}`, async () => {
+        const seen = new Set<string>()
+        for (let i = 0; i < 4; i++)
+          seen.add((await request(port, `${name}.rollcall.internal`)).replace(/^404 .*/s, '404'))
+        return String([...seen].sort()) === String(expected)
+      })
   }
-  await answer(/^200 sunny$/)
-  await beating.session.stop({ goodbye: true })
-  await answer(/^404 /)
+  await answers('weather', '200 1', '200 2')
+  await answers('checkout-shop', '200 3')
+  await answers('checkout.shop', '200 4')
+  await answers('c-helper', '200 5')
+  await answers('c-helper--dd2b3ad66c4a', '200 6')
+  change(registry, first, { suspect: true })
+  await answers('weather', '200 2')
+  for (const id of [first, second]) change(registry, id, { status: 'inactive' })
+  await answers('weather', '404')
 })

@@ -1,6 +1,7 @@
-import type { EntityView, SearchAnswerHit } from '@rollcall/core'
+import type { EntityView, Registry, SearchAnswerHit } from '@rollcall/core'
 import { type Field, field, type GatewayContext, nextIteration, payForList, withDeadline } from '@rollcall/gateway'
 import { ok, type Result, type SearchRequest } from '@rollcall/protocol'
+import { labelOfName } from './instances/labels.ts'
 
 const PAGE = 100
 /** Hits read for one response. Bounds the work for filters that match little. */
@@ -11,6 +12,8 @@ const CURSOR_CHARS_MAX = 1024
 /** The cursor of the previous page. Offsets would skip entities when others leave. */
 export const PAGE_CURSOR: Field<string> = field.text(CURSOR_CHARS_MAX)
 
+type Accepts = (entity: EntityView) => boolean
+
 export interface Found {
   readonly hits: readonly SearchAnswerHit[]
   /** Number of matches, including those that `accepts` rejects. */
@@ -19,17 +22,23 @@ export interface Found {
   readonly next: string | undefined
 }
 
-/** Searches active entities until `limit` of them pass `accepts`. `caller` is the address that asks. */
+/**
+ * Searches active entities until `limit` of them pass `accepts`. `caller` is the address that asks. A suspect is left out
+ * if a healthy instance of its service passes. With `per: 'service'`, only the best instance of each service counts.
+ */
 export const find = async (
   context: GatewayContext,
   caller: string,
   request: Pick<SearchRequest, 'text'> & Partial<SearchRequest> & { readonly limit: number },
-  accepts: (entity: EntityView) => boolean = () => true,
+  accepts: Accepts = () => true,
+  per: 'instance' | 'service' = 'instance',
 ): Promise<Result<Found>> => {
   const { clock, registry, settings, hourly } = context
   hourly.searches.add()
   const hits: SearchAnswerHit[] = []
   const { limit } = request
+  const spares = new Spares(registry, accepts, request.cursor !== undefined)
+  const shown = new Set<string>()
   let next = request.cursor
   for (let read = 0; ; ) {
     const paid = payForList(context, caller, PAGE)
@@ -40,8 +49,15 @@ export const find = async (
     if (!found.ok) return found
     const { totalFound: total, nextCursor } = found.value
     const last = found.value.hits.at(-1)
-    for (const hit of found.value.hits) {
-      if (accepts(hit.entity)) hits.push(hit)
+    const accepted = found.value.hits.filter(({ entity }) => accepts(entity))
+    for (const { entity } of accepted) spares.add(entity)
+    for (const hit of accepted) {
+      const { entity } = hit
+      const key = (per === 'service' ? entity.record.service?.id : undefined) ?? entity.id
+      const isSpared = entity.suspect && (request.status ?? 'active') === 'active' && spares.exist(entity)
+      if (isSpared || shown.has(key)) continue
+      shown.add(key)
+      hits.push(hit)
       if (hits.length === limit) return ok({ hits, total, next: hit === last ? nextCursor : hit.cursor?.() })
     }
     read += found.value.hits.length
@@ -51,3 +67,40 @@ export const find = async (
     await nextIteration()
   }
 }
+
+const isHealthy = ({ status, suspect }: EntityView): boolean => status === 'active' && suspect !== true
+
+/** Knows which services have a healthy instance in an answer. Search ranks those before the suspects. */
+class Spares {
+  readonly #registry: Registry
+  readonly #accepts: Accepts
+  readonly #hasEarlierPages: boolean
+  readonly #unread: EntityView[] = []
+  readonly #isHealthy = new Map<string, boolean>()
+
+  constructor(registry: Registry, accepts: Accepts, hasEarlierPages: boolean) {
+    this.#registry = registry
+    this.#accepts = accepts
+    this.#hasEarlierPages = hasEarlierPages
+  }
+
+  add(entity: EntityView): void {
+    // Most answers have no suspect, and then need no keys.
+    if (isHealthy(entity)) this.#unread.push(entity)
+  }
+
+  exist(suspect: EntityView): boolean {
+    for (const entity of this.#unread.splice(0)) this.#isHealthy.set(keyOf(entity), true)
+    const { service } = suspect.record
+    if (service !== undefined && this.#hasEarlierPages && !this.#isHealthy.has(service.id)) {
+      const instances = this.#registry.services.instances(service.id)
+      this.#isHealthy.set(
+        service.id,
+        instances.some((one) => isHealthy(one) && this.#accepts(one)),
+      )
+    }
+    return this.#isHealthy.get(keyOf(suspect)) === true
+  }
+}
+
+const keyOf = ({ record }: EntityView): string => record.service?.id ?? labelOfName(record.name)

@@ -8,8 +8,6 @@ import { Readable } from 'node:stream'
 import type { EntityView } from '@rollcall/core'
 import {
   countOf,
-  FILTER_CHARS_MAX,
-  field,
   filtersInQuery,
   type HeldCards,
   jsonAnswer,
@@ -21,10 +19,12 @@ import {
   protocolOf,
   type Route,
   route,
+  withoutEmpty,
 } from '@rollcall/gateway'
-import { parseJsonObject } from '@rollcall/protocol'
+import { formatHostPort, isSelected, parseJsonObject } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { endpointOf } from './instances/address.ts'
+import { SELECTION, selectorIn } from './selection.ts'
 
 const GroupSchema = Type.Object({
   targets: Type.Array(Type.String()),
@@ -39,7 +39,7 @@ export const prometheusRoutes: readonly Route[] = [
     cost: 'read',
     served: 'forwarded',
     needsReady: true,
-    query: filtersInQuery({ tag: field.text(FILTER_CHARS_MAX), ...LIST_FILTERS }),
+    query: filtersInQuery({ ...LIST_FILTERS, ...SELECTION }),
     docs: {
       summary: 'List active entities as Prometheus targets',
       tag: 'search',
@@ -48,10 +48,10 @@ export const prometheusRoutes: readonly Route[] = [
     handler: ({ context, request, reply, query }) => {
       const paid = payForList(context, request.callerAddress, countOf(context.registry))
       if (!paid.ok) return paid
-      const wanted = query.tag.toLowerCase()
+      const selector = selectorIn(query)
       const text = jsonText('[]', liveEntities(context.registry, listFilterOf(query)), (entities) =>
         entities
-          .filter(({ record }) => wanted === '' || record.profile.tags.some((own) => own.toLowerCase() === wanted))
+          .filter(({ record }) => isSelected(record.profile, selector))
           .flatMap((entity) => targetOf(entity, context.cards) ?? [])
           .map((group) => JSON.stringify(group)),
       )
@@ -63,16 +63,15 @@ export const prometheusRoutes: readonly Route[] = [
 
 /** Returns the target for an entity, or undefined if it has no HTTP address. */
 const targetOf = (entity: EntityView, cards: HeldCards) => {
-  const address = endpointOf(entity)
-  if (address === undefined) return undefined
-  const { url, port } = address
+  const url = endpointOf(entity)
+  if (url === undefined) return undefined
   const { profile } = entity.record
   const summary = profile.capabilitySummary === undefined ? undefined : parseJsonObject(profile.capabilitySummary)
   const path = summary?.metrics_path
   return {
-    targets: [`${url.hostname}:${port}`],
+    targets: [formatHostPort(url)],
     labels: {
-      __scheme__: url.protocol.slice(0, -1),
+      __scheme__: url.scheme,
       ...(typeof path === 'string' ? { __metrics_path__: path } : {}),
       __meta_rollcall_entity_id: entity.id,
       __meta_rollcall_name: profile.name,
@@ -80,6 +79,20 @@ const targetOf = (entity: EntityView, cards: HeldCards) => {
       __meta_rollcall_protocol: protocolOf(entity, cards),
       // Separators at both ends let a regular expression match a whole tag, as with other discovery services.
       __meta_rollcall_tags: profile.tags.length === 0 ? '' : `,${profile.tags.join(',')},`,
+      // Prometheus treats a missing label as empty.
+      ...withoutEmpty({
+        __meta_rollcall_suspect: entity.suspect ? 'true' : '',
+        __meta_rollcall_version: profile.version,
+        __meta_rollcall_service: entity.record.service?.name,
+        __meta_rollcall_developer_handle: entity.developerHandle,
+      }),
+      ...Object.fromEntries(Object.entries(profile.labels ?? {}).map(labelOf)),
     },
   }
 }
+
+/** Prometheus rejects the whole list for one invalid name. */
+const labelOf = ([key, value]: readonly [string, string]): readonly [string, string] => [
+  `__meta_rollcall_label_${key.replace(/\W/g, '_')}`,
+  value,
+]

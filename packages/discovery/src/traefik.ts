@@ -1,7 +1,7 @@
 /** `GET /v1/discovery/traefik`: active entities as configuration of Traefik, one host name per service. */
 
 import { Readable } from 'node:stream'
-import type { EntityView, Registry } from '@rollcall/core'
+import { type EntityView, type Registry, routable } from '@rollcall/core'
 import {
   AnyObject,
   countOf,
@@ -19,11 +19,13 @@ import {
   type Route,
   route,
 } from '@rollcall/gateway'
-import type { EntityId } from '@rollcall/protocol'
+import { type EntityId, foldText, isSelected } from '@rollcall/protocol'
 import { domainOf } from './host.ts'
 import { endpointOf } from './instances/address.ts'
-import type { Service } from './instances/catalog.ts'
+import type { ServiceCatalog } from './instances/catalog.ts'
+import { isOwnGroup } from './instances/groups.ts'
 import type { InstanceIndexes } from './instances/instance-index.ts'
+import { SELECTION, selectorIn } from './selection.ts'
 
 export const traefikRoutes = (indexes: InstanceIndexes): readonly Route[] => [
   route({
@@ -33,15 +35,17 @@ export const traefikRoutes = (indexes: InstanceIndexes): readonly Route[] => [
     cost: 'read',
     served: 'forwarded',
     needsReady: true,
-    query: filtersInQuery(LIST_FILTERS),
+    query: filtersInQuery({ ...LIST_FILTERS, ...SELECTION }),
     docs: { summary: 'Get active entities as configuration of Traefik', tag: 'search', responses: { 200: AnyObject } },
     handler: async ({ context, request, reply, query }) => {
       const { registry, settings } = context
       const paid = payForList(context, request.callerAddress, countOf(registry))
       if (!paid.ok) return paid
-      const { services } = await indexes.of(registry).catalog()
-      const accepts = await acceptsActive(registry, listFilterOf(query))
-      const text = configuration(services, accepts, domainOf(settings.registryHost))
+      const catalog = await indexes.of(registry).catalog()
+      const isListed = await acceptsActive(registry, listFilterOf(query))
+      const selector = selectorIn(query)
+      const accepts: Accepts = (entity) => isListed(entity) && isSelected(entity.record.profile, selector)
+      const text = configuration(catalog, accepts, domainOf(settings.registryHost))
       return jsonAnswer(reply, Readable.from(text), 'application/json')
     },
   }),
@@ -58,31 +62,35 @@ const acceptsActive = async (registry: Registry, filter: EntityFilter): Promise<
       for (const { id } of page) ids.add(id)
       await nextIteration()
     }
-  const wanted = category?.toLowerCase()
+  const wanted = category === undefined ? undefined : foldText(category)
   return ({ id, status, record: { profile } }) =>
     status === 'active' &&
     (!hasDeveloper || ids.has(id)) &&
     (type === undefined || profile.type === type) &&
-    (wanted === undefined || profile.category.toLowerCase() === wanted)
+    (wanted === undefined || foldText(profile.category) === wanted)
 }
 
-async function* configuration(
-  services: ReadonlyMap<string, Service>,
-  accepts: Accepts,
-  domain: string,
-): AsyncGenerator<string> {
-  const names: string[] = []
-  const servers = jsonText('{}', serversOf(services, accepts), (page) =>
-    page.map(([name, texts]) => {
-      names.push(name)
+/** A service with the JSON text of its servers. */
+interface Routed {
+  /** Key in the configuration. */
+  readonly key: string
+  readonly hosts: readonly string[]
+  readonly servers: string
+}
+
+async function* configuration(catalog: ServiceCatalog, accepts: Accepts, domain: string): AsyncGenerator<string> {
+  const routers: Omit<Routed, 'servers'>[] = []
+  const services = jsonText('{}', routedOf(catalog, accepts), (page) =>
+    page.map(({ servers, ...router }) => {
+      routers.push(router)
       // An agent expects its own host name in requests.
-      return `"${name}":{"loadBalancer":{"passHostHeader":false,"servers":[${texts}]}}`
+      return `"${router.key}":{"loadBalancer":{"passHostHeader":false,"servers":[${servers}]}}`
     }),
   )
   let start = '{"http":{"services":'
-  for await (const text of servers) {
+  for await (const text of services) {
     // Traefik rejects empty objects at deeper levels.
-    if (names.length === 0) {
+    if (routers.length === 0) {
       yield '{}'
       return
     }
@@ -90,30 +98,47 @@ async function* configuration(
     start = ''
   }
   yield ',"routers":'
-  yield* jsonText('{}', pagesOf(names), (page) =>
-    page.map((name) => `"${name}":{"rule":"Host(\`${name}.${domain}\`)","service":"${name}"}`),
+  yield* jsonText('{}', pagesOf(routers), (page) =>
+    page.map(({ key, hosts }) => {
+      const rule = hosts.map((host) => `Host(\`${host}.${domain}\`)`).join(' || ')
+      return `"${key}":{"rule":"${rule}","service":"${key}"}`
+    }),
   )
   yield '}}'
 }
 
-/** Yields the names of services with the JSON text of their servers. */
-async function* serversOf(
-  services: ReadonlyMap<string, Service>,
-  accepts: Accepts,
-): AsyncGenerator<readonly (readonly [string, string])[]> {
-  let page: (readonly [string, string])[] = []
+async function* routedOf({ services, groups }: ServiceCatalog, accepts: Accepts): AsyncGenerator<readonly Routed[]> {
+  let page: Routed[] = []
   let read = 0
-  // A service that ends and returns meanwhile moves to the end of the map. Traefik rejects a configuration that names it twice.
-  for (const name of [...services.keys()]) {
-    const servers: string[] = []
-    for (const entity of services.get(name)?.entities.values() ?? []) {
-      if (accepts(entity)) servers.push(JSON.stringify({ url: endpointOf(entity)?.url.origin }))
+  // Services and names can move meanwhile. Traefik rejects a configuration that has a key twice.
+  const used = new Set<string>()
+  for (const group of [...services.keys()]) {
+    const accepted: EntityView[] = []
+    for (const entity of services.get(group)?.entities.values() ?? []) {
+      if (accepts(entity)) accepted.push(entity)
       if (++read % PAGE > 0) continue
       yield page
       page = []
       await nextIteration()
     }
-    if (servers.length > 0) page.push([name, servers.join(',')])
+    const servers: string[] = []
+    for (const entity of routable(accepted)) {
+      servers.push(JSON.stringify({ url: endpointOf(entity)?.origin }))
+      if (servers.length % PAGE === 0) await nextIteration()
+    }
+    const names = groups.namesOf(group).filter((name) => !used.has(name))
+    const [[name], [first]] = [names, accepted]
+    if (name === undefined || first === undefined) continue
+    for (const one of names) used.add(one)
+    const hosts = name === group || !hasPermanentHost(first, group) ? names : [...names, group]
+    page.push({ key: name.replace('.', '_'), hosts, servers: servers.join(',') })
   }
   yield page
 }
+
+/**
+ * A name that its short label does not spell, such as `C# helper`, keeps its permanent label as a host, so that callers
+ * can rely on it. For the other names that would double the rules that Traefik compares with each request.
+ */
+const hasPermanentHost = ({ record }: EntityView, group: string): boolean =>
+  !isOwnGroup(group) && /[^a-z0-9 -]/i.test(record.name)

@@ -3,15 +3,13 @@ import assert from 'node:assert/strict'
 import { get, IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import { describe, type TestContext, test } from 'node:test'
-import type { EntityView } from '@rollcall/core'
-import type { EntityId } from '@rollcall/protocol'
 import { CountingMetrics, ManualClock, SeededRandom } from '@rollcall/testkit'
 import { answer, edgeStarter, hang } from '../../gateway/test/support/edge.ts'
-import { type ScriptedRegistry, WALL_MS } from '../../gateway/test/support/scripted-registry.ts'
+import { ScriptedRegistry, WALL_MS } from '../../gateway/test/support/scripted-registry.ts'
 import { until, within } from '../../gateway/test/support/within.ts'
 import { BlockingQueries } from '../src/consul/blocking-queries.ts'
-import { ServiceCatalog } from '../src/instances/catalog.ts'
-import { addEntity, startGateway } from './harness.ts'
+import { InstanceIndexes } from '../src/index.ts'
+import { addEntity, change, startGateway } from './harness.ts'
 
 const startEdge = edgeStarter(startGateway)
 
@@ -27,14 +25,6 @@ const read = async (url: string): Promise<Answer> => {
   return { index: Number(response.headers.get('x-consul-index')), body: await response.json() }
 }
 
-/** Changes an entity and reports it as the registry does. */
-const change = (registry: ScriptedRegistry, id: EntityId, fields: Partial<EntityView> | undefined): void => {
-  const entity = registry.known.get(id) ?? assert.fail(id)
-  if (fields === undefined) registry.known.delete(id)
-  else registry.known.set(id, { ...entity, ...fields })
-  registry.emit({ cursor: 'c1', type: fields === undefined ? 'deregistered' : 'updated', atMs: WALL_MS, entityId: id })
-}
-
 test('services are listed with their tags and instances', async (t) => {
   const { url, registry } = await startGateway(t)
   const fields = { name: 'Flight Search', category: 'travel', tags: ['flights'], version: '2.1.0' }
@@ -45,16 +35,39 @@ test('services are listed with their tags and instances', async (t) => {
 
   assert.deepEqual((await read(`${url}/v1/catalog/services`)).body, { 'flight-search': ['flights', 'travel'] })
   const passing = {
-    Node: { Node: 'flights.example', Address: 'flights.example' },
+    Node: {
+      ID: '',
+      Node: 'flights.example',
+      Address: 'flights.example',
+      Datacenter: 'rollcall',
+      TaggedAddresses: {},
+      Meta: {},
+    },
     Service: {
       ID: live,
       Service: 'flight-search',
+      Kind: '',
       Tags: ['flights', 'travel'],
+      Weights: { Passing: 1, Warning: 1 },
+      EnableTagOverride: false,
       Address: 'flights.example',
       Port: 443,
       Meta: { url: 'https://flights.example/a2a', protocol: 'other', version: '2.1.0' },
     },
-    Checks: [{ Status: 'passing', Output: 'sends heartbeats' }],
+    Checks: [
+      {
+        Node: 'flights.example',
+        CheckID: `service:${live}`,
+        Name: "Service 'flight-search' check",
+        Status: 'passing',
+        Notes: '',
+        Output: 'sends heartbeats',
+        ServiceID: live,
+        ServiceName: 'flight-search',
+        ServiceTags: ['flights', 'travel'],
+        Type: 'ttl',
+      },
+    ],
   }
   const health = `${url}/v1/health/service`
   assert.deepEqual((await read(`${health}/flight-search?passing`)).body, [passing])
@@ -94,7 +107,7 @@ test('a node names itself as agent and leader, and rejects registrations and unk
     assert.equal(rejected.status, 405)
     assert.match((await rejected.json()).message, /`rollcall run`/)
   }
-  for (const query of ['filter=Service.ID==1', 'wait=soon', 'index=x'])
+  for (const query of ['filter=Service.Id==1', 'wait=soon', 'index=x'])
     assert.equal((await fetch(`${url}/v1/health/service/weather?${query}`)).status, 400, query)
   registry.ready = { ready: false, reason: 'syncing' }
   assert.equal((await fetch(`${url}/v1/catalog/services`)).status, 503)
@@ -176,7 +189,7 @@ test('the index of the list rises only if the names or tags of active services c
 
 test('waiting requests are limited per address', async () => {
   const clock = new ManualClock()
-  const catalog = new ServiceCatalog(clock)
+  const catalog = await new InstanceIndexes(clock).of(new ScriptedRegistry()).catalog()
   const metrics = new CountingMetrics()
   const queries = new BlockingQueries({ clock, metrics, random: new SeededRandom(1), isStopping: () => false })
   const wait = (address: string) => {

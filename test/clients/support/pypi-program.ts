@@ -26,7 +26,11 @@ export const pypiProgram = async (
   const signal = AbortSignal.timeout(INSTALL_MS)
   try {
     await run(python, ['-m', 'venv', '--without-pip', folder], { signal })
-    await run(python, ['-m', 'pip', '--python', join(folder, 'bin/python'), 'install', '--quiet', spec], { signal })
+    await run(
+      python,
+      ['-m', 'pip', '--python', join(folder, 'bin/python'), 'install', '--quiet', '--no-compile', spec],
+      { signal },
+    )
     await writeFile(complete, '')
     return { program }
   } catch (error) {

@@ -1,7 +1,7 @@
 /** Entities as entries of a catalog (ARD 0.91). */
 
 import type { EntityView } from '@rollcall/core'
-import { type Cards, type EntityProtocol, type HeldCards, isoTime, protocolOf, safeUrl } from '@rollcall/gateway'
+import { type Cards, type EntityProtocol, type HeldCards, isoTime, protocolOf } from '@rollcall/gateway'
 import {
   type EntityId,
   entityTypeOf,
@@ -10,7 +10,7 @@ import {
   parseEntityId,
   parseJsonObject,
 } from '@rollcall/protocol'
-import { endpointOf } from '../instances/address.ts'
+import { endpointOf, publicUrl } from '../instances/address.ts'
 import { tagsOf } from '../instances/labels.ts'
 
 export interface Catalog {
@@ -32,7 +32,7 @@ const MEDIA_TYPES: Readonly<Record<EntityProtocol, string>> = {
 
 export const entryOf = (entity: EntityView, { url, domain, cards }: Catalog): JsonObject => {
   const { id, record, status, lastBeatMs } = entity
-  const { name, summary, version, capabilitySummary } = record.profile
+  const { name, summary, version, labels, capabilitySummary } = record.profile
   const protocol = protocolOf(entity, cards)
   const examples = cards.examplesOf(entity)
   const skills = capabilitySummary === undefined ? undefined : skillsOf(capabilitySummary)
@@ -47,11 +47,13 @@ export const entryOf = (entity: EntityView, { url, domain, cards }: Catalog): Js
     // The specification requires two to five.
     ...(examples.length < 2 ? {} : { representativeQueries: [...examples] }),
     ...(version === undefined ? {} : { version }),
+    ...(labels === undefined ? {} : { labels: Object.entries(labels).map(([key, value]) => `${key}:${value}`) }),
     updatedAt: isoTime(record.updatedAtMs),
     metadata: {
       entityId: id,
-      endpoint: endpointOf(entity)?.url.href ?? '',
+      endpoint: endpointOf(entity)?.href ?? '',
       status,
+      ...(entity.suspect ? { suspect: true } : {}),
       ...(lastBeatMs === undefined ? {} : { lastHeartbeat: isoTime(lastBeatMs) }),
     },
   }
@@ -68,8 +70,8 @@ const contentOf = ({ id, record }: EntityView, protocol: EntityProtocol, url: st
   const { name, summary, openapiUrl } = record.profile
   if (protocol === 'a2a') return { url: `${url}/v1/entities/${id}/card` }
   if (protocol === 'mcp') return { url: `${url}/v1/entities/${id}/server-card` }
-  if (protocol === 'api') return { url: safeUrl(openapiUrl ?? '') }
-  return { data: { name, description: summary, url: safeUrl(record.profile.url) } }
+  if (protocol === 'api') return { url: publicUrl(openapiUrl ?? '') }
+  return { data: { name, description: summary, url: publicUrl(record.profile.url) } }
 }
 
 /** Returns the skills that a capability summary names, as texts or as objects with a name. */

@@ -1,24 +1,30 @@
 /** Fields of the requests of ARD. */
 
-import { AnyObject, type Field, field } from '@rollcall/gateway'
+import { AnyObject, bodyText, type Field, field, type Input } from '@rollcall/gateway'
 import {
+  type Failure,
   fail,
+  foldText,
   isJsonObject,
   type Json,
   type JsonObject,
   LIMITS,
   ok,
+  parseJsonObject,
+  quoteText,
   type Result,
   type Status,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { PAGE_CURSOR } from '../find.ts'
+import { parseListFilter } from './list-filter.ts'
 
 const TEXT = field.text(1_000)
 const FACETS_MAX = 10
 /** Fields of a filter. Every filter and facet is compared with up to a thousand entries. */
 const FIELDS_MAX = 10
 const FIELD_CHARS_MAX = 64
+const STATUSES = ['active', 'inactive', 'any'] as const
 
 export interface CatalogQuery {
   readonly text: string
@@ -26,15 +32,32 @@ export interface CatalogQuery {
   readonly filter: JsonObject
 }
 
+const invalid = (name: string, problem: string): Failure => fail('validation_failed', `invalid ${name}: ${problem}`)
+
+/** Reads an object that may have only these members. A misspelled one would otherwise select everything. */
+const objectWith = (given: Json | undefined, name: string, members: readonly string[]): Result<JsonObject> => {
+  const object = given ?? {}
+  if (!isJsonObject(object)) return invalid(name, 'expected an object')
+  const unknown = Object.keys(object).find((member) => !members.includes(member))
+  if (unknown === undefined) return ok(object)
+  return invalid(name, `unknown member ${quoteText(unknown)}, expected one of ${members.join(', ')}`)
+}
+
 const readQuery = (given: Json | undefined): Result<CatalogQuery> => {
-  const query = isJsonObject(given) ? given : {}
-  const text = TEXT.read(query.text ?? undefined, 'text')
+  // Entries have only terms of the base context, so a context of the client changes no match.
+  const query = objectWith(given, 'query', ['text', 'filter', '@context'])
+  if (!query.ok) return query
+  const text = TEXT.read(query.value.text ?? undefined, 'text')
   if (!text.ok) return text
-  const { 'metadata.status': status, ...filter } = isJsonObject(query.filter) ? query.filter : {}
-  const problem = filterProblem(filter)
-  if (problem !== undefined) return fail('validation_failed', `invalid query.filter: ${problem}`)
-  const [wanted] = textsOf(status)
-  return ok({ text: text.value, status: wanted === 'inactive' || wanted === 'any' ? wanted : 'active', filter })
+  const fields = query.value.filter ?? {}
+  if (!isJsonObject(fields)) return invalid('query.filter', 'expected an object')
+  const problem = filterProblem(fields)
+  if (problem !== undefined) return invalid('query.filter', problem)
+  const { 'metadata.status': statuses = 'active', ...filter } = fields
+  const wanted = new Set(textsOf(statuses).map(foldText))
+  const [status, ...others] = STATUSES.filter((one) => wanted.delete(one))
+  if (status === undefined || wanted.size > 0) return invalid('metadata.status', `expected ${STATUSES.join(', ')}`)
+  return ok({ text: text.value, status: others.length > 0 ? 'any' : status, filter })
 }
 
 const filterProblem = (filter: JsonObject): string | undefined => {
@@ -42,6 +65,8 @@ const filterProblem = (filter: JsonObject): string | undefined => {
   if (fields.length > FIELDS_MAX) return `expected at most ${FIELDS_MAX} fields, got ${fields.length}`
   if (fields.some(([field]) => field.length > FIELD_CHARS_MAX))
     return `expected names of at most ${FIELD_CHARS_MAX} characters`
+  const other = fields.find(([, wanted]) => textsOf(wanted).length < [wanted].flat().length)
+  if (other !== undefined) return `expected texts as values of ${quoteText(other[0])}`
   const { queryFilterValuesMax: valuesMax } = LIMITS
   return fields.some(([, wanted]) => textsOf(wanted).length > valuesMax)
     ? `expected at most ${valuesMax} values per field`
@@ -59,25 +84,59 @@ const QUERY: Field<CatalogQuery> = {
 /** Facets by their field, because each field is counted once however often it is named. */
 const FACETS: Field<ReadonlyMap<string, JsonObject>> = {
   schema: Type.Optional(AnyObject),
-  read: (resultType) => {
-    const facets = isJsonObject(resultType) && Array.isArray(resultType.facets) ? resultType.facets : []
+  read: (given) => {
+    const resultType = objectWith(given, 'resultType', ['facets'])
+    if (!resultType.ok) return resultType
+    const facets = resultType.value.facets ?? []
+    if (!Array.isArray(facets) || facets.length > FACETS_MAX)
+      return invalid('resultType.facets', `expected a list of at most ${FACETS_MAX} facets`)
     const counted = new Map<string, JsonObject>()
-    for (const facet of facets.slice(0, FACETS_MAX)) {
-      if (isJsonObject(facet) && typeof facet.field === 'string' && facet.field.length <= FIELD_CHARS_MAX)
-        counted.set(facet.field, facet)
+    for (const one of facets) {
+      const facet = objectWith(one, 'facet', ['field', 'limit', 'minCount'])
+      if (!facet.ok) return facet
+      const { field: name, limit, minCount } = facet.value
+      if (typeof name !== 'string' || name.length > FIELD_CHARS_MAX)
+        return invalid('facet', `expected a field of at most ${FIELD_CHARS_MAX} characters`)
+      if (!Number.isInteger(limit ?? 0) || !Number.isInteger(minCount ?? 0))
+        return invalid('facet', 'expected integers as limit and minCount')
+      counted.set(name, facet.value)
     }
     return ok(counted)
   },
 }
 
-export const CATALOG_PAGE = { pageSize: field.limit(10, 100), pageToken: PAGE_CURSOR }
+const CATALOG_PAGE = { pageSize: field.limit(10, 100), pageToken: PAGE_CURSOR }
+
+export const CATALOG_LIST = {
+  ...CATALOG_PAGE,
+  filter: field.convert(
+    field.text(1_000, { description: "Such as type = 'a,b' AND updatedAfter > '2026-01-01'." }),
+    parseListFilter,
+  ),
+  orderBy: {
+    read: (value = '') => (value === '' ? ok(undefined) : fail('validation_failed', 'orderBy is not supported')),
+  } satisfies Field<undefined>,
+}
 
 export const CATALOG_SEARCH = {
   query: field.convert(QUERY, (query) =>
     query.text === '' ? fail('validation_failed', 'query.text is required') : ok(query),
   ),
   ...CATALOG_PAGE,
-  federation: { schema: Type.Optional(Type.String()), read: (value) => ok(value) } satisfies Field<Json | undefined>,
+  federation: field.choice({ '': 'auto', auto: 'auto', referrals: 'referrals', none: 'none' }),
 }
 
 export const CATALOG_EXPLORATION = { query: QUERY, resultType: FACETS }
+
+/** Fails on members of a body that its schema lacks, as the specification does. */
+export const closed = <T>(body: Input<T>): Input<T> => {
+  const members = Object.keys(body.schema().properties)
+  return {
+    schema: body.schema,
+    read: (request, context) => {
+      const text = bodyText(request)
+      const checked = objectWith(text.trim() === '' ? {} : (parseJsonObject(text) ?? ''), 'body', members)
+      return checked.ok ? body.read(request, context) : checked
+    },
+  }
+}

@@ -8,9 +8,9 @@ import {
   AnyObject,
   type Call,
   field,
+  filtersInQuery,
   inBody,
   inPath,
-  inQuery,
   mapResult,
   type Route,
   type RouteDocs,
@@ -19,15 +19,30 @@ import {
   type Values,
   withoutEmpty,
 } from '@rollcall/gateway'
-import { ERRORS, fail, isJsonObject, type Json, type JsonObject, ok, type Result } from '@rollcall/protocol'
+import {
+  ERRORS,
+  fail,
+  foldText,
+  isJsonObject,
+  isSelected,
+  type Json,
+  type JsonObject,
+  ok,
+  parseLabel,
+  type Result,
+} from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
 import { find } from '../find.ts'
 import { domainOf } from '../host.ts'
 import { type Catalog, entryOf, idOfEntry } from './entry.ts'
-import { CATALOG_EXPLORATION, CATALOG_PAGE, CATALOG_SEARCH, textsOf } from './query.ts'
+import { CATALOG_EXPLORATION, CATALOG_LIST, CATALOG_SEARCH, closed, textsOf } from './query.ts'
 
 const BUCKETS_MAX = 100
 /** Best matches that facets count. Each takes about 30 µs. */
 const EXPLORED_MAX = 200
+
+/** Fields whose values compare without case, surrounding spaces and Unicode normalization. */
+const FOLDED: ReadonlySet<string> = new Set(['displayName', 'tags', 'capabilities'])
 
 /** Error codes of the ARD specification by HTTP status. */
 const CODES: Readonly<Record<number, string>> = {
@@ -37,6 +52,8 @@ const CODES: Readonly<Record<number, string>> = {
   429: 'RATE_LIMIT_EXCEEDED',
 }
 
+const ArdError = Type.Object({ errorCode: Type.String(), message: Type.String() })
+
 const sendArdFailure: NonNullable<Route['sendFailure']> = (reply, { code, message }) => {
   const status = ERRORS[code].http
   // The specification has no 422.
@@ -45,7 +62,12 @@ const sendArdFailure: NonNullable<Route['sendFailure']> = (reply, { code, messag
 
 const RULES = { access: 'everyone', cost: 'read', served: 'forwarded', sendFailure: sendArdFailure } as const
 
-const docsOf = (summary: string): RouteDocs => ({ summary, tag: 'search', responses: { 200: AnyObject } })
+const docsOf = (summary: string): RouteDocs => ({
+  summary,
+  tag: 'search',
+  responses: { 200: AnyObject },
+  error: ArdError,
+})
 
 const catalogOf = ({ info, settings, cards }: SharedContext): Catalog => ({
   url: info.url.replace(/\/$/, ''),
@@ -77,7 +99,7 @@ export const ardRoutes: readonly Route[] = [
     id: 'searchCatalog',
     endpoint: 'POST /ard/search',
     ...RULES,
-    body: inBody(CATALOG_SEARCH),
+    body: closed(inBody(CATALOG_SEARCH)),
     docs: docsOf('Search the catalog (ARD)'),
     handler: (call) => search(call),
   }),
@@ -85,7 +107,7 @@ export const ardRoutes: readonly Route[] = [
     id: 'exploreCatalog',
     endpoint: 'POST /ard/explore',
     ...RULES,
-    body: inBody(CATALOG_EXPLORATION, 'empty'),
+    body: closed(inBody(CATALOG_EXPLORATION, 'empty')),
     docs: docsOf('Count the entries of the catalog by their fields (ARD)'),
     handler: (call) => explore(call),
   }),
@@ -93,14 +115,16 @@ export const ardRoutes: readonly Route[] = [
     id: 'listCatalog',
     endpoint: 'GET /ard/agents',
     ...RULES,
-    query: inQuery(CATALOG_PAGE),
+    query: filtersInQuery(CATALOG_LIST),
     docs: docsOf('List the catalog (ARD)'),
     handler: async ({ context, request, query }) => {
       const catalog = catalogOf(context)
-      const found = await find(context, request.callerAddress, { text: '', ...pageOf(query) })
+      const checks = query.filter.map((clause) => (typeof clause === 'function' ? clause : matches(clause, catalog)))
+      const accepts = (entity: EntityView): boolean => checks.every((check) => check(entity))
+      const found = await find(context, request.callerAddress, { text: '', ...pageOf(query) }, accepts)
       return mapResult(found, ({ hits, total, next }) => ({
         items: hits.map(({ entity }) => entryOf(entity, catalog)),
-        total,
+        ...(checks.length === 0 ? { total } : {}),
         ...tokenOf(next),
       }))
     },
@@ -173,15 +197,20 @@ const explore = async ({
   return ok({ resultType: 'facets', facets: Object.fromEntries(buckets) })
 }
 
-const pageOf = ({ pageSize: limit, pageToken: cursor }: Values<typeof CATALOG_PAGE>) => ({
+const pageOf = ({ pageSize: limit, pageToken: cursor }: { readonly pageSize: number; readonly pageToken: string }) => ({
   limit,
   ...withoutEmpty({ cursor }),
 })
 
 const bucketsOf = (entries: readonly JsonObject[], field: string, { limit, minCount }: JsonObject) => {
-  const counts = new Map<string, number>()
+  const byKey = new Map<string, readonly [string, number]>()
   for (const entry of entries)
-    for (const value of valuesAt(entry, field)) counts.set(value, (counts.get(value) ?? 0) + 1)
+    for (const value of valuesAt(entry, field)) {
+      const key = comparable(field, value)
+      const [text, count] = byKey.get(key) ?? [value, 0]
+      byKey.set(key, [text, count + 1])
+    }
+  const counts = byKey.values()
   const least = typeof minCount === 'number' ? minCount : 1
   const sorted = [...counts].filter(([, count]) => count >= least).sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1))
   const shown = sorted.slice(0, typeof limit === 'number' ? Math.max(0, Math.min(limit, BUCKETS_MAX)) : BUCKETS_MAX)
@@ -191,19 +220,30 @@ const bucketsOf = (entries: readonly JsonObject[], field: string, { limit, minCo
 
 const tokenOf = (next: string | undefined) => (next === undefined ? {} : { pageToken: next })
 
-/** Returns a check that an entry has one of the given values in every field of the filter. */
+/** Returns a check that an entry has one of the given values in every field of the filter. `allTags` and `label` need all. */
 const matches =
   (filter: JsonObject, catalog: Catalog) =>
   (entity: EntityView): boolean => {
     const fields = Object.entries(filter)
     if (fields.length === 0) return true
     const entry = entryOf(entity, catalog)
-    return fields.every(([field, wanted]) => {
-      const values = valuesAt(entry, field)
-      // An older draft had another media type for MCP servers.
-      return textsOf(wanted).some((one) => values.includes(one.replace('mcp-server+json', 'mcp-server-card+json')))
+    return fields.every(([name, wanted]) => {
+      const { profile } = entity.record
+      if (name === 'allTags') return isSelected(profile, { allTags: textsOf(wanted) })
+      if (name === 'version') return textsOf(wanted).some((version) => isSelected(profile, { version }))
+      if (name === 'label')
+        return textsOf(wanted).every((text) => {
+          const label = parseLabel(text)
+          return label.ok && isSelected(profile, { labels: [label.value] })
+        })
+      const values = valuesAt(entry, name).map((value) => comparable(name, value))
+      return textsOf(wanted).some((one) => values.includes(comparable(name, one)))
     })
   }
+
+const comparable = (field: string, value: string): string =>
+  // An older draft had another media type for MCP servers.
+  FOLDED.has(field) ? foldText(value) : value.replace('mcp-server+json', 'mcp-server-card+json')
 
 /** Returns the texts at a path such as `metadata.status`. `publisher` is the domain in the identifier. */
 const valuesAt = (entry: JsonObject, path: string): readonly string[] => {

@@ -48,6 +48,19 @@ export const consulAgentRoutes: readonly Route[] = [
     handler: ({ context: { info }, reply }) =>
       jsonAnswer(reply, JSON.stringify(URL.canParse(info.url) ? new URL(info.url).host : info.name)),
   }),
+  route({
+    id: 'listConsulDatacenters',
+    endpoint: 'GET /v1/catalog/datacenters',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    docs: {
+      summary: 'List the only datacenter, as Consul does',
+      tag: 'search',
+      responses: { 200: Type.Array(Type.String()) },
+    },
+    handler: () => ok([DATACENTER]),
+  }),
   rejectionRoute('rejectConsulAgentWrite', 'PUT /v1/agent/*'),
   rejectionRoute('rejectConsulCatalogWrite', 'PUT /v1/catalog/*'),
 ]

@@ -1,57 +1,87 @@
 /** Parameters that Consul's clients send. */
 import { type Field, field } from '@rollcall/gateway'
-import { type Failure, fail, ok } from '@rollcall/protocol'
+import { type Failure, fail, nameProblem, ok, parseDuration, quoteText, slugOf } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import type { ServiceCatalog } from '../instances/catalog.ts'
+import { labelOfName } from '../instances/labels.ts'
+import { repeated } from '../selection.ts'
+import { DATACENTER } from './entry.ts'
+import { type Filter, parseFilter } from './filter.ts'
 
 const WAIT_DEFAULT_MS = 300_000
 const WAIT_MAX_MS = 600_000
-const DURATION = /^(?:\d{1,9}(?:\.\d{1,9})?(?:ms|s|m|h)){1,4}$/
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
+const FILTER_CHARS_MAX = 4_096
 
-const matching = (pattern: RegExp, expected: string, description: string): Field<string> => ({
+const text = (description: string): Field<string> => ({
   schema: Type.Optional(Type.String({ description })),
-  read: (value = '', name) =>
-    typeof value === 'string' && (value === '' || pattern.test(value)) ? ok(value) : invalid(name, expected),
+  read: (value = '', name) => (typeof value === 'string' ? ok(value) : invalid(name, 'one value')),
 })
 
-const FILTER: Field<undefined> = {
-  read: (value) =>
-    value === undefined ? ok(undefined) : fail('malformed', 'filter is not supported: use tag and passing'),
-}
+/** Names the only place that there is. */
+const only = (place: string): Field<string> => ({
+  read: (value = '', name) =>
+    value === '' || value === place
+      ? ok(place)
+      : invalid(name, `${place || 'no value'}, got ${quoteText(String(value))}`),
+})
 
-/** Parameters of a blocking query. */
-export const WAITING = {
-  filter: FILTER,
+const isPresent: Field<boolean> = { read: (value) => ok(value !== undefined) }
+
+/** Parameters without an effect. The response names them, because a node does not give what they ask for. */
+export const NOT_APPLIED = ['near', 'consistent', 'pretty', 'token', 'merge-central-config'] as const
+
+/** Parameters of all requests. */
+export const COMMON = {
   /** 0 if the client does not wait for a change. */
-  index: field.convert(
-    matching(/^\d{1,19}$/, 'a number', 'X-Consul-Index of the last answer: waits for another one.'),
-    (text) => ok(Number(text)),
+  index: field.convert(text('X-Consul-Index of the last answer: waits for another one.'), (index, name) =>
+    /^\d{0,19}$/.test(index) ? ok(Number(index)) : invalid(name, 'a number'),
   ),
   /** Milliseconds. */
-  wait: field.convert(
-    matching(DURATION, 'a duration such as 30s', 'Maximum time to wait, such as 30s. Default: 5m.'),
-    (text) => ok(Math.min(durationMs(text) || WAIT_DEFAULT_MS, WAIT_MAX_MS)),
-  ),
+  wait: field.convert(text('Maximum time to wait, such as 30s. Default: 5m.'), (wait, name) => {
+    const ms = parseDuration(wait || '0')
+    return ms.ok ? ok(Math.min(ms.value || WAIT_DEFAULT_MS, WAIT_MAX_MS)) : invalid(name, 'a duration such as 30s')
+  }),
+  dc: only(DATACENTER),
+  ns: only('default'),
+  partition: only('default'),
+  peer: only(''),
+  'sameness-group': only(''),
+  'node-meta': repeated('Selects nothing, because hosts have no metadata.'),
+  // These allow an answer from any node, which is what clients get.
+  stale: isPresent,
+  cached: isPresent,
+  near: isPresent,
+  consistent: isPresent,
+  pretty: isPresent,
+  token: isPresent,
+  'merge-central-config': isPresent,
 }
 
-export const INSTANCE_FILTERS = {
-  /** In lower case. */
-  tag: {
-    schema: Type.Optional(Type.Array(Type.String(), { description: 'Only instances with all of these tags.' })),
-    read: (tags = []) => ok([...new Set([tags].flat().map((one) => String(one).toLowerCase()))]),
-  } satisfies Field<readonly string[]>,
-  passing: {
-    schema: Type.Optional(Type.Boolean({ description: 'Only active instances.' })),
-    read: (value) => ok(value !== undefined && value !== 'false' && value !== '0'),
-  } satisfies Field<boolean>,
-}
-
-/** Returns the milliseconds of a duration in the format of Go, such as `1m30s`. */
-const durationMs = (text: string): number =>
-  [...text.matchAll(/([\d.]+)([a-z]+)/g)].reduce(
-    (sum, [, count, unit = '']) => sum + Number(count) * (UNIT_MS[unit] ?? 0),
-    0,
+export const filterOf = (selectors: readonly string[]): Field<Filter | undefined> =>
+  field.convert<string, Filter | undefined>(
+    field.text(FILTER_CHARS_MAX, { description: 'An expression of Consul, without `matches`.' }),
+    (filter) => (filter === '' ? ok(undefined) : parseFilter(filter, selectors)),
   )
 
-const invalid = (field: string, expected: string): Failure =>
-  fail('malformed', `invalid ${field}: expected ${expected}`)
+export const PASSING: Field<boolean> = {
+  schema: Type.Optional(Type.Boolean({ description: 'Only passing instances.' })),
+  read: (value = 'false', name) => {
+    if (/^(?:|1|t|true)$/i.test(String(value))) return ok(true)
+    return /^(?:0|f|false)$/i.test(String(value)) ? ok(false) : invalid(name, 'true or false')
+  },
+}
+
+/** Returns the name of the service that a client asks for by a label or a display name. */
+export const serviceAskedFor = (asked: string, catalog: ServiceCatalog): string => {
+  const label = asked.trim().toLowerCase()
+  const parts = label.split('.')
+  // No display name may stand in for the name under a handle.
+  if (/^[a-z0-9-]+$/.test(label) || (parts.length === 2 && parts.every((part) => nameProblem(part) === undefined)))
+    return label
+  const group = labelOfName(asked)
+  const isSpelledBySlug = /^[\w .-]+$/.test(label) && slugOf(label) !== ''
+  if (catalog.find(group) === undefined) return isSpelledBySlug ? slugOf(label) : group
+  return catalog.groups.namesOf(group)[0] ?? group
+}
+
+const invalid = (name: string, expected: string): Failure => fail('malformed', `invalid ${name}: expected ${expected}`)

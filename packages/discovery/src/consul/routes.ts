@@ -1,11 +1,10 @@
 import { Readable } from 'node:stream'
-import type { EntityView } from '@rollcall/core'
 import {
   AnyObject,
   type Call,
   field,
+  filtersInQuery,
   inPath,
-  inQuery,
   jsonAnswer,
   jsonText,
   pagesOf,
@@ -13,18 +12,18 @@ import {
   type Route,
   route,
   type Values,
+  warn,
 } from '@rollcall/gateway'
-import { ok, type Result, slugOf } from '@rollcall/protocol'
+import { isSelected, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { ALL_SERVICES, type Service, type ServiceCatalog } from '../instances/catalog.ts'
+import { ALL_INSTANCES, ALL_SERVICES, type ServiceCatalog } from '../instances/catalog.ts'
 import type { InstanceIndexes } from '../instances/instance-index.ts'
-import { tagsOf } from '../instances/labels.ts'
+import { SELECTION, selectorIn, selectsAll } from '../selection.ts'
 import type { BlockingQueries } from './blocking-queries.ts'
-import { catalogEntry, healthEntry } from './entry.ts'
-import { INSTANCE_FILTERS, WAITING } from './query.ts'
-
-/** Tags listed per service. */
-const TAGS_MAX = 1_000
+import { catalogEntry, checkEntry, healthEntry, type Shown } from './entry.ts'
+import { type Filter, SELECTORS } from './filter.ts'
+import { type Accepts, allInstances, instancesOf, nodesOf, servicesOf } from './listing.ts'
+import { COMMON, filterOf, NOT_APPLIED, PASSING, serviceAskedFor } from './query.ts'
 
 const INSTANCE_ROUTES = [
   {
@@ -32,14 +31,24 @@ const INSTANCE_ROUTES = [
     endpoint: 'GET /v1/health/service/:service',
     summary: 'List the instances of a service with their status, as Consul does',
     entryOf: healthEntry,
-    hasInactive: true,
+    selectors: SELECTORS.health,
+    hasState: true,
   },
   {
     id: 'listConsulCatalog',
     endpoint: 'GET /v1/catalog/service/:service',
-    summary: 'List the active instances of a service, as Consul does',
+    summary: 'List the passing instances of a service, as Consul does',
     entryOf: catalogEntry,
-    hasInactive: false,
+    selectors: SELECTORS.catalog,
+    hasState: false,
+  },
+  {
+    id: 'listConsulChecks',
+    endpoint: 'GET /v1/health/checks/:service',
+    summary: 'List the checks of a service, as Consul does',
+    entryOf: checkEntry,
+    selectors: SELECTORS.check,
+    hasState: true,
   },
 ] as const
 
@@ -48,17 +57,30 @@ const RULES = {
   cost: 'read',
   served: 'forwarded',
   needsReady: true,
+  hasSecretQuery: true,
   endless: { with: 'index' },
 } as const
 
+const STATE = field.choice({ any: undefined, passing: 'passing', warning: 'warning', critical: 'critical' })
+
+const listDocs = (summary: string) => ({ summary, tag: 'search', responses: { 200: Type.Array(AnyObject) } }) as const
+
+interface Listing {
+  /** Name of the service whose changes end a wait. */
+  readonly watched: (catalog: ServiceCatalog) => string
+  readonly brackets: '[]' | '{}'
+  /** Yields the texts of the members. */
+  readonly members: (catalog: ServiceCatalog, watched: string) => AsyncIterable<readonly string[]>
+}
+
 export const consulRoutes = (indexes: InstanceIndexes, queries: BlockingQueries): readonly Route[] => {
-  /** Sends the text that `textOf` returns, after a change if the client waits for one. */
+  /** Sends a list, after a change if the client waits for one. */
   const answer = async (
-    { context, request, reply, query }: Call<unknown, Values<typeof WAITING>>,
-    service: string,
-    textOf: (catalog: ServiceCatalog) => AsyncIterable<string>,
+    { context, request, reply, query }: Call<unknown, Values<typeof COMMON>>,
+    { watched, brackets, members }: Listing,
   ): Promise<Result<unknown>> => {
     const catalog = await indexes.of(context.registry).catalog()
+    const service = watched(catalog)
     const { callerAddress: address } = request
     const paid = payForList(context, address, catalog.sizeOf(service))
     if (!paid.ok) return paid
@@ -71,72 +93,114 @@ export const consulRoutes = (indexes: InstanceIndexes, queries: BlockingQueries)
         return ok(undefined)
       }
     }
-    reply.header('x-consul-index', catalog.indexOf(service))
+    const current = watched(catalog)
+    reply.header('x-consul-index', catalog.indexOf(current))
     reply.header('x-consul-knownleader', 'true')
     reply.header('x-consul-lastcontact', '0')
-    return jsonAnswer(reply, Readable.from(textOf(catalog)), 'application/json')
+    warn(
+      reply,
+      NOT_APPLIED.filter((name) => query[name]).map((name) => `${name} was ignored`),
+    )
+    if (query['node-meta'].length > 0) return jsonAnswer(reply, brackets, 'application/json')
+    const text = jsonText(brackets, members(catalog, current), (texts) => texts)
+    return jsonAnswer(reply, Readable.from(text), 'application/json')
   }
   const services = route({
     id: 'listConsulServices',
     endpoint: 'GET /v1/catalog/services',
     ...RULES,
-    query: inQuery(WAITING),
+    query: filtersInQuery({ ...COMMON, ...SELECTION, filter: filterOf(SELECTORS.catalog) }),
     docs: {
       summary: 'List the names and tags of active services, as Consul does',
       tag: 'search',
       responses: { 200: Type.Record(Type.String(), Type.Array(Type.String())) },
     },
-    handler: (call) =>
-      answer(call, ALL_SERVICES, (catalog) =>
-        jsonText('{}', pagesOf(catalog.services), (page) => page.flatMap(listed)),
-      ),
+    handler: (call) => {
+      const { context, query } = call
+      const isAll = query.filter === undefined && selectsAll(selectorIn(query))
+      const accepts = isAll ? undefined : acceptsOf(query, (shown) => catalogEntry(shown, context.cards))
+      const watched = (): string => (isAll ? ALL_SERVICES : ALL_INSTANCES)
+      return answer(call, { watched, brackets: '{}', members: (catalog) => servicesOf(catalog, accepts) })
+    },
   })
-  const instances = INSTANCE_ROUTES.map(({ id, endpoint, summary, entryOf, hasInactive }) =>
+  const instances = INSTANCE_ROUTES.map(({ id, endpoint, summary, entryOf, selectors, hasState }) =>
     route({
       id,
       endpoint,
       ...RULES,
-      params: inPath({ service: field.convert(field.segment(), (name) => ok(slugOf(name) || name)) }),
-      query: inQuery({ ...WAITING, ...INSTANCE_FILTERS }),
-      docs: { summary, tag: 'search', responses: { 200: Type.Array(AnyObject) } },
+      params: inPath({ service: field.segment() }),
+      query: filtersInQuery({ ...COMMON, ...SELECTION, passing: PASSING, filter: filterOf(selectors) }),
+      docs: listDocs(summary),
       handler: (call) => {
         const { context, params, query } = call
-        return answer(call, params.service, (catalog) =>
-          jsonText('[]', instancesOf(catalog.services.get(params.service), hasInactive && !query.passing), (page) =>
-            page
-              .filter((entity) => hasTags(entity, query.tag))
-              .map((entity) => JSON.stringify(entryOf(entity, context.cards))),
-          ),
-        )
+        const entry = (shown: Shown): object => entryOf(shown, context.cards)
+        const isWanted = acceptsOf(query, entry)
+        const accepts: Accepts = (shown) =>
+          (shown.state === 'passing' || (hasState && !query.passing)) && isWanted(shown)
+        return answer(call, {
+          watched: (catalog) => serviceAskedFor(params.service, catalog),
+          brackets: '[]',
+          async *members(catalog, name) {
+            for await (const page of pagesOf(await instancesOf(catalog.find(name), name, accepts)))
+              yield textsOf(page.map(entry), undefined)
+          },
+        })
       },
     }),
   )
-  return [services, ...instances]
+  const checks = route({
+    id: 'listConsulChecksInState',
+    endpoint: 'GET /v1/health/state/:state',
+    ...RULES,
+    params: inPath({ state: { ...STATE, schema: Type.String({ enum: ['any', 'passing', 'warning', 'critical'] }) } }),
+    query: filtersInQuery({ ...COMMON, filter: filterOf(SELECTORS.check) }),
+    docs: listDocs('List the checks in a state, as Consul does'),
+    handler: (call) =>
+      answer(call, {
+        watched: () => ALL_INSTANCES,
+        brackets: '[]',
+        async *members(catalog) {
+          const { context, params, query } = call
+          for await (const page of allInstances(catalog)) {
+            const found = page.filter(({ state }) => state === (params.state ?? state))
+            yield textsOf(
+              found.map((shown) => checkEntry(shown, context.cards)),
+              query.filter,
+            )
+          }
+        },
+      }),
+  })
+  const nodes = route({
+    id: 'listConsulNodes',
+    endpoint: 'GET /v1/catalog/nodes',
+    ...RULES,
+    query: filtersInQuery({ ...COMMON, filter: filterOf(SELECTORS.node) }),
+    docs: listDocs('List the hosts of all instances, as Consul does for its nodes'),
+    handler: (call) =>
+      answer(call, {
+        watched: () => ALL_INSTANCES,
+        brackets: '[]',
+        async *members(catalog) {
+          for await (const page of nodesOf(catalog)) yield textsOf(page, call.query.filter)
+        },
+      }),
+  })
+  return [services, ...instances, checks, nodes]
 }
 
-/** Returns an active service as a member of a JSON object. */
-const listed = ([name, service]: readonly [string, Service]): readonly string[] => {
-  if (service.tags.size === 0) return []
-  const shown: string[] = []
-  for (const tag of service.tags.keys()) {
-    if (shown.length === TAGS_MAX) break
-    if (tag !== '') shown.push(tag)
+const acceptsOf = (
+  query: Values<typeof SELECTION> & { readonly filter: Filter | undefined },
+  entryOf: (shown: Shown) => object,
+): Accepts => {
+  const selector = selectorIn(query)
+  return (shown) => {
+    const { version, labels, tags, category } = shown.entity.record.profile
+    // Consul's clients see the category as a tag.
+    const selectable = { version, labels, tags: [...tags, category] }
+    return isSelected(selectable, selector) && (query.filter?.(entryOf(shown)) ?? true)
   }
-  return [`${JSON.stringify(name)}:${JSON.stringify(shown)}`]
 }
 
-/**
- * Yields the active instances, then the inactive ones. Traefik combines `/v1/catalog/service`, which has only the first,
- * with `/v1/health/service` by position.
- */
-async function* instancesOf(service: Service | undefined, hasInactive: boolean): AsyncGenerator<readonly EntityView[]> {
-  if (service === undefined) return
-  for (const status of hasInactive ? ['active', 'inactive'] : ['active'])
-    for await (const page of pagesOf(service.entities.values())) yield page.filter((entity) => entity.status === status)
-}
-
-const hasTags = (entity: EntityView, wanted: readonly string[]): boolean => {
-  if (wanted.length === 0) return true
-  const own = new Set(tagsOf(entity).map((tag) => tag.toLowerCase()))
-  return wanted.every((tag) => own.has(tag))
-}
+const textsOf = (entries: readonly object[], filter: Filter | undefined): readonly string[] =>
+  entries.filter((entry) => filter?.(entry) ?? true).map((entry) => JSON.stringify(entry))

@@ -4,7 +4,7 @@ import type { Clock, Log, Metrics } from '@rollcall/core'
 import type { Query } from './message.ts'
 
 /**
- * Answers a packet. A response above the size that `bytesMax` returns is truncated. Returns undefined if the packet must
+ * Answers a packet. The response has the records that fit into the size that `bytesMax` returns. Returns undefined if the packet must
  * not be answered. Never throws.
  */
 export type Respond = (packet: Buffer, bytesMax: (query: Query) => number) => Buffer | undefined

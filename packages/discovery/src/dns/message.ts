@@ -8,6 +8,7 @@ import {
   type Question,
   TRUNCATED_RESPONSE,
 } from 'dns-packet'
+import { HEADER_BYTES, RecordsWriter } from './records-writer.ts'
 
 export type ResourceRecord = Answer
 
@@ -28,10 +29,10 @@ export interface Reply {
   readonly code: Code
   readonly answers?: readonly ResourceRecord[]
   readonly authorities?: readonly ResourceRecord[]
+  /** Addresses of the targets of SRV records. */
   readonly additionals?: readonly ResourceRecord[]
 }
 
-const HEADER_BYTES = 12
 /** Maximum size of a query. Names have at most 255 bytes, and options of EDNS are short. */
 export const QUERY_BYTES_MAX = 512
 /** An OPT record and a signature. */
@@ -83,25 +84,42 @@ const isRepeatable = (question: Question, packet: Buffer): boolean => {
 export const udpBytesMax = ({ edns }: Query): number =>
   Math.min(EDNS_BYTES_MAX, Math.max(PLAIN_BYTES_MAX, edns?.udpPayloadSize ?? 0))
 
-/** Writes a response. One above `bytesMax` contains no records, and clients repeat the query over TCP. */
+/**
+ * Writes a response with the records that fit into `bytesMax`. Each SRV record comes with the address of its target.
+ *
+ * A part of the addresses is not marked as truncated: any of them serves a client, and HAProxy discards such a response.
+ * It accepts truncated SRV records, and other clients then get more of them over TCP.
+ */
 export const writeResponse = ({ id, flags, question, edns }: Query, reply: Reply, bytesMax: number): Buffer => {
   const { code, answers = [], authorities = [], additionals = [] } = reply
   const isAuthoritative = code === 'NOERROR' || code === 'NXDOMAIN'
-  const head = {
-    type: 'response' as const,
-    id,
-    flags: flags | (isAuthoritative ? AUTHORITATIVE_ANSWER : 0) | (CODES[code] & 15),
-    questions: typeof question === 'string' ? [] : [question],
+  const questions = typeof question === 'string' ? [] : [question]
+  const ownFlags = flags | (isAuthoritative ? AUTHORITATIVE_ANSWER : 0) | (CODES[code] & 15)
+  const head = encode({ type: 'response', id, flags: ownFlags, questions })
+  const writer = new RecordsWriter(questions[0]?.name)
+  const options = edns === undefined ? [] : [encode({ additionals: [ednsFor(edns, code)] }).subarray(HEADER_BYTES)]
+  const addresses = new Map(additionals.map((record) => [record.name, record]))
+  const records: Buffer[] = []
+  const extras: Buffer[] = []
+  let offset = head.length
+  let room = bytesMax - offset - (options[0]?.length ?? 0)
+  for (const record of [...answers, ...authorities]) {
+    const bytes = writer.write(record, offset)
+    const address = record.type === 'SRV' ? addresses.get(record.data.target) : undefined
+    const extra = address && writer.write(address, 0)
+    room -= bytes.length + (extra?.length ?? 0)
+    if (room < 0) break
+    offset += bytes.length
+    records.push(bytes)
+    if (extra !== undefined) extras.push(extra)
   }
-  const options = edns === undefined ? [] : [ednsFor(edns, code)]
-  const complete = encode({
-    ...head,
-    answers: [...answers],
-    authorities: [...authorities],
-    additionals: [...additionals, ...options],
-  })
-  if (complete.length <= bytesMax) return complete
-  return encode({ ...head, flags: head.flags | TRUNCATED_RESPONSE, additionals: options })
+  const hasAddresses = records.length > 0 && (answers[0]?.type === 'A' || answers[0]?.type === 'AAAA')
+  if (records.length < answers.length + authorities.length && !hasAddresses)
+    head.writeUInt16BE(RESPONSE_FLAG | ownFlags | TRUNCATED_RESPONSE, 2)
+  const answerCount = Math.min(records.length, answers.length)
+  const counts = [answerCount, records.length - answerCount, extras.length + options.length]
+  for (const [section, count] of counts.entries()) head.writeUInt16BE(count, 6 + 2 * section)
+  return Buffer.concat([head, ...records, ...extras, ...options])
 }
 
 const ednsFor = ({ flags }: OptAnswer, code: Code): OptAnswer => ({

@@ -2,64 +2,81 @@
 
 import { isIP } from 'node:net'
 import type { EntityView } from '@rollcall/core'
-import { addressOf } from '../instances/address.ts'
-import type { ResourceRecord } from './message.ts'
+import type { EntityId } from '@rollcall/protocol'
+import { endpointOf } from '../instances/address.ts'
+import { labelOfId } from '../instances/labels.ts'
+import type { Reply, ResourceRecord } from './message.ts'
+import { selectorsOf } from './names.ts'
 
-/** Seconds for which resolvers keep an answer. Short, because agents come and go. */
-export const TTL_SECONDS = 5
+/** Seconds for which resolvers keep an answer. A dead instance stays in their caches for this long. */
+export const TTL_SECONDS = 1
 
 /** Maximum length of a string in a TXT record. */
 const TEXT_BYTES_MAX = 255
 
 /** Types of address records by IP version. */
-const RECORD_TYPES: Readonly<Record<number, 'A' | 'AAAA'>> = { 4: 'A', 6: 'AAAA' }
+const ADDRESS_TYPES: Readonly<Record<number, 'A' | 'AAAA'>> = { 4: 'A', 6: 'AAAA' }
+
+export type RecordType = 'A' | 'AAAA' | 'SRV' | 'TXT'
+
+/** What answers need of an entity. */
+export interface Instance {
+  readonly id: EntityId
+  readonly suspect: boolean
+  readonly selectors: readonly string[]
+  /** Undefined if it has no valid URL. */
+  readonly target: Target | undefined
+}
 
 interface Target {
+  readonly href: string
   readonly host: string
   readonly port: number
   /** Type of the address record; undefined if the host is a name. */
   readonly type: 'A' | 'AAAA' | undefined
 }
 
-/** Returns the A or AAAA records of the entities whose URL contains an address of this type. */
-export const addressRecords = (
-  entities: readonly EntityView[],
-  { name, type }: { readonly name: string; readonly type: 'A' | 'AAAA' },
-): ResourceRecord[] => {
-  const hosts = entities.map(targetOf).flatMap((address) => (address?.type === type ? address.host : []))
-  // Several agents can run on one host, and equal records are not allowed.
-  return [...new Set(hosts)].map((data) => ({ type, name, ttl: TTL_SECONDS, data }))
+export const instanceOf = (entity: EntityView): Instance => {
+  const url = endpointOf(entity)
+  const target = url && { href: url.href, host: url.host, port: url.port, type: ADDRESS_TYPES[isIP(url.host)] }
+  return { id: entity.id, suspect: entity.suspect === true, selectors: selectorsOf(entity), target }
 }
 
-/** Returns the SRV records, and the addresses of those targets that are in this zone. */
-export const serviceRecords = (
-  entities: readonly EntityView[],
-  { name, domain }: { readonly name: string; readonly domain: string },
-): { readonly answers: ResourceRecord[]; readonly additionals: ResourceRecord[] } => {
+/** Returns one instance for each record of a type, without suspects if others have such a record. */
+export const withRecord = (instances: readonly Instance[], type: RecordType): readonly Instance[] => {
+  const able = instances.filter(({ target }) => type === 'TXT' || (type === 'SRV' ? target : target?.type === type))
+  const healthy = able.filter(({ suspect }) => !suspect)
+  const served = healthy.length > 0 ? healthy : able
+  // Several agents can have one address, and equal records are not allowed.
+  return [...new Map(served.map((instance) => [dataOf(instance, type), instance])).values()]
+}
+
+const dataOf = ({ id, target }: Instance, type: RecordType): string => {
+  if (target === undefined || type === 'TXT') return id
+  if (type !== 'SRV') return target.host
+  return target.type === undefined ? `${target.host}:${target.port}` : id
+}
+
+/** Returns the records of instances, and the addresses of those targets that are in this zone. */
+export const recordsOf = (
+  instances: readonly Instance[],
+  { name, type, domain }: { readonly name: string; readonly type: RecordType; readonly domain: string },
+): Required<Pick<Reply, 'answers' | 'additionals'>> => {
   const answers: ResourceRecord[] = []
   const additionals: ResourceRecord[] = []
-  for (const entity of entities) {
-    const address = targetOf(entity)
-    if (address === undefined) continue
-    const { host, port, type } = address
-    // The target of an SRV record must be a name.
-    const target = type === undefined ? host : `${entity.id.slice(-32)}.${domain}`
-    answers.push({ type: 'SRV', name, ttl: TTL_SECONDS, data: { priority: 1, weight: 1, port, target } })
-    if (type !== undefined) additionals.push({ type, name: target, ttl: TTL_SECONDS, data: host })
+  const ttl = TTL_SECONDS
+  for (const { id, target } of instances) {
+    if (type === 'TXT') {
+      const texts = [`id=${id}`, ...(target === undefined ? [] : [`url=${target.href}`]), 'status=active']
+      answers.push({ type, name, ttl, data: texts.filter((text) => Buffer.byteLength(text) <= TEXT_BYTES_MAX) })
+    } else if (target === undefined) continue
+    else if (type !== 'SRV') answers.push({ type, name, ttl, data: target.host })
+    else {
+      // The target of an SRV record must be a name.
+      const host = target.type === undefined ? target.host : `${labelOfId(id)}.${domain}`
+      answers.push({ type, name, ttl, data: { priority: 1, weight: 1, port: target.port, target: host } })
+      if (target.type !== undefined) additionals.push({ type: target.type, name: host, ttl, data: target.host })
+    }
   }
   return { answers, additionals }
-}
-
-export const textRecords = (entities: readonly EntityView[], name: string): ResourceRecord[] =>
-  entities.map((entity) => {
-    const url = addressOf(entity)?.url.href
-    const texts = [`id=${entity.id}`, ...(url === undefined ? [] : [`url=${url}`]), `status=${entity.status}`]
-    const data = texts.filter((text) => Buffer.byteLength(text) <= TEXT_BYTES_MAX)
-    return { type: 'TXT', name, ttl: TTL_SECONDS, data }
-  })
-
-const targetOf = (entity: EntityView): Target | undefined => {
-  const { host, port } = addressOf(entity) ?? {}
-  if (host === undefined || port === undefined) return undefined
-  return { host, port, type: RECORD_TYPES[isIP(host)] }
 }

@@ -62,7 +62,7 @@ const responder =
       return response
     }
     try {
-      return write(typeof question === 'string' ? { code: question } : zone.answer(question))
+      return write(typeof question === 'string' ? { code: question } : zone.answer(question, bytesMax(query)))
     } catch (error) {
       log.error('failed to answer a DNS query; returning SERVFAIL', { error })
       return write({ code: 'SERVFAIL' })

@@ -1,16 +1,21 @@
 /** Answers questions about the names of active entities. */
 
-import type { Cluster, EntityView, Random } from '@rollcall/core'
+import type { Cluster, Names, Random } from '@rollcall/core'
 import type { Question } from 'dns-packet'
 import type { InstanceIndex, InstanceRegistry } from '../instances/instance-index.ts'
 import type { Code, Reply, ResourceRecord } from './message.ts'
-import { addressRecords, serviceRecords, TTL_SECONDS, textRecords } from './records.ts'
+import { readName } from './names.ts'
+import { recordsOf, TTL_SECONDS } from './records.ts'
+import { Rotation } from './rotation.ts'
 
-/** Maximum entities per answer. */
-const ENTITIES_MAX = 16
+/** Maximum records per answer over TCP. */
+const RECORDS_MAX = 256
+/** Least size of a record of each type with its compressed name. */
+const RECORD_BYTES = { A: 16, AAAA: 28, SRV: 21, TXT: 64 } as const
 
 /** Parts of the registry port that the DNS server uses. */
 export interface DnsRegistry extends InstanceRegistry {
+  readonly names: Pick<Names, 'resolve' | 'holderOf'>
   readonly cluster: Pick<Cluster, 'readiness'>
 }
 
@@ -25,9 +30,11 @@ export interface ZoneInit {
 export class Zone {
   readonly #init: ZoneInit
   readonly #authority: ResourceRecord
+  readonly #rotation: Rotation
 
   constructor(init: ZoneInit) {
     this.#init = init
+    this.#rotation = new Rotation(init.instances, init.random)
     const { domain } = init
     const intervals = { refresh: TTL_SECONDS, retry: TTL_SECONDS, expire: TTL_SECONDS, minimum: TTL_SECONDS }
     // There are no zone transfers, which would compare the serial.
@@ -35,7 +42,8 @@ export class Zone {
     this.#authority = { type: 'SOA', name: domain, ttl: TTL_SECONDS, data }
   }
 
-  answer(question: Question): Reply {
+  /** The reply may have more records than fit into `bytesMax`. */
+  answer(question: Question, bytesMax: number): Reply {
     const { domain, registry } = this.#init
     const name = question.name.toLowerCase()
     const isInternet = question.class === 'IN' || question.class === 'ANY'
@@ -45,34 +53,24 @@ export class Zone {
     const label = name.slice(0, -domain.length - 1)
     if (label === '') return question.type === 'SOA' ? this.#reply([this.#authority]) : this.#nothing('NOERROR')
     // Resolvers ask for this parent first and stop at NXDOMAIN (RFC 8020, RFC 9156).
-    if (label === '_tcp') return this.#nothing('NOERROR')
-    const entities = this.#find(/^_([^.]+)\._tcp$/.exec(label)?.[1] ?? label)
-    if (entities.length === 0) return this.#nothing('NXDOMAIN')
+    if (/^_tcp(?:\.|$)/.test(label)) return this.#nothing('NOERROR')
+    const asked = readName(label)
     const type: string = question.type
     const owner = question.name
-    switch (type) {
-      case 'A':
-      case 'AAAA':
-        return this.#reply(addressRecords(entities, { name: owner, type }))
-      case 'SRV': {
-        const { answers, additionals } = serviceRecords(entities, { name: owner, domain })
-        return this.#reply(answers, additionals)
-      }
-      case 'TXT':
-        return this.#reply(textRecords(entities, owner))
-      case 'ANY':
-        // All records of a name would help mostly attackers, who send them to others (RFC 8482).
-        return this.#reply([{ type: 'HINFO', name: owner, ttl: TTL_SECONDS, data: { cpu: 'RFC8482', os: '' } }])
-      default:
-        return this.#nothing('NOERROR')
+    const isListed = type === 'A' || type === 'AAAA' || type === 'SRV' || type === 'TXT'
+    const limit = isListed ? Math.min(RECORDS_MAX, 1 + Math.floor(bytesMax / RECORD_BYTES[type])) : 0
+    const instances = this.#rotation.next(asked, isListed ? type : 'TXT', limit)
+    if (instances === undefined) {
+      // Longer names can exist below a handle, and below one of several alternative tags.
+      const isParent = asked.any.length > 0 || registry.names.holderOf(label) !== undefined
+      return this.#nothing(isParent ? 'NOERROR' : 'NXDOMAIN')
     }
-  }
-
-  /** Begins at a random instance, because many clients use only the first address. */
-  #find(label: string): readonly EntityView[] {
-    const live = this.#init.instances.active(label, ENTITIES_MAX)
-    const first = Math.floor(this.#init.random.next() * live.length)
-    return [...live.slice(first), ...live.slice(0, first)]
+    // All records of a name would help mostly attackers, who send them to others (RFC 8482).
+    if (type === 'ANY')
+      return this.#reply([{ type: 'HINFO', name: owner, ttl: TTL_SECONDS, data: { cpu: 'RFC8482', os: '' } }])
+    if (!isListed) return this.#nothing('NOERROR')
+    const { answers, additionals } = recordsOf(instances, { name: owner, type, domain })
+    return this.#reply(answers, additionals)
   }
 
   #reply(answers: readonly ResourceRecord[], additionals: readonly ResourceRecord[] = []): Reply {

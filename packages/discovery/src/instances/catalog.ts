@@ -1,28 +1,37 @@
 import type { Clock, EntityView } from '@rollcall/core'
-import type { EntityId } from '@rollcall/protocol'
+import { type EntityId, foldText } from '@rollcall/protocol'
 import { healthEntry } from '../consul/entry.ts'
 import { endpointOf } from './address.ts'
-import { serviceNameOf, tagsOf } from './labels.ts'
+import type { Groups } from './groups.ts'
+import { tagsOf } from './labels.ts'
 
 export interface Service {
   /** Active and inactive instances. */
   readonly entities: Map<EntityId, EntityView>
-  /** Number of active instances with each tag. The empty tag counts all of them. */
-  readonly tags: Map<string, number>
-  /** Greater after each change of an instance. */
+  /** Tags of the active instances, by the form in which they compare. The empty tag counts all instances. */
+  readonly tags: Map<string, { readonly text: string; count: number }>
+  /** Greater after each change of an instance or a name. */
   index: number
 }
 
 /** Name that stands for the list of all services. */
 export const ALL_SERVICES = ''
+/** Name that stands for the instances of all services. */
+export const ALL_INSTANCES = '*'
+
+interface Placed {
+  readonly entity: EntityView
+  readonly groups: readonly string[]
+}
 
 /**
- * Instances with an HTTP address by the name of their service, each with the number of its latest change. The cost of a
- * change does not depend on the number of entities.
+ * Instances with an HTTP address by their group, each group with the number of its latest change. The cost of a change
+ * does not depend on the number of entities.
  */
 export class ServiceCatalog {
+  readonly groups: Groups
   readonly #services = new Map<string, Service>()
-  readonly #entities = new Map<EntityId, EntityView>()
+  readonly #placed = new Map<EntityId, Placed>()
   readonly #listeners = new Map<string, Set<() => void>>()
   #latest: number
   /** Latest change of the names or tags of active services. */
@@ -30,25 +39,34 @@ export class ServiceCatalog {
   /** Latest removal of a service. Stands for all services that do not exist. */
   #removedIndex: number
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, groups: Groups) {
+    this.groups = groups
     // Microseconds, so that the numbers continue to rise after a restart.
     this.#latest = Math.round(1_000 * clock.wallMs())
     this.#listIndex = this.#latest
     this.#removedIndex = this.#latest
   }
 
+  /** Services by the key of their group. */
   get services(): ReadonlyMap<string, Service> {
     return this.#services
   }
 
+  /** Returns the service that a name reaches. */
+  find(name: string): Service | undefined {
+    return this.#services.get(this.groups.resolve(name))
+  }
+
   /** Returns the number of the latest change of a service. */
   indexOf(name: string): number {
-    return name === ALL_SERVICES ? this.#listIndex : (this.#services.get(name)?.index ?? this.#removedIndex)
+    if (name === ALL_INSTANCES) return this.#latest
+    return name === ALL_SERVICES ? this.#listIndex : (this.find(name)?.index ?? this.#removedIndex)
   }
 
   /** Returns the number of entries in the list of a service. */
   sizeOf(name: string): number {
-    return name === ALL_SERVICES ? this.#services.size : (this.#services.get(name)?.entities.size ?? 0)
+    if (name === ALL_INSTANCES) return this.#placed.size
+    return name === ALL_SERVICES ? this.#services.size : (this.find(name)?.entities.size ?? 0)
   }
 
   /** Calls `listener` once, at the next change of a service. Returns a function that unsubscribes. */
@@ -63,46 +81,64 @@ export class ServiceCatalog {
 
   /** Sets the current state of an entity; undefined if it is gone. */
   replace(id: EntityId, entity: EntityView | undefined): void {
-    const before = this.#entities.get(id)
-    const after = entity === undefined || endpointOf(entity) === undefined ? undefined : entity
+    const before = this.#placed.get(id)
+    const after = entity && endpointOf(entity) && { entity, groups: this.groups.groupsOf(id) }
     if (before === after || (before !== undefined && after !== undefined && areAlike(before, after))) return
     // The addition comes first, so that a tag that stays is never counted as removed.
-    if (after === undefined) this.#entities.delete(id)
-    else this.#add(after)
-    if (before !== undefined) this.#remove(before)
+    if (after === undefined) this.#placed.delete(id)
+    else {
+      this.#placed.set(id, after)
+      for (const group of after.groups) this.#add(group, after.entity)
+    }
+    if (before !== undefined)
+      for (const group of before.groups) this.#remove(group, before.entity, after?.groups.includes(group) === true)
   }
 
-  #add(entity: EntityView): void {
-    const name = serviceNameOf(entity)
-    const service = this.#services.get(name) ?? { entities: new Map(), tags: new Map(), index: 0 }
-    this.#services.set(name, service)
-    this.#entities.set(entity.id, entity)
+  /** Notes that a short name reaches another group. */
+  moved(name: string, ...groups: readonly (string | undefined)[]): void {
+    const known = groups.flatMap((group) => (group !== undefined && this.#services.has(group) ? group : []))
+    if (known.length === 0) return
+    this.#removedIndex = this.#changed(name)
+    this.#listIndex = this.#changed(ALL_SERVICES)
+    for (const group of known) this.#touch(group)
+  }
+
+  #add(group: string, entity: EntityView): void {
+    const service = this.#services.get(group) ?? { entities: new Map(), tags: new Map(), index: 0 }
+    this.#services.set(group, service)
     service.entities.set(entity.id, entity)
-    service.index = this.#changed(name)
+    this.#touch(group)
     this.#count(service, entity, 1)
   }
 
-  #remove(entity: EntityView): void {
-    const name = serviceNameOf(entity)
-    const service = this.#services.get(name)
+  #remove(group: string, entity: EntityView, isReplaced: boolean): void {
+    const service = this.#services.get(group)
     if (service === undefined) return
-    if (service.entities.get(entity.id) === entity) service.entities.delete(entity.id)
-    service.index = this.#changed(name)
+    if (!isReplaced) service.entities.delete(entity.id)
+    this.#touch(group)
     this.#count(service, entity, -1)
     if (service.entities.size > 0) return
-    this.#services.delete(name)
+    this.#services.delete(group)
     this.#removedIndex = service.index
   }
 
   #count({ tags }: Service, entity: EntityView, change: 1 | -1): void {
     if (entity.status !== 'active') return
-    for (const tag of ['', ...tagsOf(entity)]) {
-      const before = tags.get(tag) ?? 0
-      const after = before + change
-      if (after === 0) tags.delete(tag)
-      else tags.set(tag, after)
-      if (before === 0 || after === 0) this.#listIndex = this.#changed(ALL_SERVICES)
+    for (const text of ['', ...tagsOf(entity)]) {
+      const key = foldText(text)
+      const tag = tags.get(key) ?? { text, count: 0 }
+      const isNew = tag.count === 0
+      tag.count += change
+      if (tag.count === 0) tags.delete(key)
+      else tags.set(key, tag)
+      if (isNew || tag.count === 0) this.#listIndex = this.#changed(ALL_SERVICES)
     }
+  }
+
+  #touch(group: string): void {
+    for (const name of [ALL_INSTANCES, ...this.groups.namesOf(group)]) this.#changed(name)
+    const service = this.#services.get(group)
+    if (service !== undefined) service.index = this.#changed(group)
   }
 
   #changed(name: string): number {
@@ -113,8 +149,15 @@ export class ServiceCatalog {
   }
 }
 
-const areAlike = (a: EntityView, b: EntityView): boolean =>
-  a.status === b.status && (a.record === b.record || textOf(a) === textOf(b))
+const areAlike = ({ entity: a, groups }: Placed, { entity: b, groups: others }: Placed): boolean =>
+  a.status === b.status &&
+  a.suspect === b.suspect &&
+  String(groups) === String(others) &&
+  (a.record === b.record || textOf(a) === textOf(b))
 
-/** Events do not report cards. */
-const textOf = (entity: EntityView): string => JSON.stringify(healthEntry(entity, { hasA2a: () => false }))
+/** Returns what clients see or select by. Events do not report cards. */
+const textOf = (entity: EntityView): string => {
+  const { tags, category, labels } = entity.record.profile
+  const entry = healthEntry({ entity, service: '', state: 'passing' }, { hasA2a: () => false })
+  return JSON.stringify([entry, tags, category, labels])
+}

@@ -2,7 +2,7 @@
  * The index of live instances, for DNS, Consul and Traefik. The registry has no lookup by name, so the index reads all
  * entities once and then follows the events. It is built on first use.
  *
- * It always has the ids of the active instances of each service. The catalog with addresses and tags needs the profiles in
+ * It always has the groups with the ids of their members. The catalog with addresses and tags needs the profiles in
  * memory, so it exists only while clients ask for it.
  */
 
@@ -10,10 +10,10 @@ import type { Clock, Entities, EntityView, Events, RegistryEvent } from '@rollca
 import { nextIteration, PAGE } from '@rollcall/gateway'
 import type { EntityId } from '@rollcall/protocol'
 import { ServiceCatalog } from './catalog.ts'
-import { serviceNameOf } from './labels.ts'
+import { Groups, type NameRegistry } from './groups.ts'
 
 /** Parts of the registry port that the index uses. */
-export interface InstanceRegistry {
+export interface InstanceRegistry extends NameRegistry {
   readonly entities: Pick<Entities, 'list'>
   readonly events: Pick<Events, 'subscribe'>
 }
@@ -27,29 +27,32 @@ const IDS_PAGE = 200
 export class InstanceIndex {
   readonly #registry: InstanceRegistry
   readonly #clock: Clock
-  /** Active instances by service. Those that are active longest come first, so that new ones cannot displace them. */
-  readonly #ids = new Map<string, Set<EntityId>>()
-  readonly #names = new Map<EntityId, string>()
+  #groups: Groups
   #catalog: { readonly value: ServiceCatalog; readonly built: Promise<void>; usedMs: number } | undefined
   #unsubscribe: (() => void) | undefined
-  /** True if the ids are needed without the catalog. */
+  /** True if the groups are needed without the catalog. */
   #isKept = false
 
   constructor(registry: InstanceRegistry, clock: Clock) {
     this.#registry = registry
     this.#clock = clock
+    this.#groups = this.#noGroups()
   }
 
-  /** Must resolve before `active` is called. */
+  /** Must resolve before `groups` is read. */
   load(): Promise<void> {
     this.#isKept = true
-    return this.#read(undefined)
+    return this.#read(IDS_PAGE)
+  }
+
+  get groups(): Groups {
+    return this.#groups
   }
 
   async catalog(): Promise<ServiceCatalog> {
     if (this.#catalog === undefined) {
-      const value = new ServiceCatalog(this.#clock)
-      this.#catalog = { value, built: this.#read(value), usedMs: 0 }
+      const value = new ServiceCatalog(this.#clock, this.#groups)
+      this.#catalog = { value, built: Promise.resolve().then(() => this.#read(PAGE)), usedMs: 0 }
     }
     const { value, built } = this.#catalog
     this.#catalog.usedMs = this.#clock.monotonicMs()
@@ -57,18 +60,12 @@ export class InstanceIndex {
     return value
   }
 
-  /** Returns active instances of a service, or the active entity whose id has these 32 hexadecimal digits. */
-  active(name: string, limit: number): readonly EntityView[] {
-    const isId = /^[0-9a-f]{32}$/.test(name)
-    const found: EntityView[] = []
-    for (const id of isId ? [`zns:${name}`, `zns:svc:${name}`] : (this.#ids.get(name) ?? [])) {
-      const entity = this.#entity(id)
-      if (entity?.status === 'active') found.push(entity)
-      // Nodes remove some entities without an event, such as those with operations from the future.
-      else if (entity === undefined && !isId) this.#list(id as EntityId, undefined)
-      if (found.length === limit) break
-    }
-    return found
+  /** Returns an entity as the registry has it now. */
+  entity(id: EntityId): EntityView | undefined {
+    const entity = this.#registry.entities.list({ idPrefix: id, limit: 1, offset: 0 }).entities[0]
+    // Nodes remove some entities without an event, such as those with operations from the future.
+    if (entity === undefined) this.#set(id, undefined)
+    return entity
   }
 
   /** Ends the subscription to events. The index can still be read. */
@@ -77,54 +74,44 @@ export class InstanceIndex {
     this.#unsubscribe = undefined
   }
 
-  async #read(catalog: ServiceCatalog | undefined): Promise<void> {
+  #noGroups(): Groups {
+    return new Groups(this.#registry, (name, from, to) => this.#catalog?.value.moved(name, from, to))
+  }
+
+  async #read(limit: number): Promise<void> {
     this.#unsubscribe ??= this.#registry.events.subscribe({ listener: (event) => this.#follow(event) })
-    const limit = catalog === undefined ? IDS_PAGE : PAGE
     let after: EntityId | undefined
     do {
       const { entities } = this.#registry.entities.list({ after, limit, offset: 0 })
-      for (const entity of entities) {
-        this.#list(entity.id, entity)
-        catalog?.replace(entity.id, entity)
-      }
+      for (const entity of entities) this.#set(entity.id, entity)
       after = entities.length < limit ? undefined : entities.at(-1)?.id
       await nextIteration()
     } while (after !== undefined)
   }
 
-  #follow({ entityId: id }: RegistryEvent): void {
-    if (id === undefined) return
+  #follow({ type, entityId, developerId, serviceId, name }: RegistryEvent): void {
     if (this.#catalog !== undefined && this.#clock.monotonicMs() - this.#catalog.usedMs > IDLE_MS)
       this.#catalog = undefined
     if (this.#catalog === undefined && !this.#isKept) {
       this.stop()
-      this.#ids.clear()
-      this.#names.clear()
+      this.#groups = this.#noGroups()
       return
     }
-    const entity = this.#entity(id)
-    this.#list(id, entity)
+    if (entityId !== undefined) {
+      const entity = this.entity(entityId)
+      if (entity !== undefined) this.#set(entityId, entity)
+    }
+    if (type.startsWith('handle_') && developerId !== undefined) {
+      const owned = this.#registry.entities.list({ developerId, limit: Number.MAX_SAFE_INTEGER, offset: 0 })
+      for (const entity of owned.entities) this.#set(entity.id, entity)
+    }
+    if (type.startsWith('service_') && serviceId !== undefined && name !== undefined)
+      this.#groups.setService({ id: serviceId, name })
+  }
+
+  #set(id: EntityId, entity: EntityView | undefined): void {
+    this.#groups.set(id, entity)
     this.#catalog?.value.replace(id, entity)
-  }
-
-  #entity(idPrefix: string): EntityView | undefined {
-    return this.#registry.entities.list({ idPrefix, limit: 1, offset: 0 }).entities[0]
-  }
-
-  /** Lists an entity under its service while it is active. */
-  #list(id: EntityId, entity: EntityView | undefined): void {
-    const name = entity?.status === 'active' ? serviceNameOf(entity) : ''
-    const before = this.#names.get(id) ?? ''
-    if (name === before) return
-    const others = this.#ids.get(before)
-    others?.delete(id)
-    if (others?.size === 0) this.#ids.delete(before)
-    if (name === '') {
-      this.#names.delete(id)
-      return
-    }
-    this.#names.set(id, name)
-    this.#ids.set(name, (this.#ids.get(name) ?? new Set<EntityId>()).add(id))
   }
 }
 

@@ -1,9 +1,38 @@
 /** Names and tags under which tools of other projects group entities. */
+import { createHash } from 'node:crypto'
 import type { EntityView } from '@rollcall/core'
-import { slugOf } from '@rollcall/protocol'
+import { type EntityId, foldText, slugOf } from '@rollcall/protocol'
 
-/** Returns the name of the service that an entity is an instance of. It is a valid DNS label. */
-export const serviceNameOf = ({ id, record }: EntityView): string => slugOf(record.name) || id.slice(-32)
+const LABEL_CHARS_MAX = 63
+/** No display name yields two hyphens in a row, so none can take a label that has them. */
+const MARK = '--'
+const NAME_DIGITS = 12
+/** Enough that nobody can find a key for the label of another service. */
+const SERVICE_DIGITS = 20
+
+/**
+ * Returns the permanent label of a display name, such as `c-helper--1f0c9a417be0`. Names that differ only in case, spaces
+ * or Unicode normalization have the same one.
+ */
+export const labelOfName = (name: string): string => {
+  const key = foldText(name).replace(/\s+/g, ' ')
+  return marked(slugOf(key) || 'name', createHash('sha256').update(key).digest('hex').slice(0, NAME_DIGITS))
+}
+
+/** Returns the permanent label of a service. */
+export const labelOfService = ({ id, name }: { readonly id: string; readonly name: string }): string =>
+  marked(name, id.slice(-SERVICE_DIGITS))
+
+const marked = (slug: string, digits: string): string =>
+  slug.slice(0, LABEL_CHARS_MAX - MARK.length - digits.length).replace(/-$/, '') + MARK + digits
+
+/** Returns the label of one entity: the hexadecimal digits of its id. */
+export const labelOfId = (id: EntityId): string => id.slice(-32)
+
+export const isIdLabel = (label: string): boolean => /^[0-9a-f]{32}$/.test(label)
+
+/** Returns the ids that can have this label. */
+export const idsOfLabel = (label: string): readonly EntityId[] => [`zns:${label}`, `zns:svc:${label}`] as EntityId[]
 
 /**
  * Returns the tags of an entity and its category, without duplicates.
@@ -11,6 +40,11 @@ export const serviceNameOf = ({ id, record }: EntityView): string => slugOf(reco
  * Proxies that read services from Consul take some tags as their own configuration, such as
  * `traefik.http.routers.x.rule=…` and `urlprefix-/`. Strangers must not configure them, so such tags are left out.
  */
-export const tagsOf = ({ record: { profile } }: EntityView): readonly string[] => [
-  ...new Set([...profile.tags, profile.category].filter((tag) => tag !== '' && !/[=/]|^urlprefix-/i.test(tag))),
-]
+export const tagsOf = ({ record: { profile } }: EntityView): readonly string[] => {
+  const tags = new Map<string, string>()
+  for (const tag of [...profile.tags, profile.category]) {
+    const key = foldText(tag)
+    if (key !== '' && !tags.has(key) && !/[=/]|^urlprefix-/.test(key)) tags.set(key, tag)
+  }
+  return [...tags.values()]
+}

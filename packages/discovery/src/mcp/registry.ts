@@ -2,45 +2,38 @@
  * Active MCP servers in the format of the official MCP registry (API v0.1), for editors that accept its URL.
  */
 
-import type { EntityView } from '@rollcall/core'
+import { type EntityView, routable } from '@rollcall/core'
 import {
   AnyObject,
   type Call,
   entityInPath,
   field,
+  filtersInQuery,
   type GatewayContext,
-  type HeldCards,
   inPath,
-  inQuery,
-  isoTime,
   jsonAnswer,
   protocolOf,
   type Route,
   type RouteDocs,
   route,
   type Values,
+  warn,
   withoutEmpty,
 } from '@rollcall/gateway'
-import { ok, type Result, slugOf } from '@rollcall/protocol'
+import { fail, isSelected, ok, quoteText, type Result } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
 import { find, PAGE_CURSOR } from '../find.ts'
-import { domainOf, reversed } from '../host.ts'
-import { endpointOf } from '../instances/address.ts'
+import { SELECTION, selectorIn } from '../selection.ts'
+import { hasVersion, isMcp, itemOf, type Release, releasesOf, serverOf, serversNamed } from './server-json.ts'
 
 const LIMIT_DEFAULT = 50
 const LIMIT_MAX = 100
 const TEXT_CHARS_MAX = 200
-const TITLE_CHARS_MAX = 100
-const ID_CHARS = 8
-const ID_END = /[0-9a-f]{8}$/
-const ID_STARTS = ['zns:', 'zns:svc:']
-/** Entities read for a name. Few ids have this many digits in common. */
-const SAME_START_MAX = 100
 /** Transitions after which an entity is new to the list or differs. */
 const CHANGES: ReadonlySet<string> = new Set(['registered', 'updated', 'active'])
 /** Transitions read for one request. Takes about 2 ms. */
 const CHANGES_MAX = 10_000
-const SERVER_SCHEMA = 'https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json'
-const CARD_SCHEMA = 'https://static.modelcontextprotocol.io/schemas/v2/server-card.schema.json'
+const CARD_SCHEMA = 'https://static.modelcontextprotocol.io/schemas/v1/server-card.schema.json'
 
 /** The format requires these headers in every response, not only after a preflight request. */
 const HEADERS = {
@@ -50,15 +43,38 @@ const HEADERS = {
 }
 const RULES = { access: 'everyone', cost: 'read', served: 'forwarded', headers: HEADERS } as const
 
-const docsOf = (summary: string): RouteDocs => ({ summary, tag: 'search', responses: { 200: AnyObject } })
+const docsOf = (summary: string): RouteDocs => ({
+  summary,
+  tag: 'search',
+  responses: { 200: AnyObject },
+  error: Type.Object({ error: Type.String() }),
+})
+
+const DELETED = {
+  include_deleted: field.flag({ description: 'Not applied: the header X-Warning says so.' }),
+}
+
+const nameIgnored = ({ reply, query }: Call<unknown, Values<typeof DELETED>>): void => {
+  if (query.include_deleted) warn(reply, ['include_deleted was ignored: only active servers are listed'])
+}
 
 const LIST_FIELDS = {
   search: field.text(TEXT_CHARS_MAX),
   cursor: PAGE_CURSOR,
   limit: field.limit(LIMIT_DEFAULT, LIMIT_MAX),
-  updated_since: field.text(TEXT_CHARS_MAX, {
-    description: 'Only servers that changed or became active since. May return others too.',
-  }),
+  updated_since: field.convert(
+    field.text(TEXT_CHARS_MAX, {
+      description: 'Only servers that changed or became active since. May return others too.',
+    }),
+    (text, name) => {
+      // A plus sign that the client did not escape arrives as a space.
+      const ms = /^\d{4}-/.test(text) ? Date.parse(text.replace(/ (?=\d\d:\d\d$)/, '+')) : Number.NaN
+      if (text === '' || !Number.isNaN(ms)) return ok(ms)
+      return fail('validation_failed', `invalid ${name}: expected an RFC 3339 time, got ${quoteText(text)}`)
+    },
+  ),
+  ...DELETED,
+  ...SELECTION,
 }
 
 export const mcpRegistryRoutes: readonly Route[] = [
@@ -66,9 +82,12 @@ export const mcpRegistryRoutes: readonly Route[] = [
     id: 'listMcpServers',
     endpoint: 'GET /v0.1/servers',
     ...RULES,
-    query: inQuery(LIST_FIELDS),
+    query: filtersInQuery(LIST_FIELDS),
     docs: docsOf('List active MCP servers, as the MCP registry does'),
-    handler: ({ context, request, query }) => servers(context, request.callerAddress, query),
+    handler: (call) => {
+      nameIgnored(call)
+      return servers(call.context, call.request.callerAddress, call.query)
+    },
   }),
   route({
     id: 'listMcpServerVersions',
@@ -76,11 +95,17 @@ export const mcpRegistryRoutes: readonly Route[] = [
     ...RULES,
     needsReady: true,
     params: inPath({ name: field.segment() }),
-    docs: docsOf('List the version of an MCP server'),
-    handler: ({ context, reply, params }) => {
-      const server = serverNamed(context, params.name)
-      if (server === undefined) return notFound(reply)
-      return ok({ servers: [itemOf(server, context.settings.registryHost)], metadata: { count: 1 } })
+    query: filtersInQuery(DELETED),
+    docs: docsOf('List the versions of an MCP server'),
+    handler: (call) => {
+      const { context, reply, params } = call
+      nameIgnored(call)
+      const releases = releasesOf(serversNamed(context, params.name))
+      const served = routable(releases.map(({ entity }) => entity))
+      const items = releases
+        .filter(({ entity }) => served.includes(entity))
+        .map((one) => itemOf(one, context.settings.registryHost))
+      return items.length === 0 ? notFound(reply) : ok({ servers: items, metadata: { count: items.length } })
     },
   }),
   route({
@@ -89,11 +114,13 @@ export const mcpRegistryRoutes: readonly Route[] = [
     ...RULES,
     needsReady: true,
     params: inPath({ name: field.segment(), version: field.segment() }),
+    query: filtersInQuery(DELETED),
     docs: docsOf('Get an active MCP server by name'),
-    handler: ({ context, reply, params }) => {
-      const server = serverNamed(context, params.name)
-      if (server === undefined || !['latest', versionOf(server)].includes(params.version)) return notFound(reply)
-      return ok(itemOf(server, context.settings.registryHost))
+    handler: (call) => {
+      const { context, reply, params } = call
+      nameIgnored(call)
+      const release = releasesOf(serversNamed(context, params.name)).find((one) => hasVersion(one, params.version))
+      return release === undefined ? notFound(reply) : ok(itemOf(release, context.settings.registryHost))
     },
   }),
   route({
@@ -108,7 +135,10 @@ export const mcpRegistryRoutes: readonly Route[] = [
       const entity = await context.lookup.find(params.id, 'local')
       if (!entity.ok) return entity
       if (protocolOf(entity.value, context.cards) !== 'mcp') return notFound(reply)
-      const card = { ...serverOf(entity.value, context.settings.registryHost), $schema: CARD_SCHEMA }
+      const card = {
+        ...serverOf({ entity: entity.value, instances: [entity.value] }, context.settings.registryHost),
+        $schema: CARD_SCHEMA,
+      }
       return jsonAnswer(reply, JSON.stringify(card), 'application/mcp-server-card+json')
     },
   }),
@@ -120,21 +150,35 @@ const notFound = (reply: Call['reply']): Result<object> => {
   return ok({ error: 'Server not found' })
 }
 
-const isMcp = (entity: EntityView, cards: HeldCards): boolean =>
-  protocolOf(entity, cards) === 'mcp' && endpointOf(entity) !== undefined
-
 const servers = async (
   context: GatewayContext,
   caller: string,
-  { search, cursor, limit, updated_since: since }: Values<typeof LIST_FIELDS>,
+  query: Values<typeof LIST_FIELDS>,
 ): Promise<Result<object>> => {
+  const { search, cursor, limit, version } = query
   const request = { text: search, tags: ['mcp'], limit, ...withoutEmpty({ cursor }) }
-  const isChanged = changedSince(context, Date.parse(since))
-  const found = await find(context, caller, request, (entity) => isMcp(entity, context.cards) && isChanged(entity))
+  const isChanged = changedSince(context, query.updated_since)
+  const selector = { ...selectorIn(query), version: undefined }
+  const isWanted = (entity: EntityView): boolean =>
+    isMcp(entity, context.cards) && isSelected(entity.record.profile, selector)
+  const known = new Map<string, readonly Release[]>()
+  /** Returns the release that an entity describes, if it is asked for. Each is thus on one page only. */
+  const releaseOf = (entity: EntityView): Release | undefined => {
+    const service = entity.fqan === undefined ? undefined : entity.record.service?.id
+    const releases =
+      known.get(service ?? entity.id) ??
+      releasesOf((service === undefined ? [entity] : context.registry.services.instances(service)).filter(isWanted))
+    known.set(service ?? entity.id, releases)
+    const release = releases.find((one) => one.entity.id === entity.id)
+    return release?.instances.some(isChanged) && (version === '' || hasVersion(release, version)) ? release : undefined
+  }
+  const found = await find(context, caller, request, (entity) => releaseOf(entity) !== undefined)
   if (!found.ok) return found
   const { hits, next } = found.value
   return ok({
-    servers: hits.map(({ entity }) => itemOf(entity, context.settings.registryHost)),
+    servers: hits
+      .flatMap(({ entity }) => releaseOf(entity) ?? [])
+      .map((one) => itemOf(one, context.settings.registryHost)),
     metadata: { count: hits.length, ...(next === undefined ? {} : { nextCursor: next }) },
   })
 }
@@ -150,64 +194,3 @@ const changedSince = ({ registry }: GatewayContext, sinceMs: number): ((entity: 
   const changed = new Set(transitions.map(({ id }) => id))
   return ({ id }) => changed.has(id)
 }
-
-/** Finds a server by its name in this format. A name without a handle ends with the first digits of the id. */
-const serverNamed = (context: GatewayContext, name: string): EntityView | undefined => {
-  const [space = '', own = ''] = name.split('/')
-  const handle = space.slice(reversed(domainOf(context.settings.registryHost)).length + 1)
-  if (handle !== '') {
-    const entity = context.registry.names.resolve({ handle, name: own })
-    return entity !== undefined && entity.status === 'active' && isMcp(entity, context.cards) ? entity : undefined
-  }
-  // With fewer digits, one request would read hundreds of entities.
-  const digits = ID_END.exec(own)?.[0]
-  if (digits === undefined) return undefined
-  return ID_STARTS.flatMap((start) => {
-    const idPrefix = start + digits
-    return context.registry.entities.list({ idPrefix, limit: SAME_START_MAX, offset: 0 }).entities
-  }).find(
-    (entity) =>
-      entity.status === 'active' &&
-      isMcp(entity, context.cards) &&
-      nameOf(entity, context.settings.registryHost) === name,
-  )
-}
-
-const versionOf = ({ record }: EntityView): string => record.profile.version ?? '0.0.0'
-
-const nameOf = ({ id, record, fqan }: EntityView, registryHost: string): string => {
-  const space = reversed(domainOf(registryHost))
-  const [, handle, name] = fqan?.split('/') ?? []
-  if (handle !== undefined && name !== undefined) return `${space}.${handle}/${name}`
-  return `${space}/${slugOf(record.name)}-${id.slice(-32).slice(0, ID_CHARS)}`
-}
-
-const serverOf = (entity: EntityView, registryHost: string) => {
-  const { name, summary } = entity.record.profile
-  return {
-    $schema: SERVER_SCHEMA,
-    name: nameOf(entity, registryHost),
-    title: name.slice(0, TITLE_CHARS_MAX),
-    // Editors reject the whole list if the first description is empty.
-    description: (summary === '' ? name : summary).slice(0, TITLE_CHARS_MAX),
-    version: versionOf(entity),
-    remotes: [{ type: 'streamable-http', url: endpointOf(entity)?.url.href }],
-  }
-}
-
-const itemOf = (entity: EntityView, registryHost: string) => ({
-  server: serverOf(entity, registryHost),
-  _meta: {
-    'io.modelcontextprotocol.registry/official': {
-      status: 'active',
-      publishedAt: isoTime(entity.record.registeredAtMs),
-      updatedAt: isoTime(entity.record.updatedAtMs),
-      isLatest: true,
-    },
-    'internal.rollcall/liveness': {
-      status: entity.status,
-      lastHeartbeat: entity.lastBeatMs === undefined ? null : isoTime(entity.lastBeatMs),
-      asOf: isoTime(entity.asOfMs),
-    },
-  },
-})

@@ -7,6 +7,10 @@ import { Type } from '@sinclair/typebox'
 const ENDPOINT = 'http://localhost/mcp'
 
 const message = Type.Object({}, { additionalProperties: true, description: 'A JSON-RPC message.' })
+const JsonRpcError = Type.Object({
+  jsonrpc: Type.String(),
+  error: Type.Object({ code: Type.Integer(), message: Type.String() }),
+})
 const oneMessage: Input<string> = {
   schema: () => message,
   read: (request) => {
@@ -29,12 +33,14 @@ export const mcpRoutes = (): readonly Route[] => {
       cost: 'read',
       served: 'forwarded',
       needsReady: true,
+      checksOrigin: true,
       body: oneMessage,
       docs: {
         summary: 'Find agents with the Model Context Protocol',
         description: 'Tools: search_agents and get_agent. Without sessions, so any node can answer any request.',
         tag: 'search',
         responses: { 200: message },
+        error: JsonRpcError,
       },
       handler: async ({ context, request, reply, body }) => {
         // Most nodes never get such a request, and the library needs several MB.

@@ -6,23 +6,54 @@
  */
 
 import { createMcpHandler, type McpRequestContext, McpServer } from '@modelcontextprotocol/server'
-import type { EntityView } from '@rollcall/core'
-import { type GatewayContext, type HeldCards, isoTime, protocolOf, protocolsSpokenBy, safeUrl } from '@rollcall/gateway'
-import { fail, LIMITS, ok, parseEntityId, parseFqan, parseJsonObject, type Result } from '@rollcall/protocol'
+import { type EntityView, routable } from '@rollcall/core'
+import {
+  type GatewayContext,
+  type HeldCards,
+  isoTime,
+  protocolOf,
+  protocolsSpokenBy,
+  withoutEmpty,
+} from '@rollcall/gateway'
+import {
+  cutText,
+  fail,
+  isSelected,
+  isWellFormedJson,
+  type Label,
+  LIMITS,
+  ok,
+  parseEntityId,
+  parseFqan,
+  parseJsonObject,
+  parseLabel,
+  type Result,
+  type Selector,
+} from '@rollcall/protocol'
 import { z } from 'zod'
 import { find } from '../find.ts'
+import { publicUrl } from '../instances/address.ts'
+import { selectsAll } from '../selection.ts'
 
 const SUMMARY_CHARS_MAX = 500
 const TAGS_MAX = 20
 const LIMIT_MAX = 50
+const INSTANCES_MAX = 20
 
-const SearchInput = z.object({
+const texts = (description: string) =>
+  z.array(z.string()).max(LIMITS.queryFilterValuesMax).describe(description).default([])
+
+const SearchInput = z.strictObject({
   query: z.string().max(LIMITS.queryCharsMax).describe('The task, in plain words. Empty lists all agents.').default(''),
   limit: z.number().int().min(1).max(LIMIT_MAX).default(10),
   include_inactive: z.boolean().describe('Also returns agents that do not run now.').default(false),
   protocol: z.enum(['mcp', 'a2a', 'api']).optional().describe('Returns only agents that speak this protocol.'),
+  version: z.string().max(LIMITS.versionCharsMax).optional().describe('Returns only instances of this version.'),
+  labels: texts('Returns only instances with all of these labels, such as env:prod.'),
+  all_tags: texts('Returns only agents with all of these tags.'),
+  tags: texts('Returns only agents with any of these tags.'),
 })
-const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, or handle/name.') })
+const GetInput = z.strictObject({ id: z.string().max(200).describe('An id from search_agents, or handle/name.') })
 
 type ToolResult = {
   content: { type: 'text'; text: string }[]
@@ -53,7 +84,8 @@ const serverFor = (context: GatewayContext, caller: string): McpServer => {
     'search_agents',
     {
       title: 'Find agents',
-      description: 'Finds AI agents and services that can do a task. Returns those that are running now, best first.',
+      description:
+        'Finds AI agents and services that can do a task. Returns those that are running now, best first, and a service once with its healthy instances.',
       inputSchema: SearchInput,
       annotations: { readOnlyHint: true },
     },
@@ -78,26 +110,85 @@ const search = async (
   input: z.infer<typeof SearchInput>,
 ): Promise<Result<object>> => {
   const { query: text, limit, include_inactive: isAny, protocol } = input
-  const speaks = (entity: EntityView): boolean =>
-    protocol === undefined || protocolsSpokenBy(entity, context.cards).includes(protocol)
-  const found = await find(context, caller, { text, status: isAny ? 'any' : 'active', limit }, speaks)
+  const selector = selectorOf(input)
+  if (!selector.ok) return selector
+  const accepts = (entity: EntityView): boolean =>
+    isSelected(entity.record.profile, selector.value) &&
+    (protocol === undefined || protocolsSpokenBy(entity, context.cards).includes(protocol))
+  const found = await find(context, caller, { text, status: isAny ? 'any' : 'active', limit }, accepts, 'service')
   if (!found.ok) return found
   const { hits, total } = found.value
-  const agents = hits.map(({ entity }) => agentJson(entity, context.cards))
-  return ok({ agents, ...(protocol === undefined ? { total } : {}) })
+  const agents = hits.map(({ entity }) => {
+    const instances = instancesWith(context, entity, accepts)
+    // The best match may be inactive while the service runs.
+    const shown = instances.some(({ id }) => id === entity.id) ? entity : (instances[0] ?? entity)
+    return { ...agentJson(shown, context.cards), ...serviceJson(entity, instances) }
+  })
+  return ok({ agents, ...(protocol === undefined && selectsAll(selector.value) ? { total } : {}) })
 }
 
+const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof SearchInput>): Result<Selector> => {
+  const labels: Label[] = []
+  for (const text of texts) {
+    const label = parseLabel(text, 'labels')
+    if (!label.ok) return label
+    labels.push(label.value)
+  }
+  return ok({ version, labels, allTags: all_tags, anyTags: tags })
+}
+
+/** Returns the instances of the service of an entity to which callers are sent. */
+const instancesWith = (
+  { registry }: GatewayContext,
+  { record: { service } }: EntityView,
+  accepts: (entity: EntityView) => boolean = () => true,
+): readonly EntityView[] =>
+  service === undefined ? [] : routable(registry.services.instances(service.id).filter(accepts))
+
 const get = async (context: GatewayContext, text: string, caller: string): Promise<Result<object>> => {
+  const found = await entityNamed(context, text.trim())
+  if (!found.ok) return found
+  const entity = found.value
+  const fetched = await context.cards.get(entity, caller)
+  const card = fetched.ok ? parseJsonObject(fetched.value.text) : undefined
+  return ok({
+    ...agentJson(entity, context.cards),
+    ...serviceJson(entity, instancesWith(context, entity)),
+    // Strict readers reject the whole answer for half a character.
+    card: card !== undefined && isWellFormedJson(card) ? card : null,
+  })
+}
+
+const entityNamed = async ({ registry, lookup }: GatewayContext, text: string): Promise<Result<EntityView>> => {
   const id = parseEntityId(text)
-  const name = id === undefined ? parseFqan(text) : undefined
-  const named = name === undefined ? undefined : context.registry.names.resolve(name)
-  if (id === undefined && named === undefined) return fail('entity_not_found', 'no agent has this id or name')
-  const found = id === undefined ? undefined : await context.lookup.find(id, 'fresh')
-  if (found?.ok === false) return found
-  const entity = found?.value ?? named
-  if (entity === undefined) return fail('entity_not_found', 'no agent has this id or name')
-  const card = await context.cards.get(entity, caller)
-  return ok({ ...agentJson(entity, context.cards), card: card.ok ? (parseJsonObject(card.value.text) ?? null) : null })
+  if (id !== undefined) return lookup.find(id, 'fresh')
+  const name = parseFqan(text)
+  const service = registry.services.find(name ?? { name: text })
+  const all = service === undefined ? [name && registry.names.resolve(name)] : registry.services.instances(service.id)
+  const version = service === undefined ? undefined : name?.version
+  const selected = all.flatMap((one) => (one !== undefined && isSelected(one.record.profile, { version }) ? one : []))
+  const entity = routable(selected)[0] ?? selected[0]
+  if (entity !== undefined) return ok(entity)
+  return fail(
+    'entity_not_found',
+    service === undefined ? 'no agent has this id or name' : 'the service has no such instance',
+  )
+}
+
+const serviceJson = (
+  { record: { service }, developerHandle: handle }: EntityView,
+  instances: readonly EntityView[],
+) => {
+  if (service === undefined) return {}
+  return {
+    service: handle === undefined ? service.name : `${handle}/${service.name}`,
+    instance_count: instances.length,
+    instances: instances.slice(0, INSTANCES_MAX).map(({ id, record: { profile } }) => ({
+      id,
+      url: publicUrl(profile.serviceEndpoint ?? profile.url),
+      ...withoutEmpty({ version: profile.version, labels: profile.labels }),
+    })),
+  }
 }
 
 const agentJson = (entity: EntityView, cards: HeldCards) => {
@@ -105,11 +196,12 @@ const agentJson = (entity: EntityView, cards: HeldCards) => {
   return {
     id: entity.id,
     name,
-    summary: summary.slice(0, SUMMARY_CHARS_MAX),
-    url: safeUrl(serviceEndpoint ?? url),
+    summary: cutText(summary, SUMMARY_CHARS_MAX),
+    url: publicUrl(serviceEndpoint ?? url),
     protocol: protocolOf(entity, cards),
     tags: tags.slice(0, TAGS_MAX),
     status: entity.status,
+    ...(entity.suspect ? { suspect: true } : {}),
     last_heartbeat: entity.lastBeatMs === undefined ? null : isoTime(entity.lastBeatMs),
   }
 }

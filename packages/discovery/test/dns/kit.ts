@@ -34,6 +34,8 @@ export class FakeRegistry implements DnsRegistry {
       return () => void this.#listeners.delete(listener)
     },
   }
+  readonly names: DnsRegistry['names'] = { resolve: () => undefined, holderOf: () => undefined }
+  readonly services: DnsRegistry['services'] = { find: () => undefined }
   readonly cluster: DnsRegistry['cluster'] = { readiness: () => this.ready }
 
   as(): DnsRegistry {

@@ -85,7 +85,7 @@ describe('queries', () => {
 })
 
 describe('responses', () => {
-  const answers = Array.from({ length: 30 }, (_, i) => ({
+  const answers = Array.from({ length: 100 }, (_, i) => ({
     type: 'A' as const,
     name: DOMAIN,
     ttl: 5,
@@ -99,21 +99,22 @@ describe('responses', () => {
     assert.deepEqual([id, questions?.[0]?.name, flags], [7, 'WeAtHeR.Rollcall.internal', 0x0510])
   })
 
-  test('above the size that the client accepts are truncated', () => {
+  test('keep the addresses that fit, with compressed names, and are not marked as truncated', () => {
     const sizes = [undefined, 100, 900, 4096].map((udpPayloadSize) => {
       const options = udpPayloadSize === undefined ? {} : { additionals: [edns({ udpPayloadSize })] }
       const query = readQuery(queryFor(DOMAIN, 'A', options))
       assert.ok(query !== undefined)
       const response = writeResponse(query, { code: 'NOERROR', answers }, udpBytesMax(query))
       const { flag_tc, answers: sent = [] } = read(response)
-      assert.equal(sent.length, flag_tc ? 0 : answers.length)
-      return [udpBytesMax(query), flag_tc]
+      assert.ok(response.length <= udpBytesMax(query) && !flag_tc)
+      assert.ok(sent.every(({ name }) => name === DOMAIN))
+      return [udpBytesMax(query), sent.length]
     })
     assert.deepEqual(sizes, [
-      [512, true],
-      [512, true],
-      [900, true],
-      [1232, false],
+      [512, 29],
+      [512, 29],
+      [900, 53],
+      [1232, 74],
     ])
   })
 })

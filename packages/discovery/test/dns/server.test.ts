@@ -143,3 +143,30 @@ test('a failed start leaves nothing open', async (t) => {
   await assert.rejects(startDns({ ...serverParts(registry), port: address.port }), { code: 'EADDRINUSE' })
   assert.equal(registry.listeners, 0)
 })
+
+for (const [type, count, host] of [
+  ['A', 40, '10.0.0.N'],
+  ['AAAA', 20, '[2001:db8::N]'],
+  ['SRV', 20, '10.0.0.N'],
+] as const)
+  test(`${type} answers over UDP name each instance equally often`, async (t) => {
+    const registry = new FakeRegistry()
+    for (let seed = 1; seed <= count; seed++) registry.set(seed, { url: `http://${host.replace('N', `${seed}`)}:80` })
+    const { port } = await startServer(t, registry)
+    const socket = await udpClient(t)
+    const counts = new Map<string, number>()
+    for (let i = 0; i < 2 * count; i++) {
+      socket.send(queryFor(`weather.${DOMAIN}`, type), port, '127.0.0.1')
+      const [packet] = await once(socket, 'message')
+      const { answers = [], additionals = [], flag_tc } = read(packet)
+      assert.ok(packet.length <= 512 && answers.length > 0 && answers.length < count)
+      assert.equal(flag_tc, type === 'SRV')
+      const targets = answers.flatMap((record) => (record.type === 'SRV' ? record.data.target : []))
+      assert.deepEqual(
+        additionals.map(({ name }) => name),
+        targets,
+      )
+      for (const key of answers.map((record) => JSON.stringify(record))) counts.set(key, (counts.get(key) ?? 0) + 1)
+    }
+    assert.deepEqual([counts.size, new Set(counts.values()).size], [count, 1])
+  })

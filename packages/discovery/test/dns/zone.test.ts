@@ -15,7 +15,7 @@ const zoneOf = async (registry: FakeRegistry) => {
   await instances.load()
   const zone = new Zone({ domain: DOMAIN, registry, instances, random })
   return (name: string, type = 'A', more: Partial<Question> = {}): Reply =>
-    zone.answer({ name, type: type as Question['type'], class: 'IN', ...more })
+    zone.answer({ name, type: type as Question['type'], class: 'IN', ...more }, 512)
 }
 
 const dataOf = ({ answers = [] }: Reply): unknown[] =>
@@ -38,8 +38,8 @@ describe('a live entity', () => {
     for (const name of [`flight-search.${DOMAIN}`, `_flight-search._tcp.${DOMAIN}`, `FLIGHT-search.${DOMAIN}`]) {
       assert.deepEqual(dataOf(ask(name)), ['10.0.0.7'], name)
       const { answers, additionals } = ask(name, 'SRV')
-      assert.deepEqual(answers, [{ type: 'SRV', name, ttl: 5, data: { priority: 1, weight: 1, port: 5000, target } }])
-      assert.deepEqual(additionals, [{ type: 'A', name: target, ttl: 5, data: '10.0.0.7' }])
+      assert.deepEqual(answers, [{ type: 'SRV', name, ttl: 1, data: { priority: 1, weight: 1, port: 5000, target } }])
+      assert.deepEqual(additionals, [{ type: 'A', name: target, ttl: 1, data: '10.0.0.7' }])
       assert.deepEqual(dataOf(ask(name, 'TXT')), [[`id=${id}`, 'url=http://10.0.0.7:5000/a2a', 'status=active']])
     }
     assert.deepEqual(dataOf(ask(target)), ['10.0.0.7'])
@@ -89,17 +89,14 @@ describe('a live entity', () => {
   })
 })
 
-test('an answer has a limited number of records, and newer entities do not displace older ones', async () => {
+test('an answer reads few entities, however many instances there are', async () => {
   const registry = new FakeRegistry()
   const ask = await zoneOf(registry)
-  for (let seed = 0; seed < 100; seed++) registry.set(seed)
+  for (let seed = 0; seed < 200; seed++) registry.set(seed)
+  ask(`weather.${DOMAIN}`)
   registry.reads = 0
-  const addresses = dataOf(ask(`weather.${DOMAIN}`))
-  assert.deepEqual(
-    addresses,
-    Array.from({ length: 16 }, (_, i) => `10.0.0.${i}`),
-  )
-  assert.equal(registry.reads, 16)
+  assert.equal(dataOf(ask(`weather.${DOMAIN}`)).length, 33)
+  assert.equal(registry.reads, 33)
   assert.equal(ask(`weather.${DOMAIN}`, 'ANY').answers?.length, 1)
 })
 

@@ -1,0 +1,182 @@
+/**
+ * Decides which entities a name reaches in DNS, Consul and Traefik.
+ *
+ * A group is a set of entities that share requests: the instances of a service, the other entities with one display name,
+ * or a single entity with a bound name. Its key never changes. Short names, such as `checkout` and `checkout.shop`, point
+ * to one group each. They follow from the records alone, so all nodes agree.
+ */
+import { type Claim, ClaimIndex, type EntityView, type Names, type Services } from '@rollcall/core'
+import { type EntityId, slugOf } from '@rollcall/protocol'
+import { idsOfLabel, isIdLabel, labelOfId, labelOfName, labelOfService } from './labels.ts'
+
+/** Parts of the registry port that know the holders of names. */
+export interface NameRegistry {
+  readonly names: Pick<Names, 'resolve'>
+  readonly services: Pick<Services, 'find'>
+}
+
+/** The place of an entity. Each change of the entity replaces it. */
+export interface Member {
+  readonly id: EntityId
+  /** Key of the group of its service or display name. */
+  readonly group: string
+  /** Its display name as a label; empty for an instance. */
+  readonly slug: string
+  readonly claimMs: number
+  /** Other short names that may point to one of its groups. */
+  readonly names: readonly string[]
+  /** True if it is also a group of its own. */
+  readonly isNamed: boolean
+}
+
+export interface ActiveGroup {
+  readonly members: Map<EntityId, Member>
+  /** Differs after each change of a member, also from the versions of other groups. */
+  version: number
+}
+
+/** Reports that a short name points to another group. */
+export type OnMoved = (name: string, from: string | undefined, to: string | undefined) => void
+
+const NONE: readonly never[] = []
+
+export class Groups {
+  readonly #registry: NameRegistry
+  readonly #onMoved: OnMoved
+  readonly #members = new Map<EntityId, Member>()
+  readonly #active = new Map<string, ActiveGroup>()
+  readonly #claims = new ClaimIndex()
+  readonly #targets = new Map<string, string>()
+  readonly #shortNames = new Map<string, readonly string[]>()
+  #version = 0
+
+  constructor(registry: NameRegistry, onMoved: OnMoved) {
+    this.#registry = registry
+    this.#onMoved = onMoved
+  }
+
+  /** Returns the key of the group that a name reaches. */
+  resolve(name: string): string {
+    return this.#targets.get(name) ?? name
+  }
+
+  /** Returns the names under which a group is listed, in the order of their length. */
+  namesOf(group: string): readonly string[] {
+    const names = this.#shortNames.get(group) ?? NONE
+    return names.length > 0 || isOwnGroup(group) ? names : [group]
+  }
+
+  /** Returns the keys of the groups of an entity. */
+  groupsOf(id: EntityId): readonly string[] {
+    return groupsOf(this.#members.get(id))
+  }
+
+  active(group: string): ActiveGroup | undefined {
+    return this.#active.get(group)
+  }
+
+  /** Sets the current state of an entity; undefined if it is gone. */
+  set(id: EntityId, entity: EntityView | undefined): void {
+    const before = this.#members.get(id)
+    const after = entity && memberOf(entity)
+    if (after === undefined) this.#members.delete(id)
+    else this.#members.set(id, after)
+    if (before?.slug !== after?.slug || before?.claimMs !== after?.claimMs) {
+      this.#claims.remove(id, claimsOf(before))
+      this.#claims.add(id, claimsOf(after))
+    }
+    const active = entity?.status === 'active' ? after : undefined
+    const kept = groupsOf(active)
+    for (const group of groupsOf(before)) if (!kept.includes(group)) this.#deactivate(group, id)
+    if (active !== undefined) for (const group of kept) this.#activate(group, active)
+    // A name of a group without members may have moved without an event about one.
+    const held = (after && this.#shortNames.get(after.group)) ?? NONE
+    for (const name of new Set([...shortNamesOf(before), ...shortNamesOf(after), ...held])) this.#review(name)
+  }
+
+  /** Notes that a service was created, changed or removed. It can hold its name without any instance. */
+  setService(service: { readonly id: string; readonly name: string }): void {
+    for (const name of [service.name, ...(this.#shortNames.get(labelOfService(service)) ?? NONE)]) this.#review(name)
+  }
+
+  /** Looks up the holder of a short name again. */
+  #review(name: string): void {
+    const [from, to] = [this.#targets.get(name), this.#holderOf(name)]
+    if (from === to) return
+    if (from !== undefined) {
+      const rest = (this.#shortNames.get(from) ?? NONE).filter((other) => other !== name)
+      if (rest.length === 0) this.#shortNames.delete(from)
+      else this.#shortNames.set(from, rest)
+      this.#targets.delete(name)
+    }
+    if (to !== undefined) {
+      this.#shortNames.set(to, [...(this.#shortNames.get(to) ?? NONE), name].sort(byLength))
+      this.#targets.set(name, to)
+    }
+    this.#onMoved(name, from, to)
+  }
+
+  #holderOf(shortName: string): string | undefined {
+    const { services, names } = this.#registry
+    const [name = '', handle] = shortName.split('.')
+    if (isIdLabel(shortName) && this.#ownerOfIdLabel(name) !== undefined) return ownGroup(name)
+    const service = services.find(handle === undefined ? { name } : { handle, name })
+    if (service !== undefined) return labelOfService(service.record)
+    const id = handle === undefined ? this.#claims.holder(name) : names.resolve({ handle, name })?.id
+    if (id === undefined) return undefined
+    return handle === undefined ? this.#members.get(id)?.group : ownGroup(labelOfId(id))
+  }
+
+  #ownerOfIdLabel(label: string): Member | undefined {
+    return idsOfLabel(label)
+      .map((id) => this.#members.get(id))
+      .find((member) => member?.names.includes(label))
+  }
+
+  #activate(key: string, member: Member): void {
+    const group = this.#active.get(key) ?? { members: new Map<EntityId, Member>(), version: 0 }
+    this.#active.set(key, group)
+    group.members.set(member.id, member)
+    group.version = ++this.#version
+  }
+
+  #deactivate(key: string, id: EntityId): void {
+    const group = this.#active.get(key)
+    if (group?.members.delete(id) !== true) return
+    group.version = ++this.#version
+    if (group.members.size === 0) this.#active.delete(key)
+  }
+}
+
+const memberOf = ({ id, record, developerHandle: handle }: EntityView): Member => {
+  const { service, bindings, nameClaimMs: claimMs } = record
+  const slug = service === undefined ? slugOf(record.name) : ''
+  const bound = handle === undefined ? NONE : bindings.map(({ name }) => `${name}.${handle}`)
+  // An entity whose name has no ASCII letter or digit is also reached by its id.
+  const own = service === undefined && slug === '' ? [...bound, labelOfId(id)] : bound
+  const shared =
+    service === undefined ? NONE : [service.name, ...(handle === undefined ? NONE : [`${service.name}.${handle}`])]
+  const names = own.length + shared.length === 0 ? NONE : [...shared, ...own]
+  const group = service === undefined ? labelOfName(record.name) : labelOfService(service)
+  return { id, group, slug, claimMs, names, isNamed: own.length > 0 }
+}
+
+/** A colon is in no name, so only short names reach such a group. */
+const ownGroup = (idLabel: string): string => `:${idLabel}`
+
+export const isOwnGroup = (group: string): boolean => group.startsWith(':')
+
+const groupsOf = (member: Member | undefined): readonly string[] => {
+  if (member === undefined) return NONE
+  return member.isNamed ? [member.group, ownGroup(labelOfId(member.id))] : [member.group]
+}
+
+const shortNamesOf = (member: Member | undefined): readonly string[] =>
+  member === undefined || member.slug === '' ? (member?.names ?? NONE) : [member.slug, ...member.names]
+
+const claimsOf = (member: Member | undefined): readonly Claim[] =>
+  member === undefined || member.slug === ''
+    ? NONE
+    : [{ kind: 'name', developer: undefined, text: member.slug, timeMs: member.claimMs, key: member.slug }]
+
+const byLength = (a: string, b: string): number => a.length - b.length || (a < b ? -1 : 1)

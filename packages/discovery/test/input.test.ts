@@ -1,0 +1,174 @@
+/** Texts, URLs and parameters as people write them. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { change, postJson, startViews } from './harness.ts'
+
+test('no view shows the password of a stored URL', async (t) => {
+  const { add, url, resolver, tool } = await startViews(t)
+  const secret = 'http://ada:made-up-word@10.0.0.7:5000/a b'
+  const id = add(1, { name: 'one', url: secret, tags: ['mcp'] })
+  add(2, { name: 'one', url: secret, openapiUrl: secret })
+  add(3, { name: 'one', url: secret })
+  const paths = [
+    '/v1/health/service/one',
+    '/v1/catalog/service/one',
+    '/v1/discovery/traefik',
+    '/v1/discovery/prometheus',
+  ]
+  const texts = [await resolver.resolveTxt('one.rollcall.internal'), await tool('search_agents', {})].map((answer) =>
+    JSON.stringify(answer),
+  )
+  for (const path of [...paths, '/ard/agents', '/v0.1/servers', `/v1/entities/${id}/server-card`])
+    texts.push(await (await fetch(url + path)).text())
+  for (const text of texts) {
+    assert.match(text, /10\.0\.0\.7:5000/)
+    assert.doesNotMatch(text, /made-up-word|ada:/)
+  }
+})
+
+test('an address on which a server only listens is not handed out', async (t) => {
+  const { add, reached } = await startViews(t)
+  for (const [at, host] of ['0.0.0.0', '[::]', '[::1]', 'my_host.example', 'bücher.example'].entries())
+    add(at + 1, { name: 'one', url: `http://${host}:${at + 1}` })
+  assert.deepEqual(await reached('one'), [3, 4, 5])
+})
+
+test('texts are cut between characters', async (t) => {
+  const { add, json, tool } = await startViews(t)
+  add(1, { name: `${'a'.repeat(99)}👩‍🚀`, summary: `${'a'.repeat(499)}👩‍🚀`, tags: ['mcp'] })
+  assert.equal((await json('/v0.1/servers')).servers[0].server.title, 'a'.repeat(99))
+  assert.equal((await tool('search_agents', {})).structuredContent.agents[0].summary, 'a'.repeat(499))
+})
+
+test('tags and categories compare without case, surrounding spaces and normalization', async (t) => {
+  const { add, json, url, viaConsul, viaTraefik } = await startViews(t)
+  add(1, { name: 'one', tags: ['AI', 'Cafe\u0301'], category: 'Cafe\u0301' })
+  add(2, { name: 'one', tags: ['ai', 'café '], category: ' CAFÉ' })
+  assert.deepEqual(await json('/v1/catalog/services'), { one: ['AI', 'Cafe\u0301'] })
+  assert.deepEqual(await viaConsul('one', 'tag=Caf%C3%A9&tag=ai'), [1, 2])
+  assert.deepEqual(await viaTraefik('one', 'category=caf%C3%A9'), [1, 2])
+  assert.equal((await json('/v1/discovery/prometheus?tag=caf%C3%A9')).length, 2)
+  const request = { query: { filter: { tags: ['CAFÉ'] } }, resultType: { facets: [{ field: 'tags' }] } }
+  const { facets } = await (await postJson(`${url}/ard/explore`, request)).json()
+  assert.deepEqual(
+    facets.tags.buckets.map(({ count }: { count: number }) => count),
+    [2, 2],
+  )
+})
+
+test('a parameter that a view does not apply is refused or named', async (t) => {
+  const { add, url, tool } = await startViews(t)
+  add(1, { name: 'one' })
+  const refused = {
+    '/v1/catalog/services?dc=dc1': /dc: expected rollcall/,
+    '/v1/health/service/one?ns=team': /ns: expected default/,
+    '/v1/health/service/one?peer=other': /peer/,
+    '/v1/health/service/one?pasing': /pasing/,
+    '/v1/health/service/one?passing=maybe': /passing/,
+    '/v1/health/service/one?filter=Service.ID matches x': /matches/,
+    '/v1/health/service/one?filter=(Service.ID == x': /expected \), got the end/,
+    '/v1/catalog/service/one?filter=Service.ID == x': /unknown selector/,
+    '/v1/health/state/fine': /passing, warning, critical/,
+    '/ard/agents?orderBy=name': /orderBy/,
+    '/ard/agents?filter=color=red': /color/,
+    '/ard/agents?filter=type=a OR type=b': /joined by AND/,
+    '/ard/agents?filter=createdAfter>soon': /createdAfter/,
+    '/ard/agents?pagesize=1': /pagesize/,
+    '/v0.1/servers?updated_since=yesterday': /updated_since/,
+    '/v0.1/servers?serach=x': /serach/,
+  }
+  for (const [path, cause] of Object.entries(refused)) {
+    const response = await fetch(url + path)
+    assert.ok([400, 422].includes(response.status), path)
+    assert.match(await response.text(), cause)
+  }
+  const bodies: readonly (readonly [object, RegExp])[] = [
+    [{ filter: {} }, /filter/],
+    [{ query: { filters: {} } }, /filters/],
+    [{ query: { filter: 'type = a' } }, /query.filter/],
+    [{ query: { filter: { version: 2 } } }, /version/],
+    [{ query: { filter: { 'metadata.status': ['up'] } } }, /metadata.status/],
+    [{ resultType: { facets: Array(11).fill({ field: 'tags' }) } }, /at most 10/],
+  ]
+  for (const [body, cause] of bodies)
+    assert.match((await (await postJson(`${url}/ard/explore`, body)).json()).message, cause)
+  assert.match((await tool('search_agents', { protocl: 'mcp' })).content[0].text, /protocl/)
+  const named = {
+    '/v1/health/service/one?near=_agent&stale&dc=rollcall': 'near',
+    '/v0.1/servers?include_deleted=true': 'include_deleted',
+  }
+  for (const [path, name] of Object.entries(named))
+    assert.equal((await fetch(url + path)).headers.get('x-warning')?.split(' ')[0], name)
+})
+
+test('the filters of Consul, ARD and the MCP registry select entries', async (t) => {
+  const { add, json, viaConsul } = await startViews(t)
+  add(1, { name: 'One', version: '1.0.0', tags: ['mcp', 'eu'] }, { registeredAtMs: 0 })
+  add(2, { name: 'One', version: '2.0.0', tags: ['mcp', 'a2a'] })
+  add(3, { name: 'Two', tags: [] })
+  const filters = {
+    'Service.Meta.version == "2.0.0"': [2],
+    'Service.Meta["version"]!=`2.0.0`': [1],
+    'EU in Service.Tags or (Service.Port == 2 and not Checks.Status == passing)': [1],
+    'Service.Tags not contains "eu" and version in Service.Meta and Node.Meta is empty': [2],
+  }
+  for (const [filter, seeds] of Object.entries(filters))
+    assert.deepEqual(await viaConsul('one', `filter=${encodeURIComponent(filter)}`), seeds, filter)
+  assert.deepEqual(await viaConsul('one', 'node-meta=rack:a'), [])
+  assert.deepEqual(await json('/v1/catalog/services?filter=eu in ServiceTags'), { one: ['mcp', 'eu', 'finance'] })
+  const listed = async (filter: string): Promise<number> =>
+    (await json(`/ard/agents?filter=${encodeURIComponent(filter)}`)).items.length
+  assert.equal(await listed("type = 'application/mcp-server-card+json,text/plain'"), 2)
+  assert.equal(await listed("displayName = one AND createdAfter > '2020-01-01'"), 1)
+  for (const [version, count] of Object.entries({ latest: 2, '2.0.0': 1, '3.0.0': 0 }))
+    assert.equal((await json(`/v0.1/servers?version=${version}`)).metadata.count, count)
+})
+
+test('Consul lists its datacenter, hosts and checks', async (t) => {
+  const { add, json, registry } = await startViews(t)
+  const [up, down] = [add(1, { name: 'one' }), add(2, { name: 'two', url: 'http://10.0.0.2' })]
+  add(3, { name: 'two' })
+  change(registry, down, { status: 'inactive' })
+  const members = async (path: string, name: string): Promise<readonly string[]> =>
+    (await json(path)).map((entry: Record<string, string>) => entry[name])
+  assert.deepEqual(await json('/v1/catalog/datacenters'), ['rollcall'])
+  assert.deepEqual(await members('/v1/catalog/nodes', 'Address'), ['10.0.0.2', '127.0.0.1'])
+  assert.deepEqual(await members('/v1/health/checks/one', 'CheckID'), [`service:${up}`])
+  assert.deepEqual(await members('/v1/health/state/critical', 'ServiceID'), [down])
+  assert.deepEqual(await members('/v1/health/state/any?filter=ServiceName==two', 'Status'), ['passing', 'critical'])
+})
+
+test('a server card names the schema that exists', async (t) => {
+  const { add, json } = await startViews(t)
+  const card = await json(`/v1/entities/${add(1, { tags: ['mcp'] })}/server-card`)
+  assert.equal(card.$schema, 'https://static.modelcontextprotocol.io/schemas/v1/server-card.schema.json')
+})
+
+test('/mcp refuses a page of an origin that is not allowed', async (t) => {
+  const { url } = await startViews(t, { corsOrigins: ['https://app.example'] })
+  const statuses: number[] = []
+  for (const from of [{}, { origin: 'https://app.example' }, { origin: 'https://other.example' }]) {
+    const headers = { accept: 'application/json, text/event-stream', ...from }
+    statuses.push((await postJson(`${url}/mcp`, { jsonrpc: '2.0', id: 1, method: 'tools/list' }, headers)).status)
+  }
+  assert.deepEqual(statuses, [200, 200, 403])
+})
+
+test('OpenAPI describes the errors of ARD and MCP as they are sent', async (t) => {
+  const { url, json } = await startViews(t)
+  const { paths } = await json('/openapi.json')
+  const answers = [
+    [paths['/ard/agents/{identifier}'].get, await json('/ard/agents/nobody')],
+    [paths['/v0.1/servers/{name}/versions'].get, await json('/v0.1/servers/nobody/versions')],
+    [paths['/mcp'].post, await (await postJson(`${url}/mcp`, {})).json()],
+  ]
+  for (const [{ responses }, answer] of answers) {
+    const { required } = responses['4XX'].content['application/json'].schema.anyOf[0]
+    assert.deepEqual(
+      required.sort(),
+      Object.keys(answer)
+        .filter((name) => name !== 'id')
+        .sort(),
+    )
+  }
+})

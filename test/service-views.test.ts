@@ -1,0 +1,195 @@
+/** Services with an owner in the views for other tools. Runtime, gateway and DNS server are real. */
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { systemClock, systemRandom } from '@rollcall/client'
+import { ANONYMOUS } from '@rollcall/core'
+import { discoveryRoutes, InstanceIndexes, startDns } from '@rollcall/discovery'
+import { createGateway } from '@rollcall/gateway'
+import { developerProof } from '@rollcall/identity'
+import { nativeSigner } from '@rollcall/identity/node'
+import {
+  developerIdOf,
+  formatKey,
+  formatSignature,
+  type JsonObject,
+  nodeIdOf,
+  type OperationKind,
+  serviceIdOf,
+  serviceProofJson,
+} from '@rollcall/protocol'
+import { createRuntime, EVERYONE, guardRegistry } from '@rollcall/runtime'
+import {
+  CountingMetrics,
+  inlineVerifier,
+  MemoryMeshNetwork,
+  MemoryStore,
+  SeededRandom,
+  testClusterSigner,
+  testMember,
+} from '@rollcall/testkit'
+import { readersOf } from '../packages/discovery/test/harness.ts'
+import { LinesLog } from '../packages/gateway/test/support/harness.ts'
+import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
+import { NativeSession, nativeOperation, nativeProfile } from './e2e/support/native-agent.ts'
+import { until } from './e2e/support/wait.ts'
+import { call, ZyndAgent } from './e2e/support/zynd-agent.ts'
+
+const start = async (t: TestContext) => {
+  const [log, metrics, store] = [new LinesLog(), new CountingMetrics(), new MemoryStore()]
+  await store.open()
+  const signer = testMember(nativeSigner(new Uint8Array(32).fill(7)))
+  const common = { clock: systemClock, random: systemRandom, log, metrics, signer, verifier: inlineVerifier }
+  const network = new MemoryMeshNetwork({ clock: systemClock, random: new SeededRandom('one node') })
+  const mesh = network.createMesh({ nodeId: nodeIdOf(signer.publicKey), join: [], metrics })
+  const ports = { store, mesh, clusterKey: testClusterSigner.publicKey, onFault: assert.ifError }
+  const runtime = await createRuntime({ ...common, settings: SETTINGS, ...ports })
+  await runtime.start()
+  await runtime.buildIndex()
+  const parts = {
+    ...common,
+    registry: guardRegistry(runtime.registry, EVERYONE),
+    indexes: new InstanceIndexes(systemClock),
+  }
+  const info = { name: 'node', version: 'test', url: '' }
+  const gateway = createGateway({ ...parts, info, extension: discoveryRoutes(parts.indexes) })
+  const loopback = { host: '127.0.0.1', port: 0 }
+  const url = `http://127.0.0.1:${(await gateway.start(loopback)).port}`
+  const dns = await startDns({ ...parts, ...loopback, domain: 'rollcall.internal', principal: ANONYMOUS })
+  t.after(async () => {
+    for (const part of [dns, gateway, runtime]) await part.stop()
+    await store.close()
+  })
+
+  let lastMs = 0
+  /** Each operation is later than the one before. */
+  const write = async (by: ZyndAgent, kind: OperationKind, endpoint: string, body: JsonObject): Promise<void> => {
+    const [method = '', path = ''] = endpoint.split(' ')
+    lastMs = Math.max(lastMs + 1, Date.now())
+    const reply = await call(url + path, { method, body: nativeOperation(by, kind, { body, issuedAtMs: lastMs }) })
+    assert.ok(reply.status < 300, JSON.stringify(reply.body))
+  }
+  /** Starts an entity whose port is `seed`. */
+  const run = async (seed: number, name: string, fieldsOf: (key: Uint8Array) => JsonObject = () => ({})) => {
+    const agent = new ZyndAgent(`entity ${seed}`)
+    const fields = { name, entity_url: `http://127.0.0.1:${seed}`, ...fieldsOf(agent.signer.publicKey) }
+    await write(agent, 'register', 'POST /v1/entities', { ...nativeProfile(agent), ...fields })
+    const session = await NativeSession.open(url, [agent])
+    await session.beat(agent)
+    const deregister = () => write(agent, 'deregister', `DELETE /v1/entities/${agent.id}`, { entity_id: agent.id })
+    return { agent, session, deregister }
+  }
+  const team = async (handle: string) => {
+    const owner = new ZyndAgent(handle)
+    const { publicKey: ownerKey } = owner.signer
+    await write(owner, 'register_developer', 'POST /v1/developers', {
+      public_key: formatKey(ownerKey),
+      name: handle,
+      handle,
+    })
+    const [name, secret] = ['checkout', new ZyndAgent(`secret of ${handle}`).signer]
+    const service = { name, developer_public_key: formatKey(ownerKey) }
+    const claim = (text: string) => ({ developer_id: developerIdOf(ownerKey), handle: text })
+    return {
+      create: () =>
+        write(owner, 'create_service', 'POST /v1/services', {
+          ...service,
+          keys: [{ public_key: formatKey(secret.publicKey) }],
+        }),
+      remove: () => write(owner, 'remove_service', `DELETE /v1/services/${serviceIdOf(ownerKey, name)}`, service),
+      release: () => write(owner, 'release_handle', `DELETE /v1/handles/${handle}`, claim(handle)),
+      claim: (text: string) => write(owner, 'claim_handle', 'POST /v1/handles', claim(text)),
+      instance: (seed: number, fields: JsonObject = {}) =>
+        run(seed, name, (key) => ({ ...fields, service_proof: serviceProofJson({ name, ownerKey }, secret, key) })),
+      bound: (seed: number, entity_name: string) =>
+        run(seed, `Agent ${seed}`, (key) => {
+          const signature = formatSignature(developerProof(owner.signer, key, 0).signature)
+          const proof = { developer_public_key: formatKey(ownerKey), entity_index: 0, developer_signature: signature }
+          return { entity_name, developer_proof: proof }
+        }),
+    }
+  }
+  return { url, run, team, ...readersOf(url, dns.port) }
+}
+
+test('a name under a handle reaches only its owner, and the bare name only its holder', async (t) => {
+  const { run, team, reached, resolver } = await start(t)
+  const all = async () => [await reached('checkout'), await reached('checkout.shop'), await reached('checkout.other')]
+  const early = await run(1, 'Checkout')
+  const [shop, other] = [await team('shop'), await team('other')]
+  await shop.create()
+  await other.create()
+  await run(2, 'checkout.shop', () => ({ tags: ['checkout', 'shop', 'checkout.shop'] }))
+  assert.deepEqual(await all(), [[1], [], []])
+  await run(3, 'checkout')
+  await early.deregister()
+  assert.deepEqual(await all(), [[], [], []], 'a service holds its name without any instance')
+  for (const seed of [4, 5]) await shop.instance(seed)
+  await other.instance(6)
+  assert.deepEqual(await all(), [[4, 5], [4, 5], [6]])
+  assert.equal((await resolver.resolveSrv('_checkout._tcp.shop.rollcall.internal')).length, 2)
+  await assert.rejects(resolver.resolve4('shop.rollcall.internal'), { code: 'ENODATA' })
+
+  await shop.bound(7, 'refunds')
+  assert.deepEqual(await reached('refunds.shop'), [7])
+  await shop.release()
+  assert.deepEqual([...(await all()), await reached('refunds.shop')], [[4, 5], [], [6], []])
+  await other.release()
+  await other.claim('shop')
+  assert.deepEqual(await all(), [[4, 5], [6], []])
+  await shop.remove()
+  await until(10_000, 'the next claim', async () => String(await reached('checkout')) === '6')
+  await other.remove()
+  await until(10_000, 'the last claim', async () => String(await reached('checkout')) === '3')
+})
+
+test('a waiting client of Consul learns that a name has another holder', async (t) => {
+  const { url, run, team } = await start(t)
+  const shop = await team('shop')
+  await shop.create()
+  await run(1, 'checkout')
+  const health = `${url}/v1/health/service/checkout`
+  const answer = fetch(`${health}?index=${(await fetch(health)).headers.get('x-consul-index')}`)
+  await shop.remove()
+  assert.equal((await (await answer).json())[0].Service.Port, 1)
+})
+
+test('a service is listed once, and an instance whose connection is lost leaves all routing views', async (t) => {
+  const { url, team, reached, tool, json } = await start(t)
+  const shop = await team('shop')
+  await shop.create()
+  const fields = { tags: ['mcp'], version: '2.0.0', labels: { env: 'prod' } }
+  const [first, second] = [await shop.instance(1, fields), await shop.instance(2, fields)]
+  const old = await shop.instance(3, { tags: ['mcp'], version: '1.0.0' })
+  const portsOf = (list: readonly { url: string }[]): number[] =>
+    list.map((one) => Number(new URL(one.url).port)).sort()
+  const found = async (input: JsonObject): Promise<readonly number[][]> =>
+    (await tool('search_agents', input)).structuredContent.agents.map(({ instances }: { instances: [] }) =>
+      portsOf(instances),
+    )
+  const versions = async (path: string): Promise<readonly number[][]> =>
+    (await json(path)).servers.map(({ server }: { server: { remotes: [] } }) => portsOf(server.remotes)).sort()
+  assert.deepEqual([await found({}), await found({ labels: ['env:prod'] })], [[[1, 2, 3]], [[1, 2]]])
+  const lists = ['/v0.1/servers', '/v0.1/servers/internal.rollcall.shop%2Fcheckout/versions']
+  for (const path of lists) assert.deepEqual(await versions(path), [[1, 2], [3]])
+  assert.deepEqual(await versions('/v0.1/servers?version=latest'), [[1, 2]])
+
+  const health = `${url}/v1/health/service/checkout.shop?passing`
+  const answer = fetch(`${health}&index=${(await fetch(health)).headers.get('x-consul-index')}`)
+  for (const { session } of [first, old]) await session.socket.close()
+  assert.ok((await (await answer).json()).length < 3)
+  await until(20_000, 'one instance', async () => String(await reached('checkout.shop')) === '2')
+  assert.deepEqual([await found({}), await found({ version: '1.0.0' })], [[[2]], [[3]]])
+  for (const path of lists) assert.deepEqual(await versions(path), [[2]])
+  assert.deepEqual(await versions('/v0.1/servers?version=1.0.0'), [[3]])
+  assert.equal((await tool('get_agent', { id: 'shop/checkout' })).structuredContent.id, second.agent.id)
+  const entries: { metadata: { entityId: string } }[] = []
+  for (let token: string | undefined = ''; token !== undefined; ) {
+    const page = await json(`/ard/agents?pageSize=1&pageToken=${token}`)
+    entries.push(...page.items)
+    token = page.pageToken
+  }
+  assert.deepEqual(
+    entries.map(({ metadata }) => metadata.entityId),
+    [second.agent.id],
+  )
+})
