@@ -164,7 +164,7 @@ describe('packed entity ids', () => {
       }),
       cases(100),
     )
-    assert.equal(unpackEntryId(new Uint8Array(17).fill(3)), undefined)
+    assert.equal(unpackEntryId(new Uint8Array(17).fill(4)), undefined)
   })
 })
 

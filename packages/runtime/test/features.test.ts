@@ -69,11 +69,11 @@ test('V6: a node is not ready if most of its peers use a feature that it lacks',
       const readiness = []
       for (const newer of [cluster.node(1), cluster.node(2)]) {
         await newer.stop()
-        await startAs(cluster, newer, (report) => ({ ...report, used: ['services'] }))
+        await startAs(cluster, newer, (report) => ({ ...report, used: ['teleports'] }))
         await cluster.pass(2_000)
         readiness.push(cluster.node(0).registry.cluster.readiness())
       }
-      const reason = 'the cluster uses features that this version lacks (services); upgrade this node'
+      const reason = 'the cluster uses features that this version lacks (teleports); upgrade this node'
       assert.deepEqual(readiness, [{ ready: true }, { ready: false, reason }])
     },
     FAST,

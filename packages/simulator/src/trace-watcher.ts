@@ -57,7 +57,7 @@ export class TraceWatcher implements Watcher {
   }
 
   #delta(delta: Delta): string {
-    const time = delta.kind === 'beat' ? ` ${delta.beat.timeMs}` : delta.kind === 'silence' ? ` ${delta.timeMs}` : ''
+    const time = delta.kind === 'beat' ? ` ${delta.beat.timeMs}` : delta.kind === 'entry' ? '' : ` ${delta.timeMs}`
     return `${this.#trace.of(delta.id)} ${delta.kind}${time}`
   }
 }

@@ -162,7 +162,7 @@ const processDelta = (context: StepContext, delta: Delta, event: Input<'deltas'>
   // A wrong clock cannot determine the age of beats (C6). They are requested again once the clock is correct.
   if (context.isClockWrong()) return
   if (delta.kind === 'beat') receiveBeat(context, delta, event)
-  else if (delta.kind === 'suspicion') receiveSuspicion(context, delta)
+  else if (delta.kind === 'suspicion') receiveSuspicion(context, delta, event.source)
   else if (event.source === 'gossip') receiveSilence(context, delta)
 }
 

@@ -52,7 +52,7 @@ const refuteIfConnected = (context: StepContext, entity: EntityState): void => {
 
 const publish = (context: StepContext, entity: EntityState, suspicion: Suspicion): void => {
   adopt(context, entity, suspicion)
-  context.gossip({ kind: 'suspicion', id: entity.entry.id, ...suspicion })
+  context.gossip({ ...suspicion, kind: 'suspicion', id: entity.entry.id })
 }
 
 const adopt = (context: StepContext, { entry, live }: EntityState, { timeMs, count, isRefuted }: Suspicion): void => {
@@ -62,7 +62,8 @@ const adopt = (context: StepContext, { entry, live }: EntityState, { timeMs, cou
 }
 
 /** Processes a report or a refutation of a member, and refutes a report if this node knows better (U3). */
-export const receiveSuspicion = (context: StepContext, delta: SuspicionDelta): void => {
+export const receiveSuspicion = (context: StepContext, delta: SuspicionDelta, source: Extract<RegistryInput, { type: 'deltas' }>['source']): void => {
+  if (source !== 'gossip' && source !== 'doubts') return
   const { state } = context
   const entity = state.entities.get(delta.id)
   if (entity === undefined || !formatOf(entity.entry).hasBeats) return
@@ -73,7 +74,9 @@ export const receiveSuspicion = (context: StepContext, delta: SuspicionDelta): v
     return
   }
   if (live.suspicion !== undefined && compareSuspicions(delta, live.suspicion) <= 0) return
-  adopt(context, entity, delta)
+  // What one member says in private, the node with the connection could not refute (U6).
+  if (source === 'doubts' && !delta.isRefuted) publish(context, entity, delta)
+  else adopt(context, entity, delta)
   refuteIfConnected(context, entity)
 }
 

@@ -4,6 +4,8 @@ import {
   type EntityId,
   entityIdOf,
   formatKey,
+  type GoodbyeReason,
+  nonceWithReason,
   type JsonObject,
   type NodeId,
   nativeBeatBytes,
@@ -48,9 +50,9 @@ export class Agent {
     return this.#operation('deregister', nowMs, { entity_id: this.id })
   }
 
-  beat(node: NodeId, nowMs: number, status: Status = 'active'): Beat {
+  beat(node: NodeId, nowMs: number, status: Status = 'active', reason?: GoodbyeReason): Beat {
     const timeMs = Math.floor(nowMs)
-    const nonce = 'bm9uY2U='
+    const nonce = nonceWithReason('bm9uY2U=', reason)
     const message = nativeBeatBytes({ entityId: this.id, node, nonce, timeMs, status })
     return { form: 'native', timeMs, text: nonce, status, node, signature: this.signer.sign(message) }
   }

@@ -195,6 +195,15 @@ export const ATTACKS = {
       ? undefined
       : publish(attacker, [{ kind: 'silence', id: victim[0], timeMs }])
   },
+  /** Reports all entities as suspect at once, naming their newest beats, older ones, or times in the future. */
+  falseSuspicion: (attacker) => {
+    const { random, trueMs, skewMs, newestBeats } = attacker
+    const deltas = [...newestBeats].map(([id, beat]): Delta => {
+      const timeMs = Math.floor(pick(random, [beat.timeMs, beat.timeMs - 1, trueMs, trueMs + skewMs]))
+      return { kind: 'suspicion', id, timeMs, count: random.below(4), isRefuted: false }
+    })
+    return deltas.length === 0 ? undefined : publish(attacker, deltas)
+  },
   /** Replays an old beat. */
   heldBeat: (attacker) => {
     const victim = pickVictim(attacker, attacker.gossip.beats)

@@ -7,6 +7,7 @@ import { derivedState } from './derived-state.ts'
 import { detectionTime } from './detection-time.ts'
 import { filterCompleteness } from './filter-completeness.ts'
 import { finalStatus } from './final-status.ts'
+import { harmlessSuspicion } from './harmless-suspicion.ts'
 import { noFalseActive } from './no-false-active.ts'
 import { noFalseInactive } from './no-false-inactive.ts'
 import { noInternalError } from './no-internal-error.ts'
@@ -31,6 +32,7 @@ export const CHECKERS: readonly CheckerKind[] = [
   clusterMembership,
   noFalseInactive,
   noFalseActive,
+  harmlessSuspicion,
   oneBeatPerPeriod,
   finalStatus,
   detectionTime,

@@ -19,6 +19,16 @@ class OneBeatPerPeriod implements Checker {
     this.#world = world
   }
 
+  /** The first beat of a new connection is gossiped too (U4). */
+  connected(node: SimNode, id: EntityId): void {
+    this.#sentMs.get(node)?.delete(id)
+  }
+
+  /** Each false report can cost a refutation (U3). */
+  attacked(_id: EntityId, kind: string): void {
+    if (kind === 'falseSuspicion') this.#sentMs.clear()
+  }
+
   ended(node: SimNode): void {
     this.#sentMs.delete(node)
   }

@@ -25,6 +25,8 @@ export interface Watcher {
   linked?(node: SimNode, peer: NodeId, isOpen: boolean): void
   /** A node emitted a registry event. */
   observed?(node: SimNode, event: RegistryEvent): void
+  /** An entity is about to send the first beat of a session. */
+  connected?(node: SimNode, id: EntityId): void
   /** A node accepted a beat. */
   beatAccepted?(node: SimNode, id: EntityId, status: Status): void
   /** A node is about to publish a message. */

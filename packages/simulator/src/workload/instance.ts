@@ -98,6 +98,7 @@ export class Instance {
       },
     })
     this.#session = opened
+    world.notify('connected', (watcher) => watcher.connected?.(node, agent.id))
     this.#beatLater()
     void this.#beat()
   }
