@@ -12,7 +12,7 @@ A node reads its settings from these sources. A later one wins.
 2. Environment variables: \`ROLLCALL_LOG_LEVEL=debug\` sets \`log.level\`.
 3. Flags: \`--set log.level=debug\`.
 
-Lists are comma-separated in variables and flags. \`rollcall node config show\` prints each setting with its value and
+[Write settings](guides/settings.md) lists the accepted spellings. \`rollcall node config show\` prints each setting with its value and
 source. A node does not start with unknown keys, invalid values or values that [contradict each other](#constraints).`
 
 const code = (text: string): string => `\`${text}\``

@@ -1,7 +1,7 @@
 /** Frames of the native heartbeat socket `WS /v1/session` (api.md). Each frame is one JSON object. */
 
 import { type Beat, GOODBYE_REASONS, type GoodbyeReason, nonceWithReason, type Status } from './beat.ts'
-import { isJsonObject, type Json, type JsonObject, parseJsonObject } from './canonical-json.ts'
+import { isJsonObject, isWellFormedJson, type Json, type JsonObject, parseJsonObject } from './canonical-json.ts'
 import type { ErrorCode } from './errors.ts'
 import { type EntityId, type NodeId, parseEntityId } from './ids.ts'
 import { parseSignature } from './keys.ts'
@@ -120,6 +120,7 @@ const parseBeatFrame = (type: 'heartbeat' | 'goodbye', frame: JsonObject): Resul
   if (!isJsonObject(health) || utf8(JSON.stringify(health)).length > LIMITS.healthBytesMax) {
     return fail('malformed', `health is not an object of at most ${LIMITS.healthBytesMax} bytes`)
   }
+  if (!isWellFormedJson(health)) return fail('malformed', 'health has half a character, or is nested too deeply')
   return ok({ type, entityId, beat, health })
 }
 

@@ -22,7 +22,12 @@ test('O2: a secret is one word, and survives the quotes and line ends of a file 
 
 test('O2: a damaged secret is refused, and the message does not repeat it', () => {
   const text = formatServiceSecret(secret)
-  for (const damaged of [text.slice(0, -1), text.replace('0202', '0203'), text.replace('check', 'chuck'), text.slice(4)]) {
+  for (const damaged of [
+    text.slice(0, -1),
+    text.replace('0202', '0203'),
+    text.replace('check', 'chuck'),
+    text.slice(4),
+  ]) {
     const parsed = parseServiceSecret(damaged)
     assert.match(parsed.ok ? '' : parsed.message, /^(the secret of the service is incomplete|expected the secret)\D*$/)
   }
@@ -30,7 +35,11 @@ test('O2: a damaged secret is refused, and the message does not repeat it', () =
 
 test('V2: a stored record with other values under the names service_proof and labels still loads', () => {
   const profile = readProfile({ name: 'weather', service_proof: 'yes', labels: ['a'] })
-  assert.deepEqual(profile.ok && [profile.value.name, profile.value.serviceProof, profile.value.labels], ['weather', undefined, undefined])
+  assert.deepEqual(profile.ok && [profile.value.name, profile.value.serviceProof, profile.value.labels], [
+    'weather',
+    undefined,
+    undefined,
+  ])
 })
 
 test('O7: labels have limits, and each refusal names the cause', () => {
@@ -42,14 +51,17 @@ test('O7: labels have limits, and each refusal names the cause', () => {
     [{ env: 'x'.repeat(257) }, /257 characters for env, at most 256/],
     [many, /65 entries, at most 64/],
   ]
-  for (const [value, message] of refusals) assert.match(FIELDS.labels.type.problem(value, 'labels')?.message ?? '', message)
+  for (const [value, message] of refusals)
+    assert.match(FIELDS.labels.type.problem(value, 'labels')?.message ?? '', message)
   assert.equal(FIELDS.labels.type.problem({ 'app.kubernetes.io/name': 'a:b', größe: '' }, 'labels'), undefined)
 })
 
 test('O7: a selector needs the version, all labels, all of some tags and any of others', () => {
   const profile = { version: 'v2.0.0', labels: { Env: 'Prod', url: 'a=b:c' }, tags: ['EU', 'café'] }
   const labels = (...texts: string[]): Selector => ({
-    labels: texts.map((text) => parseLabel(text)).flatMap((label) => (label.ok ? [label.value] : assert.fail(label.message))),
+    labels: texts
+      .map((text) => parseLabel(text))
+      .flatMap((label) => (label.ok ? [label.value] : assert.fail(label.message))),
   })
   const cases: readonly (readonly [Selector, boolean])[] = [
     [{}, true],
@@ -63,5 +75,6 @@ test('O7: a selector needs the version, all labels, all of some tags and any of 
     [{ anyTags: ['eu', 'us'] }, true],
     [{ anyTags: ['us'] }, false],
   ]
-  for (const [selector, expected] of cases) assert.equal(isSelected(profile, selector), expected, JSON.stringify(selector))
+  for (const [selector, expected] of cases)
+    assert.equal(isSelected(profile, selector), expected, JSON.stringify(selector))
 })

@@ -26,8 +26,10 @@ const on = (cluster: TestCluster, node: TestNode) => {
   return {
     apply: (operation: Operation) => done(services.apply(operation, CALLER)),
     remove: (operation: Operation) => done(services.remove(operation, CALLER)),
-    register: (agent: Agent, fields: JsonObject) => done(entities.register(agent.registration(node.nowMs(), fields), CALLER)),
-    update: (agent: Agent, fields: JsonObject) => done(entities.update(agent.id, agent.update(node.nowMs(), fields), CALLER)),
+    register: (agent: Agent, fields: JsonObject) =>
+      done(entities.register(agent.registration(node.nowMs(), fields), CALLER)),
+    update: (agent: Agent, fields: JsonObject) =>
+      done(entities.update(agent.id, agent.update(node.nowMs(), fields), CALLER)),
     handle: (owner: Developer, handle: string) =>
       done(developers.apply(owner.id, owner.registration(node.nowMs(), { handle }), CALLER)),
     bind: (owner: Developer, agent: Agent, name: string) =>
@@ -37,7 +39,8 @@ const on = (cluster: TestCluster, node: TestNode) => {
 
 const instancesOn = (node: TestNode): string[] => node.registry.services.instances(checkout.id).map(({ id }) => id)
 const idsOf = (...agents: readonly Agent[]): string[] => agents.map(({ id }) => id).sort()
-const digests = ({ nodes }: TestCluster): number => new Set(nodes.map((node) => node.registry.cluster.self().digest)).size
+const digests = ({ nodes }: TestCluster): number =>
+  new Set(nodes.map((node) => node.registry.cluster.self().digest)).size
 
 test('O1, O2: one secret starts several instances at any node, and creates nothing else', async () => {
   await withCluster(2, async (cluster) => {
@@ -57,7 +60,10 @@ test('O1, O2: one secret starts several instances at any node, and creates nothi
     assert.equal(await a.register(three, checkout.proofOf(one, first)), 'signature_invalid')
     assert.equal(await a.register(three, new Service(shop, 'billing').proofOf(three, first)), 'service_not_found')
     assert.equal(await a.register(three, { ...checkout.proofOf(three, first), name: 'billing' }), 'validation_failed')
-    assert.equal(await a.register(three, { ...checkout.proofOf(three, first), entity_name: 'pay' }), 'validation_failed')
+    assert.equal(
+      await a.register(three, { ...checkout.proofOf(three, first), entity_name: 'pay' }),
+      'validation_failed',
+    )
     assert.equal(await a.update(one, { name: 'billing' }), 'validation_failed')
     assert.equal(await a.update(one, { labels: { env: 'prod' } }), 'ok')
     assert.deepEqual((await cluster.node(1).view(one))?.record.profile.labels, { env: 'prod' })
@@ -81,7 +87,10 @@ test('O3: instances of a rotated key stay for the overlap, and no member brings 
       onMoved: () => undefined,
     })
     await node.beat(old, session)
-    assert.equal(await a.apply(checkout.rotation(node.nowMs(), [second], [first, Math.floor(node.nowMs()) + 10_000])), 'ok')
+    assert.equal(
+      await a.apply(checkout.rotation(node.nowMs(), [second], [first, Math.floor(node.nowMs()) + 10_000])),
+      'ok',
+    )
     assert.equal(await a.register(fresh, checkout.proofOf(fresh, second)), 'ok')
     await cluster.pass(8_000)
     for (const one of cluster.nodes) assert.deepEqual(instancesOn(one), idsOf(old, fresh))
@@ -99,7 +108,8 @@ test('O3: instances of a rotated key stay for the overlap, and no member brings 
 
     assert.equal(await a.remove(checkout.removal(node.nowMs())), 'ok')
     await cluster.pass(500)
-    for (const one of cluster.nodes) assert.deepEqual([instancesOn(one), one.registry.services.get(checkout.id)], [[], undefined])
+    for (const one of cluster.nodes)
+      assert.deepEqual([instancesOn(one), one.registry.services.get(checkout.id)], [[], undefined])
     assert.equal(await a.apply(checkout.creation(node.nowMs(), first)), 'ok')
     assert.equal(digests(cluster), 1)
   })
@@ -109,6 +119,7 @@ test('O3: an edge node ends the session of an instance whose key was rotated', a
   const cluster = new TestCluster(2)
   const [full, edge] = [cluster.node(0), cluster.node(1)]
   full.settings = { url: 'http://10.0.0.1' }
+  full.join = []
   edge.settings = { mode: 'edge' }
   await cluster.start()
   const [a, agent] = [on(cluster, full), new Agent(1)]
@@ -156,7 +167,8 @@ test('O4: an inactive instance disappears from all nodes once, leaves no tombsto
       await pass(10, running)
       await cluster.until(absent.start())
       await pass(14, running)
-      for (const one of cluster.nodes) assert.deepEqual([instancesOn(one), one.state.counts.tombstones], [idsOf(running), 0])
+      for (const one of cluster.nodes)
+        assert.deepEqual([instancesOn(one), one.state.counts.tombstones], [idsOf(running), 0])
       assert.deepEqual(events, ['deregistered expired', 'deregistered expired'])
       assert.equal(digests(cluster), 1)
       assert.equal(await node.beat(crashed), 'not_found')
@@ -192,7 +204,8 @@ test('O5, O6: the earliest claim holds the bare name, and the entities of a deve
     const a = on(cluster, node)
     const [own, stranger] = [new Agent(1), new Agent(2)]
     const theirs = new Service(rivals, 'checkout')
-    const holders = (handle?: string) => cluster.nodes.map((one) => one.registry.services.find({ handle, name: 'Checkout' })?.id)
+    const holders = (handle?: string) =>
+      cluster.nodes.map((one) => one.registry.services.find({ handle, name: 'Checkout' })?.id)
     await a.handle(shop, 'shop')
     await a.register(own, { name: 'Checkout', ...shop.proofOf(own) })
     assert.equal(await a.bind(shop, own, 'checkout'), 'ok')
@@ -225,6 +238,9 @@ test('V5: no service is created while a member does not know services', async ()
   await startOld(cluster, cluster.node(2))
   await cluster.pass(12_000)
   const refused = await cluster.until(node.registry.services.apply(checkout.creation(node.nowMs(), first), CALLER))
-  assert.match(refused.ok ? '' : refused.message, /not all nodes support services with an owner; upgrade or forget node-2/)
+  assert.match(
+    refused.ok ? '' : refused.message,
+    /not all nodes support services with an owner; upgrade or forget node-2/,
+  )
   await cluster.stop()
 })

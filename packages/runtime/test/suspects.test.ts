@@ -36,7 +36,8 @@ const all = (text: string, count = 3): string[] => Array(count).fill(text)
 const suspicionsOn = (node: TestNode): string[] => {
   const seen: string[] = []
   node.registry.events.subscribe({
-    listener: ({ type, reason }) => void (/suspect|recovered/.test(type) && seen.push(`${type} ${reason ?? ''}`.trim())),
+    listener: ({ type, reason }) =>
+      void (/suspect|recovered/.test(type) && seen.push(`${type} ${reason ?? ''}`.trim())),
   })
   return seen
 }
@@ -90,7 +91,10 @@ test('U2: a session that never sent a beat makes no suspect, and neither does on
   await withCluster(3, async (cluster) => {
     const seen = cluster.nodes.map(suspicionsOn)
     let session = await connect(cluster, cluster.node(0))
-    cluster.node(0).registry.heartbeats.openSession({ kind: 'zynd', entities: [agent.id], onRevoked() {}, onMoved() {} }).close()
+    cluster
+      .node(0)
+      .registry.heartbeats.openSession({ kind: 'zynd', entities: [agent.id], onRevoked() {}, onMoved() {} })
+      .close()
     await cluster.pass(3_000)
     for (const node of [cluster.node(0), cluster.node(1), cluster.node(0)]) {
       session.close()
@@ -200,7 +204,9 @@ test('U7: all nodes show the reason of a goodbye, also from a draining node and 
   await withCluster(2, async (cluster) => {
     const [home, other] = [cluster.node(0), cluster.node(1)]
     const reasons: unknown[] = []
-    other.registry.events.subscribe({ listener: (event) => void (event.type === 'inactive' && reasons.push(event.goodbyeReason)) })
+    other.registry.events.subscribe({
+      listener: (event) => void (event.type === 'inactive' && reasons.push(event.goodbyeReason)),
+    })
     const session = await connect(cluster, home)
     home.runtime?.drain()
     for (const reason of ['check_failed', undefined, 'exited'] as const) {

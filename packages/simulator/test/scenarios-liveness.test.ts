@@ -221,6 +221,29 @@ test('L6: false silences and replayed beats from a malicious member do not make 
   scene.expectAll(actor, 'active')
 })
 
+test('U1, U3: a member that reports all entities as suspect changes no status, and its reports are refuted', async () => {
+  const scene = await Scene.begin({ nodes: 3 })
+  const attacker = scene.attacker()
+  const actors = [await scene.beating(0), await scene.beating(1, { beatForm: 'zynd' })]
+  await scene.pass(MINUTE)
+  const nodes = [0, 1, 2].map((index) => scene.world.node(index).runtime?.registry ?? assert.fail('the node is down'))
+  let reports = 0
+  for (const { events } of nodes) events.subscribe({ listener: ({ type }) => void (type === 'suspect' && reports++) })
+  for (let i = 0; i < 12; i++) {
+    attacker.attack('falseSuspicion')
+    await scene.pass(2 * SECOND)
+    for (const actor of actors) scene.expectAll(actor, 'active')
+    for (const { entities } of nodes)
+      assert.deepEqual(
+        entities.list({ limit: 9, offset: 0 }).entities.map(({ suspect }) => suspect),
+        [false, false],
+      )
+  }
+  assert.ok(reports > 0)
+  attacker.end()
+  await scene.settle()
+})
+
 test('G4: peers accept the messages of a wiped node, whose numbers restart', async () => {
   const scene = await Scene.begin({ nodes: 2 })
   const before = [1, 2, 3].map(() => scene.actor())

@@ -54,7 +54,8 @@ export class Witness {
     const client = new RollcallClient({ registries: [node.url], random })
     // An unknown cursor makes the node send a gap event and then all stored events.
     for await (const event of client.watch({ since: '0-0', signal: this.#ends.signal })) {
-      if (event.type !== 'gap') this.seen.push(seen(node.name, event))
+      // A suspicion is no transition, and a busy machine can cause one.
+      if (!['gap', 'suspect', 'recovered'].includes(event.type)) this.seen.push(seen(node.name, event))
     }
   }
 }

@@ -72,6 +72,7 @@ export interface TransitionNote {
 export interface SuspicionNote {
   readonly id: EntityId
   readonly name: string
+  readonly category: string
   readonly serviceId: ServiceId | undefined
   /** Undefined if the entity has recovered. */
   readonly reason: SuspicionReason | undefined

@@ -11,6 +11,7 @@ import {
   parseSignature,
   type TimedOperation,
   timedOperations,
+  withoutCredentials,
 } from '@rollcall/protocol'
 import type { InheritedBinding, Overlay } from './inherited-row.ts'
 
@@ -22,18 +23,20 @@ export const withOverlay = (entry: Entry, overlay: Overlay): Entry => {
 }
 
 const optional = (value: Json): Json | undefined => (value === null || value === '' ? undefined : value)
+const optionalUrl = (value: Json): Json | undefined =>
+  optional(typeof value === 'string' ? withoutCredentials(value) : value)
 const jsonText = (value: Json): string | undefined =>
   optional(value) === undefined ? undefined : JSON.stringify(value)
 
 /** Members of a profile by the fields of format 1. They are not validated again, because the limits have changed. */
 const MEMBERS: Readonly<Record<string, readonly [member: keyof Profile, read: (value: Json) => Json | undefined]>> = {
   name: ['name', String],
-  entity_url: ['url', String],
+  entity_url: ['url', (value) => withoutCredentials(String(value))],
   category: ['category', String],
   tags: ['tags', (value) => value ?? []],
   summary: ['summary', String],
-  service_endpoint: ['serviceEndpoint', optional],
-  openapi_url: ['openapiUrl', optional],
+  service_endpoint: ['serviceEndpoint', optionalUrl],
+  openapi_url: ['openapiUrl', optionalUrl],
   entity_pricing: ['pricing', jsonText],
   capability_summary: ['capabilitySummary', jsonText],
   entity_name: ['entityName', optional],
@@ -104,7 +107,7 @@ const overlaidDeveloper = (
   const { name, profileUrl, github } = record.profile
   const profile = {
     name: text('name', name),
-    profileUrl: text('profile_url', profileUrl),
+    profileUrl: withoutCredentials(text('profile_url', profileUrl)),
     github: text('github', github),
   }
   return {

@@ -21,6 +21,7 @@ export const showSuspects = (
     notes.push({
       id,
       name: record.name,
+      category: record.category,
       serviceId: record.service?.id,
       reason: isNow ? cause : undefined,
       atMs: nodeMs,

@@ -62,7 +62,11 @@ const adopt = (context: StepContext, { entry, live }: EntityState, { timeMs, cou
 }
 
 /** Processes a report or a refutation of a member, and refutes a report if this node knows better (U3). */
-export const receiveSuspicion = (context: StepContext, delta: SuspicionDelta, source: Extract<RegistryInput, { type: 'deltas' }>['source']): void => {
+export const receiveSuspicion = (
+  context: StepContext,
+  delta: SuspicionDelta,
+  source: Extract<RegistryInput, { type: 'deltas' }>['source'],
+): void => {
   if (source !== 'gossip' && source !== 'doubts') return
   const { state } = context
   const entity = state.entities.get(delta.id)

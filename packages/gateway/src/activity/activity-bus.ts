@@ -5,7 +5,7 @@
  * Heartbeats are sampled, because a busy node receives thousands per second.
  */
 import type { Clock, ClusterNodeView, EntityView, Metrics, Registry } from '@rollcall/core'
-import type { EntityId, NodeId, Status } from '@rollcall/protocol'
+import { cutText, type EntityId, type NodeId, type Status } from '@rollcall/protocol'
 import { isoTime, registryId } from '../views/entity-view.ts'
 import { type ActivityFrame, framesOf } from './activity-frames.ts'
 
@@ -66,7 +66,7 @@ export class ActivityBus {
     readonly latencyMs: number
   }): void {
     const data = {
-      query: query.slice(0, QUERY_CHARS_MAX),
+      query: cutText(query, QUERY_CHARS_MAX),
       result_count: found,
       latency_ms: latencyMs,
       direction: 'outgoing',

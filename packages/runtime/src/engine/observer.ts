@@ -73,7 +73,7 @@ export class Observer {
     })
   }
 
-  suspicion({ id, name, serviceId, reason, atMs }: SuspicionNote): void {
+  suspicion({ id, name, category, serviceId, reason, atMs }: SuspicionNote): void {
     const { metrics, log, feed } = this.#init
     if (reason !== undefined) metrics.count('suspicions_total', { reason })
     log.info(reason === undefined ? 'entity recovered' : 'entity is suspect', { entityName: name, id, reason })
@@ -82,6 +82,9 @@ export class Observer {
       atMs: Math.round(atMs),
       entityId: id,
       name,
+      category,
+      from: 'active',
+      to: 'active',
       ...(serviceId === undefined ? {} : { serviceId }),
     })
   }

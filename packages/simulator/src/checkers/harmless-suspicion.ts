@@ -1,4 +1,11 @@
-import { type EntityState, isSuspect, type RegistryEvent, type RegistryState, renewalPeriodMs, routable } from '@rollcall/core'
+import {
+  type EntityState,
+  isSuspect,
+  type RegistryEvent,
+  type RegistryState,
+  renewalPeriodMs,
+  routable,
+} from '@rollcall/core'
 import { type EntityId, recordIn } from '@rollcall/protocol'
 import type { SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
@@ -21,8 +28,10 @@ class HarmlessSuspicion implements Checker {
     const { faults } = plan
     const isLossy = faults.requestLossRatio > 0 || faults.gossipBlocked.everyMs > 0 || faults.lossRatio > 0
     // A lie that misses the node with the connection lasts until a beat after the time that it names is gossiped.
-    const outlivedMs = 2 * settings.skewMs + renewalPeriodMs(settings) + settings.intervalMs + 6 * settings.syncIntervalMs
-    this.#refutedMs = 10 * (settings.batchWindowMs + faults.delayMaxMs) + settings.suspectMs + (isLossy ? outlivedMs : 0)
+    const outlivedMs =
+      2 * settings.skewMs + renewalPeriodMs(settings) + settings.intervalMs + 6 * settings.syncIntervalMs
+    this.#refutedMs =
+      10 * (settings.batchWindowMs + faults.delayMaxMs) + settings.suspectMs + (isLossy ? outlivedMs : 0)
   }
 
   ended(node: SimNode): void {
@@ -47,7 +56,10 @@ class HarmlessSuspicion implements Checker {
       for (const [id, sinceMs] of since) {
         if (nowMs - sinceMs <= this.#refutedMs) continue
         const seconds = Math.round((nowMs - sinceMs) / 1000)
-        this.#world.fail(this.name, `${node.name} has suspected the connected ${this.#world.trace.of(id)}for ${seconds} s`)
+        this.#world.fail(
+          this.name,
+          `${node.name} has suspected the connected ${this.#world.trace.of(id)}for ${seconds} s`,
+        )
       }
     }
   }
@@ -60,7 +72,9 @@ class HarmlessSuspicion implements Checker {
       (other) => other.isHealthy && (paths.connectedMs(node, other) ?? 0) >= 2 * settings.syncIntervalMs,
     )
     return [...state.suspects].filter((id) =>
-      reachable.some(({ runtime }) => runtime !== undefined && hasConnection(runtime.inside.state, state.entities.get(id))),
+      reachable.some(
+        ({ runtime }) => runtime !== undefined && hasConnection(runtime.inside.state, state.entities.get(id)),
+      ),
     )
   }
 }

@@ -82,9 +82,39 @@ export const emptySource: Mutation = {
     }),
 }
 
+export const unrefutedSuspicions: Mutation = {
+  name: 'unrefuted suspicions',
+  breaks: 'Nodes do not refute a suspicion of an entity that is connected to them (U3).',
+  caughtBy: 'harmless-suspicion',
+  seed: '1',
+  plan: {
+    profile: 'default',
+    nodes: 3,
+    faultPhaseMs: 120_000,
+    faults: { ...NO_FAULTS, byzantinePeers: 1, attackEveryMs: 20_000, attacks: ['falseSuspicion'] },
+  },
+  inside: ({ state }) => {
+    // Hides the deadline from the one look that follows a report, so that the session seems to be elsewhere.
+    const { deadlines } = state
+    const deadlineMs = deadlines.deadlineMs.bind(deadlines)
+    let isRefuting = false
+    const note = state.doubts.set.bind(state.doubts)
+    state.doubts.set = (id, timeMs) => {
+      isRefuting = true
+      note(id, timeMs)
+    }
+    deadlines.deadlineMs = (id) => {
+      const isHidden = isRefuting
+      isRefuting = false
+      return isHidden ? undefined : deadlineMs(id)
+    }
+  },
+}
+
 export const MESSAGE_MUTATIONS: readonly Mutation[] = [
   disconnectedNode,
   unverifiedSignatures,
   openMembership,
   emptySource,
+  unrefutedSuspicions,
 ]
