@@ -66,7 +66,7 @@ test('every dashboard path returns a page with the same files, whose policy allo
   )
   for (const other of others) assert.deepEqual(other, paths)
   for (const { headers } of pages)
-    assert.match(headers.get('content-security-policy') ?? '', /script-src 'self'( 'sha256-[^']+'){1,2};/)
+    assert.match(headers.get('content-security-policy') ?? '', /script-src 'self'( 'sha256-[^']+'){2};/)
   assert.ok(paths.length > 10)
   for (const path of paths.filter((one) => one.startsWith('/dashboard/'))) {
     const file = await fetch(url + path)

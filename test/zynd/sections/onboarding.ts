@@ -36,7 +36,7 @@ describe('section 4.4, onboarding and identity', () => {
       await fetchCall(address)
     }
     assert.ok((await login(nodes.url, opened)) !== undefined)
-    const [, script] = /<script[^>]+src="(\/[^"]+)"/.exec(page) ?? []
+    const [, script] = /<script[^>]+src="\.(\/[^"]+)"/.exec(page) ?? []
     assert.equal((await fetchCall(`${nodes.url}${script}`)).status, 200)
     assert.doesNotMatch(page, /private_key_enc=[A-Za-z0-9+/]/)
   })

@@ -10,17 +10,19 @@ const VIEWS = ['/', '/agents', '/agents/:id', '/nodes', '/feed']
 
 /** Proxies pass on both `/prefix` and `/prefix/` as `/`. Relative paths need the slash. */
 const ADD_SLASH =
-  "if(!location.pathname.endsWith('/'))history.replaceState(null,'',location.pathname+'/'+location.search+location.hash)"
+  "if(!location.pathname.endsWith('/'))history.replaceState(null,'',location.pathname+'/'+location.search+location.hash);"
+/** Browsers resolve the path of the icon again whenever the view changes. */
+const PIN_ICON = "{const icon=document.querySelector('link[rel=icon]');icon.setAttribute('href',icon.href)}"
+const ICON = /<link rel="icon"[^>]*>/
 
 export const dashboardRoutes = (): readonly Route[] => {
   const { page, importMap, files } = loadDashboard()
   const views = VIEWS.map((path) =>
     pageRoute(path, ({ request, reply }) => {
-      const first = path === '/' ? [ADD_SLASH] : []
-      reply.header('content-security-policy', contentPolicy([...first, withRelativePaths(importMap, request)]))
+      const script = path === '/' ? ADD_SLASH + PIN_ICON : PIN_ICON
+      reply.header('content-security-policy', contentPolicy([script, withRelativePaths(importMap, request)]))
       reply.type(typeOf('index.html'))
-      const scripts = first.map((script) => `<script>${script}</script>`).join('')
-      return ok(withRelativePaths(page, request).replace('</title>', `</title>${scripts}`))
+      return ok(withRelativePaths(page, request).replace(ICON, `$&<script>${script}</script>`))
     }),
   )
   const assets = files.map(({ path, text }) => {
