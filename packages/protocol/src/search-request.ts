@@ -1,10 +1,12 @@
 import type { Status } from './beat.ts'
 import type { EntityType } from './ids.ts'
+import type { Label } from './labels.ts'
 
 /** One search. All filters must hold; an absent one lets everything pass. */
 export interface SearchRequest {
   /**
    * Words to look for. Empty lists all entities. The id or full name of an entity finds this entity, whatever its status.
+   * That of a service finds its instances.
    */
   readonly text: string
   readonly status: Status | 'any'
@@ -12,6 +14,16 @@ export interface SearchRequest {
   readonly categories?: readonly string[]
   /** Matches entities with any of these tags, ignoring case. Empty: no filter. */
   readonly tags?: readonly string[]
+  /** Matches entities with all of these tags, ignoring case. */
+  readonly allTags?: readonly string[]
+  /** Matches entities of this version (O7). */
+  readonly version?: string
+  /** Matches entities with all of these labels (O7). */
+  readonly labels?: readonly Label[]
+  /** Matches the instances of the service with this id, full name or bare name. */
+  readonly service?: string
+  /** With `service`, all matching instances of a service are one hit (F1f). */
+  readonly group?: 'service'
   /** Raises the score of entities that have these words in skills, tags or summary; excludes none. */
   readonly skills?: readonly string[]
   readonly type?: EntityType

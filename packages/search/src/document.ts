@@ -1,4 +1,4 @@
-import type { EntityId, EntityType } from '@rollcall/protocol'
+import type { EntityId, EntityLabels, EntityType, ServiceId } from '@rollcall/protocol'
 
 /** Status of an entity as this node shows it. */
 export type SearchStatus = 'active' | 'inactive'
@@ -13,6 +13,10 @@ export interface SearchDocument {
   readonly summary: string
   /** Skills and other words the entity declares of itself. */
   readonly capabilityWords: readonly string[]
+  readonly version?: string | undefined
+  readonly labels?: EntityLabels | undefined
+  /** Service of which the entity is an instance. */
+  readonly serviceId?: ServiceId | undefined
   readonly developerId?: string | undefined
   readonly developerHandle?: string
   /** Full name, `host/handle/name`; compared without case and without `zns://`. */
@@ -22,6 +26,8 @@ export interface SearchDocument {
   /** Milliseconds since 1970. */
   readonly registeredAtMs: number
   readonly status: SearchStatus
+  /** True if the entity is active, but its connection is lost. */
+  readonly isSuspect?: boolean
   /** Time of the last beat the cluster knows, milliseconds since 1970; 0 if it never beat. Orders browsing. */
   readonly lastActiveMs: number
 }

@@ -1,4 +1,4 @@
-import type { EntityId } from '@rollcall/protocol'
+import type { EntityId, ServiceId } from '@rollcall/protocol'
 import type { SearchDocument, SearchStatus } from './document.ts'
 import { PAGE_DEPTH_MAX } from './limits.ts'
 import { DIMENSIONS, EQUAL, WordVectors } from './meaning/word-vectors.ts'
@@ -8,7 +8,7 @@ import { type Filter, filterOf, type Plan } from './query/plan.ts'
 import type { SearchHit, SearchProblem, SearchQuery, SearchResult } from './query/query.ts'
 import { marksOf, type QueryTerms, queryTerms, weighted, weightsOf, wordsOf } from './query/query-terms.ts'
 import { type QueryText, readQueryText } from './query/query-text.ts'
-import type { Candidate } from './ranking/candidate.ts'
+import type { Candidate, NameDocument } from './ranking/candidate.ts'
 import { ALL_FIELDS, NAMING_FIELDS } from './ranking/fields.ts'
 import { FRONT_MAX, Front } from './ranking/front.ts'
 import { Ranking } from './ranking/ranking.ts'
@@ -21,6 +21,7 @@ import {
   type Yardstick,
 } from './ranking/relevance.ts'
 import { EXACT_SCORE, freshness, SAME_NAME_IMPACT, shownScore } from './ranking/score.ts'
+import { ServiceGroups } from './ranking/services.ts'
 import { dayOf } from './ranking/standing.ts'
 import { Collection } from './storage/collection.ts'
 import { passes } from './storage/flags.ts'
@@ -42,10 +43,14 @@ interface Found {
   /** Start of the page. */
   readonly cursor: Cursor
   readonly plan: Plan
+  readonly groups: ServiceGroups | undefined
+  /** Returns the id that has the place of a document: that of its service if services are grouped. */
+  readonly idOf: NameDocument
 }
 
 /** Data of a page from which its hits are rendered. */
 interface Shown {
+  readonly groups: ServiceGroups | undefined
   readonly newestMs: number
   readonly terms: ReadonlySet<string>
   readonly meaning: Int8Array | undefined
@@ -99,9 +104,9 @@ export class SearchIndex {
     this.#evaluators = []
   }
 
-  /** Changes status and time of the document, if there is one. */
-  setStatus(id: EntityId, status: SearchStatus, lastActiveMs: number): void {
-    this.#collection.setStatus(id, status, lastActiveMs)
+  /** Changes status, time and suspicion of the document, if there is one. Reads none of its texts. */
+  setStatus(id: EntityId, status: SearchStatus, lastActiveMs: number, isSuspect = false): void {
+    this.#collection.setStatus(id, status, lastActiveMs, isSuspect)
   }
 
   /** Maximum number of terms and ids that `termsOf` yields. */
@@ -145,8 +150,8 @@ export class SearchIndex {
    * Returns one page of hits, best first, and the number of all matches.
    *
    * With words: documents that contain any of them or have a similar meaning, by relevance and standing, then age, then id. The best
-   * hits of the best `FRONT_MAX` providers come first, one each. Without words: all documents that pass the filters, by matched
-   * skills, then latest registration, then id.
+   * hits of the best `FRONT_MAX` providers come first, one each, if their scores are similar. Without words: all documents that
+   * pass the filters, by matched skills, then latest registration, then id. Suspects come last.
    *
    * Throws RangeError if limit or offset is not a whole number, 0 or more.
    */
@@ -160,7 +165,10 @@ export class SearchIndex {
     const terms = queryTerms(this.#collection.vocabulary, query, { text, marks: read?.terms })
 
     const exact = this.#exact(text)
-    const idOf = (number: number): EntityId => this.#collection.document(number).id
+    const entityOf = (number: number): EntityId => this.#collection.document(number).id
+    const groups = query.group === 'service' ? new ServiceGroups(entityOf) : undefined
+    const idOf = (number: number): EntityId =>
+      (groups && this.#collection.document(number).serviceId) ?? entityOf(number)
     const hasFront = text.kind === 'words' && exact === undefined && read?.after === undefined
     const front = hasFront ? new Front(idOf) : undefined
     const ranking = new Ranking({
@@ -173,9 +181,10 @@ export class SearchIndex {
     const weights = read?.weights ?? weightsOf(this.#collection, terms)
     const plan = this.#plan(query, text, { terms, weights, day: read?.day ?? dayOf(query.nowMs) })
     if (exact !== undefined) this.#rankExact(exact, filterOf(query, true), ranking)
-    const yardstick = exact === undefined ? this.#rank(plan, read?.yardstick, ranking) : NO_YARDSTICK
+    const yardstick = exact === undefined ? this.#rank(plan, read?.yardstick, ranking, groups) : NO_YARDSTICK
+    groups?.rank(ranking, plan.words === undefined ? undefined : plan.day, query.serviceCreatedMs)
     const cursor = { after: undefined, shown: [], day: plan.day, weights, terms: marksOf(terms), ...read, yardstick }
-    return this.#page(query, { ranking, front, cursor, plan }, (next) => encodeCursor(next, terms.words))
+    return this.#page(query, { ranking, front, cursor, plan, groups, idOf }, (next) => encodeCursor(next, terms.words))
   }
 
   #plan(
@@ -202,7 +211,7 @@ export class SearchIndex {
   }
 
   /** Offers all matches to the ranking. Returns the yardstick of the cursor, or else that of the documents. */
-  #rank(plan: Plan, asked: Yardstick | undefined, ranking: Ranking): Yardstick {
+  #rank(plan: Plan, asked: Yardstick | undefined, ranking: Ranking, groups: ServiceGroups | undefined): Yardstick {
     // Clients can forge cursors: the scale may be empty, and a large distance would compare every document.
     const given = asked !== undefined && asked.alike > asked.unlike ? asked : undefined
     const { shards } = this.#collection
@@ -217,7 +226,7 @@ export class SearchIndex {
     const similarities = isCompared ? evaluators.map((evaluator) => evaluator.compareWithin(distance)) : []
     const yardstick = given ?? { words, distance, ...similarityScale(similarities) }
     this.#evaluators.forEach((evaluator, i) => {
-      evaluator.rank(i * SHARD_SLOTS, plan, { ...yardstick, distance }, ranking)
+      evaluator.rank(i * SHARD_SLOTS, plan, { ...yardstick, distance }, ranking, groups)
     })
     return yardstick
   }
@@ -250,8 +259,8 @@ export class SearchIndex {
   }
 
   #page({ offset, limit }: SearchQuery, found: Found, encode: (next: Cursor) => string): SearchResult {
-    const { ranking, cursor, plan } = found
-    const idOf = ({ document }: Candidate): EntityId => this.#collection.document(document).id
+    const { ranking, cursor, plan, groups } = found
+    const idOf = ({ document }: Candidate): EntityId => found.idOf(document)
     const shown = new Set(cursor.shown)
     const isShown = (candidate: Candidate): boolean => shown.size > 0 && shown.has(markOf(idOf(candidate)))
     const unshown = (found.front?.sorted() ?? []).filter((candidate) => !isShown(candidate))
@@ -270,7 +279,7 @@ export class SearchIndex {
         after: places.slice(front.length, count).at(-1) ?? cursor.after,
         shown: [...shown, ...places.slice(0, Math.min(count, front.length)).map(({ id }) => markOf(id))],
       })
-    const page = { newestMs, terms, meaning: plan.meaning, budget: newCharBudget() }
+    const page = { groups, newestMs, terms, meaning: plan.meaning, budget: newCharBudget() }
     // With the spread first, V8 would create a hidden class for each hit (decision 014).
     const hits = places.slice(offset).map(({ document, score }, i) => ({
       cursor: () => cursorAfter(offset + i + 1),
@@ -280,13 +289,14 @@ export class SearchIndex {
     return { hits, totalFound: ranking.found, nextCursor: cursorAfter(end) }
   }
 
-  #hit(number: number, score: number, { newestMs, terms, meaning, budget }: Shown): Omit<SearchHit, 'cursor'> {
+  #hit(number: number, score: number, { groups, newestMs, terms, meaning, budget }: Shown): Omit<SearchHit, 'cursor'> {
     const { shard, slot } = this.#collection.location(number)
     const document = this.#collection.document(number)
     const shown = shownScore(score)
     const similarity = meaning === undefined ? 0 : shard.vectors.similarity(slot, meaning)
     return {
       id: document.id,
+      instances: document.serviceId && groups?.instancesOf(document.serviceId),
       matched: () => (terms.size === 0 ? [] : matchedWords(document, terms, budget)),
       score: shown,
       breakdown: {
@@ -299,13 +309,35 @@ export class SearchIndex {
   }
 }
 
-/** Returns the distance within which the nearest documents lie. The first shard is a sample of all. */
+/**
+ * Returns the distance within which the nearest documents lie. The first shard is a sample of all. A service counts once, because its
+ * instances would otherwise be the only documents that are compared by meaning.
+ */
 const nearestDistance = (evaluators: readonly Evaluator[]): number => {
   const sample = distanceOf(
     (distance) => (evaluators[0]?.countWithin(distance) ?? 0) * evaluators.length,
     DIMENSIONS / 4,
   )
-  return distanceOf((distance) => evaluators.reduce((count, it) => count + it.countWithin(distance), 0), sample)
+  const further = furtherInstances(evaluators)
+  const countWithin = (distance: number): number =>
+    evaluators.reduce((count, it) => count + it.countWithin(distance), 0) -
+    further.reduce((count, instances, at) => count + (at <= distance ? instances : 0), 0)
+  return distanceOf(countWithin, sample)
+}
+
+/** Returns the number of instances at each distance, without the nearest one of each service. */
+const furtherInstances = (evaluators: readonly Evaluator[]): Uint32Array => {
+  const counts = new Uint32Array(DIMENSIONS + 1)
+  const nearest = new Map<ServiceId, number>()
+  const take = (service: ServiceId, distance: number): void => {
+    const known = nearest.get(service)
+    if (known === undefined || distance < known) nearest.set(service, distance)
+    if (known === undefined) return
+    const further = Math.max(known, distance)
+    counts[further] = (counts[further] ?? 0) + 1
+  }
+  for (const evaluator of evaluators) evaluator.eachInstance(take)
+  return counts
 }
 
 /** Returns the distance of the cursor, or a smaller one if too many documents lie within it. */

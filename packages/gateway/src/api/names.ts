@@ -1,4 +1,4 @@
-/** `/v1/names` and `/v1/resolve`: fully qualified names of entities under their developers (N3). */
+/** `/v1/names`: fully qualified names of entities and services under their developers (N3, O6). */
 
 import type { EntityView } from '@rollcall/core'
 import {
@@ -27,13 +27,15 @@ import {
   BindingRef,
   NameAvailableSchema,
   NameReleasedSchema,
-  ResolvedSchema,
   VersionSchema,
 } from '../views/naming-schemas.ts'
-import { bindingJson, resolvedJson, versionsJson } from '../views/naming-view.ts'
+import { bindingJson, serviceBindingJson, serviceVersionsJson, versionsJson } from '../views/naming-view.ts'
 import { type ParsedOperation, signedInBody, signedInHeader } from './developer-operations.ts'
 import { holderOf } from './handles.ts'
+import { anyInstance, firstInstance, noInstance } from './instances.ts'
+import { holderInPath } from './name-holder.ts'
 import { HANDLE_SEGMENT, requestContext } from './request-parts.ts'
+import { resolveRoutes } from './resolve.ts'
 import { withKeyLimit } from './write-limits.ts'
 
 const tag = 'developers'
@@ -41,20 +43,22 @@ const NAME_DIFFERS = fail('validation_failed', 'the name in the body differs fro
 const SIGNED_BINDING =
   'Body: a native signed request, or {developer_handle, entity_name, entity_id, version, capability_tags, signature} as Zynd signs it. The signer must be the developer in the proof of the entity.'
 
-const nameInPath = inPath({
-  handle: HANDLE_SEGMENT,
-  name: field.convert(field.segment(), (text) => ok(foldText(text))),
+/** Adds the entity that has bound the name in the path. */
+const boundEntityInPath = converted(holderInPath, (named) => {
+  if (named.service === undefined) return ok(named)
+  const why = `${named.handle}/${named.name} is the name of a service; it goes when the service is removed`
+  return fail('conflict_duplicate_name', why, { holder: named.service.id })
 })
 
-/** Adds the entity that holds the name in the path. */
-export const namedEntityInPath = converted(nameInPath, ({ handle, name }, context) => {
-  const holder = holderOf(context, handle)
-  if (!holder.ok) return holder
-  const entity = context.registry.names.resolve({ handle, name })
-  return entity?.fqan === undefined
-    ? fail('not_found', `name ${cutText(`${handle}/${name}`, 100)} is not bound`)
-    : ok({ handle, name, entity, fqan: entity.fqan })
-})
+/** Adds the entity that holds the name in the path, or the next instance of the service that does. */
+export const namedEntityInPath = converted(
+  holderInPath,
+  ({ entity, service }, context): Result<{ readonly entity: EntityView }> => {
+    if (service === undefined) return ok({ entity })
+    const instance = anyInstance(context, service)
+    return instance === undefined ? noInstance(service) : ok({ entity: instance })
+  },
+)
 
 export const namesRoutes: readonly Route[] = [
   route({
@@ -78,7 +82,7 @@ export const namesRoutes: readonly Route[] = [
     access: 'signed_body',
     cost: 'write',
     served: 'forwarded',
-    params: namedEntityInPath,
+    params: boundEntityInPath,
     body: signedInBody('bind_name'),
     docs: {
       summary: 'Bind a new version of a name',
@@ -99,9 +103,10 @@ export const namesRoutes: readonly Route[] = [
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
-    params: namedEntityInPath,
+    params: holderInPath,
     docs: { summary: 'Get the binding of a name', tag, responses: { 200: BindingRef } },
-    handler: ({ params }) => ok(bindingJson(params.entity)),
+    handler: ({ context, params: { entity, service } }) =>
+      ok(service === undefined ? bindingJson(entity) : serviceBindingJson(service, firstInstance(context, service))),
   }),
   route({
     id: 'listNameVersions',
@@ -109,23 +114,15 @@ export const namesRoutes: readonly Route[] = [
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
-    params: namedEntityInPath,
+    params: holderInPath,
     docs: { summary: 'List the versions of a name, newest first', tag, responses: { 200: Type.Array(VersionSchema) } },
-    handler: ({ params }) => ok(versionsJson(params.entity)),
-  }),
-  route({
-    id: 'resolveName',
-    endpoint: 'GET /v1/resolve/:handle/:name',
-    access: 'everyone',
-    cost: 'read',
-    served: 'forwarded',
-    params: namedEntityInPath,
-    docs: { summary: 'Resolve a name to its entity', tag, responses: { 200: ResolvedSchema } },
-    handler: ({ context, params }) => {
-      context.activity.nameResolved(params.entity)
-      return ok(resolvedJson(params.entity))
+    handler: ({ context, params: { entity, service } }) => {
+      if (service === undefined) return ok(versionsJson(entity))
+      const instances = context.registry.services.instances(service.id)
+      return ok(serviceVersionsJson(instances.filter(({ status }) => status === 'active')))
     },
   }),
+  ...resolveRoutes,
   route({
     id: 'checkName',
     endpoint: 'GET /v1/names/:handle/:name/available',
@@ -138,6 +135,14 @@ export const namesRoutes: readonly Route[] = [
     handler: ({ context, params: { handle, name } }) => {
       const fields = { developer: handle, entity_name: name }
       const holder = holderOf(context, handle)
+      const service = context.registry.services.find({ handle, name })
+      if (service !== undefined)
+        return ok({
+          ...fields,
+          available: false,
+          reason: `held by the service ${service.id}`,
+          existing_service_id: service.id,
+        })
       const existing = holder.ok ? context.registry.names.resolve({ handle, name: foldText(name) }) : undefined
       const problem = existing === undefined ? nameProblem(name) : undefined
       if (problem !== undefined) return ok({ ...fields, available: false, reason: problem })
@@ -153,9 +158,9 @@ export const namesRoutes: readonly Route[] = [
     access: 'signed',
     cost: 'write',
     served: 'forwarded',
-    params: namedEntityInPath,
+    params: boundEntityInPath,
     body: signedInHeader('release_name', (request, context) =>
-      mapResult(namedEntityInPath.read(request, context), ({ fqan }) => releaseText(fqan)),
+      mapResult(boundEntityInPath.read(request, context), ({ fqan }) => releaseText(fqan)),
     ),
     docs: {
       summary: 'Release a name',

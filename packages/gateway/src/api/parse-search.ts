@@ -12,6 +12,7 @@ import {
   ok,
   parseEntityId,
   parseFqan,
+  parseServiceId,
   type Result,
   type SearchRequest,
   type Status,
@@ -23,6 +24,7 @@ import { field, parseFields, schemaOfFields, type Values, withoutEmpty } from '.
 import { type Input, noJsonObject } from '../routing/input.ts'
 import { mapResult } from '../routing/route.ts'
 import { developerHandle, entityType, PAGE_OFFSET } from './request-parts.ts'
+import { SELECTOR_FIELDS } from './selector.ts'
 
 export type SearchInput =
   /** Lookup by entity id, with any status. */
@@ -62,7 +64,8 @@ const STATUS: Readonly<Record<string, Status | 'any'>> = {
 const TARGET = {
   query: field.alias(
     field.text(LIMITS.queryCharsMax, {
-      description: 'Search terms; empty lists all entities. An entity id matches that entity with any status.',
+      description:
+        'Search terms; empty lists all entities. An entity id matches that entity with any status. The id or handle/name of a service matches its instances.',
     }),
     'q',
   ),
@@ -90,6 +93,16 @@ const FILTERS = {
   developer_handle: developerHandle(LIMITS.nameCharsMax),
   cursor: field.text(CURSOR_CHARS_MAX, { description: 'next_cursor of the previous response.' }),
   tags: field.alias(field.labels({ description: 'Matches entities with any of these tags, ignoring case.' }), 'tag'),
+  all_tags: SELECTOR_FIELDS.all_tags,
+  version: SELECTOR_FIELDS.version,
+  label: SELECTOR_FIELDS.label,
+  service: field.text(LIMITS.queryCharsMax, {
+    description: 'Only instances of the service with this id, handle/name or name.',
+  }),
+  group: field.choice(
+    { '': undefined, none: undefined, service: 'service' },
+    { description: 'service: all matching instances of a service are one result.' },
+  ),
   skills: field.alias(field.words({ description: 'Raises the score of entities with these skills.' }), 'skill'),
 }
 
@@ -101,11 +114,13 @@ export const SEARCH_FIELDS: ReadonlySet<string> = new Set(Object.keys(SearchSche
 export const parseSearch = (fields: JsonObject, caps: SearchCaps): Result<SearchInput> => {
   const target = parseFields(TARGET, fields)
   if (!target.ok) return target
-  const { query: text, fqan, offset } = target.value
+  const { query, fqan, offset } = target.value
+  const serviceId = parseServiceId(fqan)
+  const text = serviceId ?? query
   // Zynd's SDKs send a bare entity id in either field and expect exactly that entity (zynd-wire.md §4.2).
   const id = parseEntityId(fqan === '' ? text : fqan)
   if (id !== undefined) return ok({ kind: 'id', id: copyOf(id), offset })
-  if (fqan !== '') {
+  if (fqan !== '' && serviceId === undefined) {
     const name = parseFqan(fqan)
     return ok(
       name === undefined ? { kind: 'nothing', offset } : { kind: 'name', handle: name.handle, name: name.name, offset },
@@ -123,6 +138,11 @@ const filtersOf = (filters: Values<typeof FILTERS>): Omit<SearchRequest, 'text' 
   ...withoutEmpty({
     categories: filters.category,
     tags: filters.tags,
+    allTags: filters.all_tags,
+    version: filters.version,
+    labels: filters.label,
+    service: filters.service,
+    group: filters.group,
     skills: filters.skills,
     type: filters.entity_type,
     name: filters.name,

@@ -1,6 +1,6 @@
 /** `POST /v1/search` and `GET /v1/search`. */
 
-import type { EntityView, SearchAnswer, SearchAnswerHit } from '@rollcall/core'
+import { type EntityView, routable, type SearchAnswer, type SearchAnswerHit } from '@rollcall/core'
 import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
 import type { FastifyRequest } from 'fastify'
 import type { CardResult } from '../cards/cards.ts'
@@ -12,13 +12,16 @@ import { readyOr503 } from '../routing/readiness.ts'
 import { type Route, type RouteDocs, route } from '../routing/route.ts'
 import { unknownNames } from '../routing/warnings.ts'
 import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
-import { type SearchAnswerJson, SearchAnswerSchema } from '../views/schemas.ts'
+import { routesJson } from '../views/instance-view.ts'
+import { GroupedAnswerSchema, HIT_INSTANCES_MAX, type SearchAnswerJson } from '../views/search-schemas.ts'
+import { serviceJson } from '../views/service-view.ts'
+import { anyInstance } from './instances.ts'
 import { type ParsedSearch, SEARCH_FIELDS, type SearchInput, searchIn } from './parse-search.ts'
 
 /** Maximum total length of the cards in one response, characters. */
 const CARD_CHARS_MAX = 512 * 1024
 
-const docs: RouteDocs = { summary: 'Search entities', tag: 'search', responses: { 200: SearchAnswerSchema } }
+const docs: RouteDocs = { summary: 'Search entities', tag: 'search', responses: { 200: GroupedAnswerSchema } }
 
 const bodyFields = (request: FastifyRequest): JsonObject | undefined => {
   const body = bodyText(request)
@@ -127,7 +130,8 @@ const findByName = (
 ): Result<SearchAnswer> => {
   const ready = readyOr503(context)
   if (!ready.ok) return ready
-  const found = context.registry.names.resolve(of)
+  const service = context.registry.services.find(of)
+  const found = service === undefined ? context.registry.names.resolve(of) : anyInstance(context, service)
   if (found === undefined) return ok(nothing(context))
   context.activity.nameResolved(found)
   return ok(only(context, found))
@@ -166,6 +170,16 @@ const matchedJson = (hit: SearchAnswerHit) => {
   return matched.length === 0 ? {} : { matched: [...matched] }
 }
 
+const groupJson = ({ registry: { services } }: GatewayContext, { entity, instances }: SearchAnswerHit) => {
+  const id = entity.record.service?.id
+  const view = instances === undefined || id === undefined ? undefined : services.get(id)
+  if (view === undefined) return {}
+  const all = services.instances(view.id)
+  const matching = new Set(instances)
+  const routes = routable(all.filter((instance) => matching.has(instance.id)))
+  return { service: { ...serviceJson(view, all), ...routesJson(routes, HIT_INSTANCES_MAX) } }
+}
+
 /** Zynd's clients require a number in each of these fields (zynd-wire.md §4.2). */
 const NO_BREAKDOWN = { text_relevance: 0, semantic_similarity: 0, trust_score: 0, freshness: 0, availability: 0 }
 
@@ -184,6 +198,7 @@ const answerJson = (
         score: hit.score,
         score_breakdown: { ...NO_BREAKDOWN, ...hit.breakdown },
         ...matchedJson(hit),
+        ...groupJson(context, hit),
         ...cardJson(found.cards?.get(hit.entity.id)),
       }),
     ),

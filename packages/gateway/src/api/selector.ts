@@ -1,5 +1,14 @@
 /** Parameters that select instances by version, labels and tags (O7). */
-import { type Json, type Label, LIMITS, ok, parseLabel, type Result, type Selector } from '@rollcall/protocol'
+import {
+  isJsonObject,
+  type Json,
+  type Label,
+  LIMITS,
+  ok,
+  parseLabel,
+  type Result,
+  type Selector,
+} from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { type Field, field, invalidField, type Values } from '../routing/fields.ts'
 
@@ -7,9 +16,12 @@ import { type Field, field, invalidField, type Values } from '../routing/fields.
 const BETWEEN_LABELS = /,(?=\s*[^\s,:=]+\s*[:=])/
 
 const readLabels = (value: Json | undefined = [], name: string): Result<readonly Label[]> => {
-  const parts: readonly Json[] = Array.isArray(value) ? value : [value]
+  const isMap = isJsonObject(value)
+  const parts: readonly unknown[] = isMap ? Object.values(value) : Array.isArray(value) ? value : [value]
   if (!parts.every((part) => typeof part === 'string')) return invalidField(name, 'texts such as env:prod')
-  const texts = parts.flatMap((part) => part.split(BETWEEN_LABELS)).filter((text) => text.trim() !== '')
+  const texts = isMap
+    ? Object.keys(value).map((key, i) => `${key}:${parts[i]}`)
+    : parts.flatMap((part) => part.split(BETWEEN_LABELS)).filter((text) => text.trim() !== '')
   const { queryFilterValuesMax: entriesMax } = LIMITS
   if (texts.length > entriesMax) return invalidField(name, `at most ${entriesMax} entries, got ${texts.length}`)
   const labels: Label[] = []

@@ -1,6 +1,7 @@
 /** Response schemas for developers, handles and names (zynd-wire.md §4.3). */
 import { type Static, Type } from '@sinclair/typebox'
 import { stampSchema } from './deprecated.ts'
+import { routesSchema } from './instance-view.ts'
 import { EntityRef } from './schemas.ts'
 
 const Time = Type.String({ format: 'date-time' })
@@ -85,13 +86,14 @@ export const BindingSchema = Type.Object(
     entity_name: Type.String(),
     developer_handle: Type.String(),
     registry_host: Type.String(),
-    entity_id: Type.String(),
+    entity_id: Type.String({ description: 'For a service: one of its instances, or empty if it has none.' }),
+    service_id: Type.Optional(Type.String({ description: 'Present if a service holds the name.' })),
     developer_id: Type.String(),
     current_version: Type.String(),
     capability_tags: Type.Array(Type.String()),
     registered_at: Time,
     updated_at: Time,
-    signature: Type.String({ description: 'Signature of the operation that bound the name.' }),
+    signature: Type.String({ description: 'Signature of the operation that bound the name. Empty for a service.' }),
   },
   { $id: 'NameBinding', title: 'NameBinding' },
 )
@@ -119,6 +121,7 @@ export const NameAvailableSchema = Type.Object({
   available: Type.Boolean(),
   reason: Type.Optional(Type.String()),
   existing_entity_id: Type.Optional(Type.String()),
+  existing_service_id: Type.Optional(Type.String()),
 })
 
 export const NameReleasedSchema = Type.Object({
@@ -127,8 +130,13 @@ export const NameReleasedSchema = Type.Object({
   message: Type.String(),
 })
 
+/** Instances that the answer for a name lists. */
+export const RESOLVED_INSTANCES_MAX = 100
+
 export const ResolvedSchema = Type.Object({
-  fqan: Type.String(),
+  fqan: Type.String({
+    description: 'Empty if there is none, as are developer_id, developer_handle and registry_host.',
+  }),
   entity_id: Type.String(),
   developer_id: Type.String(),
   developer_handle: Type.String(),
@@ -140,4 +148,7 @@ export const ResolvedSchema = Type.Object({
   trust_score: Type.Number({ description: 'Always 0. This registry does not compute trust scores.' }),
   verification_tier: Type.String(),
   status: Type.String(),
+  suspect: Type.Boolean(),
+  service_id: Type.Optional(Type.String({ description: 'Present if a service holds the name.' })),
+  ...routesSchema(RESOLVED_INSTANCES_MAX),
 })

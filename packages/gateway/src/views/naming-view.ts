@@ -1,5 +1,5 @@
 /** Converts developers, handles and names to JSON with the fields that Zynd's clients read (zynd-wire.md §4.3). */
-import type { DeveloperView, EntityView } from '@rollcall/core'
+import type { DeveloperView, EntityView, ServiceView } from '@rollcall/core'
 import {
   type Fqan,
   formatKey,
@@ -8,10 +8,12 @@ import {
   operationsOf,
   parseFqan,
   protocolsOf,
+  registrationSignature,
 } from '@rollcall/protocol'
 import { stampOf } from './deprecated.ts'
 import { isoTime, registryId } from './entity-view.ts'
-import type { BindingJson, DeveloperJson, VersionJson } from './naming-schemas.ts'
+import { routesJson } from './instance-view.ts'
+import { type BindingJson, type DeveloperJson, RESOLVED_INSTANCES_MAX, type VersionJson } from './naming-schemas.ts'
 import { safeUrl } from './safe-url.ts'
 
 /** Handles are proven only by the developer key. */
@@ -104,21 +106,61 @@ export const versionsJson = (view: EntityView): VersionJson[] => {
   }))
 }
 
-export const resolvedJson = (view: EntityView) => {
-  const binding = bindingJson(view)
-  const { fqan, entity_id, developer_id, developer_handle, registry_host } = binding
+/** Shows the name of a service like a bound one. `instance` stands for the service. */
+export const serviceBindingJson = (
+  { id, record, fqan = '', developerHandle = '' }: ServiceView,
+  instance: EntityView | undefined,
+): BindingJson => ({
+  fqan,
+  entity_name: record.name,
+  developer_handle: developerHandle,
+  registry_host: parseFqan(fqan)?.host ?? '',
+  entity_id: instance?.id ?? '',
+  service_id: id,
+  developer_id: record.developerId,
+  current_version: instance?.record.profile.version ?? '',
+  capability_tags: [],
+  registered_at: isoTime(record.registeredAtMs),
+  updated_at: isoTime(record.updatedAtMs),
+  signature: '',
+})
+
+/** Lists the versions that instances run, each with the first of them, newest first. */
+export const serviceVersionsJson = (instances: readonly EntityView[]): VersionJson[] => {
+  const versions = new Map<string, VersionJson>()
+  for (const { id, fqan = '', record } of instances.toSorted(
+    (a, b) => a.record.registeredAtMs - b.record.registeredAtMs,
+  )) {
+    const { version = '' } = record.profile
+    if (versions.has(version)) continue
+    const signed = {
+      registered_at: isoTime(record.registeredAtMs),
+      signature: formatSignature(registrationSignature(record)),
+    }
+    versions.set(version, { fqan, entity_id: id, version, capability_tags: [], ...signed, current: true })
+  }
+  return [...versions.values()].reverse()
+}
+
+/** `routes`: all entities to which the name leads. */
+export const resolvedJson = (view: EntityView, routes: readonly EntityView[]) => {
+  const { service, bindings, profile, developerId = '' } = view.record
+  const held = nameOf(view)
   return {
-    fqan,
-    entity_id,
-    developer_id,
-    developer_handle,
-    registry_host,
-    version: binding.current_version,
+    fqan: held?.text ?? '',
+    entity_id: view.id,
+    developer_id: developerId,
+    developer_handle: held?.handle ?? view.developerHandle ?? '',
+    registry_host: held?.host ?? '',
+    version: bindings.find(({ name }) => name === held?.name)?.version ?? profile.version ?? '',
     entity_url: safeUrl(view.record.profile.url),
     public_key: formatKey(view.record.publicKey),
     protocols: protocolsOf(view.record.profile.capabilitySummary),
     trust_score: 0,
     verification_tier: 'self-announced',
     status: view.status,
+    suspect: view.suspect === true,
+    ...(service === undefined ? {} : { service_id: service.id }),
+    ...routesJson(routes, RESOLVED_INSTANCES_MAX),
   }
 }

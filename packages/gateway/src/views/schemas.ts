@@ -175,7 +175,6 @@ export const SearchAnswerSchema = Type.Object({
   complete: Type.Boolean({ description: 'Always true, because every node that answers searches has all entities.' }),
   unanswered: Type.Optional(deprecated(Type.Array(Type.String()), 'complete')),
 })
-export type SearchAnswerJson = Static<typeof SearchAnswerSchema>
 
 export const EventSchema = Type.Object(
   {

@@ -1,12 +1,23 @@
 /** Answers searches from the index of this node. */
-import type { Clock, Metrics, Search, SearchAnswer, SearchAnswerHit } from '@rollcall/core'
-import { fail, ok, type Result, type SearchRequest } from '@rollcall/protocol'
+import type { Clock, Metrics, RegistryState, Search, SearchAnswer, SearchAnswerHit } from '@rollcall/core'
+import {
+  fail,
+  foldText,
+  ok,
+  parseFqan,
+  parseServiceId,
+  type Result,
+  type SearchRequest,
+  type ServiceId,
+} from '@rollcall/protocol'
+import type { SearchQuery } from '@rollcall/search'
 import type { Projection } from '../search/projection.ts'
 import type { Directory } from './directory.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
 import type { Views } from './views.ts'
 
 export interface SearchServiceInit {
+  readonly state: RegistryState
   readonly clock: Clock
   readonly metrics: Metrics
   readonly projection: Projection
@@ -23,12 +34,13 @@ export class SearchService implements Search {
   }
 
   async query(request: SearchRequest): Promise<Result<SearchAnswer>> {
-    const { clock, metrics, projection, directory, views, readiness } = this.#init
+    const { clock, metrics, projection, views, readiness } = this.#init
     const rejected = readiness.rejectsReads()
     if (rejected !== undefined) return rejected
     if (!projection.isBuilt) return fail('node_not_ready', INDEX_INCOMPLETE)
     const startedMs = clock.monotonicMs()
-    const resolved = directory.resolveHandle(request)
+    const resolved = this.#resolve(request)
+    const isLookup = resolved?.text !== request.text
     const nowMs = clock.wallMs()
     const result = resolved === undefined ? EMPTY : projection.index.search({ nowMs, ...resolved })
     const isFirstPage = request.cursor === undefined && request.offset === 0
@@ -41,9 +53,12 @@ export class SearchService implements Search {
     if (result.problem !== undefined) return fail('validation_failed', PROBLEMS[result.problem])
     const hits: SearchAnswerHit[] = []
     let resumedMs = clock.monotonicMs()
-    for (const { id, score, breakdown, matched, cursor } of result.hits) {
+    for (const { id, instances, score, breakdown, matched, cursor } of result.hits) {
       const view = views.find(id)
-      if (view.ok) hits.push({ entity: view.value, score, breakdown, matched, cursor })
+      if (view.ok) {
+        const hit = { entity: view.value, instances, score, breakdown, matched, cursor }
+        hits.push(isLookup ? { ...hit, score: 1, breakdown: { ...breakdown, text_relevance: 1 } } : hit)
+      }
       if (clock.monotonicMs() - resumedMs < SLICE_MS) continue
       await new Promise<void>((resolve) => clock.schedule(0, resolve))
       resumedMs = clock.monotonicMs()
@@ -56,6 +71,27 @@ export class SearchService implements Search {
       nextCursor,
       asOfMs: Math.round(nowMs),
     })
+  }
+
+  /** Replaces names by ids, and a text that names a service by a filter. Returns undefined if nothing can match. */
+  #resolve({ service, ...request }: SearchRequest): Omit<SearchQuery, 'nowMs'> | undefined {
+    const { state, directory } = this.#init
+    const resolved = directory.resolveHandle(request)
+    if (resolved === undefined) return undefined
+    const query = { serviceCreatedMs: (id: ServiceId) => state.services.get(id)?.registeredAtMs, ...resolved }
+    const named = this.#serviceNamed(request.text)
+    if (service === undefined) return named === undefined ? query : { ...query, text: '', serviceId: named }
+    const holder = state.services.names.contestFor(foldText(service))?.holder
+    const serviceId = this.#serviceNamed(service) ?? (holder?.kind === 'service' ? holder.id : undefined)
+    if (serviceId === undefined || (named ?? serviceId) !== serviceId) return undefined
+    return { ...query, text: named === undefined ? request.text : '', serviceId }
+  }
+
+  /** Returns the service with this id or full name. */
+  #serviceNamed(text: string): ServiceId | undefined {
+    const name = parseFqan(text)
+    const holder = name && this.#init.directory.resolve(name)?.entry
+    return holder?.kind === 'service' ? holder.id : parseServiceId(text.trim())
   }
 }
 

@@ -1,7 +1,8 @@
 /** Derives search documents from replicated state alone, so equal state gives equal results (F1). */
-import type { EntityState } from '@rollcall/core'
+import { type EntityState, isSuspect } from '@rollcall/core'
 import {
   type EntityId,
+  type EntityLabels,
   type EntityRecord,
   type EntityType,
   entityTypeOf,
@@ -11,6 +12,7 @@ import {
   type Profile,
   protocolsOf,
   recordIn,
+  type ServiceId,
 } from '@rollcall/protocol'
 import type { SearchDocument, SearchStatus } from '@rollcall/search'
 
@@ -18,8 +20,8 @@ const CAPABILITY_WORDS_MAX = 64
 const NONE: readonly string[] = []
 
 /**
- * Search document of a record. The index holds one per entity, so fields are read from the record on demand. Status and
- * time are those at its creation.
+ * Search document of a record. The index holds one per entity, so fields are read from the record on demand. Status,
+ * time and suspicion are those at its creation.
  */
 export class RecordDocument implements SearchDocument {
   readonly record: EntityRecord
@@ -63,6 +65,22 @@ export class RecordDocument implements SearchDocument {
     return capabilityWords(this.record.profile)
   }
 
+  get version(): string | undefined {
+    return this.record.profile.version
+  }
+
+  get labels(): EntityLabels | undefined {
+    return this.record.profile.labels
+  }
+
+  get serviceId(): ServiceId | undefined {
+    return this.record.service?.id
+  }
+
+  get isSuspect(): boolean {
+    return false
+  }
+
   get developerId(): string | undefined {
     return this.record.developerId
   }
@@ -77,13 +95,21 @@ export class RecordDocument implements SearchDocument {
   }
 }
 
+/** A class instead of a field, which would cost memory in every document. */
+class SuspectDocument extends RecordDocument {
+  override get isSuspect(): boolean {
+    return true
+  }
+}
+
 /** Returns the search document of a registered entity; undefined for tombstones and developers. */
 export const documentOf = ({ entry, live, shown }: EntityState): RecordDocument | undefined => {
   const record = recordIn(entry)
   if (record === undefined) return undefined
   // Rank by the last gossiped heartbeat, which is the same on all nodes (F1).
   const beat = live.gossiped ?? live.newest
-  return new RecordDocument(record, shown === 'active' ? 'active' : 'inactive', beat?.timeMs ?? 0)
+  const Document = isSuspect(live) ? SuspectDocument : RecordDocument
+  return new Document(record, shown === 'active' ? 'active' : 'inactive', beat?.timeMs ?? 0)
 }
 
 const SEARCHED = Object.values(FIELDS).filter(({ isSearched }) => isSearched)

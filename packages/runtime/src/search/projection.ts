@@ -155,9 +155,9 @@ export class Projection {
     this.listing.setTombstone(id, entity?.entry.kind === 'tombstone')
     // Developers and tombstones have no document.
     if (document === undefined) this.index.remove(id)
-    // If the record is unchanged, only status and time need an update.
+    // If the record is unchanged, only status, time and suspicion need an update.
     else if (known instanceof RecordDocument && known.record === document.record)
-      this.index.setStatus(id, document.status, document.lastActiveMs)
+      this.index.setStatus(id, document.status, document.lastActiveMs, document.isSuspect)
     else this.index.put(document)
   }
 }

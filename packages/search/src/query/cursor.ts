@@ -4,10 +4,10 @@
  * Also encodes the day, the terms, their weights and the yardstick of the first page, which change with time and with other
  * documents. A reader who follows cursors therefore gets each unchanged document exactly once, on any node.
  *
- * Form: `1.<query>.<day>.<yardstick>.<terms>.<place>.<mark>…<weight>…`, numbers in base 36. A place is `<score>.<second>.<a|s><32 hex
- * digits>`, or `0` in the front.
+ * Form: `1.<query>.<day>.<yardstick>.<terms>.<place>.<mark>…<weight>…`, numbers in base 36. A place is `<score>.<second>.<a|s|o><32 hex
+ * digits>` (agent, service, service with an owner), or `0` in the front. The score of a suspect is negative.
  */
-import { type EntityId, entityTypeOf, parseEntityId } from '@rollcall/protocol'
+import { type EntityId, entityTypeOf, isServiceId, parseEntryId } from '@rollcall/protocol'
 import { CURSOR_CHARS_MAX } from '../limits.ts'
 import { FRONT_MAX } from '../ranking/front.ts'
 import type { Place } from '../ranking/ranking.ts'
@@ -29,7 +29,7 @@ export interface Cursor {
 }
 
 const TERM_MARK_CHARS = 3
-const PLACE = '([0-9a-z]{1,11})\\.([0-9a-z]{1,11})\\.([as])([0-9a-f]{32})'
+const PLACE = '(-?[0-9a-z]{1,11})\\.([0-9a-z]{1,11})\\.([aso])([0-9a-f]{32})'
 const YARDSTICK = '([0-9a-z]{1,9})\\.([0-9a-z]{1,2})\\.([0-9a-z]{1,4})\\.([0-9a-z]{1,4})'
 const FORM = new RegExp(
   `^1\\.([0-9a-z]{1,7})\\.([0-9a-z]{1,5})\\.${YARDSTICK}\\.((?:[0-9a-z]{3})*)\\.(?:0|${PLACE})((?:\\.[0-9a-z]{8})*)((?:\\.[0-9a-z]{1,4})*)$`,
@@ -55,7 +55,12 @@ export const encodeCursor = (
   return ['1', ...(head ?? []), terms.join(''), ...place, ...shown, ...(tail ?? [])].join('.')
 }
 
-const placeId = (id: EntityId): string => (entityTypeOf(id) === 'service' ? 's' : 'a') + id.slice(-32)
+const ID_PREFIXES: Readonly<Record<string, string>> = { a: 'zns:', s: 'zns:svc:', o: 'zns:service:' }
+
+const placeId = (id: EntityId): string => {
+  if (isServiceId(id)) return `o${id.slice(-32)}`
+  return (entityTypeOf(id) === 'service' ? 's' : 'a') + id.slice(-32)
+}
 
 /** Returns undefined if the text is no cursor or belongs to other words. */
 export const decodeCursor = (text: string, queryWords: readonly string[]): Cursor | undefined => {
@@ -63,7 +68,7 @@ export const decodeCursor = (text: string, queryWords: readonly string[]): Curso
   const match = FORM.exec(text)
   if (match === null) return undefined
   const [, query, day, words, distance, unlike, alike, terms = '', ...place] = match
-  const [score, second, kind, digits, marksText = '', weightsText = ''] = place
+  const [score, second, kind = '', digits, marksText = '', weightsText = ''] = place
   const shown = marksText.split('.').slice(1)
   const weights = weightsText.split('.').slice(1).map(fromBase36)
   if (fromBase36(query) !== fingerprint(queryWords) || weights.length !== queryWords.length) return undefined
@@ -76,7 +81,7 @@ export const decodeCursor = (text: string, queryWords: readonly string[]): Curso
   }
   const cursor = { shown, day: fromBase36(day), weights, terms: terms.match(/.{3}/g) ?? [], yardstick }
   if (score === undefined) return { ...cursor, after: undefined }
-  const id = parseEntityId(`zns:${kind === 's' ? 'svc:' : ''}${digits}`)
+  const id = parseEntryId(`${ID_PREFIXES[kind]}${digits}`)
   const after = { score: fromBase36(score), second: fromBase36(second) }
   if (id === undefined || !(after.score <= EXACT_SCORE) || !Number.isSafeInteger(after.second)) return undefined
   return { ...cursor, after: { ...after, id } }

@@ -8,10 +8,14 @@
  * Rejected: skipping postings by score bounds (MaxScore, WAND; Turtle, Flood 1995, Broder et al. 2003). `totalFound` is exact,
  * so every posting must be read anyway.
  */
+import type { ServiceId } from '@rollcall/protocol'
 import { SKILL_FIELDS } from '../ranking/fields.ts'
 import type { Ranking } from '../ranking/ranking.ts'
 import { leastWords, relevance, type Yardstick } from '../ranking/relevance.ts'
+import { placed } from '../ranking/score.ts'
+import type { ServiceGroups } from '../ranking/services.ts'
 import { STANDING_MAX, seniority } from '../ranking/standing.ts'
+import { INSTANCE } from '../storage/flags.ts'
 import { payloadOf, slotOf } from '../storage/posting-lists.ts'
 import type { Shard } from '../storage/shard.ts'
 import { impactOfPayload } from '../text/terms.ts'
@@ -50,6 +54,13 @@ export class Evaluator {
     return this.#shard.kernel.run.countWithin(this.#shard.slotsEnd, distance)
   }
 
+  /** Between the passes: calls `take` with the distance of each instance that passes the filter. */
+  eachInstance(take: (service: ServiceId, distance: number) => void): void {
+    const { passes, distances } = this.#shard.kernel
+    for (const [service, slots] of this.#shard.services)
+      for (const slot of slots) if (passes[slot] !== 0) take(service, distances[slot] as number)
+  }
+
   /** Between the passes: compares the documents within the distance. Returns their similarities, valid until the next search. */
   compareWithin(distance: number): Int32Array {
     const { kernel, slotsEnd } = this.#shard
@@ -57,21 +68,51 @@ export class Evaluator {
     return kernel.similarities.subarray(0, this.#near)
   }
 
-  /** Second pass: offers each match to `to`; its number is `first` plus its slot. */
-  rank(first: number, plan: Plan, by: Yardstick, to: Ranking): void {
+  /** Second pass: offers each match to `to`; its number is `first` plus its slot. Instances go to `groups`, if given. */
+  rank(first: number, plan: Plan, by: Yardstick, to: Ranking, groups: ServiceGroups | undefined): void {
     const { kernel, slotsEnd } = this.#shard
+    if (groups !== undefined) this.#group(first, plan, by, groups)
     if (plan.words === undefined) this.#browse(first, to)
     else this.#match(first, plan, by, to)
     if (plan.words !== undefined || plan.skills.length > 0) kernel.run.clearSums(slotsEnd)
     this.#near = 0
   }
 
+  /** Adds the matching instances to their groups, and excludes them from the rest of the search. */
+  #group(first: number, { words, similarEnough }: Plan, by: Yardstick, groups: ServiceGroups): void {
+    const shard = this.#shard
+    const { passes, sums, flags, found, similarities, registeredAtMs } = shard.kernel
+    const near = new Map<number, number>()
+    for (let i = 0; i < this.#near; i += 1) {
+      const slot = found[i] as number
+      if (((flags[slot] as number) & INSTANCE) !== 0) near.set(slot, similarities[i] as number)
+    }
+    for (const [service, slots] of shard.services) {
+      for (const slot of slots) {
+        if (passes[slot] === 0) continue
+        passes[slot] = 0
+        const sum = sums[slot] as number
+        const similarity = near.get(slot) ?? 0
+        if (words !== undefined && sum === 0 && similarity < similarEnough) continue
+        groups.add(service, {
+          document: first + slot,
+          relevance: words === undefined ? sum : relevance(sum, similarity, by),
+          isActive: shard.isActive(slot),
+          isSuspect: shard.isSuspect(slot),
+          registeredAtMs: registeredAtMs[slot] as number,
+          provider: shard.providers[slot] as number,
+        })
+      }
+    }
+  }
+
   #match(first: number, { similarEnough, day, meaning }: Plan, by: Yardstick, to: Ranking): void {
     const { kernel, slotsEnd, idOrder, providers } = this.#shard
-    const { run, sums, found, similarities, registeredAtMs } = kernel
+    const { run, passes, sums, found, similarities, registeredAtMs } = kernel
     const standings = this.#shard.standings(day)
     const offer = (slot: number, similarity: number): void => {
-      const ranked = relevance(sums[slot] as number, similarity, by) * (standings[slot] as number)
+      const score = relevance(sums[slot] as number, similarity, by) * (standings[slot] as number)
+      const ranked = placed(score, this.#shard.isSuspect(slot))
       if (ranked < to.floor) return
       const second = seniority(registeredAtMs[slot] as number)
       to.offer(ranked, second, idOrder[slot] as number, first + slot, providers[slot] as number)
@@ -79,7 +120,7 @@ export class Evaluator {
     // The near ones first: they are the best as a rule, and raise the floor for the others.
     for (let i = 0; i < this.#near; i += 1) {
       const [slot, similarity] = [found[i] as number, similarities[i] as number]
-      if (sums[slot] === 0 && similarity < similarEnough) continue
+      if (passes[slot] === 0 || (sums[slot] === 0 && similarity < similarEnough)) continue
       to.found += 1
       offer(slot, similarity)
     }
@@ -94,20 +135,31 @@ export class Evaluator {
   }
 
   #browse(first: number, to: Ranking): void {
-    const { kernel, idOrder, slotsEnd } = this.#shard
-    const { run, sums, found, registeredAtMs } = kernel
+    const { kernel, idOrder, slotsEnd, suspects } = this.#shard
+    const { run, passes, sums, found, registeredAtMs } = kernel
+    // The kernel knows only the order of the others.
+    const late = [...suspects].filter((slot) => passes[slot] !== 0)
+    for (const slot of late) passes[slot] = 0
+    const { score: shownScore = U32_MAX, second: shownMs = Number.POSITIVE_INFINITY } = to.after ?? {}
     // Pages deep in the list would otherwise offer all earlier documents again. Cursors can be forged, so the sum may be too large.
-    run.continueBehind(Math.min(to.after?.score ?? U32_MAX, U32_MAX), to.after?.second ?? Number.POSITIVE_INFINITY)
+    if (shownScore < 0) run.continueBehind(0, -1)
+    else run.continueBehind(Math.min(shownScore, U32_MAX), shownMs)
     // Backwards: late slots hold new registrations as a rule, which raise the floor for the others.
     for (let end = slotsEnd; end > 0; end = Math.floor((end - 1) / BLOCK_SLOTS) * BLOCK_SLOTS) {
       const start = Math.floor((end - 1) / BLOCK_SLOTS) * BLOCK_SLOTS
-      const { score, second } = to.worst ?? { score: 0, second: 0 }
+      const { worst } = to
+      const { score, second } = worst === undefined || worst.score < 0 ? { score: 0, second: 0 } : worst
       const count = run.findNewest(start, end, score, second)
       to.found += run.matched.value
       for (let i = count - 1; i >= 0; i -= 1) {
         const slot = found[i] as number
         to.offer(sums[slot] as number, registeredAtMs[slot] as number, idOrder[slot] as number, first + slot, 0)
       }
+    }
+    to.found += late.length
+    for (const slot of late.reverse()) {
+      const score = placed(sums[slot] as number, true)
+      to.offer(score, registeredAtMs[slot] as number, idOrder[slot] as number, first + slot, 0)
     }
   }
 

@@ -1,6 +1,15 @@
 import { TAGS_MAX } from '../limits.ts'
 import { type FlagTest, flagTest } from '../storage/flags.ts'
-import { categoryTerm, developerTerm, handleTerm, nameTerm, tagTerm } from '../text/terms.ts'
+import {
+  categoryTerm,
+  developerTerm,
+  handleTerm,
+  labelTerm,
+  nameTerm,
+  serviceTerm,
+  tagTerm,
+  versionTerm,
+} from '../text/terms.ts'
 import type { SearchQuery } from './query.ts'
 
 export interface WeightedTerm {
@@ -37,11 +46,14 @@ const distinct = (terms: readonly string[]): string[] => [...new Set(terms.slice
 /** `anyStatus`: ignores the status of the query, as lookups do. */
 export const filterOf = (query: SearchQuery, anyStatus: boolean): Filter => {
   const clauses: string[][] = []
-  const { categories = [], tags = [] } = query
+  const { categories = [], tags = [], allTags = [], labels = [], version = '' } = query
   if (categories.length > 0) clauses.push(distinct(categories.map(categoryTerm)))
   if (query.name !== undefined) clauses.push([nameTerm(query.name)])
   if (query.developerId !== undefined) clauses.push([developerTerm(query.developerId)])
   if (query.developerHandle !== undefined) clauses.push([handleTerm(query.developerHandle)])
   if (tags.length > 0) clauses.push(distinct(tags.map(tagTerm)))
+  if (version !== '') clauses.push([versionTerm(version)])
+  if (query.serviceId !== undefined) clauses.push([serviceTerm(query.serviceId)])
+  for (const term of new Set([...allTags.map(tagTerm), ...labels.map(labelTerm)])) clauses.push([term])
   return { flags: flagTest(anyStatus || query.status === 'any' ? undefined : query.status, query.type), clauses }
 }

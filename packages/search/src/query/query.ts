@@ -1,12 +1,19 @@
-import type { EntityId, SearchRequest } from '@rollcall/protocol'
+import type { EntityId, SearchRequest, ServiceId } from '@rollcall/protocol'
+import type { CreatedMs } from '../ranking/services.ts'
 
-export interface SearchQuery extends SearchRequest {
+export interface SearchQuery extends Omit<SearchRequest, 'service'> {
+  /** Matches the instances of this service. */
+  readonly serviceId?: ServiceId
+  /** Gives services their age if they are grouped. Default: that of the best instance. */
+  readonly serviceCreatedMs?: CreatedMs
   /** Time of the search, milliseconds since 1970. Only its day counts. */
   readonly nowMs: number
 }
 
 export interface SearchHit {
   readonly id: EntityId
+  /** If the hit stands for a service: all its matching instances, in no order. */
+  readonly instances: readonly EntityId[] | undefined
   /** Returns the cursor of the page that begins after this hit. */
   readonly cursor: () => string
   /** Finds the words of name, tags and summary, as written, that match the text. Many answers do not show them. */

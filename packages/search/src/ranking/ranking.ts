@@ -6,6 +6,7 @@ import type { EntityId } from '@rollcall/protocol'
 import { type Candidate, compareCandidates, isBelow, type NameDocument } from './candidate.ts'
 import type { Front } from './front.ts'
 import { idOrder } from './id-order.ts'
+import { SUSPECT_LOSS } from './score.ts'
 
 /** Position of a document in the results of a query. */
 export interface Place {
@@ -31,7 +32,7 @@ export class Ranking {
   /** Number of matches, counted by the caller, who need not offer all. */
   found = 0
   /** A document with a lesser score need not be offered. */
-  floor = 0
+  floor = -SUSPECT_LOSS
 
   /** Keeps the first `capacity` documents behind `after`. */
   constructor({ capacity, after, idOf, front }: RankingInit) {
@@ -60,7 +61,7 @@ export class Ranking {
     const candidate = { score, second, idOrder: order, document, provider }
     if (isFront) this.#front?.enter(candidate)
     if (isKept) this.#keep(candidate)
-    const kept = this.#heap.length === this.#capacity ? (this.#heap[0]?.score ?? 0) : 0
+    const kept = this.#heap.length === this.#capacity ? (this.#heap[0]?.score ?? 0) : -SUSPECT_LOSS
     this.floor = this.#front === undefined ? kept : Math.min(kept, this.#front.floor)
   }
 

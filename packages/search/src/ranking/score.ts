@@ -10,6 +10,12 @@ export const WEIGHT_MAX = 32_767
 /** The text is the document's id or FQAN. Above every document that is found by words. */
 export const EXACT_SCORE: number = 2 ** 40
 
+/** Suspects lose more than any score, so they have the negative scores and stand behind all others (F1e). */
+export const SUSPECT_LOSS: number = 2 * EXACT_SCORE
+
+/** Returns the score that decides the place of a document. */
+export const placed = (score: number, isSuspect: boolean): number => (isSuspect ? score - SUSPECT_LOSS : score)
+
 /** Bonus per word if the name equals the whole text: a quarter of the maximum of a word. */
 export const SAME_NAME_IMPACT: number = IMPACT_MAX >> 2
 
@@ -21,7 +27,8 @@ export const wordWeight = (count: number, total: number): number =>
   Math.max(1, Math.min(WEIGHT_MAX, Math.round(WEIGHT_SCALE * Math.log1p((total - count + 0.5) / (count + 0.5)))))
 
 /** Converts a score to the range 0 to 1. */
-export const shownScore = (score: number): number => Math.min(1, score / (RELEVANCE_MAX * STANDING_MAX))
+export const shownScore = (score: number): number =>
+  Math.min(1, (score < 0 ? score + SUSPECT_LOSS : score) / (RELEVANCE_MAX * STANDING_MAX))
 
 const DAY_MS = 86_400_000
 

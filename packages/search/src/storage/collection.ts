@@ -60,13 +60,13 @@ export class Collection {
     this.#free.push(number)
   }
 
-  setStatus(id: EntityId, status: SearchStatus, lastActiveMs: number): void {
+  setStatus(id: EntityId, status: SearchStatus, lastActiveMs: number, isSuspect: boolean): void {
     assertTime('lastActiveMs', lastActiveMs)
     const location = this.find(id)
     if (location === undefined) return
     const { shard, slot } = location
     this.#trackNewest(shard.lastActiveMs[slot], lastActiveMs)
-    shard.setStatus(slot, status, lastActiveMs)
+    shard.setStatus(slot, status, lastActiveMs, isSuspect)
   }
 
   *save(): Generator<SavedPart> {

@@ -6,6 +6,8 @@ export const PRESENT = 1
 export const ACTIVE = 2
 export const SERVICE = 4
 export const DEVELOPER = 8
+export const SUSPECT = 16
+export const INSTANCE = 32
 
 /** Mask of the relevant flags and their required values. */
 export interface FlagTest {

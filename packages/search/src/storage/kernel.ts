@@ -10,6 +10,8 @@ interface Columns {
   readonly standings: Uint8Array
   /** 255 for slots that pass the filter of the query, otherwise 0. */
   readonly passes: Uint8Array
+  /** Number of signs that differ from those of the query; 255 for slots that do not pass. */
+  readonly distances: Uint8Array
   /** Sum of the matched words; 0 between searches. */
   readonly sums: Uint32Array
 }
@@ -75,6 +77,7 @@ export const newKernel = (slots: number, dimensions: number): Kernel => {
     flags: new Uint8Array(buffer, at('FLAGS'), slots),
     standings: new Uint8Array(buffer, at('STANDINGS'), slots),
     passes: new Uint8Array(buffer, at('PASSES'), slots),
+    distances: new Uint8Array(buffer, at('DISTANCES'), slots),
     sums: new Uint32Array(buffer, at('SUMS'), slots),
     postings: new Uint32Array(buffer, at('POSTINGS'), slots),
     found: new Uint32Array(buffer, at('FOUND'), slots),

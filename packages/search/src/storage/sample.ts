@@ -1,4 +1,4 @@
-import type { EntityId } from '@rollcall/protocol'
+import type { EntityId, ServiceId } from '@rollcall/protocol'
 import type { SearchDocument } from '../document.ts'
 
 const text = 'InvoiceParser translates forecasts; Übersetzungen für São Paulo, 天気予報, gpt-4 kubernetes_deployments'
@@ -15,6 +15,9 @@ export const EXAMPLES: readonly SearchDocument[] = [text, `${text}. ${text}`].ma
   tags: ['Finance', 'running shoes', ' Straße, Cafe\u0301'],
   summary,
   capabilityWords: ['summarise meetings', 'bookings'],
+  version: 'V2.0.0-RC1',
+  labels: { Env: ' Straße' },
+  serviceId: `zns:service:${'0'.repeat(32)}` as ServiceId,
   developerId: 'developer',
   provider: 'provider',
   registeredAtMs: 0,

@@ -1,4 +1,4 @@
-import type { EntityId } from '@rollcall/protocol'
+import type { EntityId, ServiceId } from '@rollcall/protocol'
 import type { SearchDocument, SearchStatus } from '../document.ts'
 import { VectorColumn } from '../meaning/vector-column.ts'
 import { DIMENSIONS, type WordVectors } from '../meaning/word-vectors.ts'
@@ -8,7 +8,7 @@ import { providerOf } from '../ranking/provider.ts'
 import { standingOf } from '../ranking/standing.ts'
 import { documentTerms, eachWord, wholeTerms } from '../text/terms.ts'
 import type { Vocabulary } from '../text/vocabulary.ts'
-import { ACTIVE, DEVELOPER, PRESENT, SERVICE } from './flags.ts'
+import { ACTIVE, DEVELOPER, INSTANCE, PRESENT, SERVICE, SUSPECT } from './flags.ts'
 import { newKernel } from './kernel.ts'
 import { slotOf } from './posting-lists.ts'
 import { PART_SLOTS, type SavedDocuments, type SavedPart, type SavedTerms } from './saved.ts'
@@ -43,6 +43,10 @@ export class Shard {
   readonly lastActiveMs = new Float64Array(SHARD_SLOTS)
   readonly idOrder = new Float64Array(SHARD_SLOTS)
   readonly providers = new Float64Array(SHARD_SLOTS)
+  /** Slots of the suspects. */
+  readonly suspects = new Set<number>()
+  /** Slots of the instances, by service. */
+  readonly services = new Map<ServiceId, Set<number>>()
   /** Day of the standings. */
   #day = 0
   readonly #sums: TermSums
@@ -72,6 +76,10 @@ export class Shard {
     return ((this.flags[slot] ?? 0) & ACTIVE) !== 0
   }
 
+  isSuspect(slot: number): boolean {
+    return ((this.flags[slot] ?? 0) & SUSPECT) !== 0
+  }
+
   /** Replaces the document in the slot and its postings. */
   put(slot: number, document: SearchDocument): void {
     const before = this.#documents[slot]
@@ -83,18 +91,33 @@ export class Shard {
   }
 
   #setColumns(slot: number, document: SearchDocument): void {
+    this.#leaveService(slot)
+    const { serviceId } = document
+    if (serviceId !== undefined)
+      this.services.set(serviceId, (this.services.get(serviceId) ?? new Set<number>()).add(slot))
     this.#documents[slot] = document
     this.idOrder[slot] = idOrder(document.id)
     this.kernel.registeredAtMs[slot] = document.registeredAtMs
     const hasDeveloper = document.developerId !== undefined
-    this.flags[slot] = PRESENT | (document.type === 'service' ? SERVICE : 0) | (hasDeveloper ? DEVELOPER : 0)
+    const kind = (document.type === 'service' ? SERVICE : 0) | (serviceId === undefined ? 0 : INSTANCE)
+    this.flags[slot] = PRESENT | kind | (hasDeveloper ? DEVELOPER : 0)
     this.kernel.standings[slot] = standingOf(document.registeredAtMs, hasDeveloper, this.#day)
-    this.setStatus(slot, document.status, document.lastActiveMs)
+    this.setStatus(slot, document.status, document.lastActiveMs, document.isSuspect === true)
   }
 
-  setStatus(slot: number, status: SearchStatus, lastActiveMs: number): void {
-    const others = (this.flags[slot] ?? 0) & ~ACTIVE
-    this.flags[slot] = others | (status === 'active' ? ACTIVE : 0)
+  #leaveService(slot: number): void {
+    const serviceId = this.#documents[slot]?.serviceId
+    if (serviceId === undefined) return
+    const slots = this.services.get(serviceId)
+    slots?.delete(slot)
+    if (slots?.size === 0) this.services.delete(serviceId)
+  }
+
+  setStatus(slot: number, status: SearchStatus, lastActiveMs: number, isSuspect: boolean): void {
+    const others = (this.flags[slot] ?? 0) & ~(ACTIVE | SUSPECT)
+    this.flags[slot] = status === 'active' ? others | ACTIVE | (isSuspect ? SUSPECT : 0) : others
+    if (this.isSuspect(slot)) this.suspects.add(slot)
+    else this.suspects.delete(slot)
     this.lastActiveMs[slot] = lastActiveMs
   }
 
@@ -102,6 +125,8 @@ export class Shard {
     const document = this.#documents[slot]
     if (document === undefined) return
     this.#deleteTerms(slot, documentTerms(document), new Set())
+    this.#leaveService(slot)
+    this.suspects.delete(slot)
     this.#documents[slot] = undefined
     this.flags[slot] = 0
   }

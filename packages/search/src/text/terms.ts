@@ -1,7 +1,8 @@
 /**
- * Terms by which documents are found. Words are stemmed. Values that are compared as a whole (category, tag, developer, name, FQAN)
- * begin with a letter and a colon, which no word contains.
+ * Terms by which documents are found. Words are stemmed. Values that are compared as a whole (category, tag, label, name and
+ * others) begin with a letter and a colon, which no word contains.
  */
+import { foldText, foldVersion, type Label } from '@rollcall/protocol'
 import type { SearchDocument } from '../document.ts'
 import { TAGS_MAX } from '../limits.ts'
 import { FIELDS } from '../ranking/fields.ts'
@@ -18,6 +19,11 @@ export const categoryTerm = (category: string): string => `c:${foldLabel(categor
 export const tagTerm = (tag: string): string => `t:${foldLabel(tag)}`
 export const developerTerm = (developerId: string): string => `d:${foldLabel(developerId)}`
 export const handleTerm = (handle: string): string => `h:${foldLabel(handle)}`
+export const versionTerm = (version: string): string => `v:${foldVersion(version)}`
+export const serviceTerm = (serviceId: string): string => `s:${serviceId}`
+/** Keys contain no colon. Values are not cut, because long ones such as URLs differ at their end. */
+export const labelTerm = ({ key, value }: Label): string =>
+  value === undefined ? `l:${foldText(key)}` : `l:${foldText(key)}:${foldText(value)}`
 export const fqanTerm = (fqan: string): string => `q:${fqanKey(fqan)}`
 /** Names are equal if their words are: `Weather-Bot` and `weather bot`. */
 export const nameTerm = (name: string): string => `n:${queryTokens(name).join(' ')}`
@@ -47,6 +53,12 @@ export const wholeTerms = (document: SearchDocument): string[] => {
   if (document.developerId !== undefined) terms.push(developerTerm(document.developerId))
   if (document.developerHandle !== undefined) terms.push(handleTerm(document.developerHandle))
   if (document.fqan !== undefined) terms.push(fqanTerm(document.fqan))
+  const { version, labels, serviceId } = document
+  if (version !== undefined && version !== '') terms.push(versionTerm(version))
+  if (serviceId !== undefined) terms.push(serviceTerm(serviceId))
+  if (labels === undefined) return terms
+  for (const [key, value] of Object.entries(labels))
+    terms.push(labelTerm({ key, value: undefined }), labelTerm({ key, value }))
   return terms
 }
 

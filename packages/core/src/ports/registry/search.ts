@@ -1,5 +1,5 @@
 /** Full-text search over the entities of the cluster. */
-import type { Result, SearchRequest } from '@rollcall/protocol'
+import type { EntityId, Result, SearchRequest } from '@rollcall/protocol'
 import type { EntityView } from './entities.ts'
 
 export interface Search {
@@ -17,6 +17,8 @@ export interface SearchAnswer {
 
 export interface SearchAnswerHit {
   readonly entity: EntityView
+  /** If the hit stands for a service: all its matching instances, in no order. `entity` is the best of them. */
+  readonly instances?: readonly EntityId[] | undefined
   readonly score: number
   /** Returns the cursor of the page that begins after this hit. Present in results of `query`. */
   readonly cursor?: () => string

@@ -1,0 +1,28 @@
+/** Finds who holds a name under a handle. Services and bound names share one namespace (O6). */
+import type { EntityView, ServiceView } from '@rollcall/core'
+import { cutText, fail, foldText, ok, type Result } from '@rollcall/protocol'
+import { field } from '../routing/fields.ts'
+import { converted, inPath } from '../routing/input.ts'
+import { holderOf } from './handles.ts'
+import { HANDLE_SEGMENT } from './request-parts.ts'
+
+type Named = { readonly handle: string; readonly name: string } & (
+  | { readonly entity: EntityView; readonly fqan: string; readonly service?: undefined }
+  | { readonly service: ServiceView; readonly entity?: undefined }
+)
+
+const nameInPath = inPath({
+  handle: HANDLE_SEGMENT,
+  name: field.convert(field.segment(), (text) => ok(foldText(text))),
+})
+
+export const holderInPath = converted(nameInPath, ({ handle, name }, context): Result<Named> => {
+  const holder = holderOf(context, handle)
+  if (!holder.ok) return holder
+  const entity = context.registry.names.resolve({ handle, name })
+  if (entity?.fqan !== undefined) return ok({ handle, name, entity, fqan: entity.fqan })
+  const service = context.registry.services.find({ handle, name })
+  return service === undefined
+    ? fail('not_found', `name ${cutText(`${handle}/${name}`, 100)} is not bound`)
+    : ok({ handle, name, service })
+})

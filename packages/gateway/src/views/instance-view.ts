@@ -1,0 +1,35 @@
+/** Lists the instances to which callers are sent, in the answers of search and resolve. */
+import type { EntityView } from '@rollcall/core'
+import { formatKey } from '@rollcall/protocol'
+import { type Static, Type } from '@sinclair/typebox'
+import { safeUrl } from './safe-url.ts'
+
+const InstanceSchema = Type.Object({
+  entity_id: Type.String(),
+  entity_url: Type.String(),
+  public_key: Type.String(),
+  version: Type.Optional(Type.String()),
+  labels: Type.Optional(Type.Record(Type.String(), Type.String())),
+  suspect: Type.Boolean(),
+})
+
+export const routesSchema = (max: number) => ({
+  instances: Type.Array(InstanceSchema, {
+    description: `Up to ${max} of the selected active instances. Suspects only if no healthy one is selected.`,
+  }),
+  instances_total: Type.Integer({ description: 'Number of these instances, also beyond the length of the list.' }),
+})
+
+const instanceJson = ({ id, suspect, record: { profile, publicKey } }: EntityView): Static<typeof InstanceSchema> => ({
+  entity_id: id,
+  entity_url: safeUrl(profile.url),
+  public_key: formatKey(publicKey),
+  ...(profile.version === undefined ? {} : { version: profile.version }),
+  ...(profile.labels === undefined ? {} : { labels: profile.labels }),
+  suspect: suspect === true,
+})
+
+export const routesJson = (routes: readonly EntityView[], max: number) => ({
+  instances: routes.slice(0, max).map(instanceJson),
+  instances_total: routes.length,
+})
