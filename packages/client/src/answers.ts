@@ -5,6 +5,7 @@
 import { isJsonObject, type Json, type JsonObject, type Status } from '@rollcall/protocol'
 import { RollcallError } from './errors.ts'
 import type { Answer } from './http/exchange.ts'
+import type { Service } from './services.ts'
 
 /** Fields that the owner sets. A registration requires at least `name`. */
 export interface EntityFields {
@@ -19,6 +20,7 @@ export interface EntityFields {
   readonly capability_summary?: Json
   readonly entity_name?: string | null
   readonly version?: string | null
+  readonly labels?: Readonly<Record<string, string>> | null
 }
 
 /** Entity as one node returns it. Times are ISO 8601 strings. */
@@ -41,6 +43,12 @@ export interface Entity extends EntityFields, JsonObject {
   /** @deprecated Use `updated_at`. */
   readonly stamp?: string
   readonly duplicate_instance?: boolean
+  /** Present for an instance of a service. */
+  readonly service_id?: string
+  /** True if the entity is active, but has lost its connection. */
+  readonly suspect?: boolean
+  /** Why the entity is inactive, for example the reason of its goodbye. */
+  readonly inactive_reason?: string
   readonly health?: JsonObject | null
   /** Last heartbeat that the answering node rejected, while the entity is inactive. */
   readonly last_rejection?: BeatRejection
@@ -60,6 +68,8 @@ export interface SearchHit extends Entity {
   readonly score: number
   /** Words of the entity, as written, that match the query. */
   readonly matched?: readonly string[]
+  /** In a search with `group`: the service for which this instance stands. */
+  readonly service?: Service
 }
 
 export interface SearchPage {
@@ -187,7 +197,7 @@ const isNode = (value: Json): value is ClusterNode =>
   typeof value.name === 'string' &&
   typeof value.url === 'string'
 
-const unexpectedAnswer = (registry: string, what: string): RollcallError =>
+export const unexpectedAnswer = (registry: string, what: string): RollcallError =>
   new RollcallError(
     'unreachable',
     `unexpected answer from ${registry}: expected ${what}; check that it is a registry`,
@@ -205,7 +215,10 @@ const sameJson = (a: Json | undefined, b: Json | undefined): boolean =>
   (isUnset(a) && isUnset(b)) || JSON.stringify(sorted(a)) === JSON.stringify(sorted(b))
 
 const isUnset = (value: Json | undefined): boolean =>
-  value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0)
+  value === undefined ||
+  value === null ||
+  value === '' ||
+  (typeof value === 'object' && Object.keys(value).length === 0)
 
 const sorted = (value: Json | undefined): Json | undefined => {
   if (Array.isArray(value)) return (value as readonly Json[]).map((item) => sorted(item) ?? null)

@@ -41,6 +41,16 @@ import { proxiedFetch } from './http/proxied-fetch.ts'
 import { namePath } from './names.ts'
 import type { SearchQuery } from './search.ts'
 import { searchPages, searchPath } from './search.ts'
+import {
+  type InstancesQuery,
+  type ServiceDetail,
+  type ServicePage,
+  type ServicesQuery,
+  serviceDetailOf,
+  servicePageOf,
+  servicePath,
+  servicesPath,
+} from './services.ts'
 import { signedOperation } from './signed.ts'
 import { type WatchOptions, watchEvents } from './watch.ts'
 
@@ -77,6 +87,8 @@ export interface RegisterOptions extends TokenOptions {
   readonly type?: EntityType
   /** Proof that the key belongs to a developer, from `developerProof` of @rollcall/identity. */
   readonly developerProof?: DeveloperProof
+  /** Makes the entity an instance of a service. From `instanceKey` of @rollcall/client/node. */
+  readonly serviceProof?: JsonObject
 }
 
 export interface WriteOptions extends CallOptions {
@@ -137,12 +149,13 @@ export class RollcallClient {
     const { publicKey } = this.#requireSigner()
     const type = options.type ?? 'agent'
     const id = entityIdOf(type, publicKey)
-    const { developerProof: proof, adminToken, signal } = options
+    const { developerProof: proof, serviceProof, adminToken, signal } = options
     const body: JsonObject = {
       ...fields,
       entity_id: id,
       entity_type: type,
       public_key: formatKey(publicKey),
+      ...(serviceProof === undefined ? {} : { service_proof: serviceProof }),
       ...(proof === undefined ? {} : { developer_id: developerIdOfProof(proof), developer_proof: proofJson(proof) }),
     }
     const text = this.#operation('register', body, 'entity')
@@ -153,7 +166,12 @@ export class RollcallClient {
       signal,
       ...(adminToken === undefined ? {} : { adminToken }),
     })
-    return this.#written(id, fields, outcome, options)
+    const entity = await this.#written(id, fields, outcome, options)
+    if (serviceProof === undefined || entity.service_id !== undefined) return entity
+    // The node ignored the proof. The entity would hold the name of the service without belonging to it.
+    await this.deregister(id, pick(options))
+    const { registry } = this
+    throw new RollcallError('protocol_incompatible', `${registry} knows no services; upgrade the node`, { registry })
   }
 
   /**
@@ -221,6 +239,16 @@ export class RollcallClient {
   /** Iterates over all hits and fetches pages on demand. Returns each entity once. */
   searchAll(query: SearchQuery = {}, options: CallOptions = {}): AsyncGenerator<SearchHit> {
     return searchPages(query, (page) => this.search(page, options))
+  }
+
+  /** Fetches one page of services, in the order of their names. */
+  async services(query: ServicesQuery = {}, options: CallOptions = {}): Promise<ServicePage> {
+    return servicePageOf(await this.#read(servicesPath(query), options))
+  }
+
+  /** Fetches a service by name, `handle/name` or id, with its instances. @throws RollcallError `service_not_found` */
+  async service(service: string, query: InstancesQuery = {}, options: CallOptions = {}): Promise<ServiceDetail> {
+    return serviceDetailOf(await this.#read(servicePath(service, query), options))
   }
 
   /** Lists the nodes of the cluster from the view of one node, and reports if they have converged (S3). */

@@ -1,15 +1,26 @@
 /**
- * Client for developers: registers a developer, claims handles and binds full names (handle/name) to entities. The
- * developer's key signs every operation, and every node verifies it.
+ * Client for developers: registers a developer, claims handles, binds full names (handle/name) and manages services.
+ * The developer's key signs every operation, and every node verifies it.
  *
  * @example
  * const developer = new DeveloperClient({ registries, signer: developerSigner })
  * await developer.claimHandle('alice')
  * const { fqan } = await developer.bindName({ entityId, name: 'weather', version: '1.0.0' })
  */
-import { developerIdOf, formatKey, type JsonObject, type OperationKind, type Signer } from '@rollcall/protocol'
+import {
+  developerIdOf,
+  foldHandle,
+  foldText,
+  formatKey,
+  type JsonObject,
+  type OperationKind,
+  type Signer,
+} from '@rollcall/protocol'
 import { type CallOptions, type ClientOptions, RollcallClient, type TokenOptions } from './client.ts'
+import { systemClock, systemRandom } from './clock.ts'
 import { namePath } from './names.ts'
+import { type ExpiryOptions, type NewSecret, type RotationOptions, ServiceOwner } from './service-owner.ts'
+import type { Service } from './services.ts'
 
 export interface DeveloperFields {
   readonly name: string
@@ -33,10 +44,13 @@ export class DeveloperClient {
   readonly id: string
   readonly #signer: Signer
   readonly #client: RollcallClient
+  readonly #services: ServiceOwner
 
   constructor(options: ClientOptions & { readonly signer: Signer }) {
     this.#signer = options.signer
     this.#client = new RollcallClient(options)
+    const { clock = systemClock, random = systemRandom } = options
+    this.#services = new ServiceOwner({ client: this.#client, ownerKey: options.signer.publicKey, clock, random })
     this.id = developerIdOf(options.signer.publicKey)
   }
 
@@ -47,27 +61,37 @@ export class DeveloperClient {
       name,
       ...(github === undefined ? {} : { github }),
       ...(profileUrl === undefined ? {} : { profile_url: profileUrl }),
-      ...(handle === undefined ? {} : { handle }),
+      ...(handle === undefined ? {} : { handle: foldHandle(handle) }),
     }
     return this.#operation('register_developer', ['POST', '/v1/developers'], body, options)
   }
 
   /** Claims a handle. If two developers claim the same handle, the older claim wins on every node. */
   claimHandle(handle: string, options: CallOptions = {}): Promise<JsonObject> {
-    return this.#operation('claim_handle', ['POST', '/v1/handles'], { developer_id: this.id, handle }, options)
+    return this.#operation(
+      'claim_handle',
+      ['POST', '/v1/handles'],
+      { developer_id: this.id, handle: foldHandle(handle) },
+      options,
+    )
   }
 
   /** Releases the handle and all full names under it. */
   releaseHandle(handle: string, options: CallOptions = {}): Promise<JsonObject> {
-    const body = { developer_id: this.id, handle }
-    return this.#operation('release_handle', ['DELETE', `/v1/handles/${encodeURIComponent(handle)}`], body, options)
+    const body = { developer_id: this.id, handle: foldHandle(handle) }
+    return this.#operation(
+      'release_handle',
+      ['DELETE', `/v1/handles/${encodeURIComponent(body.handle)}`],
+      body,
+      options,
+    )
   }
 
   /** Binds a full name to an entity of this developer. Binding the same name again adds a version. */
   bindName({ entityId, name, version, capabilityTags }: NameBinding, options: CallOptions = {}): Promise<JsonObject> {
     const body = {
       entity_id: entityId,
-      entity_name: name,
+      entity_name: foldText(name),
       version: version ?? '',
       ...(capabilityTags === undefined ? {} : { capability_tags: [...capabilityTags] }),
     }
@@ -81,8 +105,28 @@ export class DeveloperClient {
   ): Promise<JsonObject> {
     const path = namePath('names', of)
     const held = await this.#client.read(path, options)
-    const body = { entity_id: held.entity_id ?? null, entity_name: of.name }
+    const body = { entity_id: held.entity_id ?? null, entity_name: foldText(of.name) }
     return this.#operation('release_name', ['DELETE', path], body, options)
+  }
+
+  /** Creates a service of this developer, and the secret that starts its instances. */
+  createService(name: string, options: ExpiryOptions & TokenOptions = {}): Promise<NewSecret> {
+    return this.#services.create(name, options)
+  }
+
+  /** Replaces the secret of a service. After the overlap, the instances of earlier secrets end. */
+  rotateService(service: string, options: RotationOptions = {}): Promise<NewSecret> {
+    return this.#services.rotate(service, options)
+  }
+
+  /** Sets the time after which inactive instances of a service disappear. */
+  setServiceExpiry(service: string, expireMs: number, options: CallOptions = {}): Promise<Service> {
+    return this.#services.setExpiry(service, expireMs, options)
+  }
+
+  /** Removes a service and ends its instances. */
+  removeService(service: string, options: CallOptions = {}): Promise<JsonObject> {
+    return this.#services.remove(service, options)
   }
 
   #operation(

@@ -8,6 +8,7 @@ export {
   type EntityId,
   type EntityType,
   entityIdOf,
+  type GoodbyeReason,
   type JsonObject,
   type Signer,
   type Status,
@@ -24,6 +25,8 @@ export * from './names.ts'
 export { type ProxyChoice, proxyFor } from './proxy.ts'
 export { registryUrls } from './registry-urls.ts'
 export * from './search.ts'
+export type { ExpiryOptions, NewSecret, RotationOptions } from './service-owner.ts'
+export type { InstancesQuery, PageQuery, Service, ServiceDetail, ServicePage, ServicesQuery } from './services.ts'
 export { type SignedFetchOptions, signedFetch } from './signed-fetch.ts'
 export * from './version.ts'
 export type { WatchOptions } from './watch.ts'

@@ -1,49 +1,11 @@
-/** Parts that need Node: key files, and a WebSocket for Node before 22. The main entry also runs in browsers. */
-import type { IncomingMessage } from 'node:http'
+/** Parts that need Node: key files, instances of services, and a WebSocket for Node before 22. */
 import { generateSeed } from '@rollcall/identity'
 import { keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
-import { parseJsonObject, type Signer } from '@rollcall/protocol'
-import { WebSocket } from 'ws'
-import type { WebSocketClass } from './sockets.ts'
-import { proxyOptions } from './tunnel.ts'
+import type { Signer } from '@rollcall/protocol'
 
-export { proxyOptions }
-
-/** Compression would cost 256 KiB of memory per connection, and heartbeats are small. */
-const options = { perMessageDeflate: false, handshakeTimeout: 10_000, maxPayload: 64 * 1024, followRedirects: false }
-
-/** WebSocket class of `ws`, for the `WebSocket` option of `HeartbeatSession`. */
-export const nodeWebSocket: WebSocketClass = class extends WebSocket {
-  constructor(url: string) {
-    super(url, { ...options, ...proxyOptions(url) })
-    // By itself, `ws` reports only the status of a rejected upgrade.
-    this.once('unexpected-response', async (_request, response) => {
-      const reason = (await reasonIn(response)) ?? 'the server rejected the WebSocket'
-      if (this.readyState !== WebSocket.CONNECTING) return
-      this.emit('error', new Error(`${reason} (HTTP ${response.statusCode})`))
-      this.terminate()
-    })
-  }
-}
-
-const REJECTION_CHARS_MAX = 2_048
-
-/** Returns the message in the error response of a node; undefined for other or incomplete responses. */
-const reasonIn = (response: IncomingMessage): Promise<string | undefined> =>
-  new Promise((resolve) => {
-    let body = ''
-    const timer = setTimeout(() => response.destroy(), options.handshakeTimeout)
-    response.setEncoding('utf8').on('data', (chunk: string) => {
-      body += chunk
-      if (body.length > REJECTION_CHARS_MAX) response.destroy()
-    })
-    response.once('close', () => {
-      clearTimeout(timer)
-      const message = parseJsonObject(body.slice(0, REJECTION_CHARS_MAX))?.message
-      // Control characters would reach logs and terminals.
-      resolve(typeof message === 'string' && !/\p{C}/u.test(message) ? message : undefined)
-    })
-  })
+export * from './instance.ts'
+export { nodeWebSocket } from './node-web-socket.ts'
+export { proxyOptions } from './tunnel.ts'
 
 /**
  * Returns the signer of a key file, which the command `rollcall` can use too. Creates the file with a new key if it does

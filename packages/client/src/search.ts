@@ -2,18 +2,43 @@
 import type { EntityType, Status } from '@rollcall/protocol'
 import type { SearchHit, SearchPage } from './answers.ts'
 
-export interface SearchQuery {
+/** Conditions that select instances. All of them must hold. */
+export interface Selection {
+  readonly version?: string
+  /** Matches entities with all these labels: `{ env: 'prod' }` or `['env:prod']`. */
+  readonly labels?: Readonly<Record<string, string>> | readonly string[]
+  /** Matches entities with any of these tags. */
+  readonly tags?: readonly string[]
+  /** Matches entities with all these tags. */
+  readonly allTags?: readonly string[]
+}
+
+export const selectionParams = (
+  { version, labels = [], tags = [], allTags = [] }: Selection,
+  params = new URLSearchParams(),
+): URLSearchParams => {
+  for (const tag of tags) params.append('tag', tag)
+  for (const tag of allTags) params.append('all_tags', tag)
+  const texts = Array.isArray(labels) ? labels : Object.entries(labels).map(([key, value]) => `${key}:${value}`)
+  for (const label of texts) params.append('label', label)
+  if (version !== undefined) params.set('version', version)
+  return params
+}
+
+export interface SearchQuery extends Selection {
   /** Search words. Without any, all entities are listed. */
   readonly query?: string
   /** Default `active`. `online` and `offline` are deprecated names of `active` and `inactive`. */
   readonly status?: Status | 'any' | 'online' | 'offline'
   /** Matches entities of this category. Several, separated by commas: any of them. */
   readonly category?: string
-  /** Matches entities with any of these tags. */
-  readonly tags?: readonly string[]
   readonly type?: EntityType
   /** Matches entities with this name, ignoring case. */
   readonly name?: string
+  /** Matches the instances of this service: its name, `handle/name` or id. */
+  readonly service?: string
+  /** With `service`, all instances of a service are one hit. */
+  readonly group?: 'service'
   /** Hits per page. The node has a default and a maximum. */
   readonly limit?: number
   /** `next_cursor` of the previous page. */
@@ -21,14 +46,14 @@ export interface SearchQuery {
 }
 
 export const searchPath = (query: SearchQuery): string => {
-  const { query: text, tags = [], limit, ...rest } = query
+  const { query: text, limit, ...rest } = query
   const params = new URLSearchParams()
   if (text !== undefined) params.set('q', text)
-  for (const name of ['status', 'category', 'type', 'name', 'cursor'] as const) {
+  for (const name of ['status', 'category', 'type', 'name', 'service', 'group', 'cursor'] as const) {
     const value = rest[name]
     if (value !== undefined) params.set(name, value)
   }
-  for (const tag of tags) params.append('tag', tag)
+  selectionParams(query, params)
   if (limit !== undefined) params.set('limit', String(limit))
   const search = params.toString()
   return search === '' ? '/v1/search' : `/v1/search?${search}`

@@ -155,6 +155,16 @@ describe('a failed connection', () => {
     assert.ok(Math.max(...gaps) < 35_000, `${Math.max(...gaps)} ms between two attempts, the mean delay is 30 s`)
   })
 
+  test('that worked is followed by one attempt at each node without backoff', () => {
+    const rig = new Rig().connected()
+    const attempts = Array.from({ length: 4 }, () => {
+      const [closed] = told(rig.feed({ kind: 'lost', code: 0, reason: '' }), 'closed')
+      rig.pass(closed?.retryInMs ?? 0)
+      return `${closed?.nextUrl} ${closed?.retryInMs}`
+    })
+    assert.deepEqual(attempts, ['http://b 100', 'http://c 100', 'http://a 100', 'http://b 500'])
+  })
+
   test('resets the backoff only after a stable connection', () => {
     const rig = new Rig(['http://a']).connected()
     const loss = (): number | undefined =>
@@ -164,14 +174,14 @@ describe('a failed connection', () => {
       rig.welcome()
       rig.ackAll()
     }
-    assert.equal(loss(), 500)
+    assert.equal(loss(), 100)
     rig.pass(500)
     again()
     assert.equal(loss(), 1_000, 'accepted and lost immediately, again')
     rig.pass(1_000)
     again()
     rig.pass(10_000)
-    assert.equal(loss(), 500, 'ten stable seconds reset the backoff')
+    assert.equal(loss(), 100, 'ten stable seconds reset the backoff')
   })
 
   test('Liveness that lies: a connection without a welcome fails after five seconds', () => {
@@ -368,6 +378,48 @@ describe('stop', () => {
     rig.ackAll('inactive')
     assert.equal(rig.machine.stateName, 'stopped')
     assert.deepEqual(toldIn(rig.actions).at(-1), { kind: 'stopped', error: undefined })
+  })
+
+  test('states its reason only to a node that offers it', () => {
+    for (const [welcome, reason] of [
+      [{}, undefined],
+      [{ goodbye_reasons: ['exited'] }, 'exited'],
+    ] as const) {
+      const rig = new Rig()
+      rig.feed({ kind: 'start' })
+      rig.challenge()
+      rig.welcome(welcome)
+      assert.equal(sentIn(rig.feed({ kind: 'stop', goodbye: true, reason: 'exited' }))[0]?.reason, reason)
+    }
+  })
+
+  test('repeats a goodbye that its node does not accept at the next one', () => {
+    const rig = new Rig().connected()
+    rig.feed({ kind: 'stop', goodbye: true })
+    rig.receive({ type: 'error', entity_id: entity(1).id, error: 'overloaded', message: 'busy' })
+    assert.deepEqual(connectsIn(rig.pass(100)), ['http://b'])
+    rig.challenge()
+    rig.welcome()
+    rig.feed({ kind: 'lost', code: 1001, reason: '' })
+    assert.deepEqual(connectsIn(rig.pass(100)), ['http://c'])
+  })
+
+  test('between two nodes, says goodbye at the next one that answers', () => {
+    const rig = new Rig().connected()
+    rig.receive({ type: 'moved', nodes: [] })
+    assert.deepEqual(connectsIn(rig.feed({ kind: 'stop', goodbye: true })), ['http://b'])
+    rig.feed({ kind: 'lost', code: 0, reason: '' })
+    assert.deepEqual(connectsIn(rig.pass(100)), ['http://c'])
+    rig.challenge()
+    assert.equal(sentIn(rig.welcome())[0]?.type, 'goodbye')
+    assert.equal(told(rig.ackAll('inactive'), 'stopped').length, 1)
+  })
+
+  test('between two nodes, ends after the same timeout if none answers', () => {
+    const rig = new Rig().connected()
+    rig.feed({ kind: 'lost', code: 0, reason: '' })
+    assert.equal(told(rig.feed({ kind: 'stop', goodbye: true }), 'stopped').length, 0)
+    assert.equal(told(rig.pass(2_000), 'stopped').length, 1)
   })
 
   test('ends after a timeout if the node does not answer', () => {

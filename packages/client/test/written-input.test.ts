@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { inspect } from 'node:util'
-import { EndpointCheck, nobleSigner, proxyFor, RollcallClient, signedFetch } from '../src/index.ts'
+import { EndpointCheck, nobleSigner, proxyFor, RollcallClient, searchPath, signedFetch } from '../src/index.ts'
 import { BYPASSED, INVALID_REGISTRIES, REGISTRIES } from './written-input.ts'
 
 test('registries may lack a scheme, and have a prefix, slashes and commas', () => {
@@ -58,6 +58,11 @@ test('a check publishes no password of its URL', async () => {
   })
   assert.match(detail, /^http:\/\/127\.0\.0\.1:1\/ is unreachable: .*credentials/)
   assert.doesNotMatch(detail, /made-up/)
+})
+
+test('version, labels and all tags select in a search', () => {
+  const path = searchPath({ version: '2.0.0', labels: { env: 'prod' }, allTags: ['a', 'b'] })
+  assert.equal(path, '/v1/search?all_tags=a&all_tags=b&label=env%3Aprod&version=2.0.0')
 })
 
 test('warnings of a node reach the caller', async () => {

@@ -66,6 +66,10 @@ export class ActiveConnection {
     return Math.min(this.#nextBeatMs, ...[...this.#unanswered.values()].map(({ deadlineMs }) => deadlineMs))
   }
 
+  get hadAck(): boolean {
+    return this.#hadAck
+  }
+
   /** Returns true if the connection worked long enough to reset the backoff. */
   isStable(now: Now): boolean {
     return this.#hadAck && now.monotonicMs - this.#sinceMs >= STABLE_MS
@@ -159,5 +163,5 @@ export class ActiveConnection {
   }
 }
 
-const isRetryable = (code: string): boolean =>
+export const isRetryable = (code: string): boolean =>
   Object.hasOwn(ERRORS, code) && ERRORS[code as keyof typeof ERRORS].retryable

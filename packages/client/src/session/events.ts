@@ -49,7 +49,7 @@ export type SessionEvent =
 export interface StopReason {
   /** WebSocket close code, for example 4409. */
   readonly closeCode: number
-  /** Name of the close code: `removed`, `superseded`, `deregistered` or `protocol_incompatible`. */
+  /** Name of the close code: `removed`, `superseded`, `deregistered`, `revoked` or `protocol_incompatible`. */
   readonly code: string
   readonly message: string
 }

@@ -7,11 +7,13 @@ import {
   type EntityType,
   entityIdOf,
   formatSignature,
+  type GoodbyeReason,
   type Json,
   type JsonObject,
   LIMITS,
   type NodeId,
   nativeBeatBytes,
+  nonceWithReason,
   parseEntityId,
   parseJsonObject,
   parseNodeId,
@@ -39,6 +41,8 @@ export interface BeatFrameInit {
   readonly timeMs: number
   readonly challenge: { readonly node: NodeId; readonly nonce: string }
   readonly health?: JsonObject | undefined
+  /** Only for goodbyes, and only if the welcome offers it. */
+  readonly reason?: GoodbyeReason | undefined
 }
 
 /** Creates a signed heartbeat, bound to the node and nonce of this connection (L10). */
@@ -48,14 +52,18 @@ export const heartbeatFrame = (init: BeatFrameInit): string => beatFrame('heartb
 export const goodbyeFrame = (init: BeatFrameInit): string => beatFrame('goodbye', 'inactive', init)
 
 const beatFrame = (type: 'heartbeat' | 'goodbye', status: Status, init: BeatFrameInit): string => {
-  const { entity, timeMs, challenge, health } = init
-  const signature = entity.signer.sign(nativeBeatBytes({ ...challenge, entityId: entity.id, timeMs, status }))
+  const { entity, timeMs, challenge, health, reason } = init
+  const nonce = nonceWithReason(challenge.nonce, reason)
+  const signature = entity.signer.sign(
+    nativeBeatBytes({ node: challenge.node, nonce, entityId: entity.id, timeMs, status }),
+  )
   return JSON.stringify({
     type,
     entity_id: entity.id,
     timestamp_ms: timeMs,
     signature: formatSignature(signature),
     ...(health === undefined ? {} : { health }),
+    ...(reason === undefined ? {} : { reason }),
   })
 }
 
@@ -76,6 +84,8 @@ export type NodeFrame =
       readonly intervalMs: number
       readonly thresholdMs: number
       readonly nodes: readonly string[]
+      /** Absent if the node accepts no reason in a goodbye. */
+      readonly goodbyeReasons?: readonly string[]
     }
   | {
       readonly kind: 'ack'
@@ -108,7 +118,13 @@ const READERS: Readonly<Record<string, (frame: JsonObject) => NodeFrame | undefi
   welcome: (frame) => {
     const { interval_seconds: interval, inactive_threshold_seconds: threshold } = frame
     if (!isDuration(interval) || !isDuration(threshold)) return undefined
-    return { kind: 'welcome', intervalMs: interval * 1000, thresholdMs: threshold * 1000, nodes: texts(frame.nodes) }
+    return {
+      kind: 'welcome',
+      intervalMs: interval * 1000,
+      thresholdMs: threshold * 1000,
+      nodes: texts(frame.nodes),
+      ...(frame.goodbye_reasons === undefined ? {} : { goodbyeReasons: texts(frame.goodbye_reasons) }),
+    }
   },
   ack: (frame) => {
     const entityId = typeof frame.entity_id === 'string' ? parseEntityId(frame.entity_id) : undefined

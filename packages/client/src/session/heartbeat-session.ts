@@ -8,7 +8,14 @@
  * …
  * await session.stop({ goodbye: true })
  */
-import { type EntityId, type EntityType, type JsonObject, LIMITS, type Signer } from '@rollcall/protocol'
+import {
+  type EntityId,
+  type EntityType,
+  type GoodbyeReason,
+  type JsonObject,
+  LIMITS,
+  type Signer,
+} from '@rollcall/protocol'
 import { type Clock, type Random, systemClock, systemRandom } from '../clock.ts'
 import { Roster } from '../roster.ts'
 import { platformWebSocket, type WebSocketClass, type WebSocketLike } from '../sockets.ts'
@@ -35,6 +42,13 @@ export interface HeartbeatOptions {
   readonly WebSocket?: WebSocketClass
   readonly clock?: Clock
   readonly random?: Random
+}
+
+export interface StopOptions {
+  /** Default true. */
+  readonly goodbye?: boolean
+  /** Default `stopped`, the only planned one. Nodes that know no reasons get a goodbye without one. */
+  readonly reason?: GoodbyeReason
 }
 
 export type SessionEventKind = SessionEvent['kind']
@@ -99,12 +113,17 @@ export class HeartbeatSession {
     this.#feed({ kind: 'start' })
   }
 
+  /** Connects or sends the next heartbeats without the usual pause, for example after a new registration. */
+  beatNow(): void {
+    this.#feed({ kind: 'beat_now' })
+  }
+
   /**
    * Ends the session. With `goodbye` (default), sends a signed goodbye, so that the entities become inactive
    * immediately. Resolves when the node has acknowledged it, or after two seconds.
    */
-  async stop({ goodbye = true }: { readonly goodbye?: boolean } = {}): Promise<void> {
-    this.#feed({ kind: 'stop', goodbye })
+  async stop({ goodbye = true, reason = 'stopped' }: StopOptions = {}): Promise<void> {
+    this.#feed({ kind: 'stop', goodbye, reason })
     await this.#stopped
   }
 

@@ -12,12 +12,14 @@
  * 2. The session retries without limit. Only `stop`, a final close code or the removal of its last entity ends it.
  * 3. If this process stalled, its timeouts are extended. It then reads buffered answers before it considers the node
  * unresponsive.
+ * 4. A goodbye is not lost between two nodes: `stop` then tries each node once, within the timeout of the goodbye.
  */
 import {
   CLOSE_CODES,
   type CloseReason,
   cutText,
   type EntityId,
+  type GoodbyeReason,
   type JsonObject,
   LIMITS,
   maskControls,
@@ -25,7 +27,13 @@ import {
   PROTOCOL_VERSION_MIN,
 } from '@rollcall/protocol'
 import { baseUrl } from '../roster.ts'
-import { ActiveConnection, answerTimeoutMs, type FrameSender, HELLO_ENTITIES_MAX } from './active-connection.ts'
+import {
+  ActiveConnection,
+  answerTimeoutMs,
+  type FrameSender,
+  HELLO_ENTITIES_MAX,
+  isRetryable,
+} from './active-connection.ts'
 import { AddressBackoff } from './address-backoff.ts'
 import { BeatTimes } from './beat-times.ts'
 import type { SessionEvent, StopReason } from './events.ts'
@@ -63,6 +71,10 @@ export class SessionMachine {
   #state: State = { name: 'idle' }
   readonly #backoff = new AddressBackoff()
   #actions: Action[] = []
+  #wasActive = false
+  /** Deadline of the goodbye. Set by `stop`. */
+  #leaveByMs: number | undefined
+  #reason: GoodbyeReason = 'stopped'
 
   constructor(init: MachineInit) {
     this.#init = init
@@ -80,7 +92,8 @@ export class SessionMachine {
 
   /** Monotonic time of the next `woken` input. Undefined if there is no deadline. */
   get wakeAtMs(): number | undefined {
-    return wakeAtMs(this.#state)
+    const dueMs = wakeAtMs(this.#state)
+    return dueMs === undefined ? undefined : Math.min(dueMs, this.#leaveByMs ?? dueMs)
   }
 
   /** Handles one input and returns the resulting actions in order. */
@@ -100,7 +113,11 @@ export class SessionMachine {
         this.#woken(now)
         break
       case 'stop':
-        this.#stop(input.goodbye, now)
+        this.#stop(input, now)
+        break
+      case 'beat_now':
+        if (this.#state.name === 'waiting') this.#connect(now)
+        else if (this.#state.name === 'beating') this.#nextRound(this.#state, now)
         break
     }
     return this.#actions
@@ -138,7 +155,7 @@ export class SessionMachine {
         this.#acked(frame, now)
         break
       case 'error':
-        this.#rejected(frame)
+        this.#rejected(frame, now)
         break
       case 'moved':
         this.#moved(frame.nodes, now)
@@ -165,7 +182,13 @@ export class SessionMachine {
       return
     }
     if (state.name !== 'connecting' || state.challenge === undefined) return
-    const { challenge, unannounced, rejected } = state
+    const { unannounced, rejected } = state
+    const challenge = { ...state.challenge, goodbyeReasons: frame.goodbyeReasons }
+    if (this.#leaveByMs !== undefined) {
+      this.#sayGoodbye(challenge, this.#leaveByMs, now)
+      return
+    }
+    this.#backoff.hurry([])
     const { intervalMs, thresholdMs } = frame
     const connection = new ActiveConnection({ intervalMs, now, unannounced, rejected })
     this.#state = { name: 'beating', challenge, intervalMs, connection }
@@ -224,11 +247,12 @@ export class SessionMachine {
       return
     }
     if (state.name !== 'beating') return
+    this.#wasActive = true
     state.connection.acknowledged(entityId, beatMs)
     this.#emit({ kind: 'acked', entityId, beatMs, status, nextExpectedMs, clockOffsetMs })
   }
 
-  #rejected({ entityId, code, message }: Extract<NodeFrame, { kind: 'error' }>): void {
+  #rejected({ entityId, code, message }: Extract<NodeFrame, { kind: 'error' }>, now: Now): void {
     const state = this.#state
     const ended = entityId === undefined ? undefined : FINAL_FOR_ENTITY[code]
     this.#error(code, message, entityId, ended !== undefined)
@@ -237,7 +261,8 @@ export class SessionMachine {
       return
     }
     if (state.name === 'leaving') {
-      this.#left(state.awaited, entityId)
+      if (isRetryable(code)) this.#giveUp('the node rejects the goodbye', now)
+      else this.#left(state.awaited, entityId)
       return
     }
     if (state.name === 'connecting' && ended === undefined) {
@@ -281,6 +306,7 @@ export class SessionMachine {
     const others = nodes.map(baseUrl).filter((node) => roster.urls.includes(node) && node !== url)
     const next = others[Math.floor(random() * others.length)]
     this.#actions.push({ kind: 'drop', code: 1000, reason: 'moved' })
+    if (this.#state.name === 'beating') this.#backoff.hurry(roster.urls)
     this.#backoff.reset(url)
     this.#wait({ url, code: 1001, reason: 'moved', next }, now)
   }
@@ -289,7 +315,7 @@ export class SessionMachine {
     const { name } = this.#state
     if (name === 'idle' || name === 'stopped' || name === 'waiting') return
     const known = closeReason(input.code)
-    if (name === 'leaving') {
+    if (this.#leaveByMs !== undefined && known?.final === true) {
       this.#end(undefined)
     } else if (known?.final === true) {
       const error = stopReason(known.name)
@@ -303,7 +329,10 @@ export class SessionMachine {
   /** Disconnects and schedules a retry at the next node. */
   #retry(why: { readonly code: number; readonly reason: string }, now: Now): void {
     const url = this.#init.roster.current
-    if (this.#state.name === 'beating' && this.#state.connection.isStable(now)) this.#backoff.reset(url)
+    const connection = this.#state.name === 'beating' ? this.#state.connection : undefined
+    if (connection?.isStable(now)) this.#backoff.reset(url)
+    // A node that accepts and closes again and again gets the normal backoff.
+    if (connection?.hadAck && !this.#backoff.hasFailed(url)) this.#backoff.hurry(this.#init.roster.urls)
     this.#wait({ url, ...why, next: undefined }, now)
   }
 
@@ -312,6 +341,10 @@ export class SessionMachine {
     now: Now,
   ): void {
     const { roster, random } = this.#init
+    if (this.#leaveByMs !== undefined && !this.#backoff.isInHurry) {
+      this.#end(undefined)
+      return
+    }
     this.#backoff.failed(why.url, now.monotonicMs, random())
     if (why.next === undefined || !roster.goTo(why.next)) this.#backoff.advance(roster, now.monotonicMs)
     const retryInMs = this.#backoff.delayMs(roster.current, now.monotonicMs, random())
@@ -325,9 +358,9 @@ export class SessionMachine {
     const lateMs = now.monotonicMs - dueMs
     if (lateMs > LATE_MS && this.#extendTimeouts(lateMs + LATE_MS)) return
     const state = this.#state
-    if (state.name === 'waiting') this.#connect(now)
+    if (now.monotonicMs >= (this.#leaveByMs ?? Infinity)) this.#end(undefined)
+    else if (state.name === 'waiting') this.#connect(now)
     else if (state.name === 'connecting') this.#giveUp(`no welcome within ${WELCOME_TIMEOUT_MS / 1000} s`, now)
-    else if (state.name === 'leaving') this.#end(undefined)
     else if (state.name === 'beating') this.#nextRound(state, now)
   }
 
@@ -347,6 +380,7 @@ export class SessionMachine {
     const state = this.#state
     if (state.name === 'connecting' || state.name === 'leaving') {
       state.deadlineMs += byMs
+      if (this.#leaveByMs !== undefined) this.#leaveByMs += byMs
       return true
     }
     if (state.name === 'beating') state.connection.extendTimeouts(byMs)
@@ -358,23 +392,32 @@ export class SessionMachine {
     this.#retry({ code: 0, reason }, now)
   }
 
-  #stop(goodbye: boolean, now: Now): void {
+  #stop({ goodbye, reason = 'stopped' }: Extract<Input, { kind: 'stop' }>, now: Now): void {
     const state = this.#state
-    if (state.name === 'stopped' || state.name === 'leaving') return
-    if (!goodbye || state.name !== 'beating') {
+    if (state.name === 'stopped' || this.#leaveByMs !== undefined) return
+    if (!goodbye || (state.name !== 'beating' && !this.#wasActive)) {
       this.#end(undefined)
       return
     }
+    this.#reason = reason
+    this.#leaveByMs = now.monotonicMs + GOODBYE_TIMEOUT_MS
+    this.#backoff.hurry(this.#init.roster.urls)
+    if (state.name === 'beating') this.#sayGoodbye(state.challenge, this.#leaveByMs, now)
+    else if (state.name === 'waiting') this.#connect(now)
+  }
+
+  #sayGoodbye(challenge: Challenge, deadlineMs: number, now: Now): void {
+    const reason = challenge.goodbyeReasons?.includes(this.#reason) ? this.#reason : undefined
     for (const entity of this.#entities.values()) {
       const timeMs = this.#times.next(entity.id, now.wallMs)
       const health = this.#healthOf(entity.id)
-      const text = goodbyeFrame({ entity, timeMs, challenge: state.challenge, health })
+      const text = goodbyeFrame({ entity, timeMs, challenge, health, reason })
       this.#actions.push({ kind: 'send', text })
     }
     this.#state = {
       name: 'leaving',
       awaited: new Set(this.#entities.keys()),
-      deadlineMs: now.monotonicMs + GOODBYE_TIMEOUT_MS,
+      deadlineMs,
     }
   }
 
@@ -390,6 +433,7 @@ const FINAL_FOR_ENTITY: Readonly<Record<string, CloseReason>> = {
   superseded: 'superseded',
   entity_deregistered: 'deregistered',
   removed: 'removed',
+  secret_revoked: 'revoked',
 }
 
 const stopReason = (code: CloseReason): StopReason => ({

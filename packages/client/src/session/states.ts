@@ -1,5 +1,5 @@
 /** Inputs, actions and states of the session machine. */
-import type { EntityId, JsonObject, NodeId } from '@rollcall/protocol'
+import type { EntityId, GoodbyeReason, JsonObject, NodeId } from '@rollcall/protocol'
 import type { Roster } from '../roster.ts'
 import type { ActiveConnection } from './active-connection.ts'
 import type { SessionEvent } from './events.ts'
@@ -26,7 +26,8 @@ export type Input =
   /** `code` is 0 without a close frame. `reason` then describes the failure. */
   | { readonly kind: 'lost'; readonly code: number; readonly reason: string }
   | { readonly kind: 'woken' }
-  | { readonly kind: 'stop'; readonly goodbye: boolean }
+  | { readonly kind: 'stop'; readonly goodbye: boolean; readonly reason?: GoodbyeReason }
+  | { readonly kind: 'beat_now' }
 
 export type Action =
   | { readonly kind: 'connect'; readonly url: string }
@@ -41,6 +42,8 @@ export interface Challenge {
   /** Newest protocol version of the node. */
   readonly protocol: number
   readonly clockOffsetMs: number
+  /** From the welcome. */
+  readonly goodbyeReasons?: readonly string[] | undefined
 }
 
 export interface Beating {

@@ -35,6 +35,7 @@ FIELDS = frozenset(
         "entity_name",
         "entity_pricing",
         "entity_url",
+        "labels",
         "openapi_url",
         "service_endpoint",
         "summary",
@@ -66,11 +67,14 @@ class Client:
         self._nodes = Nodes(self._registries)
         self._key = key
 
-    def ensure(self, name: str, *, admin_token: str | None = None, **fields: Any) -> Entity:
+    def ensure(
+        self, name: str, *, admin_token: str | None = None, service_proof: Mapping[str, str] | None = None, **fields: Any
+    ) -> Entity:
         """Registers the agent of this key, or updates the given fields that differ. Call it at every start.
 
         Fields: `entity_url`, `category`, `tags`, `summary`, `service_endpoint`, `openapi_url`, `version` and the others in
-        `FIELDS`. Nodes whose `registration.policy` is `token` need `admin_token` for the registration.
+        `FIELDS`. Nodes whose `registration.policy` is `token` need `admin_token` for the registration. `instance` passes
+        `service_proof`.
 
         Raises RollcallError, for example with code `validation_failed`, and TypeError for unknown fields.
         """
@@ -84,7 +88,13 @@ class Client:
         if known is None:
             try:
                 identity = {"entity_id": key.agent_id, "entity_type": "agent", "public_key": key.public_key}
-                return self._write("POST", "/v1/entities", "register", {**fields, **identity}, admin_token)
+                proof = {} if service_proof is None else {"service_proof": service_proof}
+                entity = self._write("POST", "/v1/entities", "register", {**fields, **identity, **proof}, admin_token)
+                if proof and "service_id" not in entity:
+                    # The node ignored the proof. The agent would hold the name of the service without belonging to it.
+                    self.deregister()
+                    raise RollcallError("protocol_incompatible", "the node knows no services; upgrade it")
+                return entity
             except RollcallError as error:
                 # The answer to an earlier attempt was lost, or another process registered the same key.
                 if error.code != "already_registered":
@@ -117,14 +127,17 @@ class Client:
         """Returns one entity. Raises RollcallError `entity_not_found` or `entity_deregistered`."""
         return self._request("GET", _path(entity_id))
 
-    def search(self, query: str = "", *, limit: int = 20, **filters: str | int | Sequence[str]) -> list[Entity]:
+    def search(
+        self, query: str = "", *, limit: int = 20, **filters: str | int | Sequence[str] | Mapping[str, str]
+    ) -> list[Entity]:
         """Returns up to `limit` active agents, best matches first. Without words it returns the newest ones.
 
-        Filters: `status="any"`, `category`, `tag`, `offset` and others of docs/api.md. Raises TypeError for unknown ones.
+        Filters: `status="any"`, `category`, `tag`, `all_tags`, `version`, `labels={"env": "prod"}` and others of
+        docs/api.md. Raises TypeError for unknown ones.
         """
         found: dict[str, Entity] = {}
         while True:
-            parameters = urlencode({"query": query, "limit": limit - len(found), **filters}, doseq=True)
+            parameters = query_string({"query": query, "limit": limit - len(found), **filters})
             page = self._request("GET", f"/v1/search?{parameters}")
             # Without this, a misspelled filter would return all agents.
             if page.get("ignored_fields"):
@@ -218,6 +231,17 @@ def _exchange(method: str, url: str, body: bytes, admin_token: str | None) -> En
     if not isinstance(answer, dict):
         raise RollcallError("unreachable", f"{url}: expected a JSON object; check that this is a registry")
     return answer
+
+
+def query_string(parameters: Mapping[str, Any]) -> str:
+    """Repeats the name of a list for each item, and writes the items of a mapping as `key:value`."""
+    return urlencode(
+        {
+            name: [f"{key}:{text}" for key, text in value.items()] if isinstance(value, Mapping) else value
+            for name, value in parameters.items()
+        },
+        doseq=True,
+    )
 
 
 def _path(entity_id: str) -> str:

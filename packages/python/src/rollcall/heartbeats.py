@@ -8,6 +8,7 @@ import math
 import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import AbstractContextManager
 from types import TracebackType
 from typing import Any
 
@@ -31,7 +32,13 @@ GOODBYE_SECONDS = 2.0
 STABLE_SECONDS = 10.0
 
 #: Errors after which the agent must not send heartbeats again, with the close codes of docs/api.md.
-FINAL = {4403: "removed", 4409: "superseded", 4410: "entity_deregistered", 4426: "protocol_incompatible"}
+FINAL = {
+    4403: "removed",
+    4409: "superseded",
+    4410: "entity_deregistered",
+    4411: "secret_revoked",
+    4426: "protocol_incompatible",
+}
 
 Health = Callable[[], Mapping[str, Any]]
 
@@ -43,15 +50,27 @@ class Heartbeats:
     """
 
     def __init__(
-        self, registries: str | Iterable[str], key: Key, *, health: Health | None = None, check: str | None = None
+        self,
+        registries: str | Iterable[str],
+        key: Key,
+        *,
+        health: Health | None = None,
+        check: str | None = None,
+        register: Callable[[], None] | None = None,
     ) -> None:
         """`health` returns up to 1 KiB of JSON, which the registry shows with the agent.
 
-        `check` is a URL of the agent. Heartbeats are sent only while it answers.
+        `check` is a URL of the agent. Heartbeats are sent only while it answers. `register` is called if the registry
+        no longer knows the agent.
         """
         self._nodes = Nodes(registries)
         self._key = key
+        self.agent_id = key.agent_id
         self._health = health
+        self._register = register
+        #: True from an accepted heartbeat to an accepted goodbye.
+        self._is_listed = False
+        self._reason = "stopped"
         self._thread = threading.Thread(target=self._run, name="rollcall-heartbeats", daemon=True)
         #: Held while a heartbeat or the goodbye is sent, so that no heartbeat follows the goodbye.
         self._sending = threading.Lock()
@@ -75,9 +94,11 @@ class Heartbeats:
         self._thread.start()
         return self
 
-    def __exit__(self, _type: type[BaseException] | None, _error: object, _trace: TracebackType | None) -> None:
+    def __exit__(self, _type: type[BaseException] | None, error: object, _trace: TracebackType | None) -> None:
         if self._check is not None:
             self._check.stop()
+        # KeyboardInterrupt and SystemExit are planned ends.
+        self._reason = "exited" if isinstance(error, Exception) else "stopped"
         self._stopping.set()
         self._say_goodbye()
         self._up.set()
@@ -101,6 +122,7 @@ class Heartbeats:
             self._up.set()
         else:
             log.warning("no heartbeats until the endpoint answers: %s", detail)
+            self._reason = "check_failed"
             self._up.clear()
             self._say_goodbye()
             # The end may have set it before it was cleared here.
@@ -112,42 +134,66 @@ class Heartbeats:
             if self._session is None:
                 return
             try:
-                self._session.send("goodbye", self._next_ms(), self._check_result() or None)
+                self._session.send("goodbye", self._next_ms(), self._check_result() or None, self._reason)
             except (OSError, WebSocketException) as error:
                 log.warning("the goodbye was not sent: %s", error)
 
     def _run(self) -> None:
-        while self._up.wait() and not self._stopping.is_set():
-            url = self._nodes.current
-            self._accepted = math.inf
-            try:
-                self._serve(url)
-                continue
-            except _Moved as moved:
-                reason = "the node is stopping"
-                self._nodes.failed(was_stable=True)
-                self._nodes.move(moved.nodes)
-            except (RollcallError, OSError, WebSocketException) as error:
-                final = _final(error)
-                if final is not None:
-                    log.error("heartbeats ended by %s: %s", url, final)
-                    self.error = final
-                    self._answered.set()
-                    return
-                reason = str(error) or type(error).__name__
-                self._nodes.failed(was_stable=time.monotonic() - self._accepted > STABLE_SECONDS)
-                self._nodes.advance()
-            pause = self._nodes.pause()
+        while self.error is None:
+            if self._is_listed and (self._stopping.is_set() or not self._up.is_set()):
+                self._say_goodbye_elsewhere()
+            self._up.wait()
             if not self._stopping.is_set():
-                log.warning("heartbeats to %s failed: %s; trying %s in %.1f s", url, reason, self._nodes.current, pause)
-            self._stopping.wait(pause)
+                self._attempt(self._nodes.current)
+            elif not self._is_listed:
+                return
+
+    def _attempt(self, url: str) -> None:
+        """Sends heartbeats to one node. After a failure, selects the next node and waits."""
+        self._accepted = math.inf
+        try:
+            self._serve(url)
+            return
+        except _Moved as moved:
+            reason = "the node is stopping"
+            self._nodes.learn(moved.nodes)
+            if self._accepted < math.inf:
+                self._nodes.lost(was_stable=True)
+            self._nodes.failed(was_stable=True)
+            self._nodes.move(moved.nodes)
+        except (RollcallError, OSError, WebSocketException) as error:
+            self.error = _final(error) or self._register_again(error)
+            if self.error is not None:
+                log.error("heartbeats ended by %s: %s", url, self.error)
+                self._answered.set()
+                return
+            reason = str(error) or type(error).__name__
+            was_stable = time.monotonic() - self._accepted > STABLE_SECONDS
+            if self._accepted < math.inf:
+                self._nodes.lost(was_stable=was_stable)
+            self._nodes.failed(was_stable=was_stable)
+            self._nodes.advance()
+        pause = self._nodes.pause()
+        if not self._stopping.is_set():
+            log.warning("heartbeats to %s failed: %s; trying %s in %.1f s", url, reason, self._nodes.current, pause)
+        self._stopping.wait(pause)
+
+    def _register_again(self, cause: Exception) -> RollcallError | None:
+        """Registers an agent that the node does not know. Returns the error if the registry refuses it for good."""
+        if self._register is None or not isinstance(cause, RollcallError) or cause.code != "entity_not_found":
+            return None
+        try:
+            self._register()
+        except RollcallError as error:
+            log.warning("not registered again: %s", error)
+            return None if error.retryable else error
+        self._nodes.lost(was_stable=self._is_listed)
+        self._is_listed = False
+        return None
 
     def _serve(self, url: str) -> None:
         """Sends heartbeats to one node. Returns when it has acknowledged the goodbye."""
-        address = url.replace("http", "ws", 1) + "/v1/session"
-        proxy = proxy_for(url)
-        through = None if proxy is None else proxy.url()
-        with connect(address, proxy=through, open_timeout=ANSWER_SECONDS, close_timeout=1, compression=None) as socket:
+        with _connect(url, ANSWER_SECONDS) as socket:
             session = _Session(socket, self._key)
             self._accepted = time.monotonic()
             interval = session.welcome["interval_seconds"]
@@ -155,14 +201,28 @@ class Heartbeats:
             log.info("sending heartbeats to %s every %s s", url, interval)
             try:
                 while self._beat(session):
-                    if session.answer() == "inactive":
-                        return
-                    self._answered.set()
-                    if session.rest(interval) == "inactive":
+                    self._is_listed = session.answer() == "active"
+                    if self._is_listed:
+                        self._answered.set()
+                        self._is_listed = session.rest(interval) == "active"
+                    if not self._is_listed:
                         return
             finally:
                 with self._sending:
                     self._session = None
+
+    def _say_goodbye_elsewhere(self) -> None:
+        """Tries each node once with a goodbye that found no connection."""
+        self._is_listed = False
+        for url in self._nodes.in_order():
+            try:
+                with _connect(url, GOODBYE_SECONDS / 2) as socket:
+                    session = _Session(socket, self._key)
+                    session.send("goodbye", self._next_ms(), self._check_result() or None, self._reason)
+                    session.answer()
+                    return
+            except (RollcallError, OSError, WebSocketException, _Moved) as error:
+                log.warning("the goodbye did not reach %s: %s", url, error)
 
     def _beat(self, session: _Session) -> bool:
         """Returns False if no heartbeat may be sent."""
@@ -197,6 +257,14 @@ class Heartbeats:
         return self._latest_ms
 
 
+def _connect(url: str, seconds: float) -> AbstractContextManager[ClientConnection]:
+    """The connection answers pings from a thread of its own, also while the program is busy."""
+    proxy = proxy_for(url)
+    through = None if proxy is None else proxy.url()
+    address = url.replace("http", "ws", 1) + "/v1/session"
+    return connect(address, proxy=through, open_timeout=seconds, close_timeout=1, compression=None)
+
+
 class _Moved(Exception):
     """The node is about to stop and names others."""
 
@@ -216,13 +284,15 @@ class _Session:
         socket.send(json.dumps(hello))
         self.welcome = self._receive("welcome", ANSWER_SECONDS)
 
-    def send(self, kind: str, time_ms: int, health: Mapping[str, Any] | None = None) -> None:
+    def send(self, kind: str, time_ms: int, health: Mapping[str, Any] | None = None, reason: str = "") -> None:
         """Sends a heartbeat or a goodbye. The signature is valid in this session only."""
+        stated = {"reason": reason} if reason in self.welcome.get("goodbye_reasons", ()) else {}
+        nonce = " ".join([self._challenge["nonce"], *stated.values()])
         status = "active" if kind == "heartbeat" else "inactive"
         entity_id = self._key.agent_id
-        signed = (self._challenge["node_id"], self._challenge["nonce"], entity_id, str(time_ms), status)
+        signed = (self._challenge["node_id"], nonce, entity_id, str(time_ms), status)
         signature = self._key.sign("rollcall/beat/1", *signed)
-        frame = {"type": kind, "entity_id": entity_id, "timestamp_ms": time_ms, "signature": signature}
+        frame = {"type": kind, "entity_id": entity_id, "timestamp_ms": time_ms, "signature": signature, **stated}
         self._socket.send(json.dumps(frame if health is None else {**frame, "health": health}))
 
     def answer(self) -> str:

@@ -75,9 +75,9 @@ class Key:
             stream.flush()
             os.fsync(stream.fileno())
 
-    def sign(self, domain: str, *parts: str) -> str:
+    def sign(self, domain: str, *parts: str | bytes) -> str:
         """Signs a domain and parts, each preceded by its length (SPEC.md, signed bytes)."""
-        texts = [text.encode() for text in (domain, *parts)]
+        texts = [text.encode() if isinstance(text, str) else text for text in (domain, *parts)]
         message = b"".join(len(text).to_bytes(4, "big") + text for text in texts)
         return "ed25519:" + b64encode(self._private.sign(message)).decode()
 

@@ -1,0 +1,144 @@
+/** The requests by which a developer creates, changes and removes services. `DeveloperClient` offers them. */
+import { nobleSigner } from '@rollcall/identity'
+import {
+  developerIdOf,
+  foldText,
+  formatKey,
+  formatServiceSecret,
+  type JsonObject,
+  serviceIdOf,
+} from '@rollcall/protocol'
+import { unexpectedAnswer } from './answers.ts'
+import type { CallOptions, RollcallClient, TokenOptions } from './client.ts'
+import type { Clock, Random } from './clock.ts'
+import { RollcallError } from './errors.ts'
+import { isService, type Service, servicePath } from './services.ts'
+
+export interface ExpiryOptions extends CallOptions {
+  /** Time after which inactive instances disappear. Default: 10 minutes. */
+  readonly expireMs?: number
+}
+
+export interface RotationOptions extends CallOptions {
+  /** Time for which earlier secrets and their instances stay valid. Default: 10 minutes. */
+  readonly overlapMs?: number
+}
+
+export interface NewSecret {
+  /** Starts instances. No node stores it, so it cannot be shown again. */
+  readonly secret: string
+  readonly service: Service
+}
+
+export interface ServiceOwnerInit {
+  readonly client: RollcallClient
+  readonly ownerKey: Uint8Array
+  readonly clock: Clock
+  readonly random: Random
+}
+
+const OVERLAP_MS = 600_000
+const SEED_BYTES = 32
+/** Errors that the repetition of a write gets if the answer to its first attempt was lost. */
+const REPEATED: ReadonlySet<string> = new Set(['already_registered', 'stale_write'])
+
+type WriteKind = 'create_service' | 'update_service'
+
+export class ServiceOwner {
+  readonly #init: ServiceOwnerInit
+
+  constructor(init: ServiceOwnerInit) {
+    this.#init = init
+  }
+
+  create(name: string, options: ExpiryOptions & TokenOptions): Promise<NewSecret> {
+    const expiry = options.expireMs === undefined ? {} : { expire_seconds: options.expireMs / 1_000 }
+    return this.#withNewSecret('create_service', foldText(name), { ...expiry, keys: [] }, options)
+  }
+
+  async rotate(service: string, options: RotationOptions): Promise<NewSecret> {
+    const { overlapMs = OVERLAP_MS } = options
+    const { name, keys } = await this.#own(service, options)
+    const nowMs = this.#init.clock.wallMs()
+    const earlier = keys
+      .map(({ public_key, until }) => ({
+        public_key,
+        until: Math.floor(Math.min(nowMs + overlapMs, until === undefined ? Infinity : Date.parse(until))),
+      }))
+      .filter(({ until }) => until > nowMs)
+    return this.#withNewSecret('update_service', name, { keys: earlier }, options)
+  }
+
+  async setExpiry(service: string, expireMs: number, options: CallOptions): Promise<Service> {
+    const { name } = await this.#own(service, options)
+    return this.#write('update_service', name, { expire_seconds: expireMs / 1_000 }, options)
+  }
+
+  async remove(service: string, options: CallOptions): Promise<JsonObject> {
+    const { name, service_id: id } = await this.#own(service, options)
+    const operation = {
+      method: 'DELETE',
+      path: servicePath(id),
+      kind: 'remove_service',
+      body: this.#naming(name),
+    } as const
+    return this.#init.client.developerOperation(operation, options)
+  }
+
+  /** A name without a handle means the service of this developer, whoever holds that name. */
+  async #own(text: string, options: CallOptions): Promise<Service> {
+    const { client, ownerKey } = this.#init
+    const developerId = developerIdOf(ownerKey)
+    const isBare = !/[/:]/.test(text)
+    const service = await client
+      .service(isBare ? serviceIdOf(ownerKey, foldText(text)) : text, { limit: 1 }, options)
+      .catch((error: unknown) => {
+        if (!isBare || !(error instanceof RollcallError) || error.code !== 'service_not_found') throw error
+        const message = `the developer of this key, ${developerId}, has no service ${text}; only its owner can change a service`
+        throw new RollcallError(error.code, message, error)
+      })
+    if (service.developer_id === developerId) return service
+    throw new RollcallError('forbidden', `${text} belongs to ${service.developer_id}, and this key to ${developerId}`)
+  }
+
+  async #withNewSecret(
+    kind: WriteKind,
+    name: string,
+    fields: JsonObject & { readonly keys: readonly JsonObject[] },
+    options: TokenOptions,
+  ): Promise<NewSecret> {
+    const { client, ownerKey, random } = this.#init
+    const seed = random.bytes(SEED_BYTES)
+    const secret = formatServiceSecret({ name, ownerKey, seed })
+    const public_key = formatKey(nobleSigner(seed).publicKey)
+    try {
+      return {
+        secret,
+        service: await this.#write(kind, name, { ...fields, keys: [{ public_key }, ...fields.keys] }, options),
+      }
+    } catch (error) {
+      if (!(error instanceof RollcallError) || !REPEATED.has(error.code)) throw error
+      const service = await client.service(serviceIdOf(ownerKey, name), { limit: 1 }, options)
+      if (service.keys.some((key) => key.public_key === public_key)) return { secret, service }
+      throw error
+    }
+  }
+
+  async #write(kind: WriteKind, name: string, fields: JsonObject, options: TokenOptions): Promise<Service> {
+    const { client, ownerKey } = this.#init
+    const [method, path] =
+      kind === 'create_service'
+        ? (['POST', '/v1/services'] as const)
+        : (['PUT', servicePath(serviceIdOf(ownerKey, name))] as const)
+    const answer = await client.developerOperation(
+      { method, path, kind, body: { ...this.#naming(name), ...fields } },
+      options,
+    )
+    if (isService(answer)) return answer
+    throw unexpectedAnswer(client.registry, 'a service')
+  }
+
+  #naming(name: string): JsonObject {
+    return { developer_public_key: formatKey(this.#init.ownerKey), name }
+  }
+}

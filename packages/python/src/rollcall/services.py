@@ -1,0 +1,132 @@
+"""Runs instances of a service, and manages services for their owner."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+from typing import Any
+from urllib.parse import quote
+
+from .client import Client, query_string
+from .errors import RollcallError
+from .heartbeats import Health, Heartbeats
+from .key import SEED_BYTES, Key
+from .service_secret import ServiceSecret, key_bytes, service_id
+
+Service = dict[str, Any]
+"""A service as the API returns it: `service_id`, `name`, `status`, `counts`, … (docs/services.md)."""
+
+PAGE = 1000
+
+
+def instance(
+    entity_url: str,
+    *,
+    secret: str | None = None,
+    registries: str | Iterable[str] | None = None,
+    health: Health | None = None,
+    check: str | None = None,
+    **fields: Any,
+) -> Heartbeats:
+    """Registers a new instance of a service and returns its heartbeats. Use them in a `with` statement.
+
+    `secret` and `registries` default to the variables ROLLCALL_SERVICE and ROLLCALL_REGISTRY_URL. Fields are those of
+    `Client.ensure`. The key exists only in memory. An instance that has expired registers again.
+
+    Raises ValueError for an invalid secret, and RollcallError, such as `secret_revoked` or `service_not_found`.
+    """
+    secret = secret or os.environ.get("ROLLCALL_SERVICE")
+    if not secret:
+        raise ValueError("an instance needs the argument `secret` or the variable ROLLCALL_SERVICE")
+    service = ServiceSecret.parse(secret)
+    key = Key.generate()
+    client = Client(registries or os.environ.get("ROLLCALL_REGISTRY_URL") or "http://127.0.0.1:8081", key)
+    name, proof = service.name, service.proof(key)
+
+    def register() -> None:
+        client.ensure(name, service_proof=proof, entity_url=entity_url, **fields)
+
+    # Gossip may not have reached the other nodes yet, so the heartbeats start at the one that answered.
+    register()
+    return Heartbeats(client._nodes.in_order(), key, health=health, check=check, register=register)
+
+
+class Services:
+    """The services of a registry. Changes need the key of the developer who owns the service."""
+
+    def __init__(self, registries: str | Iterable[str], key: Key | None = None) -> None:
+        self._client = Client(registries, key)
+
+    def get(self, service: str, **filters: Any) -> Service:
+        """Returns a service, given as name, `handle/name` or id, with its `instances`.
+
+        Filters for the instances: `version`, `labels`, `tags`, `all_tags`, `limit` and `offset`.
+        """
+        return self._client._request("GET", f"{_path(service)}?{query_string(filters)}")
+
+    def list(self, **filters: str) -> list[Service]:
+        """Returns all services in the order of their names. Filters: `name` and `developer`."""
+        found: dict[str, Service] = {}
+        offset = 0
+        while True:
+            query = query_string({**filters, "limit": PAGE, "offset": offset})
+            page = self._client._request("GET", f"/v1/services?{query}")
+            found.update({service["service_id"]: service for service in page["services"]})
+            offset += PAGE
+            if offset >= page["total"] or not page["services"]:
+                return list(found.values())
+
+    def create(self, name: str, *, expire_seconds: float | None = None, admin_token: str | None = None) -> str:
+        """Creates a service and returns its secret, which no node stores."""
+        expiry = {} if expire_seconds is None else {"expire_seconds": expire_seconds}
+        return self._with_new_secret("create-service", name, {**expiry, "keys": []}, admin_token)
+
+    def rotate(self, name: str, *, overlap_seconds: float = 600) -> str:
+        """Returns a new secret for a service of this key. Instances of earlier secrets end after the overlap."""
+        now = time.time()
+        earlier = []
+        for key in self.get(self._id(name), limit=1)["keys"]:
+            until = now + overlap_seconds
+            if "until" in key:
+                until = min(until, datetime.fromisoformat(key["until"].replace("Z", "+00:00")).timestamp())
+            if until > now:
+                earlier.append({"public_key": key["public_key"], "until": round(until * 1000)})
+        return self._with_new_secret("update-service", name, {"keys": earlier})
+
+    def set_expiry(self, name: str, seconds: float) -> Service:
+        """Sets the time after which inactive instances of a service of this key disappear."""
+        return self._write("update-service", name, {"expire_seconds": seconds})
+
+    def remove(self, name: str) -> None:
+        """Removes a service of this key and ends its instances."""
+        self._write("remove-service", name, {})
+
+    def _id(self, name: str) -> str:
+        return service_id(key_bytes(self._client._require_key()), _folded(name))
+
+    def _with_new_secret(self, kind: str, name: str, fields: Mapping[str, Any], admin_token: str | None = None) -> str:
+        secret = ServiceSecret(_folded(name), key_bytes(self._client._require_key()), os.urandom(SEED_BYTES))
+        key = {"public_key": Key(secret.seed).public_key}
+        try:
+            self._write(kind, name, {**fields, "keys": [key, *fields["keys"]]}, admin_token)
+        except RollcallError as error:
+            # The answer to an earlier attempt may have been lost.
+            if error.code != "already_registered" or key not in self.get(self._id(name), limit=1)["keys"]:
+                raise
+        return secret.text()
+
+    def _write(self, kind: str, name: str, fields: Mapping[str, Any], admin_token: str | None = None) -> Service:
+        body = {"developer_public_key": self._client._require_key().public_key, "name": _folded(name), **fields}
+        if kind == "create-service":
+            return self._client._write("POST", "/v1/services", kind, body, admin_token)
+        return self._client._write("DELETE" if kind == "remove-service" else "PUT", _path(self._id(name)), kind, body)
+
+
+def _folded(name: str) -> str:
+    return name.strip().lower()
+
+
+def _path(service: str) -> str:
+    return "/v1/services/" + quote("/".join(service.strip().removeprefix("@").split("/")[-2:]), safe=":/")
