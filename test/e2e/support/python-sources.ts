@@ -1,7 +1,7 @@
 /** Runs programs with the sources of packages/python, in an environment that later runs use again. */
-import { execFile } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
+import { Running } from '../../../packages/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
 import { pythonEnvironment } from './python.ts'
 
@@ -19,9 +19,16 @@ def outcome(work):
         return str(error)
 `
 
-/** Returns what the program prints. Its function `outcome` returns the result or the error of a function as text. */
-export const runPython = async (program: string, variables: Record<string, string> = {}): Promise<string> => {
+/** Starts a program. Its function `outcome` returns the result or the error of a function as text. */
+export const startPython = (program: string, variables: Record<string, string> = {}): ChildProcess => {
   if ('missing' in environment) throw new Error(environment.missing)
   const env = { PYTHONPATH: join(repoRoot, 'packages/python/src'), ...variables }
-  return (await promisify(execFile)(environment.python, ['-Bc', PRELUDE + program], { env, timeout: 120_000 })).stdout
+  return spawn(environment.python, ['-Bc', PRELUDE + program], { env, timeout: 120_000 })
+}
+
+/** Returns what the program prints. Rejects if it fails. */
+export const runPython = async (program: string, variables: Record<string, string> = {}): Promise<string> => {
+  const { code, stdout, stderr } = await new Running(startPython(program, variables)).ended
+  if (code !== 0) throw new Error(stderr)
+  return stdout
 }

@@ -6,7 +6,15 @@
  * In every case an active entity says goodbye first. The wrapped command keeps running for the time of the drain, in
  * which proxies learn of the goodbye. Then it is stopped, with all that it started.
  */
-import { type EndpointCheck, type HeartbeatSession, pause, type StopReason, systemClock } from '@rollcall/client'
+import {
+  type EndpointCheck,
+  errorSpec,
+  type GoodbyeReason,
+  type HeartbeatSession,
+  pause,
+  type StopReason,
+  systemClock,
+} from '@rollcall/client'
 import { EXIT } from '../program/failure.ts'
 import { forwardableSignals, onSignals } from '../program/signals.ts'
 import { Child, type ChildInit } from './child.ts'
@@ -66,14 +74,18 @@ export class Agent {
         signaled,
         ...(child === undefined ? [] : [exitOf(child)]),
       ])
-      if ('exit' in end) return end.exit
+      if ('exit' in end) {
+        await this.#leave('exited')
+        return end.exit
+      }
       if ('signal' in end) {
         await this.#leave()
         child?.forward(end.signal)
         return (await child?.ended) ?? EXIT.ok
       }
       const { code, message, closeCode } = end.reason
-      this.#init.printError(`rollcall: ${code}: ${message} (close code ${closeCode})`)
+      const remedy = code === 'revoked' ? ` ${errorSpec('secret_revoked').remedy}` : ''
+      this.#init.printError(`rollcall: ${code}: ${message}${remedy} (close code ${closeCode})`)
       return code === 'deregistered' ? EXIT.notFound : EXIT.rejected
     } finally {
       await this.#leave()
@@ -97,16 +109,16 @@ export class Agent {
   }
 
   /** Says goodbye and waits for the drain, once. */
-  #leave(): Promise<void> {
-    this.#left ??= this.#goodbyeAndDrain()
+  #leave(reason: GoodbyeReason = 'stopped'): Promise<void> {
+    this.#left ??= this.#goodbyeAndDrain(reason)
     return this.#left
   }
 
-  async #goodbyeAndDrain(): Promise<void> {
+  async #goodbyeAndDrain(reason: GoodbyeReason): Promise<void> {
     const { signal } = this.#endDrain
     this.#stop.abort()
     this.#check?.stop()
-    await Promise.race([this.#session?.stop(), pause(systemClock, GOODBYE_WAIT_MS, signal)])
+    await Promise.race([this.#session?.stop({ reason }), pause(systemClock, GOODBYE_WAIT_MS, signal)])
     // No proxy knows an entity that was never active.
     if (this.#child !== undefined && this.#wasConnected) await pause(systemClock, this.#init.drainMs, signal)
     this.#endDrain.abort()
@@ -124,7 +136,7 @@ export class Agent {
       this.#check = makeCheck((isUp, detail) => {
         say(isUp ? 'the endpoint answers' : `no heartbeats until the endpoint answers: ${detail}`)
         if (isUp) start()
-        else void this.#session?.stop({ goodbye: true })
+        else void this.#session?.stop({ reason: 'check_failed' })
       })
       this.#check.start()
     })
@@ -145,14 +157,16 @@ export class Agent {
     session.start()
   }
 
-  /** Registers again after the registry lost the record, for example with a new disk. */
+  /** Registers again after an instance has expired, or after the registry lost the record with its disk. */
   async #reregister(): Promise<void> {
     const { registration, say } = this.#init
     if (this.#isRegistering || registration.fields.name === undefined) return
     this.#isRegistering = true
     try {
       const outcome = await ensureRegistered({ ...registration, signal: this.#stop.signal })
-      if (outcome === 'registered') say(`registered ${registration.fields.name} as ${registration.id} again`)
+      if (outcome !== 'registered') return
+      say(`registered ${registration.fields.name} as ${registration.id} again`)
+      this.#session?.beatNow()
     } finally {
       this.#isRegistering = false
     }

@@ -1,12 +1,15 @@
 /** Options that describe an entity, and their conversion to the fields of its record. */
 import type { EntityFields } from '@rollcall/client'
 import {
+  type EntityLabels,
   type EntityType,
   FIELDS,
+  foldText,
   jsonProblem,
   PROFILE_FIELDS,
   type ProfileField,
   parseHttpUrl,
+  parseLabel,
   quoteText,
 } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
@@ -21,6 +24,8 @@ export interface FieldOptions {
   readonly tags?: readonly string[]
   readonly summary?: string
   readonly protocol?: string
+  readonly version?: string
+  readonly label?: readonly string[]
   readonly set?: readonly string[]
 }
 
@@ -50,6 +55,12 @@ export const withFieldOptions = (command: Command): Command =>
     .addOption(
       new Option('--protocol <name>', 'protocol that the entity speaks').choices(PROTOCOLS).argParser(protocolName),
     )
+    .option('--version <text>', 'version of the entity, by which callers can select it')
+    .option(
+      '--label <key:value>',
+      'label by which callers can select the entity, empty to remove it; repeatable',
+      collect,
+    )
     .option('--set <field=value>', 'set another field of the record, empty to remove it; repeatable', collect)
 
 export const withProfileOptions = (command: Command): Command =>
@@ -60,7 +71,7 @@ export const withProfileOptions = (command: Command): Command =>
 
 /** Converts options to record fields. Omits fields that were not given. @throws UsageError for an invalid value. */
 export const profileFields = (options: FieldOptions): EntityFields => {
-  const { name, url, category, tags, summary, protocol, set = [] } = options
+  const { name, url, category, tags, summary, protocol, version, label, set = [] } = options
   return {
     ...(name === undefined ? {} : { name }),
     ...(url === undefined ? {} : { entity_url: urlOf(url, '--url') }),
@@ -68,8 +79,27 @@ export const profileFields = (options: FieldOptions): EntityFields => {
     ...(tags === undefined ? {} : { tags: tags.flatMap(tagsOf) }),
     ...(summary === undefined ? {} : { summary }),
     ...(protocol === undefined ? {} : { capability_summary: { protocols: [protocol] } }),
+    ...(version === undefined ? {} : { version: version.trim() }),
+    ...(label === undefined ? {} : { labels: withLabels({}, label) }),
     ...Object.fromEntries(set.map(assignment)),
   }
+}
+
+/** A comma separates labels only before another key and value, because values may contain commas. */
+const BETWEEN_LABELS = /,(?=\s*(?:[^\s,:=]+\s*[:=]|$))/
+
+/** Returns the labels after applying `key:value` and `key=value`. An empty value removes a label. */
+export const withLabels = (labels: EntityLabels, texts: readonly string[]): EntityLabels => {
+  const byKey = new Map(Object.entries(labels).map((entry) => [foldText(entry[0]), entry]))
+  for (const text of texts.flatMap((one) => one.split(BETWEEN_LABELS)).filter((one) => one.trim() !== '')) {
+    const label = parseLabel(text, '--label')
+    if (!label.ok) throw new UsageError(label.message)
+    const { key, value } = label.value
+    if (value === undefined) throw new UsageError(`--label ${key} has no value; write it as in env:prod.`)
+    if (value === '') byKey.delete(foldText(key))
+    else byKey.set(foldText(key), [key, value])
+  }
+  return Object.fromEntries(byKey.values())
 }
 
 /** Keeps the spelling of a whole URL. Only `HOST:PORT` gets a scheme: without a port, https is as likely as http. */

@@ -1,12 +1,12 @@
 import { EndpointCheck, type EndpointCheckOptions, HeartbeatSession, type RollcallError } from '@rollcall/client'
-import { nativeSigner } from '@rollcall/identity/node'
-import { entityIdOf, parseDuration, parseHttpUrl } from '@rollcall/protocol'
+import { entityIdOf, parseHttpUrl } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
 import { Agent } from '../agent/agent.ts'
+import { durationMs } from '../agent/duration-option.ts'
 import { nameOf, reportFirstHeartbeat } from '../agent/first-heartbeat.ts'
 import { type ProfileOptions, profileFields, withProfileOptions } from '../agent/profile-options.ts'
+import { runIdentity } from '../agent/run-identity.ts'
 import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
-import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { VERSION } from '../version.ts'
@@ -18,7 +18,9 @@ import { VERSION } from '../version.ts'
 export const run = (command: Command) => {
   withProfileOptions(
     command
-      .description('register the entity if needed and send heartbeats until stopped; creates a missing key')
+      .description(
+        'register and send heartbeats until stopped, with the key file or as a new instance of $ROLLCALL_SERVICE',
+      )
       .argument('[command...]', 'after --: command to run while sending heartbeats')
       .option('--check <url>', 'send heartbeats only while this URL answers; a2a or mcp checks the URL of the entity')
       .option('--drain <time>', 'time between the goodbye and the signal to the command (default: 2s)', drainMs)
@@ -29,14 +31,13 @@ export const run = (command: Command) => {
   )
   withTokenOption(command)
   return async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
-    const fields = profileFields(options)
-    const target = options.check === undefined ? undefined : checkTarget(options.check, fields.entity_url)
+    const { entity_url: url } = profileFields(options)
+    const target = options.check === undefined ? undefined : checkTarget(options.check, url)
     const { urls } = context.registries
     const token = registrationToken(context, options)
-    const { pair, developerProof } = await entityKey(context, options)
-    const signer = nativeSigner(pair.seed)
+    const { signer, fields, proof } = await runIdentity(context, { ...command.parent?.opts(), ...options })
     const type = options.type ?? 'agent'
-    const id = entityIdOf(type, pair.publicKey)
+    const id = entityIdOf(type, signer.publicKey)
     const client = context.client(signer)
     // Other commands start faster without the library for WebSockets.
     const { nodeWebSocket } = await import('@rollcall/client/node')
@@ -57,6 +58,7 @@ export const run = (command: Command) => {
       return session
     }
     const variables = async () => ({
+      ROLLCALL_SERVICE: undefined,
       ROLLCALL_ENTITY_ID: id,
       ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, id)),
     })
@@ -67,7 +69,7 @@ export const run = (command: Command) => {
         fields,
         options: {
           type,
-          ...(developerProof === undefined ? {} : { developerProof }),
+          ...proof,
           ...token,
         },
         onRetry: (error, retryInMs) => context.printError(retryLine(error, retryInMs)),
@@ -101,9 +103,9 @@ const DRAIN_MS = 2_000
 const DRAIN_MS_MAX = 86_400_000
 
 const drainMs = (text: string): number => {
-  const ms = parseDuration(text, { defaultUnit: 's' })
-  if (ms.ok && ms.value <= DRAIN_MS_MAX) return ms.value
-  throw new InvalidArgumentError('Expected a time of up to 24h, such as 2, 2s or 500ms.')
+  const ms = durationMs(text)
+  if (ms <= DRAIN_MS_MAX) return ms
+  throw new InvalidArgumentError('Expected at most 24h.')
 }
 
 /** Returns the URL to check and how. @throws UsageError if there is none. */

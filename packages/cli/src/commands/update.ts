@@ -1,8 +1,8 @@
-import type { EntityFields, RollcallClient } from '@rollcall/client'
+import type { Entity, EntityFields } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
-import { type EntityId, isJsonObject } from '@rollcall/protocol'
+import { isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { type FieldOptions, profileFields, withFieldOptions } from '../agent/profile-options.ts'
+import { type FieldOptions, profileFields, withFieldOptions, withLabels } from '../agent/profile-options.ts'
 import { signsFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -21,20 +21,20 @@ export const update = (command: Command) => {
     const pair = await context.key()
     const id = await findEntity(context, text)
     const client = context.client(nativeSigner(pair.seed))
-    const changed = options.protocol === undefined ? fields : await withOtherCapabilities(client, id, fields)
+    const changed =
+      (options.protocol ?? options.label) === undefined ? fields : withOthers(await client.get(id), fields, options)
     const entity = await context.progress('updating', client.update(id, changed, { by: signsFor(pair, id) }))
     context.result({ json: entity, quiet: [id], human: [`updated ${names.join(', ')} of ${entity.name ?? id}`] })
   }
 }
 
-/** The protocol is one of the capabilities. Keeps the others, such as skills. */
-const withOtherCapabilities = async (
-  client: RollcallClient,
-  id: EntityId,
-  fields: EntityFields,
-): Promise<EntityFields> => {
-  const { capability_summary: current } = await client.get(id)
-  const { capability_summary: given } = fields
-  if (!isJsonObject(current) || !isJsonObject(given)) return fields
-  return { ...fields, capability_summary: { ...current, ...given } }
+/** Keeps the other labels, and the capabilities other than the protocol, such as skills. */
+const withOthers = (entity: Entity, fields: EntityFields, { protocol, label }: FieldOptions): EntityFields => {
+  const [current, given] = [entity.capability_summary, fields.capability_summary]
+  const keepsCapabilities = protocol !== undefined && isJsonObject(current) && isJsonObject(given)
+  return {
+    ...fields,
+    ...(keepsCapabilities ? { capability_summary: { ...current, ...given } } : {}),
+    ...(label === undefined ? {} : { labels: withLabels(entity.labels ?? {}, label) }),
+  }
 }

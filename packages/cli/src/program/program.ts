@@ -39,6 +39,12 @@ import { resolve } from '../commands/resolve.ts'
 import { restore } from '../commands/restore.ts'
 import { run } from '../commands/run.ts'
 import { search } from '../commands/search.ts'
+import { serviceCreate } from '../commands/service-create.ts'
+import { serviceInfo } from '../commands/service-info.ts'
+import { serviceList } from '../commands/service-list.ts'
+import { serviceRemove } from '../commands/service-remove.ts'
+import { serviceRotate } from '../commands/service-rotate.ts'
+import { serviceUpdate } from '../commands/service-update.ts'
 import { tokenList } from '../commands/token-list.ts'
 import { tokenMint } from '../commands/token-mint.ts'
 import { tokenRevoke } from '../commands/token-revoke.ts'
@@ -78,6 +84,17 @@ const GROUPS: Readonly<Record<string, { readonly about: string; readonly verbs: 
   token: {
     about: 'manage the admin tokens of a node',
     verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
+  },
+  service: {
+    about: 'create and manage services, whose instances share a name',
+    verbs: {
+      create: serviceCreate,
+      list: serviceList,
+      info: serviceInfo,
+      rotate: serviceRotate,
+      update: serviceUpdate,
+      remove: serviceRemove,
+    },
   },
   developer: { about: 'register and show developers', verbs: { register: developerRegister, show: developerShow } },
   handle: {

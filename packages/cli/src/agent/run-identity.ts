@@ -1,0 +1,46 @@
+/** Decides for whom `rollcall run` sends heartbeats: a new instance of a service, or the entity of a key file. */
+import type { EntityFields, RegisterOptions } from '@rollcall/client'
+import { nativeSigner } from '@rollcall/identity/node'
+import { foldText, type Signer } from '@rollcall/protocol'
+import { entityKey } from '../credentials/entity-key.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { type ProfileOptions, profileFields } from './profile-options.ts'
+
+export interface RunIdentity {
+  readonly signer: Signer
+  readonly fields: EntityFields
+  readonly proof: Pick<RegisterOptions, 'developerProof' | 'serviceProof'>
+}
+
+export const runIdentity = async (
+  context: Context,
+  options: ProfileOptions & { readonly key?: string },
+): Promise<RunIdentity> => {
+  const fields = profileFields(options)
+  const secret = context.environment.ROLLCALL_SERVICE?.trim()
+  // An empty variable without a name is most likely a secret that did not arrive.
+  if (secret === undefined || (secret === '' && fields.name !== undefined)) {
+    const { pair, developerProof } = await entityKey(context, options)
+    return { signer: nativeSigner(pair.seed), fields, proof: developerProof === undefined ? {} : { developerProof } }
+  }
+  if (secret === '') throw new UsageError('ROLLCALL_SERVICE is empty: set it to the secret of a service, or unset it.')
+  if ((options.key ?? options.developerKey ?? options.index) !== undefined)
+    throw new UsageError(
+      'an instance gets a new key at each start: omit --key, --developer-key and --index, or unset ROLLCALL_SERVICE.',
+    )
+  const { signer, name, serviceProof } = await keyOf(secret)
+  if (!fields.entity_url) throw new UsageError(`an instance of ${name} needs --url, at which callers reach it.`)
+  if (fields.name !== undefined && foldText(fields.name) !== name)
+    throw new UsageError(`an instance has the name of its service, ${name}: omit --name, or unset ROLLCALL_SERVICE.`)
+  return { signer, fields: { ...fields, name }, proof: { serviceProof } }
+}
+
+const keyOf = async (secret: string) => {
+  const { instanceKey } = await import('@rollcall/client/node')
+  try {
+    return instanceKey(secret)
+  } catch (error) {
+    throw error instanceof RangeError ? new UsageError(`invalid ROLLCALL_SERVICE: ${error.message}.`) : error
+  }
+}

@@ -1,0 +1,75 @@
+import { resolve } from 'node:path'
+import { type RollcallClient, RollcallError } from '@rollcall/client'
+import { generateSeed, keyPairOf, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
+import { foldText, nameProblem, quoteText } from '@rollcall/protocol'
+import type { Command } from 'commander'
+import { durationMs } from '../agent/duration-option.ts'
+import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { developerInUse } from '../credentials/developer.ts'
+import { fullNameOf, rivalLine, secretViews } from '../output/service.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+
+const HANDLE_HINT =
+  'for a name that only you can have, claim a handle: rollcall developer register --name NAME --handle HANDLE'
+
+/** `rollcall service create`: creates a service that the current key owns, and prints its secret once. */
+export const serviceCreate = (command: Command) => {
+  withTokenOption(
+    command
+      .description('create a service and print the secret that starts its instances; creates a missing key')
+      .argument('<name>', 'name of a-z, 0-9 and -')
+      .option('--expire <time>', 'time after which inactive instances disappear (default: 10m)', durationMs),
+  )
+  return async (
+    context: Context,
+    name: string,
+    options: TokenOptions & { readonly expire?: number },
+  ): Promise<undefined> => {
+    const problem = nameProblem(foldText(name))
+    if (problem !== undefined) throw new UsageError(`invalid name ${quoteText(name)}: ${problem}.`)
+    const token = registrationToken(context, options)
+    await createMissingKey(context)
+    const developer = await developerInUse(context)
+    const expiry = options.expire === undefined ? {} : { expireMs: options.expire }
+    const yielding = await ownHolders(context.client(), developer.id, foldText(name))
+    const created = await context.progress('creating', developer.createService(name, { ...token, ...expiry }))
+    const { service } = created
+    const notes = service.developer_handle === undefined ? [HANDLE_HINT] : []
+    context.result({ ...secretViews(context, created, `Created the service ${fullNameOf(service)}.`), notes })
+    const rival = rivalLine(service)
+    if (rival !== undefined) context.warn(rival)
+    if (yielding.length > 0)
+      context.warn(
+        `the name ${service.name} no longer reaches your entities outside the service: ${yielding.join(', ')}`,
+      )
+  }
+}
+
+/** Returns the ids of the developer's entities that have this name, or are bound to it. Both yield to the service. */
+const ownHolders = async (client: RollcallClient, developerId: string, name: string): Promise<readonly string[]> => {
+  const named = async () => (await client.search({ name, status: 'any', limit: 100 })).results
+  const bound = async () => {
+    const { dev_handle: handle } = await client.developer(developerId)
+    return typeof handle === 'string' && handle !== '' ? [await client.resolve({ handle, name })] : []
+  }
+  const found = await Promise.all(
+    [named, bound].map((find) =>
+      find().catch((error: unknown) => {
+        // Usually there is no such developer or name. Other errors repeat at the creation.
+        if (error instanceof RollcallError) return []
+        throw error
+      }),
+    ),
+  )
+  const own = found.flat().filter((one) => one.developer_id === developerId && one.service_id === undefined)
+  return [...new Set(own.map(({ entity_id: id }) => String(id)))]
+}
+
+const createMissingKey = async (context: Context): Promise<void> => {
+  const stored = await readKeyFile(context.keyPath)
+  if (stored.ok || stored.code !== 'not_found') return
+  const written = await writeKeyFile(context.keyPath, keyPairOf(generateSeed()))
+  if (written.ok)
+    context.printError(`created a new key in ${resolve(context.keyPath)}; keep this file, it owns the service`)
+}

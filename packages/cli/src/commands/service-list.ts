@@ -1,0 +1,45 @@
+import type { Service, ServicesQuery } from '@rollcall/client'
+import type { Command } from 'commander'
+import { fullNameOf, healthOf } from '../output/service.ts'
+import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import { printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
+
+const PAGE = 1_000
+
+/** `rollcall service list`: one line for each service, in the order of their names. */
+export const serviceList = (command: Command) => {
+  withWatchOption(
+    command
+      .description('list services and their healthy instances')
+      .option('--developer <owner>', 'only services of this handle or developer id'),
+  )
+  return (context: Context, options: WatchOptions & Pick<ServicesQuery, 'developer'>): Promise<number> => {
+    const client = context.client()
+    return printAnswer(context, options, async (signal) => {
+      const found = new Map<string, Service>()
+      for (let offset = 0, total = 1; offset < total; offset += PAGE) {
+        const page = await client.services({ ...options, limit: PAGE, offset }, { signal })
+        for (const service of page.services) found.set(service.service_id, service)
+        total = page.services.length === 0 ? 0 : page.total
+      }
+      const services = [...found.values()]
+      const rows = services.map((service) => [
+        service.name,
+        service.developer_handle ?? service.developer_id,
+        service.status,
+        healthOf(service),
+        service.versions.join(', '),
+      ])
+      return {
+        exit: EXIT.ok,
+        json: { services, total: services.length },
+        // Each line names one service, also if several have the same name.
+        quiet: services.map((one) => (one.holds_name || one.developer_handle ? fullNameOf(one) : one.service_id)),
+        human: rows.length === 0 ? [] : table(['NAME', 'OWNER', 'STATUS', 'INSTANCES', 'VERSIONS'], rows),
+        notes: rows.length === 0 ? ['no services; `rollcall service create NAME` creates one'] : [],
+      }
+    })
+  }
+}

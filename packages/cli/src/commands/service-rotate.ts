@@ -1,0 +1,28 @@
+import type { Command } from 'commander'
+import { durationMs } from '../agent/duration-option.ts'
+import { developerInUse } from '../credentials/developer.ts'
+import { fullNameOf, SERVICE_ARGUMENT, secretViews } from '../output/service.ts'
+import { ago } from '../output/time.ts'
+import type { Context } from '../program/context.ts'
+
+/** `rollcall service rotate`: replaces the secret of a service. Its name and history stay. */
+export const serviceRotate = (command: Command) => {
+  command
+    .description('replace the secret of a service; instances of earlier secrets end after an overlap')
+    .argument('<service>', SERVICE_ARGUMENT)
+    .option('--overlap <time>', 'time for which earlier secrets stay valid, 0 after a leak (default: 10m)', durationMs)
+  return async (context: Context, name: string, { overlap }: { readonly overlap?: number }): Promise<undefined> => {
+    const developer = await developerInUse(context)
+    const options = overlap === undefined ? {} : { overlapMs: overlap }
+    const rotated = await context.progress('rotating', developer.rotateService(name, options))
+    const until = rotated.service.keys
+      .flatMap((key) => key.until ?? [])
+      .sort()
+      .at(-1)
+    const end = until === undefined ? 'now' : `${ago(until, context.nowMs())}, at ${until}`
+    context.result({
+      ...secretViews(context, rotated, `Rotated the service ${fullNameOf(rotated.service)}.`),
+      notes: [`instances of earlier secrets end ${end}`],
+    })
+  }
+}

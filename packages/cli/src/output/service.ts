@@ -1,0 +1,50 @@
+/** Text about services. */
+import type { Entity, NewSecret, Service } from '@rollcall/client'
+import type { Context, Views } from '../program/context.ts'
+
+export const SERVICE_ARGUMENT = 'name, handle/name or id of the service'
+
+export const fullNameOf = ({ name, developer_handle: handle }: Pick<Service, 'name' | 'developer_handle'>): string =>
+  handle === undefined ? name : `${handle}/${name}`
+
+export const healthOf = ({ counts: { healthy, total } }: Service): string =>
+  total === 0 ? 'no instance' : `${healthy} of ${total} healthy`
+
+/** Says who else claims the name without a handle. */
+export const rivalLine = (service: Service): string | undefined => {
+  const { name, name_rival: rival } = service
+  if (rival === undefined) return undefined
+  const other = `${fullNameOf(rival)} (${rival.id})`
+  if (service.holds_name)
+    return `${other} claimed the name ${name} earlier, and gets it when your older entities of that name are gone`
+  const own = service.developer_handle === undefined ? `HANDLE/${name}, once you have a handle` : fullNameOf(service)
+  return `${other} holds the name ${name}; callers reach this service as ${own}`
+}
+
+/** Shows a new secret once, with the command that uses it. */
+export const secretViews = (context: Context, { secret, service }: NewSecret, headline: string): Views => {
+  const { urls, source } = context.registries
+  const registries = source === 'default' ? '' : ` ROLLCALL_REGISTRY_URL=${shellWord(urls.join(','))}`
+  return {
+    json: { ...service, secret },
+    quiet: [secret],
+    human: [
+      `${headline} Its secret is shown only now:`,
+      '',
+      `  ${secret}`,
+      '',
+      'Start any number of instances with it:',
+      '',
+      `  ROLLCALL_SERVICE=SECRET${registries} rollcall run --url URL -- COMMAND`,
+    ],
+  }
+}
+
+const shellWord = (text: string): string => (/^[\w:/.,%-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`)
+
+/** Returns the word for the state of an instance, as the dashboard has it. */
+export const stateOf = ({ status, suspect, inactive_reason: reason = 'stopped' }: Entity): string => {
+  if (status === 'active') return suspect === true ? 'suspect' : 'healthy'
+  if (reason === 'stopped' || reason === 'goodbye') return 'stopped'
+  return reason === 'check_failed' || reason === 'exited' ? reason.replace('_', ' ') : 'crashed'
+}
