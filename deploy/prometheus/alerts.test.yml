@@ -47,6 +47,7 @@ tests:
           series: 'rollcall_entities{job="rollcall", instance="b", status="active"}',
           values: "100x37 stale _x2 100x82",
         }
+      - { series: 'rollcall_suspects{job="rollcall", instance="b"}', values: "0x29 50x1 0x88" }
       # Agents that end without a goodbye are normal in small numbers. Node a was down for them and counts them later.
       - {
           series: 'rollcall_transitions_total{job="rollcall", instance="a", from="active", to="inactive", reason="silence"}',
@@ -68,6 +69,7 @@ tests:
       - expr: count by (alertname) (count_over_time(ALERTS{alertstate="pending"}[2h]))
         eval_time: 2h
         exp_samples:
+          - { labels: '{alertname="RollcallAgentsSuspect"}', value: 1 }
           - { labels: '{alertname="RollcallNodeDown"}', value: 3 }
           - { labels: '{alertname="RollcallNodeNotReady"}', value: 3 }
           - { labels: '{alertname="RollcallNodesDisconnected"}', value: 2 }
@@ -138,6 +140,7 @@ tests:
           series: 'rollcall_transitions_total{job="rollcall", instance="good", from="active", to="inactive", reason="silence"}',
           values: "0x45 50x15",
         }
+      - { series: 'rollcall_suspects{job="rollcall", instance="good"}', values: "0x50 30x10" }
       # Edge nodes notice nothing of agents that are connected to other nodes.
       - { series: 'rollcall_build_info{job="rollcall", instance="edge-a", mode="edge"}', values: "1x60" }
       - { series: 'rollcall_build_info{job="rollcall", instance="edge-b", mode="edge"}', values: "1x60" }
@@ -161,3 +164,4 @@ tests:
           - { labels: '{alertname="RollcallNodeAlmostFull", instance="bad"}', value: 1 }
           - { labels: '{alertname="RollcallNodeOverloaded", instance="bad"}', value: 1 }
           - { labels: '{alertname="RollcallAgentsSilent"}', value: 1 }
+          - { labels: '{alertname="RollcallAgentsSuspect"}', value: 1 }

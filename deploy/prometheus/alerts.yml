@@ -119,3 +119,16 @@ groups:
           summary: "{{ $value | humanize }} agents became silent within 15 minutes."
           action: Look for a common cause, such as a proxy that closes connections. `rollcall doctor` checks one agent.
           runbook: docs/runbooks.md#an-agent-is-not-active
+
+      - alert: RollcallAgentsSuspect
+        # Agents reconnect within seconds after the restart of a node. The others are suspect until the threshold.
+        expr: >-
+          quantile by (job) (0.5, rollcall_suspects unless on (job, instance) rollcall_build_info{mode="edge"})
+          > 10 + 0.2 * max by (job) (rollcall_entities{status="active"})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value | humanize }} agents have lost their connection and do not reconnect."
+          action: Look for a common cause, such as a failed machine or proxy. `rollcall doctor` checks one agent.
+          runbook: docs/runbooks.md#an-agent-is-not-active
