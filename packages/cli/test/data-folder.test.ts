@@ -11,7 +11,7 @@ test('commands use the settings of the service unless another node is chosen', a
   const file = join(folder, 'node.env')
   await writeFile(
     file,
-    '# comment\nROLLCALL_NODE_DATA_DIR=/var/lib/rollcall\nROLLCALL_MESH_LISTEN="/ip4/0.0.0.0/tcp/9/ws"\n',
+    '# comment\nROLLCALL_NODE_DATA_DIR=/var/lib/rollcall\r\n  \r\nROLLCALL_MESH_LISTEN="/ip4/0.0.0.0/tcp/9/ws"\n',
   )
   const service = { ROLLCALL_NODE_DATA_DIR: '/var/lib/rollcall', ROLLCALL_MESH_LISTEN: '/ip4/0.0.0.0/tcp/9/ws' }
 

@@ -76,6 +76,7 @@ test(
       ['mesh.join = ["http://b:8081"]', /URL of an API/],
       [String.raw`node.data_dir = "C:\rollcall\node"`, /control character.*single quotes/],
       [String.raw`node.data_dir = "C:\Users\ada"`, /line 1.*backslash.*single quotes/],
+      ['node.name =\u00a0"a"', /no-break space/],
       ['node.data_dir = "$HOME/data"', /variable/],
       ['node.data_dir = "~ada/data"', /another user/],
     ] as const

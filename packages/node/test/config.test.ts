@@ -191,6 +191,7 @@ describe('L11: constraints between settings', () => {
       /^invalid limits\.socket_idle_seconds = 300: must be more than 300 \(heartbeat/,
     )
     assert.equal(problemsOf({ set: ['limits.socket_idle_seconds=300.5'] }), '')
+    assert.equal(configOf({ set: ['heartbeat.inactive_threshold_seconds=20m'] }).limits.socketIdleSeconds, 1260)
   })
 
   test('F3: an edge node serves no DNS', () => {

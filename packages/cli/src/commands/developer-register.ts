@@ -1,4 +1,4 @@
-import { foldText } from '@rollcall/protocol'
+import { foldHandle } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
 import { answerFacts, developerInUse } from '../credentials/developer.ts'
@@ -17,7 +17,7 @@ export const developerRegister = (command: Command) => {
     command
       .description('register the current key as a developer')
       .requiredOption('--name <name>', 'name of the developer')
-      .option('--handle <handle>', 'handle to claim; it prefixes the full names of entities', foldText)
+      .option('--handle <handle>', 'handle to claim; it prefixes the full names of entities', foldHandle)
       .option('--github <account>', 'GitHub account')
       .option('--profile-url <url>', 'profile page of the developer'),
   )

@@ -1,4 +1,4 @@
-import { foldText } from '@rollcall/protocol'
+import { foldHandle } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { developerInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
@@ -10,7 +10,7 @@ import type { Context } from '../program/context.ts'
 export const handleClaim = (command: Command) => {
   command
     .description('claim a handle for the current developer key')
-    .argument('<handle>', 'handle of a-z, 0-9 and -', foldText)
+    .argument('<handle>', 'handle of a-z, 0-9 and -', foldHandle)
   return async (context: Context, handle: string): Promise<undefined> => {
     const developer = await developerInUse(context)
     const answer = await context.progress('claiming', developer.claimHandle(handle))

@@ -1,4 +1,4 @@
-import { foldText } from '@rollcall/protocol'
+import { foldHandle } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { developerInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
@@ -7,7 +7,7 @@ import type { Context } from '../program/context.ts'
 export const handleRelease = (command: Command) => {
   command
     .description('release a handle of the current developer key')
-    .argument('<handle>', 'handle to release', foldText)
+    .argument('<handle>', 'handle to release', foldHandle)
   return async (context: Context, handle: string): Promise<undefined> => {
     const developer = await developerInUse(context)
     const answer = await context.progress('releasing', developer.releaseHandle(handle))

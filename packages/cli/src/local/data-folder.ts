@@ -42,7 +42,17 @@ export const nodeEnvironment = async (
   const chosen = data ?? config ?? environment.ROLLCALL_NODE_DATA_DIR ?? environment.ROLLCALL_CONFIG
   if (chosen !== undefined) return environment
   try {
-    return { ...parseEnv(decodeLossyText(readInputFile(file))), ...environment }
+    // The parser of Node.js 20 loses the variable after a line of spaces.
+    const lines = decodeLossyText(readInputFile(file)).split('\n')
+    return {
+      ...parseEnv(
+        lines
+          .map((line) => line.trim())
+          .filter(Boolean)
+          .join('\n'),
+      ),
+      ...environment,
+    }
   } catch (error) {
     // Most machines have no service, and only its user may read the file.
     if (error instanceof Error && 'code' in error) return environment

@@ -27,7 +27,7 @@ export const readContexts = (environment: Environment): NamedContexts => {
     // Earlier releases saved passwords.
     registries.set(name, urls.map(withoutCredentials))
   }
-  return { current, registries }
+  return { current: current && savedName({ current, registries }, current), registries }
 }
 
 const isTexts = (value: Json | undefined): value is readonly string[] =>

@@ -126,7 +126,8 @@ export const LIMIT_SETTINGS = [
     min: 0.2,
     max: 7 * DAY,
     default: 360,
-    reason: 'Time without any frame, pongs included, after which a heartbeat session is closed.',
+    reason:
+      'Time without any frame, pongs included, after which a heartbeat session is closed. If unset, it follows a longer heartbeat.inactive_threshold_seconds.',
   },
   {
     key: 'limits.event_feeds',

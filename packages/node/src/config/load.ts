@@ -10,6 +10,9 @@ import { fromEnvironment, fromFile, fromFlags, type NodeOptions } from './source
 import { describeAllowed, readValue, showValue } from './values.ts'
 import { type Environment, unknownVariables } from './variables.ts'
 
+/** The difference between the defaults of the idle limit of sessions and of the threshold. */
+const IDLE_MARGIN_SECONDS = 60
+
 export type LoadedConfig =
   | {
       readonly ok: true
@@ -63,6 +66,14 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
     )
     values.set('heartbeat.max_clock_skew_seconds', skew)
     sources.set('heartbeat.max_clock_skew_seconds', 'lowered to fit heartbeat.inactive_threshold_seconds')
+  }
+  const threshold = Number(values.get('heartbeat.inactive_threshold_seconds'))
+  if (
+    sources.get('limits.socket_idle_seconds') === 'default' &&
+    threshold >= Number(values.get('limits.socket_idle_seconds'))
+  ) {
+    values.set('limits.socket_idle_seconds', threshold + IDLE_MARGIN_SECONDS)
+    sources.set('limits.socket_idle_seconds', 'raised to fit heartbeat.inactive_threshold_seconds')
   }
   const config = toConfig(values)
   if (problems.length === 0) problems.push(...contradictions(config))

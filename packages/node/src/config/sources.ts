@@ -87,7 +87,11 @@ const SYNTAX_HINTS: readonly (readonly [RegExp, string])[] = [
 const fileProblem = (path: string, error: unknown): string => {
   if (error instanceof TomlError) {
     const [what = ''] = error.message.split('\n')
-    const [, hint = ''] = SYNTAX_HINTS.find(([pattern]) => pattern.test(what)) ?? []
+    const [, usual = ''] = SYNTAX_HINTS.find(([pattern]) => pattern.test(what)) ?? []
+    const line = error.codeblock.split('\n').find((text) => text.trimStart().startsWith(`${error.line}:`)) ?? ''
+    const hint = /[^\S \t]|\u200b/.test(line)
+      ? '; the line has a no-break space or a similar one; type it again'
+      : usual
     return `invalid configuration file ${path}: line ${error.line}, column ${error.column}: ${what.trim()}${hint}.`
   }
   return `cannot read configuration file ${path}: ${error instanceof Error ? error.message : String(error)}.`
