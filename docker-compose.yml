@@ -1,6 +1,7 @@
-# Three nodes and two demo agents on one machine:
+# Three nodes, two demo agents and a demo service with three instances on one machine:
 #
 #   docker compose up
+#   docker compose kill checkout-2      the dashboards show it as suspect within seconds
 #
 # Each node has its own store on its own volume. They share only the cluster key. The APIs and dashboards are at
 # http://127.0.0.1:8081, :8082 and :8083. `docker compose down` stops everything and keeps the volumes,
@@ -32,7 +33,6 @@ x-node: &node
 
 x-agent: &agent
   <<: *container
-  # An agent creates its key at the first start and keeps it on its volume.
   entrypoint: ["sh", "-c"]
   # The health check of the image is for nodes.
   healthcheck:
@@ -40,6 +40,17 @@ x-agent: &agent
   depends_on:
     node-a:
       condition: service_healthy
+
+x-instance: &instance
+  <<: *agent
+  depends_on:
+    checkout-owner:
+      condition: service_completed_successfully
+  # An instance needs only the secret. The demo shares the volume of the owner for it; pass it as a variable instead.
+  volumes: ["checkout:/data:ro"]
+  command:
+    - ROLLCALL_SERVICE=$$(cat /data/secret) exec rollcall run --url http://$$(hostname):7003 --version 1.0.0
+      --category demo --summary 'A demo service with three instances'
 
 services:
   node-a:
@@ -83,6 +94,7 @@ services:
       - cluster:/cluster
       - ./deploy/config/node-c.toml:/etc/rollcall/node.toml:ro
 
+  # An agent creates its key at the first start and keeps it on its volume.
   demo-agent-1:
     <<: *agent
     volumes: ["demo-agent-1:/data"]
@@ -90,8 +102,7 @@ services:
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
     command:
-      - test -e /data/key.json || rollcall keys new;
-        exec rollcall run --name demo-agent-1 --url http://demo-agent-1:7001 --category demo --tags demo,first
+      - exec rollcall run --name demo-agent-1 --url http://demo-agent-1:7001 --category demo --tags demo,first
         --summary 'A demo agent that turns to node-a first'
 
   demo-agent-2:
@@ -101,9 +112,39 @@ services:
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-b:8080,http://node-c:8080,http://node-a:8080
     command:
-      - test -e /data/key.json || rollcall keys new;
-        exec rollcall run --name demo-agent-2 --url http://demo-agent-2:7002 --category demo --tags demo,second
+      - exec rollcall run --name demo-agent-2 --url http://demo-agent-2:7002 --category demo --tags demo,second
         --summary 'A demo agent that turns to node-b first'
+
+  # Creates the service demo/checkout at the first start, and ends.
+  checkout-owner:
+    <<: *agent
+    restart: "no"
+    volumes: ["checkout:/data"]
+    environment:
+      ROLLCALL_KEY: /data/key.json
+      ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
+    command:
+      - test -s /data/secret && exit;
+        rollcall keys new; rollcall developer register --name Demo --handle demo;
+        rollcall service create checkout -q > /data/secret || rollcall service rotate checkout -q > /data/secret
+
+  checkout-1:
+    <<: *instance
+    hostname: checkout-1
+    environment:
+      ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
+
+  checkout-2:
+    <<: *instance
+    hostname: checkout-2
+    environment:
+      ROLLCALL_REGISTRY_URL: http://node-b:8080,http://node-c:8080,http://node-a:8080
+
+  checkout-3:
+    <<: *instance
+    hostname: checkout-3
+    environment:
+      ROLLCALL_REGISTRY_URL: http://node-c:8080,http://node-a:8080,http://node-b:8080
 
   # HTTPS for node-a. Set http.trust_proxy and http.public_url in deploy/config/node-a.toml, and use your host name here.
   # caddy:
@@ -147,5 +188,6 @@ volumes:
   node-c:
   demo-agent-1:
   demo-agent-2:
+  checkout:
   prometheus:
   grafana:

@@ -11,8 +11,6 @@ const BUILD_MS = 900_000
 const HEALTHY_MS = 90_000
 const AGREE_MS = 60_000
 const OUT_MS = 10_000
-/** Time until a new home node is gossiped (L3): a renewal period of 120 s and an interval of 30 s, plus a margin. */
-const HOME_MS = 180_000
 
 /** Returns the checks in order. Each depends on the previous ones. */
 export const shippedChecks = (compose: Compose): readonly Check[] => [
@@ -30,6 +28,16 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
   },
   { name: 'each node lists three nodes and reports convergence', run: () => allAgree(compose) },
   { name: 'both demo agents are active on all three nodes', run: () => demoIsActiveOn(compose, NODES) },
+  {
+    name: 'the demo service has three healthy instances, and a killed one is suspect on all nodes',
+    run: async () => {
+      await serviceIs(compose, '3 healthy, 0 suspect')
+      await compose.run(['kill', 'checkout-2'], AGREE_MS)
+      await serviceIs(compose, '2 healthy, 1 suspect')
+      await compose.run(['start', 'checkout-2'], AGREE_MS)
+      await serviceIs(compose, '3 healthy, 1 suspect')
+    },
+  },
   { name: 'Prometheus scrapes all nodes, and no alert fires', run: () => startPrometheus(compose) },
   {
     name: 'the nodes do not run as root',
@@ -58,7 +66,7 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
       const code = await compose.inspect('node-a', '{{.State.ExitCode}}')
       if (code !== '0') throw new Error(`the exit code is ${code}`)
       await demoIsActiveOn(compose, ['node-b', 'node-c'])
-      await until(HOME_MS, () => demoHasLeftNodeA(compose))
+      await until(AGREE_MS, () => demoHasLeftNodeA(compose))
     },
   },
   {
@@ -102,6 +110,17 @@ const allAgree = (compose: Compose): Promise<number> =>
     for (const node of NODES) {
       const { converged, reasons, nodes } = await clusterOf(compose.url(node))
       if (!converged || nodes.length !== NODES.length) return `${node}: ${nodes.length} nodes; ${reasons.join('; ')}`
+    }
+    return true
+  })
+
+const serviceIs = (compose: Compose, expected: string): Promise<number> =>
+  until(AGREE_MS, async () => {
+    for (const node of NODES) {
+      const answer = await fetch(`${compose.url(node)}/v1/services/demo/checkout`)
+      const { counts } = (await answer.json()) as { readonly counts?: Readonly<Record<string, number>> }
+      const shown = `${counts?.healthy} healthy, ${counts?.suspect} suspect`
+      if (shown !== expected) return `${node}: ${shown}`
     }
     return true
   })

@@ -53,7 +53,7 @@ const isRunning = (pid: number): boolean => {
 
 const pidsIn = (text: string): number[] => [...text.matchAll(/\(pid (\d+)\)/g)].map(([, pid]) => Number(pid))
 
-test('three agents are active on all three nodes, and Ctrl-C stops every process', async () => {
+test('three agents and three instances are active on all three nodes, and Ctrl-C stops every process', async () => {
   const port = await freePortRange(6)
   const { child, seen, ended, shown } = startCluster(port)
   await shown(/^all 3 agents are active on all 3 nodes$/m)
@@ -61,20 +61,24 @@ test('three agents are active on all three nodes, and Ctrl-C stops every process
   for (let node = 0; node < 3; node++) {
     const answer = await fetch(`http://127.0.0.1:${port + node}/v1/search?status=active`)
     const { total_found }: { total_found: number } = JSON.parse(await answer.text())
-    assert.equal(total_found, 3)
+    assert.equal(total_found, 6)
   }
   assert.match(seen.text, /^agents with Zynd's SDKs .* without --fast/m)
   const pids = pidsIn(seen.text)
-  assert.equal(pids.length, 6)
+  assert.equal(pids.length, 9)
   child.kill('SIGINT')
   assert.equal(await ended, 0)
   assert.deepEqual(pids.filter(isRunning), [])
   assert.match(seen.text, /stopping …\n$/)
 })
 
-test('a restart reuses the agents; a killed node is reported and makes the exit code 1', async () => {
+test('a restart reuses the agents; a killed instance is suspect; a killed node is reported and makes the exit code 1', async () => {
   const { child, seen, ended, shown } = startCluster(await freePortRange(6))
   await shown(/^all 3 agents are active on all 3 nodes$/m)
+  process.kill(Number(/lose an instance: kill -9 (\d+)$/m.exec(seen.text)?.[1]), 'SIGKILL')
+  await shown(/^To restart it: ROLLCALL_SERVICE=\$\(cat \S+checkout.secret\) npx rollcall run /m)
+  // On a busy machine, the threshold can pass before the table is drawn again.
+  await shown(/^checkout +zns:\w+…( +(suspect|inactive)){3}$/m)
   const [second] = pidsIn(seen.text).slice(1)
   assert.ok(second !== undefined)
   process.kill(second, 'SIGKILL')
@@ -83,7 +87,7 @@ test('a restart reuses the agents; a killed node is reported and makes the exit 
   await shown(/^1 of 3 nodes not responding$/m)
   child.kill('SIGTERM')
   assert.equal(await ended, 1)
-  assert.equal(seen.text.match(/^agent-\d +zns:\w+… {2}active {2}active {2}active$/gm)?.length, 3)
+  assert.equal(new Set(seen.text.match(/^agent-\d +zns:\w+…(?=( +active){3}$)/gm)).size, 3)
 })
 
 test('the error lists busy ports and options for a second cluster, and --fresh removes only the data of earlier runs', async () => {

@@ -1,5 +1,5 @@
 /**
- * Starts a local cluster of nodes and demo agents, and shows the status of each agent as seen by each node.
+ * Starts a local cluster of nodes, demo agents and a demo service, and shows the status of each entity as seen by each node.
  *
  * Each node (`rollcall node start`) and agent (`rollcall run`) is a separate process, which can be killed, paused or restarted
  * by hand to observe failure detection. Ctrl-C stops all of them. The exit code is 1 if a process ended unexpectedly.
@@ -13,12 +13,15 @@ import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { Child } from './child.ts'
+import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { busyPorts, optionsBeside } from './ports.ts'
 import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './view.ts'
 
 export interface ClusterOptions {
   readonly nodes: number
   readonly agents: number
+  /** Instances of the demo service. */
+  readonly instances: number
   readonly data: string
   readonly fresh?: boolean
   readonly httpPort: number
@@ -67,6 +70,7 @@ export class Cluster {
       for (const plan of this.#plans) this.#nodes.push(this.#startNode(plan))
       await this.#waitUntilReady()
       for (let number = 1; number <= this.#options.agents; number++) this.#agents.push(this.#startAgent(number))
+      await this.#startInstances()
       this.#printSummary()
       await this.#watch()
     } finally {
@@ -91,7 +95,8 @@ export class Cluster {
     if (this.#options.fresh) {
       // Other files in the folder belong to the user.
       removeMatches(this.#dataDir, /^(?:(?:node|agent)-\d+|cluster\.key)$/)
-      removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent)-\d+\.log$/)
+      for (const file of [OWNER_FILE, SECRET_FILE]) rmSync(join(this.#dataDir, file), { force: true })
+      removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)
     }
   }
 
@@ -109,25 +114,44 @@ export class Cluster {
     ])
   }
 
-  /** Starts an agent. Agents are spread over the nodes; each has the other nodes as fallbacks. */
   #startAgent(number: number): Child {
     const name = `agent-${number}`
     const key = join(this.#dataDir, name, 'key.json')
-    const first = (number - 1) % this.#plans.length
-    const registries = [...this.#plans.slice(first), ...this.#plans.slice(0, first)].map(({ url }) => url)
     return this.#start(name, [
       ...['run', '--name', name, '--url', `http://127.0.0.1:${7_000 + number}`, '--category', 'demo'],
       ...['--tags', `demo,${name}`, '--summary', `Demo agent number ${number}`],
       ...['--key', key],
-      ...registries.flatMap((url) => ['--registry', url]),
+      ...this.#registryFlags(number),
     ])
   }
 
-  #start(name: string, args: readonly string[]): Child {
+  async #startInstances(): Promise<void> {
+    const { instances } = this.#options
+    if (instances === 0 || this.#stopping.signal.aborted) return
+    const secret = await createDemoService(this.#dataDir, this.#plans.map(({ url }) => url))
+    for (let number = 1; number <= instances; number++) {
+      const args = [
+        ...['run', '--url', `http://127.0.0.1:${7_200 + number}`, '--category', 'demo', '--version', '1.0.0'],
+        ...['--label', `instance:${number}`, '--summary', 'Demo service with several instances'],
+        ...this.#registryFlags(number),
+      ]
+      this.#agents.push(this.#start(`${DEMO_SERVICE}-${number}`, args, secret))
+    }
+  }
+
+  /** Spreads the entities over the nodes. Each has the other nodes as fallbacks. */
+  #registryFlags(number: number): string[] {
+    const first = (number - 1) % this.#plans.length
+    return [...this.#plans.slice(first), ...this.#plans.slice(0, first)].flatMap(({ url }) => ['--registry', url])
+  }
+
+  #start(name: string, args: readonly string[], secret?: string): Child {
+    const secretFile = shellQuote(join(this.#options.data, SECRET_FILE))
+    const variable = secret === undefined ? '' : `ROLLCALL_SERVICE=$(cat ${secretFile}) `
     return new Child({
       name,
       args: [...process.argv.slice(1, 2), ...args],
-      env: process.env,
+      env: { ...process.env, ROLLCALL_SERVICE: secret },
       logFile: join(this.#dataDir, 'logs', `${name}.log`),
       onUnexpectedExit: (child) => {
         this.#childDied = true
@@ -139,7 +163,7 @@ export class Cluster {
         }
         // The nodes rejected it for good, for example because it was banned.
         if (child.ended === `exit code ${EXIT.rejected}`) return
-        this.#screen.print(`To restart it: npx rollcall ${args.map(shellQuote).join(' ')}`)
+        this.#screen.print(`To restart it: ${variable}npx rollcall ${args.map(shellQuote).join(' ')}`)
       },
     })
   }
@@ -166,6 +190,9 @@ export class Cluster {
     const pids = new Map([...this.#nodes, ...this.#agents].map(({ name, pid }) => [name, pid]))
     for (const { name, url } of this.#plans) this.#screen.print(`${name}  ${url}  (pid ${pids.get(name)})`)
     for (const { name, pid } of this.#agents) this.#screen.print(`${name}  (pid ${pid})`)
+    const victim = this.#agents.at(-1)
+    if (this.#options.instances > 0)
+      this.#screen.print(`to see the service ${DEMO_HANDLE}/${DEMO_SERVICE} lose an instance: kill -9 ${victim?.pid}`)
     if (this.#options.fast)
       this.#screen.print(
         "agents with Zynd's SDKs send a heartbeat every 30 s; start the cluster without --fast for them",
@@ -179,13 +206,13 @@ export class Cluster {
   async #watch(): Promise<void> {
     const names = this.#plans.map(({ name }) => name)
     const joiningUntil = Date.now() + JOINING_MS
-    const { agents } = this.#options
+    const { agents, instances } = this.#options
     let announced = agents === 0
     let isJoining = true
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
-      const areAgentsActive = areActiveEverywhere(reports, agents)
+      const areAgentsActive = areActiveEverywhere(reports, agents + instances)
       isJoining &&= Date.now() < joiningUntil && !(areAgentsActive && haveConverged(reports))
       this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining }))
       if (!announced && areAgentsActive) {

@@ -1,0 +1,40 @@
+/** Creates the service whose instances `rollcall dev` runs. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { DeveloperClient, RollcallError } from '@rollcall/client'
+import { generateSeed, keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
+import { CommandError, EXIT } from '../program/failure.ts'
+
+export const DEMO_HANDLE = 'demo'
+export const DEMO_SERVICE = 'checkout'
+export const OWNER_FILE = 'owner.key'
+export const SECRET_FILE = 'checkout.secret'
+
+const OWNER_ONLY = 0o600
+
+/** Writes a secret of the demo service to its file in `dataDir`, and returns it. It ends the instances of earlier runs. */
+export const createDemoService = async (dataDir: string, registries: readonly string[]): Promise<string> => {
+  const owner = new DeveloperClient({ registries, signer: nativeSigner(await ownerSeed(join(dataDir, OWNER_FILE))) })
+  // Somebody else may have taken the handle. The service works without one.
+  await owner.register({ name: 'Demo', handle: DEMO_HANDLE }).catch(ignore('already_registered', 'conflict_duplicate_name'))
+  const created = await owner.createService(DEMO_SERVICE).catch(ignore('already_registered'))
+  const { secret } = created ?? (await owner.rotateService(DEMO_SERVICE, { overlapMs: 0 }))
+  writeFileSync(join(dataDir, SECRET_FILE), `${secret}\n`, { mode: OWNER_ONLY })
+  return secret
+}
+
+const ignore =
+  (...codes: readonly string[]) =>
+  (error: unknown): undefined => {
+    if (!(error instanceof RollcallError) || !codes.includes(error.code)) throw error
+    return undefined
+  }
+
+const ownerSeed = async (path: string): Promise<Uint8Array> => {
+  const stored = await readKeyFile(path)
+  if (stored.ok) return stored.value.seed
+  const seed = generateSeed()
+  const written = stored.code === 'not_found' ? await writeKeyFile(path, keyPairOf(seed)) : stored
+  if (!written.ok) throw new CommandError({ code: 'start_failed', exit: EXIT.failed, message: written.message })
+  return seed
+}

@@ -1,0 +1,123 @@
+/** Connects 10,000 instances to one of three nodes with default times, counts false suspicions, and then kills that node. */
+import { availableParallelism } from 'node:os'
+import { setTimeout as pause } from 'node:timers/promises'
+import { Worker } from 'node:worker_threads'
+import { until } from '../e2e/support/wait.ts'
+import type { Bench, BenchOptions, Figure } from './bench.ts'
+import { type BenchNode, BenchNodes, untilEqual } from './bench-node.ts'
+import { CommandProcess } from './load/command-process.ts'
+import type { CrowdCommand } from './load/crowd.ts'
+
+const INSTANCES_EACH = 5
+const INTERVAL_MS = 30_000
+/** A socket with this many instances is never silent long enough for a ping. */
+const SHARED = 20
+const NO_LIMITS = [
+  'limits.registrations_per_address_per_minute=0',
+  'limits.registrations_per_address_per_day=0',
+  'limits.reads_per_address_per_minute=0',
+  'limits.sockets_per_address=0',
+]
+
+const read = async <T>(node: BenchNode, path: string): Promise<T> => (await fetch(node.url + path)).json() as Promise<T>
+
+const sumOf = async (nodes: readonly BenchNode[], metric: string): Promise<number> => {
+  const samples = (await Promise.all(nodes.map((node) => node.metrics()))).flatMap((metrics) => [...metrics])
+  return samples.reduce((sum, [name, value]) => (name.replace(/\{.*/, '') === metric ? sum + value : sum), 0)
+}
+
+const suspicions = (nodes: readonly BenchNode[]): Promise<number> => sumOf(nodes, 'rollcall_suspicions_total')
+
+/** Returns the share of one core that the node uses, in percent. */
+const cpuShare = async (node: BenchNode, ms: number): Promise<number> => {
+  await node.look()
+  await pause(ms)
+  return (100 * (await node.look()).cpuMs) / ms
+}
+
+/** Keeps each core busy three times over. Returns the least number of services for which a node had a route. */
+const routesWhileBusy = async (nodes: readonly BenchNode[], ms: number): Promise<number> => {
+  const spinners = Array.from({ length: 3 * availableParallelism() }, () => new Worker('for (;;);', { eval: true }))
+  let least = Number.POSITIVE_INFINITY
+  try {
+    for (const endMs = performance.now() + ms; performance.now() < endMs; await pause(2_000)) {
+      for (const node of nodes) {
+        const { http } = await read<{ readonly http?: { readonly services?: object } }>(node, '/v1/discovery/traefik')
+        least = Math.min(least, Object.keys(http?.services ?? {}).length)
+      }
+    }
+  } finally {
+    await Promise.all(spinners.map((spinner) => spinner.terminate()))
+  }
+  return least
+}
+
+const attached = async (node: BenchNode): Promise<number> => {
+  type Line = { readonly self: boolean; readonly attached_entities: number | null }
+  const { nodes } = await read<{ readonly nodes: readonly Line[] }>(node, '/v1/cluster')
+  return nodes.find(({ self }) => self)?.attached_entities ?? 0
+}
+
+const killNode = async ([killed, ...others]: readonly BenchNode[], count: number): Promise<Figure[]> => {
+  const before = await suspicions(others)
+  await killed?.stop()
+  let longestMs = 0
+  const { tookMs } = await until(180_000, 'all instances healthy at the other nodes', async () => {
+    const startedMs = performance.now()
+    await Promise.all(others.map((node) => read(node, '/v1/services/service-0')))
+    longestMs = Math.max(longestMs, performance.now() - startedMs)
+    await pause(250)
+    const moved = (await Promise.all(others.map(attached))).reduce((sum, one) => sum + one)
+    return moved >= count && (await sumOf(others, 'rollcall_suspects')) === 0
+  })
+  return [
+    { what: 'node killed: all instances healthy elsewhere', value: tookMs / 1_000, unit: 's', goal: { is: 'at most', value: 30 } },
+    { what: '… slowest look-up at the others', value: longestMs, unit: 'ms' },
+    { what: '… suspicions at the others', value: (await suspicions(others)) - before, unit: '' },
+  ]
+}
+
+const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
+  const [services, quietMs] = [2_000, quick ? 60_000 : 900_000]
+  const count = services * INSTANCES_EACH
+  const all = await BenchNodes.of(3, NO_LIMITS)
+  const crowd = new CommandProcess<CrowdCommand>(new URL('./load/crowd.ts', import.meta.url))
+  try {
+    const { nodes } = all
+    await Promise.all(nodes.map((node) => node.start({ join: nodes.flatMap((other) => (other === node ? [] : [other.mesh])) })))
+    for (const node of nodes) await until(60_000, 'a ready node', async () => (await fetch(`${node.url}/ready`)).ok)
+    const [home] = nodes
+    if (home === undefined) throw new Error('no node')
+    await crowd.do({ type: 'register', url: home.url, services, instancesEach: INSTANCES_EACH })
+    await untilEqual(nodes, 120_000)
+    const connect = async (perSocket: number): Promise<void> => {
+      await crowd.do({ type: 'connect', urls: nodes.map(({ url }) => url), perSocket, overMs: INTERVAL_MS })
+      await until(60_000, 'all instances at one node', async () => (await attached(home)) === count || (await pause(1_000, false)))
+    }
+    say(`${count} instances registered; ${SHARED} on each socket, which needs no pings`)
+    await connect(SHARED)
+    const withoutPings = await cpuShare(home, 2 * INTERVAL_MS)
+    say(`one socket each, for ${quietMs / 60_000} min`)
+    await connect(1)
+    const withPings = await cpuShare(home, quietMs)
+    const quiet = await suspicions(nodes)
+    say('busy machine')
+    const routes = await routesWhileBusy(nodes, 2 * INTERVAL_MS)
+    const busy = (await suspicions(nodes)) - quiet
+    await until(120_000, 'no suspect', async () => (await sumOf(nodes, 'rollcall_suspects')) === 0 || (await pause(1_000, false)))
+    say('killing the node')
+    return [
+      { what: 'quiet machine: suspicions at all nodes', value: quiet, unit: '', goal: { is: 'at most', value: 0 } },
+      { what: '… CPU time of the node', value: withPings, unit: '% of a core' },
+      { what: '… more than with shared sockets, without pings', value: withPings - withoutPings, unit: '% of a core', goal: { is: 'at most', value: 5 } },
+      { what: 'busy machine: suspicions at all nodes', value: busy, unit: '' },
+      { what: '… services without a route', value: services - routes, unit: '', goal: { is: 'at most', value: 0 } },
+      ...(await killNode(nodes, count)),
+    ]
+  } finally {
+    await crowd.end()
+    await all.stop()
+  }
+}
+
+export const crowd: Bench = { name: 'crowd', what: 'suspicions and pings with 10 000 connected instances, and the death of their node', run }
