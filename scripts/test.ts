@@ -5,6 +5,7 @@
  *   npm test -- gossip e2e/      all test files whose path contains one of these words, without the checks
  *   npm run test:all             the checks and all tests, with more cases of property tests and more simulator seeds
  *   npm run test:all -- --rest   the same without what `npm test` has already shown
+ *   npm run test:all -- --part processes    only tests on real processes, and the simulator; `packages` runs the others
  *   npm run test:watch -- gossip unit tests, rerun after each change
  *
  * Every step runs even if an earlier one fails, so that one run shows all failures. The last line is
@@ -16,7 +17,7 @@ import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { parseArgs } from 'node:util'
 import { readRepo, repoRoot } from './repo.ts'
-import { hasDepth, inStartOrder, isAllowedSkip, isAlone, isPure, isQuick, isTestFile } from './test-files.ts'
+import { hasDepth, inStartOrder, isAllowedSkip, isAlone, isPure, isQuick, isTestFile, partOf } from './test-files.ts'
 import { type Lane, runLane, sources } from './test-process.ts'
 import { conclude, describeFile, describeSlowest, type FileResult } from './test-totals.ts'
 
@@ -71,12 +72,13 @@ async function main(): Promise<number> {
   const flag = { type: 'boolean' } as const
   const { values, positionals: words } = parseArgs({
     allowPositionals: true,
-    options: { all: flag, rest: flag, watch: flag, 'no-skips': flag },
+    options: { all: flag, rest: flag, watch: flag, 'no-skips': flag, part: { type: 'string' } },
   })
   const hasWords = words.length > 0
   const files = readRepo((path) => isTestFile(path) && (!hasWords || words.some((word) => path.includes(word))))
     .filter(({ path, text }) => !values.rest || !isQuick(path) || hasDepth(path, text))
     .map(({ path }) => path)
+    .filter((path) => (values.part ?? partOf(path)) === partOf(path))
     .filter((path) => values.all || hasWords || isQuick(path))
   if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => !isAlone(path))])
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH

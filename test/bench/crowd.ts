@@ -71,7 +71,12 @@ const killNode = async ([killed, ...others]: readonly BenchNode[], count: number
     return moved >= count && (await sumOf(others, 'rollcall_suspects')) === 0
   })
   return [
-    { what: 'node killed: all instances healthy elsewhere', value: tookMs / 1_000, unit: 's', goal: { is: 'at most', value: 30 } },
+    {
+      what: 'node killed: all instances healthy elsewhere',
+      value: tookMs / 1_000,
+      unit: 's',
+      goal: { is: 'at most', value: 30 },
+    },
     { what: '… slowest look-up at the others', value: longestMs, unit: 'ms' },
     { what: '… suspicions at the others', value: (await suspicions(others)) - before, unit: '' },
   ]
@@ -84,7 +89,9 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
   const crowd = new CommandProcess<CrowdCommand>(new URL('./load/crowd.ts', import.meta.url))
   try {
     const { nodes } = all
-    await Promise.all(nodes.map((node) => node.start({ join: nodes.flatMap((other) => (other === node ? [] : [other.mesh])) })))
+    await Promise.all(
+      nodes.map((node) => node.start({ join: nodes.flatMap((other) => (other === node ? [] : [other.mesh])) })),
+    )
     for (const node of nodes) await until(60_000, 'a ready node', async () => (await fetch(`${node.url}/ready`)).ok)
     const [home] = nodes
     if (home === undefined) throw new Error('no node')
@@ -92,7 +99,11 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
     await untilEqual(nodes, 120_000)
     const connect = async (perSocket: number): Promise<void> => {
       await crowd.do({ type: 'connect', urls: nodes.map(({ url }) => url), perSocket, overMs: INTERVAL_MS })
-      await until(60_000, 'all instances at one node', async () => (await attached(home)) === count || (await pause(1_000, false)))
+      await until(
+        60_000,
+        'all instances at one node',
+        async () => (await attached(home)) === count || (await pause(1_000, false)),
+      )
     }
     say(`${count} instances registered; ${SHARED} on each socket, which needs no pings`)
     await connect(SHARED)
@@ -104,12 +115,21 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
     say('busy machine')
     const routes = await routesWhileBusy(nodes, 2 * INTERVAL_MS)
     const busy = (await suspicions(nodes)) - quiet
-    await until(120_000, 'no suspect', async () => (await sumOf(nodes, 'rollcall_suspects')) === 0 || (await pause(1_000, false)))
+    await until(
+      120_000,
+      'no suspect',
+      async () => (await sumOf(nodes, 'rollcall_suspects')) === 0 || (await pause(1_000, false)),
+    )
     say('killing the node')
     return [
       { what: 'quiet machine: suspicions at all nodes', value: quiet, unit: '', goal: { is: 'at most', value: 0 } },
       { what: '… CPU time of the node', value: withPings, unit: '% of a core' },
-      { what: '… more than with shared sockets, without pings', value: withPings - withoutPings, unit: '% of a core', goal: { is: 'at most', value: 5 } },
+      {
+        what: '… more than with shared sockets, without pings',
+        value: withPings - withoutPings,
+        unit: '% of a core',
+        goal: { is: 'at most', value: 5 },
+      },
       { what: 'busy machine: suspicions at all nodes', value: busy, unit: '' },
       { what: '… services without a route', value: services - routes, unit: '', goal: { is: 'at most', value: 0 } },
       ...(await killNode(nodes, count)),
@@ -120,4 +140,8 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
   }
 }
 
-export const crowd: Bench = { name: 'crowd', what: 'suspicions and pings with 10 000 connected instances, and the death of their node', run }
+export const crowd: Bench = {
+  name: 'crowd',
+  what: 'suspicions and pings with 10 000 connected instances, and the death of their node',
+  run,
+}

@@ -20,14 +20,21 @@ export const dev = (command: Command) => {
     .description('run a cluster with demo agents and a demo service on this machine until it is stopped')
     .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
     .option('--agents <n>', 'number of demo agents', integer(0, AGENTS_MAX), 3)
-    .option('--instances <n>', 'number of instances of the demo service (default: 3, or 0 without agents)', integer(0, AGENTS_MAX))
+    .option(
+      '--instances <n>',
+      'number of instances of the demo service (default: 3, or 0 without agents)',
+      integer(0, AGENTS_MAX),
+    )
     .option('--data <dir>', 'directory for stores, keys and logs', '.data/cluster')
     .option('--fresh', 'start with empty stores')
     .option('--http-port <port>', 'HTTP port of the first node; the others follow', integer(1, PORT_MAX), 8081)
     .option('--mesh-port <port>', 'mesh port of the first node; the others follow', integer(1, PORT_MAX), 9001)
     .option('--fast', "heartbeats every second, inactive after 10 s; too fast for Zynd's SDKs")
     .option('--no-open', 'do not open the dashboard in a browser')
-  return async (context: Context, given: Omit<ClusterOptions, 'instances'> & Partial<ClusterOptions>): Promise<number> => {
+  return async (
+    context: Context,
+    given: Omit<ClusterOptions, 'instances'> & Partial<ClusterOptions>,
+  ): Promise<number> => {
     const options = { instances: given.agents === 0 ? 0 : 3, ...given }
     checkOptions(options)
     // Imported on demand: other commands start faster without the mesh.

@@ -128,7 +128,10 @@ export class Cluster {
   async #startInstances(): Promise<void> {
     const { instances } = this.#options
     if (instances === 0 || this.#stopping.signal.aborted) return
-    const secret = await createDemoService(this.#dataDir, this.#plans.map(({ url }) => url))
+    const secret = await createDemoService(
+      this.#dataDir,
+      this.#plans.map(({ url }) => url),
+    )
     for (let number = 1; number <= instances; number++) {
       const args = [
         ...['run', '--url', `http://127.0.0.1:${7_200 + number}`, '--category', 'demo', '--version', '1.0.0'],

@@ -16,7 +16,9 @@ const OWNER_ONLY = 0o600
 export const createDemoService = async (dataDir: string, registries: readonly string[]): Promise<string> => {
   const owner = new DeveloperClient({ registries, signer: nativeSigner(await ownerSeed(join(dataDir, OWNER_FILE))) })
   // Somebody else may have taken the handle. The service works without one.
-  await owner.register({ name: 'Demo', handle: DEMO_HANDLE }).catch(ignore('already_registered', 'conflict_duplicate_name'))
+  await owner
+    .register({ name: 'Demo', handle: DEMO_HANDLE })
+    .catch(ignore('already_registered', 'conflict_duplicate_name'))
   const created = await owner.createService(DEMO_SERVICE).catch(ignore('already_registered'))
   const { secret } = created ?? (await owner.rotateService(DEMO_SERVICE, { overlapMs: 0 }))
   writeFileSync(join(dataDir, SECRET_FILE), `${secret}\n`, { mode: OWNER_ONLY })

@@ -48,7 +48,10 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
   const results = Array.isArray(search.results) ? search.results.filter(isObject) : []
   const reasons = Array.isArray(cluster.reasons) ? cluster.reasons.map(String) : []
   const entities = new Map(
-    results.map(({ entity_id, name, status, suspect }) => [String(entity_id), { name: String(name), status: suspect === true ? 'suspect' : String(status) }]),
+    results.map(({ entity_id, name, status, suspect }) => [
+      String(entity_id),
+      { name: String(name), status: suspect === true ? 'suspect' : String(status) },
+    ]),
   )
   const nodes = Array.isArray(cluster.nodes) ? cluster.nodes.filter(isObject) : []
   const warnings = Array.isArray(cluster.warnings)

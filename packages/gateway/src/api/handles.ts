@@ -24,9 +24,10 @@ import { readyOr503 } from '../routing/readiness.ts'
 import { type Call, mapResult, type Route, route } from '../routing/route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { BindingRef, HandleAnswerSchema, HandleAvailableSchema, HandleSchema } from '../views/naming-schemas.ts'
-import { bindingJson, handleJson } from '../views/naming-view.ts'
+import { handleJson } from '../views/naming-view.ts'
 import { AnyObject } from '../views/schemas.ts'
 import { developerOfBody, signatureInHeader, signedInBody, signedInHeader } from './developer-operations.ts'
+import { namesUnder } from './names-under.ts'
 import { HANDLE_SEGMENT, PAGE_OFFSET, pageLimit, requestContext } from './request-parts.ts'
 import { withKeyLimit } from './write-limits.ts'
 
@@ -56,7 +57,7 @@ const namesRoute = (id: string, what: 'entities' | 'agents'): Route =>
     }),
     docs: { summary: 'List the names under a handle', tag, responses: { 200: Type.Array(BindingRef) } },
     handler: ({ context, params: { handle }, query }) =>
-      mapResult(holderOf(context, handle), (holder) => context.registry.names.under(holder.id, query).map(bindingJson)),
+      mapResult(holderOf(context, handle), (holder) => namesUnder(context, holder, query)),
   })
 
 export const handlesRoutes: readonly Route[] = [
