@@ -1,6 +1,6 @@
 /** Counts requests that take longer than others several times, so that the limits of an address bound the work of a node. */
 
-import { type EntityId, ok, type Result } from '@rollcall/protocol'
+import { type EntityId, type Operation, ok, type Result } from '@rollcall/protocol'
 import { limitKeyOf } from './address.ts'
 import type { GatewayContext, SharedContext } from './context.ts'
 import { rateLimited } from './http/errors.ts'
@@ -9,6 +9,8 @@ import { rateLimited } from './http/errors.ts'
 const ENTITIES_PER_READ = 50
 /** Signed text whose processing takes about as long as another write. Most entities have less than 1,000 bytes. */
 const BYTES_PER_WRITE = 4 * 1024
+/** Contents are hashed and parsed once, and a signed text at every later change. */
+const CONTENT_BYTES_PER_WRITE = 128 * 1024
 
 type Limited = Pick<SharedContext, 'limits' | 'metrics'>
 
@@ -20,18 +22,30 @@ export const payForList = (context: Limited, address: string, entities: number):
 export const payForLookup = (context: Limited, address: string): Result<undefined> =>
   pay(context, address, { kind: 'reads', count: 1 })
 
-/** Counts long signed texts as further writes of the caller. Fails if they exceed the limit of the address. */
-export const payForText = (context: Limited, address: string, bytes: number): Result<undefined> =>
-  pay(context, address, { kind: 'writes', count: Math.floor(bytes / BYTES_PER_WRITE) })
+/** Counts long texts and contents as further writes of the caller. Fails if they exceed the limit of the address. */
+export const payForOperation = (context: Limited, address: string, operation: Operation): Result<undefined> =>
+  payForBytes(context, address, operation.text.length, operation)
 
 /** Counts the texts of an entity before a write. Each write parses all of them again. */
 export const payForEntity = async (
   context: GatewayContext,
   address: string,
   id: EntityId,
+  operation?: Operation,
 ): Promise<Result<undefined>> => {
   const held = await context.registry.entities.get(id, 'local')
-  return payForText(context, address, held.ok ? held.value.record.bytes.length : 0)
+  return payForBytes(context, address, held.ok ? held.value.record.bytes.length : 0, operation)
+}
+
+const payForBytes = (
+  context: Limited,
+  address: string,
+  signedBytes: number,
+  operation?: Operation,
+): Result<undefined> => {
+  const contentBytes = (operation?.contents ?? []).reduce((sum, text) => sum + text.length, 0)
+  const count = Math.floor(signedBytes / BYTES_PER_WRITE) + Math.floor(contentBytes / CONTENT_BYTES_PER_WRITE)
+  return pay(context, address, { kind: 'writes', count })
 }
 
 const pay = (

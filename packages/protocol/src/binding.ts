@@ -133,7 +133,7 @@ export const parseBinding = (operation: Operation, body: JsonObject, id: EntityI
   if (tags === undefined) {
     return fail(
       'validation_failed',
-      `capability_tags is not a list of at most ${LIMITS.tagsMax} strings of at most ${LIMITS.tagCharsMax} characters`,
+      `capability_tags is not a list of at most ${LIMITS.boundTagsMax} strings of at most ${LIMITS.tagCharsMax} characters`,
       {
         field: 'capability_tags',
       },
@@ -145,7 +145,7 @@ export const parseBinding = (operation: Operation, body: JsonObject, id: EntityI
 
 const tagsOf = (value: Json | undefined): readonly string[] | undefined => {
   if (value === undefined || value === null) return []
-  if (!Array.isArray(value) || value.length > LIMITS.tagsMax) return undefined
+  if (!Array.isArray(value) || value.length > LIMITS.boundTagsMax) return undefined
   const isText = (tag: Json): tag is string => typeof tag === 'string' && tag.length <= LIMITS.tagCharsMax
   return value.every(isText) ? value : undefined
 }

@@ -39,9 +39,15 @@ export const isJsonObject = (value: unknown): value is JsonObject =>
  * so that callers can recurse safely.
  */
 export const parseJsonObject = (text: string): JsonObject | undefined => {
+  const value = parseJson(text)
+  return isJsonObject(value) ? value : undefined
+}
+
+/** Like `parseJsonObject`, for any value. */
+export const parseJson = (text: string): Json | undefined => {
   try {
     const value: Json = JSON.parse(text)
-    return isJsonObject(value) && isShallow(value, LIMITS.jsonDepthMax) ? value : undefined
+    return isShallow(value, LIMITS.jsonDepthMax) ? value : undefined
   } catch {
     return undefined
   }

@@ -16,8 +16,8 @@ export interface FieldType<T = unknown> {
   readonly schema: JsonObject
   /** Returns the reason for rejecting a value of a client, or undefined. */
   readonly problem: (value: Json, field: string) => Failure | undefined
-  /** Returns the value to show. A value that this version cannot use shows as empty. */
-  readonly read: (value: Json) => T
+  /** Returns the value to show. A value that this version cannot use shows as empty. `text` is its JSON, if at hand. */
+  readonly read: (value: Json, text?: string) => T
 }
 
 const invalid = (field: string, what: string): Failure => fail('validation_failed', `${field} ${what}`, { field })
@@ -74,17 +74,19 @@ const urlProblem = (text: string, field: string): Failure | undefined => {
 }
 
 /** Any JSON value, shown as JSON text. */
-export const freeJson: FieldType<string> = {
+export const limitedJson = (bytesMax: number): FieldType<string> => ({
   form: 'json',
-  schema: { description: `Any JSON of at most ${LIMITS.freeJsonBytesMax / 1024} KiB.` },
+  schema: { description: `Any JSON of at most ${bytesMax / 1024} KiB.` },
   problem: (value, field) => {
     const bytes = utf8(JSON.stringify(value)).length
-    return bytes <= LIMITS.freeJsonBytesMax
+    return bytes <= bytesMax
       ? undefined
-      : invalid(field, `has ${bytes} bytes as JSON, at most ${LIMITS.freeJsonBytesMax / 1024} KiB are allowed`)
+      : invalid(field, `has ${bytes} bytes as JSON, at most ${bytesMax / 1024} KiB are allowed`)
   },
-  read: (value) => JSON.stringify(value),
-}
+  read: (value, text) => text ?? JSON.stringify(value),
+})
+
+export const freeJson: FieldType<string> = limitedJson(LIMITS.freeJsonBytesMax)
 
 const tagText = limitedText(LIMITS.tagCharsMax)
 
@@ -106,5 +108,5 @@ export const tagList: FieldType<readonly string[]> = {
 export const removable = <T>(type: FieldType<T>): FieldType<T | undefined> => ({
   ...type,
   problem: (value, field) => (value === null || value === '' ? undefined : type.problem(value, field)),
-  read: (value) => (value === null || value === '' ? undefined : type.read(value) || undefined),
+  read: (value, text) => (value === null || value === '' ? undefined : type.read(value, text) || undefined),
 })

@@ -9,9 +9,9 @@ export const LIMITS = {
   jsonDepthMax: 32,
   // Records of entities. Characters are Unicode code points.
   nameCharsMax: 100,
-  summaryCharsMax: 200,
+  summaryCharsMax: 4_000,
   categoryCharsMax: 64,
-  tagsMax: 20,
+  tagsMax: 100,
   tagCharsMax: 64,
   urlCharsMax: 2048,
   versionCharsMax: 64,
@@ -31,8 +31,17 @@ export const LIMITS = {
   developerBytesMax: 176 * 1024,
   githubCharsMax: 100,
   // Names per entity and versions per name. Older ones are dropped.
+  boundTagsMax: 20,
   namesMax: 8,
   nameVersionsMax: 8,
+  toolsMax: 1_000,
+  toolNameCharsMax: 512,
+  instructionsCharsMax: 64_000,
+  serverJsonBytesMax: 256 * 1024,
+  // One value that a record names by its hash, as JSON in UTF-8.
+  contentBytesMax: 1024 * 1024,
+  // A request with all contents of a record. JSON escapes can triple their size.
+  contentRequestBytesMax: 5 * 1024 * 1024,
   labelsMax: 64,
   labelKeyCharsMax: 128,
   labelValueCharsMax: 256,
@@ -65,6 +74,6 @@ export const LIMITS = {
   // Twice the number that a node sends. Comparing one range takes about 10 microseconds.
   syncRangesMax: 1_024,
   // Search
-  queryCharsMax: 500,
+  queryCharsMax: 2_000,
   queryFilterValuesMax: 32,
 } as const

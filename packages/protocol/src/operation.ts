@@ -40,6 +40,8 @@ export interface Operation {
    * Clock of the node that accepted the operation. Zynd's forms contain no signed time and use this one instead (M4).
    */
   readonly acceptedAtMs?: number
+  /** JSON texts that a request carried beside the operation, which names them by their hashes. Records do not contain them. */
+  readonly contents?: readonly string[]
 }
 
 export interface OperationContent {

@@ -2,9 +2,19 @@
  * The fields that the owner of an entity sets. Validation, the profile, the JSON of an entity, OpenAPI and search follow from
  * this table. Records store the signed text, so a new field needs no new format.
  */
-import { displayName, type FieldType, freeJson, httpUrl, limitedText, removable, tagList } from './field-types.ts'
+import {
+  displayName,
+  type FieldType,
+  freeJson,
+  httpUrl,
+  limitedJson,
+  limitedText,
+  removable,
+  tagList,
+} from './field-types.ts'
 import { labelMap } from './labels.ts'
 import { LIMITS } from './limits.ts'
+import { toolList } from './tools.ts'
 
 export interface FieldDeclaration<T = unknown> {
   /** Name of the member in a `Profile`. */
@@ -14,6 +24,10 @@ export interface FieldDeclaration<T = unknown> {
   readonly about?: string
   /** Search finds the entity by the texts in the value. Name, category, tags and summary have weights of their own. */
   readonly isSearched?: true
+  /** The signed text may name the value by its hash (K2). */
+  readonly isLong?: true
+  /** Only the answer about a single entity shows the value. */
+  readonly isDetail?: true
 }
 
 /** Fields that every entity has, by their names on the wire. */
@@ -21,8 +35,8 @@ const REQUIRED = {
   name: { key: 'name', type: displayName },
   entity_url: { key: 'url', type: httpUrl, about: 'An http or https URL at which others reach the entity.' },
   category: { key: 'category', type: limitedText(LIMITS.categoryCharsMax) },
-  tags: { key: 'tags', type: tagList },
-  summary: { key: 'summary', type: limitedText(LIMITS.summaryCharsMax) },
+  tags: { key: 'tags', type: tagList, isLong: true },
+  summary: { key: 'summary', type: limitedText(LIMITS.summaryCharsMax), isLong: true },
 } as const satisfies Record<string, FieldDeclaration>
 
 /** Fields that an entity may lack. Add new ones at the end. */
@@ -38,6 +52,37 @@ const OPTIONAL = {
   },
   version: { key: 'version', type: removable(limitedText(LIMITS.versionCharsMax)) },
   labels: { key: 'labels', type: removable(labelMap), about: 'Keys and values that select instances.' },
+  tools: {
+    key: 'tools',
+    type: removable(toolList),
+    isLong: true,
+    isDetail: true,
+    about: 'Tools or skills, at most 1 MiB as JSON.',
+  },
+  instructions: {
+    key: 'instructions',
+    type: removable(limitedText(LIMITS.instructionsCharsMax)),
+    isLong: true,
+    isDetail: true,
+    about: 'What an MCP server tells the model about its use.',
+  },
+  server_json: {
+    key: 'serverJson',
+    type: removable(limitedJson(LIMITS.serverJsonBytesMax)),
+    isLong: true,
+    isDetail: true,
+    about: 'Description of an MCP server in the format of the MCP registry.',
+  },
+  transport: {
+    key: 'transport',
+    type: removable(limitedText(LIMITS.versionCharsMax)),
+    about: 'Transport of an MCP server: streamable-http, sse or stdio.',
+  },
+  observed_by: {
+    key: 'observedBy',
+    type: removable(limitedText(LIMITS.nameCharsMax)),
+    about: 'Name of the watcher that checks the endpoint and sends the heartbeats for it.',
+  },
 } as const satisfies Record<string, FieldDeclaration>
 
 /** Number of fields that the first release had. A merge treats all later ones as unknown, as older nodes do (V1). */
@@ -62,3 +107,4 @@ export const FIELDS: Readonly<Record<ProfileField, FieldDeclaration & { readonly
 export const PROFILE_FIELDS = Object.keys(FIELDS) as readonly ProfileField[]
 export const OPTIONAL_FIELDS = Object.keys(OPTIONAL) as readonly OptionalField[]
 export const MERGED_FIELDS: readonly ProfileField[] = PROFILE_FIELDS.slice(0, FIRST_FIELDS)
+export const LONG_FIELDS: readonly ProfileField[] = PROFILE_FIELDS.filter((field) => FIELDS[field].isLong)

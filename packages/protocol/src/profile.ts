@@ -6,6 +6,7 @@ import {
   parseJsonObject,
   textsIn,
 } from './canonical-json.ts'
+import { type ContentSlot, contentRefIn } from './content.ts'
 import { type DeveloperId, developerIdOf, type EntityType } from './ids.ts'
 import { parseKey, parseSignature } from './keys.ts'
 import {
@@ -89,7 +90,9 @@ export const instanceProblem = ({ serviceProof }: Profile, body: JsonObject): Fa
 export const profileProblem = (body: JsonObject): Failure | undefined => {
   for (const field of PROFILE_FIELDS) {
     const value = body[field]
-    const problem = value === undefined ? undefined : FIELDS[field].type.problem(value, field)
+    // `admitContents` validates what a reference names.
+    const isAbsent = value === undefined || (FIELDS[field].isLong === true && contentRefIn(value) !== undefined)
+    const problem = isAbsent ? undefined : FIELDS[field].type.problem(value, field)
     if (problem !== undefined) return problem
   }
   return undefined
@@ -134,6 +137,14 @@ export const readUpdate = (profile: Profile, body: JsonObject): Result<Profile> 
   }
   if (profile.serviceProof !== undefined) next.name = profile.serviceProof.name
   return ok(assembleProfile(next))
+}
+
+/** Replaces the references in a profile by what they name. A missing content shows as empty. */
+export const withContents = (profile: Profile, slots: readonly ContentSlot[]): Profile => {
+  const next: Draft = { ...profile }
+  for (const { field, content } of slots)
+    next[FIELDS[field].key] = content === undefined ? FIELDS[field].type.read(null) : content.readAs(field)
+  return assembleProfile(next)
 }
 
 /** A profile under construction. Values have the type returned by the field's reader. */

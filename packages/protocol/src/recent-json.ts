@@ -4,16 +4,23 @@ import { LIMITS } from './limits.ts'
 /** Covers the requests that a busy node processes at a time. */
 const TEXTS_MAX = 64
 const recent = new Map<string, JsonObject>()
+/** The latest request with contents. */
+let large: { readonly text: string; readonly value: JsonObject } | undefined
 
 /**
  * Parses the text of a signed request like `parseJsonObject`. A node reads the same text at several steps: limits,
  * signature, permission, record, merge. The latest results are kept, so that it is parsed once.
  */
 export const parseSignedJson = (text: string): JsonObject | undefined => {
+  if (text === large?.text) return large.value
   const known = recent.get(text)
   if (known !== undefined) return known
   const value = parseJsonObject(text)
-  if (value === undefined || text.length > LIMITS.registrationBytesMax) return value
+  if (value === undefined) return value
+  if (text.length > LIMITS.registrationBytesMax) {
+    large = { text, value }
+    return value
+  }
   const [oldest] = recent.keys()
   if (oldest !== undefined && recent.size >= TEXTS_MAX) recent.delete(oldest)
   recent.set(text, value)

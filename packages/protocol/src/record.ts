@@ -6,6 +6,7 @@ import { type Binding, bindingsOf, nameFields } from './binding.ts'
 import type { JsonObject } from './canonical-json.ts'
 import { decodeWith, type Encodable, encode, type Reader } from './codec.ts'
 import { equalBytes } from './compare.ts'
+import { type Content, type ContentRef, type ContentSlot, contentRefIn } from './content.ts'
 import type { SignatureCheck } from './crypto.ts'
 import {
   areEffective,
@@ -39,7 +40,9 @@ import {
   readProfile,
   readUpdate,
   UPDATE_MEMBERS,
+  withContents,
 } from './profile.ts'
+import { LONG_FIELDS } from './profile-fields.ts'
 import { fail, ok, type Result } from './result.ts'
 import { type ServiceProof, serviceProofCheck } from './service-proof.ts'
 import { StoredBytes } from './slab.ts'
@@ -64,6 +67,8 @@ export interface EntityRecord {
   readonly developerId: DeveloperId | undefined
   /** Service of which the entity is an instance. */
   readonly service?: ServiceProof | undefined
+  /** Values of the profile that the operations name by their hashes (K2). Absent if there are none. */
+  readonly contents?: readonly ContentSlot[] | undefined
   /** Names of the entity under its developer, the latest last. Among all live records, the earliest claim holds a name (N3). */
   readonly bindings: readonly Binding[]
   /** Deterministic encoding of id, key and operations. */
@@ -125,9 +130,35 @@ export const parseRecord = (bytes: Uint8Array): Result<EntityRecord> => {
     category,
     developerId: owner && developerIdOf(owner.publicKey),
     service,
+    contents: slotsOf(operations.value),
     bindings: bindings.value.length === 0 || service !== undefined ? NO_BINDINGS : bindings.value,
   }
   return ok(new StoredRecord(head, new Uint8Array(bytes), profile.value))
+}
+
+const slotsOf = (operations: readonly TimedOperation[]): readonly ContentSlot[] | undefined => {
+  let slots: ContentSlot[] | undefined
+  for (const field of LONG_FIELDS) {
+    const latest = operations.findLast(
+      ({ operation: { kind }, body }) => (kind === 'register' || kind === 'update') && body[field] !== undefined,
+    )
+    const ref = latest?.operation.form === 'native' ? contentRefIn(latest.body[field]) : undefined
+    if (ref !== undefined) slots = [...(slots ?? []), { field, ...ref, content: undefined }]
+  }
+  return slots
+}
+
+/**
+ * Gives a record the contents that `find` knows, and returns those that it still lacks. The hash determines a content, so the
+ * record stays the same value.
+ */
+export const fillContents = (
+  record: EntityRecord,
+  find: (hash: string) => Content | undefined,
+): readonly ContentRef[] => {
+  if (record.contents === undefined) return []
+  if (record instanceof StoredRecord) record.fill(find)
+  return record.contents.filter(({ content }) => content === undefined)
 }
 
 /** Profiles that are kept beside the records, about 150 MB. The others are parsed when they are needed. */
@@ -137,9 +168,9 @@ const NO_BINDINGS: readonly Binding[] = []
 /** The members that decisions need. */
 export type RecordHead = Omit<EntityRecord, 'kind' | 'publicKey' | 'profile' | 'bytes'>
 
-/** Encodes the head of a record, so that a node can restore the record without parsing. Returns undefined if it has bindings or a service. */
+/** Encodes the head of a record, so that a node can restore the record without parsing. Returns undefined if it has bindings, a service or contents. */
 export const encodeRecordHead = (record: EntityRecord): Encodable | undefined => {
-  if (record.bindings.length > 0 || record.service !== undefined) return undefined
+  if (record.bindings.length > 0 || record.service !== undefined || record.contents !== undefined) return undefined
   const { id, form, registeredAtMs, updatedAtMs, nameClaimMs, name, category, developerId } = record
   // Only its key is read again. The other fields keep the format of stored rows.
   const proof = developerId && record.profile.developerProof
@@ -189,6 +220,7 @@ class StoredRecord extends StoredBytes implements EntityRecord {
   readonly developerId: DeveloperId | undefined
   readonly service: ServiceProof | undefined
   readonly bindings: readonly Binding[]
+  contents: readonly ContentSlot[] | undefined
   #profile: Profile | undefined
 
   constructor(head: RecordHead, bytes: Uint8Array, profile?: Profile) {
@@ -203,7 +235,19 @@ class StoredRecord extends StoredBytes implements EntityRecord {
     this.developerId = head.developerId
     this.service = head.service
     this.bindings = head.bindings
+    this.contents = head.contents
     if (profile !== undefined) this.#keep(profile)
+  }
+
+  fill(find: (hash: string) => Content | undefined): void {
+    const before = this.contents ?? []
+    const after = before.map((slot) => {
+      const content = find(slot.hash)
+      return content?.size === slot.size && content !== slot.content ? { ...slot, content } : slot
+    })
+    if (after.every((slot, at) => slot === before[at])) return
+    this.contents = after
+    if (this.#profile !== undefined) this.#profile = withContents(this.#profile, after)
   }
 
   get publicKey(): Uint8Array {
@@ -215,7 +259,8 @@ class StoredRecord extends StoredBytes implements EntityRecord {
     return this.#profile ?? this.#keep(profileIn(this.bytes))
   }
 
-  #keep(profile: Profile): Profile {
+  #keep(signed: Profile): Profile {
+    const profile = this.contents === undefined ? signed : withContents(signed, this.contents)
     const recent = StoredRecord.#recent
     const oldest = recent[StoredRecord.#next]?.deref()
     if (oldest !== undefined) oldest.#profile = undefined

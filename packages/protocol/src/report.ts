@@ -13,6 +13,7 @@ export const FEATURES = {
   purge: 'the purge of tombstones',
   services: 'services with an owner',
   suspects: 'reports of suspect entities',
+  contents: 'tools, summaries above 200 characters and more than 20 tags',
 } as const
 export type Feature = keyof typeof FEATURES
 export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]

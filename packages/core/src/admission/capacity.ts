@@ -14,7 +14,8 @@ const FREE_SHARE = 7 / 8
 /** Returns true if `entry` would exceed the capacity. An entry that does not grow always fits. */
 export const isBeyondCapacity = (state: RegistryState, entry: Entry, share = 1): boolean => {
   const held = state.entities.get(entry.id)?.entry
-  const more = unitsOf(entry) - (held === undefined ? 0 : unitsOf(held))
+  const contents = state.isEdge() ? 0 : state.contents.growth(entry, 'node') - state.contents.freedBy(held, entry)
+  const more = unitsOf(entry) - (held === undefined ? 0 : unitsOf(held)) + contents
   return more > 0 && state.units + more > share * state.settings.entitiesMax
 }
 
@@ -38,9 +39,15 @@ export const writeProblem = (state: RegistryState, entry: Entry): Failure | unde
   if (developer === undefined) return undefined
   const owned = state.owned.entities(developer)
   const { entitiesPerDeveloperMax } = state.settings
-  return owned.has(entry.id) || owned.size < entitiesPerDeveloperMax
-    ? undefined
-    : fail('quota_exceeded', `this developer has ${owned.size} entities, the maximum (limits.entities_per_developer)`)
+  const held = state.entities.get(entry.id)?.entry
+  const more =
+    Number(!owned.has(entry.id)) + state.contents.growth(entry, 'developer') - state.contents.freedBy(held, entry)
+  const contents = state.contents.unitsOf(developer)
+  if (more <= 0 || owned.size + contents + more <= entitiesPerDeveloperMax) return undefined
+  const used = `${owned.size} entities${contents === 0 ? '' : ` and ${contents} times 4 KiB of tools and long texts`}`
+  const limit =
+    contents === 0 && more === 1 ? 'the maximum' : `and this request would exceed ${entitiesPerDeveloperMax} in all`
+  return fail('quota_exceeded', `this developer has ${used}, ${limit} (limits.entities_per_developer)`)
 }
 
 /** Decides whether the node reports itself as full. Different thresholds for both directions prevent flapping. */

@@ -1,5 +1,6 @@
 /** Rejects correctly signed entries of peers that must not be merged. */
 import type { EntryDelta } from '@rollcall/protocol'
+import { contentsToFetch } from '../contents/complete.ts'
 import type { RejectionReason } from '../engine/effects.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
@@ -13,6 +14,7 @@ export const rejectionOf = (context: StepContext, delta: EntryDelta): RejectionR
   if (isVoid(context.state, delta)) return 'removed'
   if (context.state.inherited.ends(delta.entry)) return 'deregistered'
   if (isExpired(context, delta)) return 'unused'
+  if (contentsToFetch(context.state, delta.entry).length > 0) return 'incomplete'
   return instanceRejection(context, delta) ?? (isBeyondCapacity(context.state, delta.entry) ? 'full' : undefined)
 }
 

@@ -113,7 +113,15 @@ export type Notice =
   | { readonly type: 'rejected'; readonly id: EntityId; readonly from: NodeId; readonly reason: RejectionReason }
 
 /** Reason for rejecting an entry of a peer. Append only. */
-export type RejectionReason = 'from_future' | 'removed' | 'unused' | 'full' | 'deregistered' | 'revoked' | 'expired'
+export type RejectionReason =
+  | 'from_future'
+  | 'removed'
+  | 'unused'
+  | 'full'
+  | 'deregistered'
+  | 'revoked'
+  | 'expired'
+  | 'incomplete'
 
 export interface Revocation {
   readonly id: EntityId

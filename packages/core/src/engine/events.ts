@@ -1,6 +1,7 @@
 /** Inputs of the step. They are already decoded, and their signatures verified. */
 import type {
   Beat,
+  Content,
   Delta,
   DeveloperId,
   EntityId,
@@ -23,7 +24,13 @@ export interface ConnectionChange {
 }
 
 export type RegistryInput =
-  | { readonly type: 'register'; readonly token: Token; readonly operation: Operation }
+  /** `contents`: the values that the operation names by their hashes, already validated. */
+  | {
+      readonly type: 'register'
+      readonly token: Token
+      readonly operation: Operation
+      readonly contents?: readonly Content[]
+    }
   /** `developerKey`: the key that verified the signature, if a developer signed. */
   | {
       readonly type: 'update' | 'deregister'
@@ -31,6 +38,7 @@ export type RegistryInput =
       readonly id: EntityId
       readonly operation: Operation
       readonly developerKey?: Uint8Array
+      readonly contents?: readonly Content[]
     }
   /** An operation of a developer on its own record. The operation itself may not contain `publicKey`. */
   | {

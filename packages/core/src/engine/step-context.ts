@@ -18,6 +18,7 @@ import {
   type Tombstone,
 } from '@rollcall/protocol'
 import { isUsable, useFeature } from '../cluster/features.ts'
+import { completeEntry } from '../contents/complete.ts'
 import type { DormantLookups, DormantTotal } from '../dormant/dormant.ts'
 import { putDormantTotal } from '../dormant/rows.ts'
 import type { Shown } from '../kinds/entry-rules.ts'
@@ -112,11 +113,13 @@ export class StepContext {
     if (entry === held?.entry) return undefined
     if (!this.state.usedFeatures.has('unknown_fields') && carriesUnknownFields(entry))
       useFeature(this, 'unknown_fields')
+    completeEntry(this.state, entry, { source: delta })
     if (isServiceId(entry.id)) useFeature(this, 'services')
     return this.set(delta.id, entry, reason, options)
   }
 
   set(id: EntityId, replicated: Entry, reason: TransitionReason, options: { readonly own: boolean }): EntityState {
+    completeEntry(this.state, replicated, {})
     const entry = this.state.inherited.apply(replicated)
     this.touch(id, reason, options)
     const before = this.state.entities.get(id)?.entry
@@ -211,6 +214,7 @@ export class StepContext {
       if (notice.type === 'decision') this.#audit({ ...decisionFact(notice.decision), atMs: this.nodeMs })
     }
     const suspicions = showSuspects(this, [...this.#doubted, ...this.#changes.keys()])
+    this.store.push(...this.state.contents.takeWrites())
     const { total } = this.state.dormant
     if (total !== this.#dormantBefore) this.store.push(putDormantTotal(total))
     // Without a change there is nothing to write, but the caller still expects durability. The known state may come

@@ -57,7 +57,7 @@ const processEvent = (context: StepContext, event: RegistryInput): void => {
       return
     }
     case 'register':
-      return answer(context, event.token, register(context, event.operation))
+      return answer(context, event.token, register(context, event.operation, event.contents))
     case 'update':
       return answer(context, event.token, update(context, event))
     case 'deregister':
@@ -176,7 +176,7 @@ const mergeEntry = (context: StepContext, delta: EntryDelta, { from, source }: I
   if ((reason === undefined || reason === 'full') && takeDormant(context, delta.entry)) return
   if (reason !== undefined) {
     context.notices.push({ type: 'rejected', id: delta.id, from, reason })
-    if (reason === 'from_future') context.state.members.markRejected(from)
+    if (reason === 'from_future' || reason === 'incomplete') context.state.members.markRejected(from)
     return
   }
   // The sender knows that all members support this. A merge without the feature would drop the update.

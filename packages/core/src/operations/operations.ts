@@ -3,6 +3,7 @@
  * permissions, order and names. See developer-operations.ts and name-operations.ts for the other operations.
  */
 import {
+  type Content,
   type EntityId,
   type EntityRecord,
   type Entry,
@@ -16,6 +17,7 @@ import {
   type JsonObject,
   makeRecord,
   makeTombstone,
+  needsContentsFeature,
   type Operation,
   type OperationContent,
   ok,
@@ -31,7 +33,8 @@ import {
   UPDATE_MEMBERS,
 } from '@rollcall/protocol'
 import { writeProblem } from '../admission/capacity.ts'
-import { featureProblem } from '../cluster/features.ts'
+import { featureProblem, useFeature } from '../cluster/features.ts'
+import { completeEntry } from '../contents/complete.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
 import { standing } from '../merge/order.ts'
@@ -48,13 +51,14 @@ interface EntityOperation {
   readonly id: EntityId
   readonly operation: Operation
   readonly developerKey?: Uint8Array
+  readonly contents?: readonly Content[]
 }
 
 /**
  * Registers an entity as inactive (L1, M1). Only a native registration may replace a live record, and only one in
  * Zynd's form (M7).
  */
-export const register = (context: StepContext, operation: Operation): OperationResult => {
+export const register = (context: StepContext, operation: Operation, sent?: readonly Content[]): OperationResult => {
   const content = admit(context, operation)
   if (!content.ok) return content
   const who = registrant(content.value.body)
@@ -74,7 +78,10 @@ export const register = (context: StepContext, operation: Operation): OperationR
     return fail('form_mismatch', "service_proof needs the native form, because Zynd's signature does not cover it")
   const record = makeRecord({ id, publicKey, operations: [accepted.value] })
   if (!record.ok) return record
-  return secretProblem(context, record.value) ?? write(context, record.value, { claimsName: !isInstance })
+  return (
+    secretProblem(context, record.value) ??
+    write(context, record.value, { claimsName: !isInstance, body: content.value.body, sent })
+  )
 }
 
 /** Returns true if a registration may replace the live record (M7). */
@@ -99,7 +106,7 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
   if (invalid !== undefined) return invalid
   const next = recordWith(record, [operation])
   const claimsName = next.ok && next.value.name !== record.name
-  return next.ok ? write(context, next.value, { claimsName }) : next
+  return next.ok ? write(context, next.value, { claimsName, body: content.body, sent: event.contents }) : next
 }
 
 /** Returns the result of an update that sets no known field; undefined if the record must carry it (V1, V5). */
@@ -134,7 +141,11 @@ export const deregister = (context: StepContext, event: EntityOperation): Operat
 const write = (
   context: StepContext,
   record: EntityRecord,
-  { claimsName }: { readonly claimsName: boolean },
+  {
+    claimsName,
+    body,
+    sent,
+  }: { readonly claimsName: boolean; readonly body: JsonObject; readonly sent: readonly Content[] | undefined },
 ): OperationResult => {
   const { id, profile, form } = record
   // Checks only new names, so that an entity that lost its name in a split can still update other fields.
@@ -143,8 +154,13 @@ const write = (
   if (form === 'native' && holder !== undefined && holder !== id) {
     return fail('conflict_duplicate_name', `the name ${JSON.stringify(profile.name)} is held by ${holder}`, { holder })
   }
-  const problem = writeProblem(context.state, record)
+  const [missing] = completeEntry(context.state, record, { sent })
+  if (missing !== undefined) return fail('validation_failed', `the request lacks the content ${missing.hash}`)
+  const isLong = needsContentsFeature(body)
+  const problem =
+    (isLong ? featureProblem(context.state, 'contents') : undefined) ?? writeProblem(context.state, record)
   if (problem !== undefined) return problem
+  if (isLong) useFeature(context, 'contents')
   context.join(record, 'owner', { own: true })
   return ok({ id, timeMs: record.updatedAtMs })
 }

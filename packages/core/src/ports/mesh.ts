@@ -87,6 +87,8 @@ export const MESH_PROTOCOLS = [
   '/rollcall/report/1',
   /** Lists purged tombstones (T6). */
   '/rollcall/dormant/1',
+  /** Requests parts of contents by their hashes (K3). */
+  '/rollcall/content/1',
 ] as const
 export type MeshProtocol = (typeof MESH_PROTOCOLS)[number]
 

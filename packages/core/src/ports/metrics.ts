@@ -24,6 +24,7 @@ export const METRICS = {
   entities: { kind: 'gauge', labels: ['status'], help: 'Entities by status, as seen by this node.' },
   suspects: { kind: 'gauge', labels: [], help: 'Active entities whose connection is lost, as seen by this node.' },
   suspicions_total: { kind: 'counter', labels: ['reason'], help: 'Times that an entity became suspect, by reason.' },
+  contents: { kind: 'gauge', labels: [], help: 'Tool lists and long texts that records name. Equal ones count once.' },
   services: { kind: 'gauge', labels: [], help: 'Services with an owner.' },
   transitions_total: {
     kind: 'counter',

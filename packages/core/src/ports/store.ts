@@ -74,6 +74,8 @@ export const TABLES = {
   dormantOrder: 9,
   /** Data of store format 1 that cannot become an entry and stays on this node. Key: entity id, ASCII. */
   inherited: 10,
+  /** Long values that records name by their hashes (K2). Key: SHA-256 in hexadecimal, ASCII. Value: JSON in UTF-8. */
+  content: 12,
 } as const
 
 export type Table = keyof typeof TABLES

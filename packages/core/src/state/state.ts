@@ -16,6 +16,7 @@ import {
 import { WideMap } from '@rollcall/utils'
 import { Decisions } from '../admission/decisions.ts'
 import { Members } from '../cluster/members.ts'
+import { ContentIndex } from '../contents/content-index.ts'
 import { type DormantState, NO_DORMANT } from '../dormant/dormant.ts'
 import { Inherited } from '../inherited/inherited.ts'
 import type { Shown } from '../kinds/entry-rules.ts'
@@ -89,6 +90,7 @@ export class RegistryState {
   /** Live entities of each developer (N2). */
   readonly owned: OwnedIndex = new OwnedIndex()
   readonly services: ServiceIndex = new ServiceIndex(() => this.entities.values())
+  readonly contents: ContentIndex = new ContentIndex()
   readonly decisions: Decisions = new Decisions()
   readonly inherited: Inherited = new Inherited()
   /** Entries that may be invalid because of a decision. They are removed in batches (C3). */
@@ -114,8 +116,7 @@ export class RegistryState {
   releaseMs: number
   /** Entities that the running scan for idle ones has not checked yet. */
   releaseScan: Iterator<EntityState> | undefined
-  /** Capacity used by all entries (B3). */
-  units = 0
+  #entryUnits = 0
   /** True if the node rejected registrations at the last tick for lack of capacity. */
   isFull = false
   #leasesHeldUntilMs = Number.NEGATIVE_INFINITY
@@ -163,6 +164,11 @@ export class RegistryState {
   /** A later hold stays in effect: a stall soon after a start must not shorten that of the start (L5a). */
   holdLeases(untilMs: number): void {
     this.#leasesHeldUntilMs = Math.max(this.#leasesHeldUntilMs, untilMs)
+  }
+
+  /** Capacity used by all entries and their contents (B3). */
+  get units(): number {
+    return this.#entryUnits + this.contents.units
   }
 
   get counts(): EntryCounts {
@@ -255,7 +261,8 @@ export class RegistryState {
   }
 
   #indexRecord(entry: Entry): void {
-    this.units += unitsOf(entry)
+    this.#entryUnits += unitsOf(entry)
+    this.contents.add(entry)
     this.claims.add(entry.id, claimsOf(entry))
     this.owned.add(entry)
     this.services.add(entry)
@@ -264,7 +271,8 @@ export class RegistryState {
   }
 
   #unindexRecord(entry: Entry): void {
-    this.units -= unitsOf(entry)
+    this.#entryUnits -= unitsOf(entry)
+    this.contents.remove(entry)
     this.claims.remove(entry.id, claimsOf(entry))
     this.owned.remove(entry)
     this.services.remove(entry)

@@ -17,7 +17,7 @@ import type { SharedContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { sendFailure } from '../http/errors.ts'
 import { readListPage } from '../paging/list-page.ts'
-import { payForText } from '../request-cost.ts'
+import { payForOperation } from '../request-cost.ts'
 import { field, withoutEmpty } from '../routing/fields.ts'
 import { inQuery } from '../routing/input.ts'
 import { jsonAnswer, mapResult, type Route, route } from '../routing/route.ts'
@@ -68,6 +68,7 @@ export const entitiesRoutes = ({ settings }: SharedContext): readonly Route[] =>
     access: 'registrant',
     cost: 'write',
     served: 'forwarded',
+    takesContents: true,
     body: registration,
     docs: {
       summary: 'Register an entity',
@@ -81,7 +82,7 @@ export const entitiesRoutes = ({ settings }: SharedContext): readonly Route[] =>
     handler: async ({ context, request, body: operation }) => {
       const id = idOfOperation(operation)
       if (!id.ok) return id
-      const paid = payForText(context, request.callerAddress, bodyText(request).length)
+      const paid = payForOperation(context, request.callerAddress, operation)
       if (!paid.ok) return paid
       const written = await withRegistrationLimits(context, request, id.value, () =>
         context.registry.entities.register(operation, requestContext(request)),

@@ -60,6 +60,7 @@ export const entityRoutes: readonly Route[] = [
     cost: 'write',
     served: 'forwarded',
     params: entityInPath,
+    takesContents: true,
     body: entityOperations('update'),
     docs: {
       summary: 'Update an entity',
@@ -108,6 +109,6 @@ const write = async <T>(
   { context, request, params: { id }, body }: Call<{ readonly id: EntityId }, undefined, readonly Operation[]>,
   attempt: (operation: Operation) => Promise<Result<T>>,
 ): Promise<Result<T>> => {
-  const paid = await payForEntity(context, request.callerAddress, id)
+  const paid = await payForEntity(context, request.callerAddress, id, body[0])
   return paid.ok ? withKeyLimit(context, id, () => tryOperations(body, attempt)) : paid
 }

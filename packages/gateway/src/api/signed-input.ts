@@ -33,7 +33,7 @@ export const signedInput = <T>(kind: OperationKind, read: Input<T>['read']): Inp
       if (typeof sent.payload !== 'string') return unknownNames('member', sent, [...known, 'signature'])
       const payload = parseSignedJson(sent.payload) ?? {}
       return [
-        ...unknownNames('member', sent, ['payload', 'signature', 'by']),
+        ...unknownNames('member', sent, ['payload', 'signature', 'by', 'contents']),
         ...unknownNames('member', payload, ['body', 'issued_at', 'nonce']),
         ...unknownNames('member', isJsonObject(payload.body) ? payload.body : {}, known),
       ]

@@ -5,7 +5,7 @@
  * overload check → body → turn → route → metrics.
  */
 
-import { cutText, type Failure, fail } from '@rollcall/protocol'
+import { CONTENTS_MEDIA_TYPE, cutText, type Failure, fail } from '@rollcall/protocol'
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { addressOf, limitKeyOf } from '../address.ts'
 import { requestIdOf } from '../request-id.ts'
@@ -85,7 +85,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     done(null, payload)
   })
   app.setErrorHandler((error, request, reply) => {
-    const failure = failureOf(error, settings.bodyBytesMax)
+    const failure = failureOf(error, settings.bodyBytesMax, request.headers['content-type'] === CONTENTS_MEDIA_TYPE)
     if (failure !== undefined) return sendFailure(reply, failure)
     log.error('request failed', { requestId: request.id, method: request.method, path: loggedPath(request), error })
     return sendFailure(reply, fail('internal_error', 'internal error; see the node log for this request id'))

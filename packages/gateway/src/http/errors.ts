@@ -1,5 +1,5 @@
 /** Converts failures to HTTP responses. Errors of routes, Fastify and Node's parser share one format. */
-import { ERRORS, type ErrorCode, type Failure, fail } from '@rollcall/protocol'
+import { ERRORS, type ErrorCode, type Failure, fail, LIMITS } from '@rollcall/protocol'
 import type { FastifyError, FastifyReply } from 'fastify'
 
 export interface ErrorBody {
@@ -45,9 +45,14 @@ export const rateLimited = (what: string, waitSeconds: number): Failure =>
   fail('rate_limited', `${what}; retry after ${waitSeconds} s`, { retry_after_seconds: waitSeconds })
 
 /** Returns the failure that a thrown error represents, or undefined for internal errors. */
-export const failureOf = (error: unknown, bodyBytesMax: number): Failure | undefined => {
+export const failureOf = (error: unknown, bodyBytesMax: number, hasContents = false): Failure | undefined => {
   if (error instanceof FailureError) return error.failure
   if (!isFastifyError(error)) return undefined
+  if (error.code === 'FST_ERR_CTP_BODY_TOO_LARGE' && hasContents)
+    return fail(
+      'payload_too_large',
+      `the request with its contents is larger than ${LIMITS.contentRequestBytesMax} bytes`,
+    )
   if (error.code === 'FST_ERR_CTP_BODY_TOO_LARGE')
     return fail('payload_too_large', `the request body is larger than ${bodyBytesMax} bytes (limits.body_bytes)`)
   const status = error.statusCode

@@ -1,5 +1,6 @@
 /** Describes signed requests in the OpenAPI document: the schema of each payload, and an example with a valid signature. */
 import {
+  CONTENTS_MEDIA_TYPE,
   DOMAINS,
   developerIdOf,
   entityIdOf,
@@ -8,6 +9,7 @@ import {
   formatSignedRequest,
   type JsonObject,
   LIMITS,
+  LONG_FIELDS,
   nativeOperationBytes,
   nativePayload,
   type OperationKind,
@@ -72,7 +74,7 @@ const BODIES: Readonly<Record<OperationKind, TProperties>> = {
     entity_name: Type.String(),
     developer_handle: optional(Type.String()),
     version: optional(text(LIMITS.versionCharsMax)),
-    capability_tags: optional(Type.Array(text(LIMITS.tagCharsMax), { maxItems: LIMITS.tagsMax })),
+    capability_tags: optional(Type.Array(text(LIMITS.tagCharsMax), { maxItems: LIMITS.boundTagsMax })),
   },
   release_name: { entity_id: EntityId, entity_name: Type.String() },
   create_service: { ...serviceName, keys: serviceKeys, expire_seconds: expireSeconds },
@@ -114,6 +116,12 @@ const EXAMPLES: Readonly<Record<OperationKind, JsonObject>> = {
   remove_service: service,
 }
 
+const contents = optional(
+  Type.Array(Type.String(), {
+    description: `JSON texts of long values of ${LONG_FIELDS.join(', ')}. The body then has {"content_sha256": hex, "bytes": n} in the place of the value. Send more than 64 KiB as ${CONTENTS_MEDIA_TYPE}.`,
+  }),
+)
+
 const EXAMPLE_TIME_MS = 1_795_305_600_000
 
 const exampleOf = (kind: OperationKind): JsonObject => {
@@ -142,6 +150,7 @@ export const signedRequestSchema = (kind: OperationKind): TObject => {
         pattern: '^ed25519:[A-Za-z0-9+/]{86}==$',
         description: `ed25519: and the Ed25519 signature in base64. It covers ${signedBytes}.`,
       }),
+      ...(kind === 'register' || kind === 'update' ? { contents } : {}),
       by: optional(
         Type.String({
           enum: ['entity', 'developer'],

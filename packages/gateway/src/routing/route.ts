@@ -43,6 +43,8 @@ export interface RouteRules {
   readonly needsReady?: true
   /** Marks a response that can take minutes: always, or if the query has this parameter. Metrics omit its duration. */
   readonly endless?: true | { readonly with: string }
+  /** Accepts a larger body with the media type of contents. */
+  readonly takesContents?: true
   readonly hasHead?: false
   /** Hides the response from web pages of other origins. */
   readonly hasCors?: false

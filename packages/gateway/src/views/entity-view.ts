@@ -17,6 +17,8 @@ import {
   type Profile,
   registrationSignature,
   registryIdOf,
+  toolsHashOf,
+  toolsIn,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { stampOf } from './deprecated.ts'
@@ -78,6 +80,8 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     updated_at: fields.updatedAt,
     ttl: Math.ceil(options.ttlSeconds),
     service_id: record.service?.id,
+    tools_count: profile.tools?.count,
+    tools_hash: toolsHashOf(profile),
     status: view.status,
     suspect: view.suspect === true,
     inactive_reason: view.inactiveReason,
@@ -103,10 +107,11 @@ const addOptionalFields = (
   jsonCharsMax: number,
 ): void => {
   for (const field of OPTIONAL_FIELDS) {
-    const { key, type } = FIELDS[field]
+    const { key, type, isDetail } = FIELDS[field]
     const value = profile[key]
-    if (value === undefined) continue
-    if (typeof value !== 'string' || type.form === 'plain') json[field] = value
+    if (value === undefined || (isDetail && jsonCharsMax < Number.POSITIVE_INFINITY)) continue
+    if (field === 'tools') json.tools = toolsIn(profile.tools)
+    else if (typeof value !== 'string' || type.form === 'plain') json[field] = value
     else if (type.form === 'url') json[field] = safeUrl(value)
     else if (value.length <= jsonCharsMax) json[field] = JSON.parse(value)
   }

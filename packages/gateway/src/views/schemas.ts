@@ -40,7 +40,8 @@ export const DeveloperProofSchema = Type.Object({
 
 const FreeJson = Type.Optional(
   Type.Unknown({
-    description: 'As registered. Lists and search results omit values longer than 2048 characters.',
+    description:
+      'As registered. Lists and search results omit tools, server_json, and values longer than 2048 characters.',
   }),
 )
 
@@ -94,6 +95,10 @@ export const EntitySchema = Type.Object(
       }),
     ),
     service_id: Type.Optional(Type.String({ description: 'Service of which the entity is an instance.' })),
+    tools_count: Type.Optional(Type.Integer()),
+    tools_hash: Type.Optional(
+      Type.String({ description: 'Changes with any tool and with the instructions, but not with their order.' }),
+    ),
     status: StatusSchema,
     suspect: Type.Boolean({ description: 'True if the entity is active, but its connection is lost.' }),
     inactive_reason: Type.Optional(

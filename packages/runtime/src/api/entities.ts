@@ -10,6 +10,7 @@ import {
   registrationProblem,
 } from '@rollcall/core'
 import {
+  admitContents,
   type EntityId,
   fail,
   type Operation,
@@ -71,6 +72,8 @@ export class EntityService implements Entities {
         ? fail('signature_invalid', 'the developer proof is not signed by the developer')
         : fail('signature_invalid', 'the service proof is not signed by the key that it names')
     }
+    const contents = admitContents(content.value.body, operation.contents)
+    if (!contents.ok) return contents
     const rejected = readiness.rejectsWrites()
     if (rejected !== undefined) return rejected
     // Zynd's signature covers neither the time nor all fields. On a node that missed the registration, a stranger could
@@ -81,16 +84,22 @@ export class EntityService implements Entities {
       const unsure = readiness.rejectsReads({ isCertain: await fetcher.ensure(serviceProof.id) })
       if (unsure !== undefined) return unsure
     }
-    const written = await engine.write((token) => ({ type: 'register', token, operation }), context)
+    const written = await engine.write(
+      (token) => ({ type: 'register', token, operation, contents: contents.value }),
+      context,
+    )
     return written.ok ? views.written(id, written.value.entry) : written
   }
 
   async update(id: EntityId, operation: Operation, context: RequestContext): Promise<Result<EntityView>> {
     const verified = await this.#verify(id, operation)
     if (!verified.ok) return verified
+    const content = operationContent(operation)
+    const contents = content.ok ? admitContents(content.value.body, operation.contents) : content
+    if (!contents.ok) return contents
     const { engine, views } = this.#init
     const written = await engine.write(
-      (token) => ({ type: 'update', token, id, operation, ...verified.value }),
+      (token) => ({ type: 'update', token, id, operation, contents: contents.value, ...verified.value }),
       context,
     )
     return written.ok ? views.written(id, written.value.entry) : written

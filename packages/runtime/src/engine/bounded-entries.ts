@@ -29,6 +29,9 @@ export class BoundedEntries {
   }
 
   #fits({ delta }: RestoredEntry): boolean {
-    return this.#state.units + unitsOf(delta.entry) <= this.#state.settings.entitiesMax
+    return (
+      this.#state.units + unitsOf(delta.entry) + this.#state.contents.growth(delta.entry, 'node') <=
+      this.#state.settings.entitiesMax
+    )
   }
 }

@@ -183,7 +183,8 @@ const NOTICES: Record<Notice['type'], string> = {
   clock_right: 'clock agrees with those of most members again; accepting heartbeats and writes',
   future_removed:
     'removed operations with future timestamps: the clock was ahead when they were accepted, or is behind now',
-  sync_rejected: 'sync incomplete: rejected entries of the peer; compare the clocks of the two nodes',
+  sync_rejected:
+    'sync incomplete: rejected entries of the peer; compare the clocks of the two nodes, unless their tools just changed',
   audit_rewritten: 'audit chain of the peer lost or changed links: it was restored from an old copy, or modified',
   rejected: 'rejected an entry of a peer',
   full: 'entry limit reached (limits.entities); rejecting registrations; `rollcall remove --unused` frees space',

@@ -21,7 +21,18 @@ import {
   restoreMember,
   type Store,
 } from '@rollcall/core'
-import { decodeDecision, fromUtf8, type NodeId, parseEntryId, parseNodeId, type Result, utf8 } from '@rollcall/protocol'
+import {
+  Content,
+  decodeDecision,
+  fillContents,
+  fromUtf8,
+  type NodeId,
+  parseEntryId,
+  parseNodeId,
+  type Result,
+  recordIn,
+  utf8,
+} from '@rollcall/protocol'
 import { BoundedEntries } from './bounded-entries.ts'
 import { leftJoin } from './left-join.ts'
 import { inSlices } from './slices.ts'
@@ -83,16 +94,23 @@ const restoreReadiness = async (state: RegistryState, init: RestoreInit, knowsMe
 /** Restores entries with their heartbeats. If the store exceeds the entry limit, unused entries are left out first (B3). */
 const restoreEntries = async (state: RegistryState, { store, log, clock }: RestoreInit): Promise<void> => {
   const entries = new BoundedEntries(state)
+  const contents = await readContents(store)
   await leftJoin(store.pages('entry'), store.pages('beat'), ([id, value], beatValue) => {
     const row = readEntryRow(value)
     if (!row.ok) {
       log.error('skipped an unreadable entry in the store; the next sync restores it', { id, reason: row.message })
       return
     }
+    const record = recordIn(row.value.delta.entry)
+    if (record !== undefined && fillContents(record, (hash) => contents.get(hash)).length > 0 && !state.isEdge()) {
+      log.warn('skipped a record whose contents are not in the store; the next sync restores it', { id })
+      return
+    }
     const beat = beatValue === undefined ? undefined : okOrLogged(readBeatRow(beatValue), log)
     // A spread before `beat` would create a hidden class for each entity (decision 014).
     entries.add({ delta: row.value.delta, item: row.value.item, beat }, clock.wallMs())
   })
+  state.contents.forgetChanges()
   await inSlices(clock, state.restoreItems(), () => {})
   if (entries.leftOut > 0) {
     log.warn('store exceeds the entry limit (limits.entities); skipped the rest', {
@@ -100,6 +118,18 @@ const restoreEntries = async (state: RegistryState, { store, log, clock }: Resto
       leftOut: entries.leftOut,
     })
   }
+}
+
+/** A damaged content has another hash, so no record finds it. */
+const readContents = async (store: Store): Promise<ReadonlyMap<string, Content>> => {
+  const contents = new Map<string, Content>()
+  for await (const page of store.pages('content')) {
+    for (const [, bytes] of page) {
+      const content = new Content(fromUtf8(bytes) ?? '', bytes)
+      contents.set(content.hash, content)
+    }
+  }
+  return contents
 }
 
 const restoreInherited = async (state: RegistryState, { store, log }: RestoreInit): Promise<void> => {

@@ -118,6 +118,7 @@ export class ClusterHealth {
     metrics.gauge('entities', active, { status: 'active' })
     metrics.gauge('entities', inactive, { status: 'inactive' })
     metrics.gauge('suspects', state.suspects.size)
+    metrics.gauge('contents', state.contents.size)
     metrics.gauge('services', state.serviceCount)
     metrics.gauge('tombstones', tombstones)
     metrics.gauge('dormant_tombstones', dormantCount(state))

@@ -16,6 +16,7 @@ import {
   parseJsonObject,
   readDeltas,
 } from '@rollcall/protocol'
+import { type ContentExchange, namesContents } from './content-exchange.ts'
 import { EntryBatches, type EntryBatchesInit } from './entry-batches.ts'
 import { keysIn, type SignatureVerifier } from './signature-verifier.ts'
 import { activeBeat } from './sync/server.ts'
@@ -37,6 +38,7 @@ export interface FetcherInit extends EntryBatchesInit {
   readonly log: Log
   readonly signatures: SignatureVerifier
   readonly submit: (event: RegistryInput) => boolean
+  readonly contents: Pick<ContentExchange, 'complete'>
   readonly askTimeoutMs: number
 }
 
@@ -76,8 +78,9 @@ export class Fetcher {
       const keys = keysIn(deltas)
       const verifications = await Promise.all(deltas.map((delta) => signatures.verifyDelta(delta, keys)))
       if (verifications.includes('invalid'))
-        log.warn('dropped an entry with an invalid signature', { peer: sender, id })
-      else if (deltas.length > 0) submit({ type: 'deltas', deltas, from: sender, source: 'fetch' })
+        return log.warn('dropped an entry with an invalid signature', { peer: sender, id })
+      if (deltas.some(namesContents)) await this.#init.contents.complete(deltas, sender)
+      if (deltas.length > 0) submit({ type: 'deltas', deltas, from: sender, source: 'fetch' })
     } catch (error) {
       log.debug('entity request failed', { peer: sender, id, error })
     } finally {

@@ -23,6 +23,7 @@ import type { RuntimeSettings } from '../settings.ts'
 import { Agreement } from './agreement.ts'
 import { CatchUp } from './catch-up.ts'
 import { Comparer } from './comparison.ts'
+import { ContentExchange } from './content-exchange.ts'
 import { DecisionExchange } from './decision-exchange.ts'
 import { dialable } from './dialable.ts'
 import { DormantSync } from './dormant-sync.ts'
@@ -85,6 +86,7 @@ export class Peers {
   readonly roundTrips: Map<NodeId, number> = new Map()
   readonly #init: PeersInit
   readonly #fairQueue: FairQueue
+  readonly #contents: ContentExchange
   readonly #gaps: GapDetector
   readonly #retransmission: Retransmission
   readonly #sync: SyncClient
@@ -105,6 +107,8 @@ export class Peers {
     this.#beats = new BeatCatchUp(init.state)
     this.agreement = new Agreement(init)
     this.earlyBeats = new EarlyBeats(init)
+    const contents = new ContentExchange(init)
+    this.#contents = contents
     const sync = {
       ...init,
       agreement: this.agreement,
@@ -112,7 +116,7 @@ export class Peers {
       beats: this.#beats,
       fairQueue,
       lock: new SyncLock({ clock, self: init.state.self, isReady: () => init.state.ready }),
-      intake: new Intake({ ...init, fairQueue }),
+      intake: new Intake({ ...init, fairQueue, contents }),
       // Peers compare digests again, which may be equal now.
       onRepaired: () => this.#shareStatus(),
     }
@@ -133,7 +137,7 @@ export class Peers {
     const firstConnection = new Promise<void>((resolve) => {
       this.#noteConnection = resolve
     })
-    this.fetcher = new Fetcher({ ...init, sync: this.#sync, firstConnection, askTimeoutMs, answerTimeoutMs })
+    this.fetcher = new Fetcher({ ...init, contents, sync: this.#sync, firstConnection, askTimeoutMs, answerTimeoutMs })
     this.comparer = new Comparer({ ...init, sync: this.#sync, fetcher: this.fetcher })
     this.#gaps = new GapDetector({
       clock,
@@ -145,6 +149,7 @@ export class Peers {
       fairQueue,
       gaps: this.#gaps,
       earlyBeats: this.earlyBeats,
+      contents,
       batchWindowMs: settings.batchWindowMs,
       bytesMax: settings.gossipBytesMax,
       fetch: (id, from) => void this.fetcher.fetchFrom(id, from),
@@ -369,6 +374,8 @@ export class Peers {
         return this.#reports.answer(body, from)
       case '/rollcall/dormant/1':
         return this.dormant.answer(body)
+      case '/rollcall/content/1':
+        return this.#contents.answer(body)
     }
   }
 }

@@ -19,6 +19,7 @@ import {
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import type { FairQueue } from '../../engine/fair-queue.ts'
+import type { ContentExchange } from '../content-exchange.ts'
 import type { Membership } from '../membership.ts'
 import { keysIn, type SignatureVerifier, type Verification } from '../signature-verifier.ts'
 import { slices } from '../sync/batches.ts'
@@ -38,6 +39,7 @@ export interface GossipInit {
   readonly fairQueue: FairQueue
   readonly gaps: GapDetector
   readonly earlyBeats: Pick<EarlyBeats, 'add'>
+  readonly contents: Pick<ContentExchange, 'complete' | 'missingFor'>
   readonly batchWindowMs: number
   readonly bytesMax: number
   readonly submit: (event: RegistryInput) => boolean
@@ -151,7 +153,7 @@ export class Gossip {
   }
 
   async #submitDeltas({ origin }: Envelope, { deltas, sentAtMs }: Transitions): Promise<ValidationResult> {
-    const { state, clock, metrics, signatures, fairQueue, submit, fetch, log, earlyBeats } = this.#init
+    const { state, clock, metrics, signatures, fairQueue, fetch, log, earlyBeats } = this.#init
     const verifications: Verification[] = []
     const keys = keysIn(deltas)
     for (const slice of slices(deltas, SLICE)) {
@@ -175,10 +177,25 @@ export class Gossip {
     if (valid.length === 0) return 'ignore'
     const ageMs = clock.wallMs() - sentAtMs
     metrics.observe('gossip_propagation_seconds', Math.max(0, ageMs) / 1000)
-    const taken = Array.from(slices(valid, SLICE), (slice) =>
-      submit({ type: 'deltas', deltas: slice, from: origin, source: 'gossip' }),
+    const { contents } = this.#init
+    const incomplete = new Set(valid.flatMap((delta) => (contents.missingFor(delta).length > 0 ? [delta.id] : [])))
+    if (incomplete.size === 0) return this.#submit(valid, origin) ? 'accept' : 'ignore'
+    // The message is forwarded meanwhile. The beats of these entities wait for their records.
+    const waiting = valid.filter(({ id }) => incomplete.has(id))
+    void contents.complete(waiting, origin).then(() => this.#submit(waiting, origin))
+    this.#submit(
+      valid.filter(({ id }) => !incomplete.has(id)),
+      origin,
     )
-    return taken.includes(true) ? 'accept' : 'ignore'
+    return 'accept'
+  }
+
+  /** Returns false if the inbox took nothing. */
+  #submit(deltas: readonly Delta[], from: NodeId): boolean {
+    const taken = Array.from(slices(deltas, SLICE), (slice) =>
+      this.#init.submit({ type: 'deltas', deltas: slice, from, source: 'gossip' }),
+    )
+    return taken.includes(true)
   }
 }
 

@@ -3,12 +3,14 @@ import type { Log, Metrics, RegistryInput } from '@rollcall/core'
 import type { Delta, NodeId } from '@rollcall/protocol'
 import type { FairQueue } from '../../engine/fair-queue.ts'
 import type { QueueSelection } from '../../engine/inbox.ts'
+import { type ContentExchange, namesContents } from '../content-exchange.ts'
 import { keysIn, type SignatureVerifier } from '../signature-verifier.ts'
 import { slices } from './batches.ts'
 
 export interface IntakeInit {
   readonly signatures: SignatureVerifier
   readonly fairQueue: FairQueue
+  readonly contents: Pick<ContentExchange, 'complete'>
   readonly log: Log
   readonly metrics: Metrics
   readonly submit: (event: RegistryInput) => boolean
@@ -56,6 +58,7 @@ export class Intake {
     const invalid = deltas.find((_, i) => verifications[i] === 'invalid')
     if (invalid !== undefined) log.warn('dropped an entry with an invalid signature', { from, id: invalid.id })
     if (valid.length === 0) return valid
+    if (valid.some(namesContents)) await this.#init.contents.complete(valid, from)
     if (!submit({ type: 'deltas', deltas: valid, from, source })) throw new Error('the inbox is full')
     metrics.count('sync_repairs_total', {}, valid.length)
     return valid
