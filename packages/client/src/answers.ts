@@ -2,7 +2,7 @@
  * Types and parsers of registry responses. Field names equal those of the HTTP API, so that curl and programs see the
  * same. Validates only the fields that the client uses, and keeps unknown fields of newer nodes.
  */
-import { isJsonObject, type Json, type JsonObject, type Status } from '@rollcall/protocol'
+import { isJsonObject, type Json, type JsonObject, type Status, type Tool } from '@rollcall/protocol'
 import { RollcallError } from './errors.ts'
 import type { Answer } from './http/exchange.ts'
 import type { Service } from './services.ts'
@@ -21,6 +21,16 @@ export interface EntityFields {
   readonly entity_name?: string | null
   readonly version?: string | null
   readonly labels?: Readonly<Record<string, string>> | null
+  /** Tools of an MCP server or skills of an A2A agent. Search finds the entity by them. Lists and hits omit them. */
+  readonly tools?: readonly Tool[] | null
+  /** What an MCP server tells the model about its use. */
+  readonly instructions?: string | null
+  /** Description of an MCP server in the format of the MCP registry. */
+  readonly server_json?: Json
+  /** Of an MCP server: `streamable-http`, `sse` or `stdio`. */
+  readonly transport?: string | null
+  /** Name of the watcher that sends the heartbeats in the place of the entity. */
+  readonly observed_by?: string | null
 }
 
 /** Entity as one node returns it. Times are ISO 8601 strings. */
@@ -45,6 +55,9 @@ export interface Entity extends EntityFields, JsonObject {
   readonly duplicate_instance?: boolean
   /** Present for an instance of a service. */
   readonly service_id?: string
+  readonly tools_count?: number
+  /** Changes with the tools and the instructions, but not with their order. */
+  readonly tools_hash?: string
   /** True if the entity is active, but has lost its connection. */
   readonly suspect?: boolean
   /** Why the entity is inactive, for example the reason of its goodbye. */
@@ -207,8 +220,19 @@ export const unexpectedAnswer = (registry: string, what: string): RollcallError 
 /** Returns the fields whose values differ from `entity`. */
 export const differingFields = (entity: JsonObject, fields: EntityFields): EntityFields =>
   Object.fromEntries(
-    Object.entries(fields).filter(([field, value]) => value !== undefined && !sameJson(entity[field], value)),
+    Object.entries(fields).filter(
+      ([field, value]) => value !== undefined && !(field === 'tools' ? sameTools : sameJson)(entity[field], value),
+    ),
   )
+
+/** Servers need not list their tools in a stable order. */
+const sameTools = (a: Json | undefined, b: Json | undefined): boolean => {
+  const texts = (tools: Json | undefined): string[] =>
+    listOf(tools)
+      .map((tool) => JSON.stringify(sorted(tool)))
+      .sort()
+  return Array.isArray(b) ? texts(a).join() === texts(b).join() : sameJson(a, b)
+}
 
 /** Treats absent, null and empty values as equal, because nodes omit unset fields. */
 const sameJson = (a: Json | undefined, b: Json | undefined): boolean =>
@@ -225,7 +249,7 @@ const sorted = (value: Json | undefined): Json | undefined => {
   if (!isJsonObject(value)) return value
   return Object.fromEntries(
     Object.entries(value)
-      .sort()
+      .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([key, member]) => [key, sorted(member)]),
   )
 }

@@ -34,6 +34,7 @@ import {
   warningsOf,
 } from './answers.ts'
 import { type Clock, type Random, systemClock, systemRandom } from './clock.ts'
+import { ignoredFieldsWarning, splitBody } from './contents.ts'
 import { RollcallError } from './errors.ts'
 import type { Answer, Fetch, Request } from './http/exchange.ts'
 import { Failover, type Outcome } from './http/failover.ts'
@@ -116,6 +117,7 @@ export class RollcallClient {
   readonly #clock: Clock
   readonly #random: Random
   readonly #fetch: Fetch
+  readonly #onWarning: ClientOptions['onWarning']
 
   /** @throws RangeError if `registries` is empty or contains an invalid URL. */
   constructor(options: ClientOptions) {
@@ -123,6 +125,7 @@ export class RollcallClient {
     this.#clock = options.clock ?? systemClock
     this.#random = options.random ?? systemRandom
     this.#fetch = options.fetch ?? proxiedFetch
+    this.#onWarning = options.onWarning
     this.#failover = new Failover({
       registries: options.registries,
       fetch: this.#fetch,
@@ -158,11 +161,10 @@ export class RollcallClient {
       ...(serviceProof === undefined ? {} : { service_proof: serviceProof }),
       ...(proof === undefined ? {} : { developer_id: developerIdOfProof(proof), developer_proof: proofJson(proof) }),
     }
-    const text = this.#operation('register', body, 'entity')
     const outcome = await this.#failover.request({
       method: 'POST',
       path: '/v1/entities',
-      body: text,
+      ...this.#recordOperation('register', body),
       signal,
       ...(adminToken === undefined ? {} : { adminToken }),
     })
@@ -201,8 +203,13 @@ export class RollcallClient {
 
   /** Sets the given fields. Null removes an optional field. The update is durable when the promise resolves. */
   async update(id: string, fields: EntityFields, options: WriteOptions = {}): Promise<Entity> {
-    const body = this.#operation('update', { ...fields, entity_id: id }, options.by)
-    const outcome = await this.#failover.request({ method: 'PUT', path: entityPath(id), body, signal: options.signal })
+    const signed = this.#recordOperation('update', { ...fields, entity_id: id }, options.by)
+    const outcome = await this.#failover.request({
+      method: 'PUT',
+      path: entityPath(id),
+      ...signed,
+      signal: options.signal,
+    })
     return this.#written(id, fields, outcome, options)
   }
 
@@ -367,16 +374,42 @@ export class RollcallClient {
    * error.
    */
   async #written(id: string, fields: EntityFields, outcome: Outcome, options: CallOptions): Promise<Entity> {
-    if (outcome.ok) return entityOf(outcome.answer)
+    if (outcome.ok) {
+      const warning = ignoredFieldsWarning(outcome.answer.body, fields)
+      if (warning !== undefined) this.#onWarning?.(warning)
+      return entityOf(outcome.answer)
+    }
     if (!outcome.inDoubt || !mayBeOwnWrite(outcome.error)) throw outcome.error
     const entity = await this.get(id, { ...options, consistency: 'local' })
     if (Object.keys(differingFields(entity, fields)).length > 0) throw outcome.error
     return entity
   }
 
-  #operation(kind: OperationKind, body: JsonObject, by: OperationSigner = 'entity'): string {
+  #recordOperation(
+    kind: OperationKind,
+    fields: JsonObject,
+    by?: OperationSigner,
+  ): { body: string; hasContents: boolean } {
+    const { body, contents } = splitBody(fields)
+    return { body: this.#operation(kind, body, by, contents), hasContents: contents.length > 0 }
+  }
+
+  #operation(
+    kind: OperationKind,
+    body: JsonObject,
+    by: OperationSigner = 'entity',
+    contents: readonly string[] = [],
+  ): string {
     const signer = this.#requireSigner()
-    return signedOperation({ kind, body, signer, by, issuedAtMs: this.#clock.wallMs(), nonce: this.#random.bytes(16) })
+    return signedOperation({
+      kind,
+      body,
+      contents,
+      signer,
+      by,
+      issuedAtMs: this.#clock.wallMs(),
+      nonce: this.#random.bytes(16),
+    })
   }
 
   #requireSigner(): Signer {

@@ -12,6 +12,7 @@ export {
   type JsonObject,
   type Signer,
   type Status,
+  type Tool,
 } from '@rollcall/protocol'
 export * from './answers.ts'
 export * from './backoff.ts'

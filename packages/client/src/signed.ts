@@ -13,6 +13,8 @@ import {
 export interface SignedOperationInit {
   readonly kind: OperationKind
   readonly body: JsonObject
+  /** Texts that the body names by their hashes. */
+  readonly contents?: readonly string[]
   readonly signer: Signer
   /** `developer` if the signer is the developer whose proof the record has. */
   readonly by: OperationSigner
@@ -21,7 +23,7 @@ export interface SignedOperationInit {
 }
 
 export const signedOperation = (init: SignedOperationInit): string => {
-  const { kind, body, signer, by, issuedAtMs } = init
+  const { kind, body, signer, by, issuedAtMs, contents = [] } = init
   const text = nativePayload({ body, issuedAtMs: Math.floor(issuedAtMs), nonce: base16(init.nonce) })
   return formatSignedRequest({
     kind,
@@ -29,5 +31,6 @@ export const signedOperation = (init: SignedOperationInit): string => {
     by,
     text,
     signature: signer.sign(nativeOperationBytes(kind, text)),
+    ...(contents.length === 0 ? {} : { contents }),
   })
 }

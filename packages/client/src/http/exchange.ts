@@ -1,5 +1,5 @@
 /** Sends one request to one registry, with a timeout. */
-import { type JsonObject, parseJsonObject } from '@rollcall/protocol'
+import { CONTENTS_MEDIA_TYPE, type JsonObject, parseJsonObject } from '@rollcall/protocol'
 import type { Clock } from '../clock.ts'
 import { errorOfAnswer, RollcallError } from '../errors.ts'
 import { type ProxyChoice, proxyFor } from '../proxy.ts'
@@ -11,6 +11,8 @@ export interface Request {
   readonly path: string
   /** JSON text. */
   readonly body?: string
+  /** The body has tools or long texts beside its signed text. */
+  readonly hasContents?: boolean
   /** Admin token for operator requests. */
   readonly adminToken?: string
   readonly signal?: AbortSignal | undefined
@@ -65,9 +67,9 @@ export const exchange = async (
   }
 }
 
-const headersOf = ({ body, adminToken }: Request): Record<string, string> => ({
+const headersOf = ({ body, hasContents, adminToken }: Request): Record<string, string> => ({
   accept: 'application/json',
-  ...(body === undefined ? {} : { 'content-type': 'application/json' }),
+  ...(body === undefined ? {} : { 'content-type': hasContents ? CONTENTS_MEDIA_TYPE : 'application/json' }),
   ...(adminToken === undefined ? {} : { authorization: `Bearer ${adminToken}` }),
 })
 

@@ -63,7 +63,13 @@ export class Failover {
       const leftMs = endMs - clock.monotonicMs()
       if (leftMs <= 0) break
       try {
-        const answer = await exchange(this.#init, registry, request, Math.min(leftMs, attemptTimeoutMs))
+        const timeoutMs = Math.min(leftMs, attemptTimeoutMs)
+        if (request.hasContents && !(await this.#keepsContents(registry, request, timeoutMs))) {
+          const message = `${registry} runs version 0.1, which keeps no tools or long texts; upgrade the node`
+          failures.push(new RollcallError('protocol_incompatible', message, { registry }))
+          continue
+        }
+        const answer = await exchange(this.#init, registry, request, timeoutMs)
         this.#roster.goTo(registry)
         this.#init.onAnswer?.(answer)
         return { ok: true, answer, inDoubt: inDoubt() }
@@ -79,6 +85,12 @@ export class Failover {
     }
     return { ok: false, error: summary(failures), inDoubt: inDoubt() }
   }
+
+  /** A node of version 0.1 would store the hash and drop the content, and no later node could accept that record. */
+  async #keepsContents(registry: string, { signal }: Request, timeoutMs: number): Promise<boolean> {
+    const { body } = await exchange(this.#init, registry, { method: 'GET', path: '/v1/info', signal }, timeoutMs)
+    return !String(body.version).startsWith('0.1.')
+  }
 }
 
 const inOrder = (roster: Roster): readonly string[] => {
@@ -91,7 +103,8 @@ export const summary = (failures: readonly RollcallError[]): RollcallError => {
   const [first] = failures
   if (first === undefined) return new RollcallError('timeout', 'the deadline passed before any request was sent')
   if (failures.length === 1) return first
-  const primary = failures.findLast(({ http }) => http !== undefined) ?? first
+  const primary =
+    failures.findLast(({ http }) => http !== undefined) ?? failures.find(({ retryable }) => retryable) ?? first
   const message = `all ${failures.length} registries failed: ${failures.map((error) => error.message).join('; ')}`
   const { requestId, http, registry, details, retryAfterMs } = primary
   return new RollcallError(primary.code, message, { requestId, http, registry, details, retryAfterMs, cause: primary })

@@ -13,6 +13,7 @@ from urllib.error import HTTPError
 from urllib.parse import quote, urlencode
 from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
 
+from .contents import CONTENTS_MEDIA_TYPE, ignored_fields, same_tools, split_contents
 from .errors import RollcallError, error_of_response
 from .heartbeats import Heartbeats
 from .key import Key
@@ -35,11 +36,16 @@ FIELDS = frozenset(
         "entity_name",
         "entity_pricing",
         "entity_url",
+        "instructions",
         "labels",
+        "observed_by",
         "openapi_url",
+        "server_json",
         "service_endpoint",
         "summary",
         "tags",
+        "tools",
+        "transport",
         "version",
     }
 )
@@ -72,7 +78,7 @@ class Client:
     ) -> Entity:
         """Registers the agent of this key, or updates the given fields that differ. Call it at every start.
 
-        Fields: `entity_url`, `category`, `tags`, `summary`, `service_endpoint`, `openapi_url`, `version` and the others in
+        Fields: `entity_url`, `category`, `tags`, `summary`, `tools`, `service_endpoint`, `version` and the others in
         `FIELDS`. Nodes whose `registration.policy` is `token` need `admin_token` for the registration. `instance` passes
         `service_proof`.
 
@@ -100,10 +106,18 @@ class Client:
                 if error.code != "already_registered":
                     raise
                 known = self._request("GET", _path(key.agent_id) + "?consistency=local")
-        changed = {field: value for field, value in fields.items() if not _same(known.get(field), value)}
+        changed = {
+            field: value
+            for field, value in fields.items()
+            if not (same_tools if field == "tools" else _same)(known.get(field), value)
+        }
         if not changed:
             return known
         return self._write("PUT", _path(key.agent_id), "update", {**changed, "entity_id": key.agent_id})
+
+    def register(self, name: str, **fields: Any) -> Entity:
+        """The same as `ensure`."""
+        return self.ensure(name, **fields)
 
     def heartbeats(
         self, health: Callable[[], Mapping[str, Any]] | None = None, *, check: str | None = None
@@ -161,24 +175,39 @@ class Client:
         self, method: str, path: str, operation: str, body: Mapping[str, Any], admin_token: str | None = None
     ) -> Entity:
         key = self._require_key()
+        short, contents = split_contents(body)
+        beside = {"contents": contents} if contents else {}
 
         # Signed again for each node: a repeated update is then newer than a first one whose answer was lost.
         def signed() -> bytes:
             issued_at = time.time_ns() // 1_000_000
-            payload = json.dumps({"body": body, "issued_at": issued_at, "nonce": secrets.token_hex(16)})
+            payload = json.dumps({"body": short, "issued_at": issued_at, "nonce": secrets.token_hex(16)})
             signature = key.sign(f"rollcall/{operation}/1", payload)
-            return json.dumps({"payload": payload, "signature": signature}).encode()
+            return json.dumps({"payload": payload, "signature": signature, **beside}).encode()
 
-        return self._request(method, path, signed, admin_token)
+        entity = self._request(method, path, signed, admin_token, has_contents=bool(contents))
+        if ignored := ignored_fields(entity, body):
+            log.warning("the node ignored %s; upgrade it to version 0.2", ", ".join(ignored))
+        return entity
 
     def _request(
-        self, method: str, path: str, body: Callable[[], bytes] = lambda: b"", admin_token: str | None = None
+        self,
+        method: str,
+        path: str,
+        body: Callable[[], bytes] = lambda: b"",
+        admin_token: str | None = None,
+        has_contents: bool = False,
     ) -> Entity:
         """Tries each node once, until one answers or rejects the request for good."""
         failures: list[RollcallError] = []
         for url in self._nodes.in_order():
             try:
-                answer = _exchange(method, url + path, body(), admin_token)
+                # Such a node would store the hash and drop the content, and no later node could accept that record.
+                if has_contents and str(_exchange("GET", url + "/v1/info", b"", None).get("version")).startswith("0.1."):
+                    message = f"{url} runs version 0.1, which keeps no tools or long texts; upgrade the node"
+                    failures.append(RollcallError("protocol_incompatible", message))
+                    continue
+                answer = _exchange(method, url + path, body(), admin_token, has_contents)
                 self._nodes.current = url
                 for warning in answer.get("warnings", ()):
                     log.warning("%s", warning)
@@ -201,8 +230,8 @@ class Client:
         return self._key
 
 
-def _exchange(method: str, url: str, body: bytes, admin_token: str | None) -> Entity:
-    headers = {"Accept": "application/json", "Content-Type": "application/json"}
+def _exchange(method: str, url: str, body: bytes, admin_token: str | None, has_contents: bool = False) -> Entity:
+    headers = {"Accept": "application/json", "Content-Type": CONTENTS_MEDIA_TYPE if has_contents else "application/json"}
     if admin_token is not None:
         # A token from a file often ends with a line break, which headers must not contain.
         headers["Authorization"] = f"Bearer {admin_token.strip()}"
