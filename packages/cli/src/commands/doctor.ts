@@ -1,11 +1,13 @@
-import { RollcallError } from '@rollcall/client'
+import { RollcallError, type ServiceDetail } from '@rollcall/client'
 import type { KeyPair } from '@rollcall/identity/node'
-import { type EntityId, entityIdOf } from '@rollcall/protocol'
+import { type EntityId, entityIdOf, fail, parseEntityId } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { CHECKS, type CheckResult, runChecks } from '../doctor/checks.ts'
+import { entityHealth } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, LocalError } from '../program/failure.ts'
-import { ENTITY, findEntity } from '../remote/find-entity.ts'
+import { ENTITY } from '../remote/find-entity.ts'
+import { findEntityOrService } from '../remote/find-service.ts'
 
 /** `rollcall doctor`: diagnoses why an entity is not shown as active. Exits with the code of the first failed check. */
 export const doctor = (command: Command) => {
@@ -57,11 +59,23 @@ export const doctor = (command: Command) => {
 /** Returns undefined if the node cannot answer now. The checks then report why. */
 const findIfAnswered = async (context: Context, text: string): Promise<EntityId | undefined> => {
   try {
-    return await findEntity(context, text)
+    const named = await findEntityOrService(context, text)
+    return 'id' in named ? named.id : worstInstance(context, named.service)
   } catch (error) {
     if (error instanceof RollcallError && error.retryable) return undefined
     throw error
   }
+}
+
+/** Returns the instance that most needs a diagnosis. */
+const worstInstance = (context: Context, { name, instances }: ServiceDetail): EntityId => {
+  const [worst] = ['suspect', 'failed', 'healthy', 'stopped'].flatMap((state) =>
+    instances.filter((instance) => (entityHealth(instance)?.state ?? 'stopped') === state),
+  )
+  const id = parseEntityId(worst?.entity_id ?? '')
+  if (id === undefined) throw new LocalError(fail('entity_not_found', `the service ${name} has no instance`))
+  context.note(`${name} is a service; checking its least healthy instance`)
+  return id
 }
 
 const keyIfAny = async (context: Context): Promise<KeyPair | undefined> => {

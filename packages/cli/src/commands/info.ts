@@ -1,6 +1,7 @@
 import type { Entity, RollcallClient } from '@rollcall/client'
-import type { EntityId } from '@rollcall/protocol'
+import { type EntityId, isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
+import { entityHealth } from '../output/health.ts'
 import { statusStyle } from '../output/style.ts'
 import { facts, table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
@@ -9,12 +10,14 @@ import { EXIT } from '../program/failure.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll, type NodeAnswer } from '../remote/ask-all.ts'
 import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
+import { findEntityOrService } from '../remote/find-service.ts'
+import { showService } from './service-info.ts'
 
 /** `rollcall info`: prints an entity. With --all-nodes, prints the view of each node and if they agree. */
 export const info = (command: Command) => {
   command
     .alias('get')
-    .description('show an entity')
+    .description('show an entity, or the service with this name')
     .argument('[entity]', ENTITY_OR_OWN)
     .option('--all-nodes', 'query every node and compare the answers')
   withWatchOption(command)
@@ -23,7 +26,11 @@ export const info = (command: Command) => {
     text: string | undefined,
     options: WatchOptions & { readonly allNodes?: boolean },
   ): Promise<number> => {
-    const id = await findEntity(context, text)
+    // Nodes are compared for one entity.
+    const named =
+      options.allNodes === true ? { id: await findEntity(context, text) } : await findEntityOrService(context, text)
+    if ('service' in named) return showService(context, named.service.service_id, options)
+    const { id } = named
     const client = context.client()
     return printAnswer(context, options, (signal) =>
       options.allNodes === true ? everywhere(context, id) : here(context, id, client, signal),
@@ -45,11 +52,13 @@ const here = async (context: Context, id: EntityId, client: RollcallClient, sign
 
 const entityFacts = (context: Context, entity: Entity): readonly string[] => {
   const lastHeartbeat = entity.last_heartbeat
+  const labels = isJsonObject(entity.labels) ? Object.entries(entity.labels) : []
   return facts([
     ['name', entity.name],
     ['id', entity.entity_id],
     ['type', entity.entity_type],
     ['status', statusStyle(context.style, entity.status)],
+    ['state', entityHealth(entity)?.words],
     [
       'last heartbeat',
       lastHeartbeat === null || lastHeartbeat === undefined
@@ -57,6 +66,8 @@ const entityFacts = (context: Context, entity: Entity): readonly string[] => {
         : `${lastHeartbeat} (${ago(lastHeartbeat, Date.now())})`,
     ],
     ['url', entity.entity_url],
+    ['service', typeof entity.service_id === 'string' ? entity.service_id : undefined],
+    ['labels', labels.map(([key, value]) => `${key}:${value}`).join(', ')],
     ['category', entity.category],
     ['tags', entity.tags?.join(', ')],
     ['summary', entity.summary],

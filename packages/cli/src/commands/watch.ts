@@ -1,5 +1,6 @@
 import type { TransitionEvent } from '@rollcall/client'
 import type { Command } from 'commander'
+import { inactiveHealth } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
@@ -44,7 +45,9 @@ const eventLine = (context: Context, event: TransitionEvent): string => {
   const { style } = context
   const text = (name: string): string => (typeof event[name] === 'string' ? event[name] : '')
   if (event.type === 'gap') return style.yellow('events are missing here: the node no longer has them')
-  const color = { active: style.green, inactive: style.yellow, deregistered: style.red }[event.type] ?? style.bold
+  const { green, yellow, red, bold } = style
+  const color =
+    { active: green, recovered: green, suspect: yellow, inactive: yellow, deregistered: red }[event.type] ?? bold
   // An update does not change the status.
   const change = text('from') === text('to') ? '' : `${text('from') || '-'} → ${text('to') || '-'}`
   const parts = [
@@ -54,6 +57,7 @@ const eventLine = (context: Context, event: TransitionEvent): string => {
     text('entity_id') || text('developer_id'),
     change,
     text('reason'),
+    text('goodbye_reason') && inactiveHealth(text('goodbye_reason')).words,
   ]
   return parts.filter((part) => part !== '').join('  ')
 }

@@ -85,7 +85,7 @@ export class Doctor {
 
   /** The entity is active, and not only because of the heartbeat of the doctor. */
   get isHealthy(): boolean {
-    return this.#entity?.status === 'active' && this.#activated === undefined
+    return this.#entity?.status === 'active' && this.#entity.suspect !== true && this.#activated === undefined
   }
 
   /** Restores the status of the entity. Resolves with true if a goodbye was sent. */

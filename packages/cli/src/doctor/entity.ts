@@ -1,6 +1,8 @@
 /** Checks the record and status of the entity, also on a second node. */
+
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
 import { type EntityId, formatKey } from '@rollcall/protocol'
+import { entityHealth } from '../output/health.ts'
 import { ago } from '../output/time.ts'
 import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, notApplicable, passed, skipped } from './checks.ts'
@@ -21,12 +23,23 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
       ? 'no heartbeat yet'
       : `last heartbeat ${ago(lastHeartbeat, Date.now())}`
   const reason = rejection === undefined ? '' : `; ${rejectionText(rejection)}`
+  const health = entityHealth(entity)
+  if (health?.state === 'suspect') {
+    const remedy = 'Check that its process still runs, and the network and proxies between it and its node.'
+    return failed(`active, but ${health.words}, ${when}${reason}`, remedy, EXIT.failed)
+  }
   if (entity.status === 'active') return passed(`active, ${when}${reason}`)
-  if (rejection !== undefined)
-    return failed(`inactive, ${when}${reason}`, rejectionRemedy(rejection), exitOf(rejection.error))
+  const cause = `inactive, ${health === undefined ? '' : `${health.words}, `}${when}${reason}`
+  if (rejection !== undefined) return failed(cause, rejectionRemedy(rejection), exitOf(rejection.error))
   const remedy =
+    GOODBYE_REMEDIES[String(entity.inactive_reason)] ??
     'Send heartbeats with rollcall run, or check the log, key and registry URL of the process that should send them.'
-  return failed(`inactive, ${when}`, remedy, EXIT.failed)
+  return failed(cause, remedy, EXIT.failed)
+}
+
+const GOODBYE_REMEDIES: Readonly<Record<string, string>> = {
+  check_failed: 'Its own check fails: request the URL of --check on its machine, and read the log of rollcall run.',
+  exited: 'Its command has ended: read its log and start it again.',
 }
 
 /** Waits until any other node shows the entity as active. */
