@@ -33,6 +33,7 @@ import { Filters } from './search/filters.ts'
 import { Projection } from './search/projection.ts'
 import type { SavedIndex } from './search/saved-index.ts'
 import type { RuntimeSettings } from './settings.ts'
+import { UptimeRecorder } from './uptime/recorder.ts'
 
 export interface RuntimeInit {
   readonly settings: RuntimeSettings
@@ -111,6 +112,7 @@ class NodeRuntime implements Runtime {
   readonly #observer: Observer
   readonly #sessions: Sessions
   readonly #history: TransitionHistory
+  readonly #uptime: UptimeRecorder
   readonly #readiness: Readiness
   readonly #engine: EngineClient
   readonly #cluster: ClusterService
@@ -163,6 +165,12 @@ class NodeRuntime implements Runtime {
     const views = new Views({ state, settings, clock, directory, rejectedBeats })
     this.#readiness = new Readiness({ ...init, state, loop: this.#loop, membership })
     const ownProblem = (): string | undefined => this.#readiness.readProblem()
+    this.#uptime = new UptimeRecorder({ ...init, state, ownProblem })
+    const history: Registry['history'] = {
+      find: (filter) => this.#history.find(filter),
+      periods: (id, sinceMs) => this.#uptime.periods(id, sinceMs),
+      summary: (id) => this.#uptime.summary(id),
+    }
     const { agreement, dormant } = this.#peers
     this.#health = new ClusterHealth({ ...init, state, agreement, dormant, ownProblem })
     const { answerTimeoutMs } = settings
@@ -181,7 +189,7 @@ class NodeRuntime implements Runtime {
       directory,
       views,
     }
-    this.#cluster = new ClusterService({ ...service, url: settings.url, peers: this.#peers, history: this.#history })
+    this.#cluster = new ClusterService({ ...service, url: settings.url, peers: this.#peers, history })
     const entities = new EntityService(service)
     this.registry = {
       entities,
@@ -193,7 +201,7 @@ class NodeRuntime implements Runtime {
       cluster: this.#cluster,
       audit: this.#audit,
       events: feed,
-      history: this.#history,
+      history,
     }
   }
 
@@ -201,12 +209,16 @@ class NodeRuntime implements Runtime {
     const { mesh, settings, clock } = this.#init
     const { state, filters } = this.#internals
     await this.#history.load()
+    await this.#uptime.load()
     // Time before `start()` must not count as a stall.
     state.lastStepMs = clock.monotonicMs()
     // Beats that were missed before the start are fetched first (L5a).
     state.holdLeases(state.lastStepMs + Math.max(settings.intervalMs, CONNECT_MS))
     await mesh.start(this.#peers.handlers())
-    this.#timers.every(settings.tickMs, () => this.#loop.submit({ type: 'tick' }))
+    this.#timers.every(settings.tickMs, () => {
+      this.#loop.submit({ type: 'tick' })
+      this.#uptime.tick()
+    })
     this.#timers.every(settings.statusIntervalMs, () => {
       this.#peers.board.publish()
       this.#health.measure()
@@ -262,6 +274,7 @@ class NodeRuntime implements Runtime {
     this.#loop.submit({ type: 'flush', isLast: true })
     await this.#loop.stop()
     this.#peers.gossip.flush()
+    await this.#uptime.stop()
     await this.#init.mesh.stop()
     await this.#saveIndex()
   }
@@ -290,6 +303,7 @@ class NodeRuntime implements Runtime {
       this.#history.add(note)
     }
     for (const note of effects.suspicions) this.#observer.suspicion(note)
+    this.#uptime.observe(effects)
     for (const change of effects.claims) this.#observer.claim(change)
     for (const notice of effects.notices) {
       this.#observer.notice(notice)

@@ -1,31 +1,111 @@
-import { isJsonObject, type Json } from '@rollcall/protocol'
+import { RollcallError } from '@rollcall/client'
+import {
+  type EntityId,
+  isJsonObject,
+  isServiceId,
+  type Json,
+  type JsonObject,
+  parseDuration,
+  parseEntryId,
+  parseServiceId,
+} from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { clockTime, type Transition, timelineLine, timelineOf } from '../output/timeline.ts'
-import type { Context } from '../program/context.ts'
-import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
+import { percentText, type UptimeReport, uptimeLines } from '../output/uptime.ts'
+import type { Context, Views } from '../program/context.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { findEntity } from '../remote/find-entity.ts'
 
 /** Maximum that a node returns. */
 const LIMIT = 1_000
+const KEPT_MS = 30 * 86_400_000
 
-/** `rollcall history`: prints when an entity was down during the last 24 hours, and why. */
+/** `rollcall history`: prints when a service or an entity was down, and why. */
 export const history = (command: Command) => {
   command
-    .description('show when an entity was down during the last 24 hours, and why')
-    .argument('[entity]', ENTITY_OR_OWN)
-  return async (context: Context, text: string | undefined): Promise<undefined> => {
-    const id = await findEntity(context, text)
-    const read = context.client().read(`/v1/history?entity_id=${id}&limit=${LIMIT}`)
-    const { transitions, complete_since: since } = await context.progress('fetching the history', read)
-    const newestFirst: readonly Json[] = Array.isArray(transitions) ? transitions : []
-    const timeline = timelineOf(newestFirst.filter(isTransition).reverse())
-    const nowMs = context.nowMs()
-    const lines = timeline.map((entry) => timelineLine(entry, nowMs))
+    .description('show the uptime of a service or an entity, and when and why it was down')
+    .argument(
+      '[entity]',
+      'service such as shop/checkout, or name or id of an entity (default: that of the current key)',
+    )
+    .option('--since <duration>', 'show every period of this time, up to 30d (default: 24h; of an entity, its outages)')
+  return async (
+    context: Context,
+    text: string | undefined,
+    options: { readonly since?: string },
+  ): Promise<undefined> => {
+    const sinceMs = durationOf(context, options.since ?? '24h')
+    const id = (await findService(context, text)) ?? (await findEntity(context, text))
+    const path = `/v1/history/${id}?since=${sinceMs}ms`
+    if (!isServiceId(id) && options.since === undefined) {
+      context.result(await outages(context, id, path))
+      return
+    }
+    const json = await context.progress('fetching the history', context.client().read(path)).catch(explainOldNode)
+    const report = reportIn(json)
+    const isService = isServiceId(id)
     context.result({
-      json: { entity_id: id, complete_since: since, timeline, transitions: newestFirst },
-      quiet: lines,
-      human: lines.length === 0 ? ['no changes'] : lines,
+      json: { [isService ? 'service_id' : 'entity_id']: id, ...json },
+      quiet: [String(report.uptime_percent ?? 'unknown')],
+      human: uptimeLines(report, { isService, style: context.style, nowMs: context.nowMs() }),
     })
-    if (typeof since === 'string') context.note(`changes before ${clockTime(since, nowMs)} may be missing`)
+  }
+}
+
+const reportIn = (json: JsonObject): UptimeReport => json as JsonObject & UptimeReport
+
+const durationOf = (context: Context, text: string): number => {
+  const parsed = parseDuration(text)
+  if (!parsed.ok) throw new UsageError(`invalid --since: ${parsed.message}`)
+  if (parsed.value === 0) throw new UsageError('invalid --since: expected more than 0, such as 2h or 30d')
+  if (parsed.value > KEPT_MS) context.warn('nodes keep the history for 30 days; showing those.')
+  return Math.min(parsed.value, KEPT_MS)
+}
+
+const unlessNotFound = (error: unknown): undefined => {
+  if (error instanceof RollcallError && error.http === 404) return undefined
+  throw error
+}
+
+const explainOldNode = (error: unknown): never => {
+  if (!(error instanceof RollcallError) || error.code !== 'not_found') throw error
+  const message = 'this node keeps only 24 hours of history; upgrade it, or leave out --since'
+  throw new CommandError({ code: error.code, exit: EXIT.notFound, message, cause: error })
+}
+
+/** Returns the service that `text` names. A bare name that entities without a service hold names none. */
+const findService = async (context: Context, text: string | undefined): Promise<EntityId | undefined> => {
+  if (text === undefined || parseEntryId(text) !== undefined) return parseServiceId(text ?? '')
+  const parts = text.trim().split('/').slice(-2)
+  if (!parts.every((part) => /^[a-z0-9-]+$/i.test(part))) return undefined
+  const found = await context
+    .client()
+    .read(`/v1/services/${parts.join('/')}?limit=1`)
+    .catch(unlessNotFound)
+  return parseServiceId(String(found?.service_id))
+}
+
+/** Shows the transitions of the last day, which nodes of every version know. */
+const outages = async (context: Context, id: EntityId, uptimePath: string): Promise<Views> => {
+  const client = context.client()
+  const reads = Promise.all([
+    client.read(`/v1/history?entity_id=${id}&limit=${LIMIT}`),
+    client.read(uptimePath).catch(unlessNotFound),
+  ])
+  const [{ transitions, complete_since: since }, uptime] = await context.progress('fetching the history', reads)
+  const newestFirst: readonly Json[] = Array.isArray(transitions) ? transitions : []
+  const timeline = timelineOf(newestFirst.filter(isTransition).reverse())
+  const nowMs = context.nowMs()
+  const lines = timeline.map((entry) => timelineLine(entry, nowMs))
+  const more = 'add --since 30d for every period and its cause'
+  return {
+    json: { entity_id: id, complete_since: since, timeline, transitions: newestFirst, ...uptime },
+    quiet: lines,
+    human: lines.length === 0 ? ['no changes'] : lines,
+    notes: [
+      ...(typeof since === 'string' ? [`changes before ${clockTime(since, nowMs)} may be missing`] : []),
+      ...(uptime === undefined ? [] : [`uptime in the last 24 hours: ${percentText(reportIn(uptime))}; ${more}`]),
+    ],
   }
 }
 

@@ -74,6 +74,8 @@ export const TABLES = {
   dormantOrder: 9,
   /** Data of store format 1 that cannot become an entry and stays on this node. Key: entity id, ASCII. */
   inherited: 10,
+  /** When entities and services were up, as this node saw it. Key: id, a slash and the number of the write, ASCII. */
+  uptime: 11,
 } as const
 
 export type Table = keyof typeof TABLES

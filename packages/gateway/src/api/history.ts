@@ -1,13 +1,23 @@
-/** `GET /v1/history`: recent transitions, newest first. */
+/** `/v1/history`: recent transitions, and the uptime of one entity or service. */
 
-import type { EntityView } from '@rollcall/core'
-import { LIMITS, ok, type Result } from '@rollcall/protocol'
+import { type EntityView, HISTORY_MS } from '@rollcall/core'
+import {
+  fail,
+  LIMITS,
+  ok,
+  parseDuration,
+  parseEntityId,
+  parseServiceId,
+  quoteText,
+  type Result,
+} from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { nextIteration, PAGE } from '../paging/pages.ts'
 import { commaSeparated, type Field, field, invalidField, withoutEmpty } from '../routing/fields.ts'
-import { inQuery } from '../routing/input.ts'
+import { filtersInQuery, inPath, inQuery } from '../routing/input.ts'
 import { type Route, route } from '../routing/route.ts'
 import { isoTime } from '../views/entity-view.ts'
+import { UptimeSchema, uptimeJson } from '../views/uptime-view.ts'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 1_000
@@ -45,6 +55,21 @@ const SINCE_MS = field.convert(field.text(LIMITS.nameCharsMax, { format: 'date-t
   const sinceMs = text === '' ? 0 : Date.parse(text)
   return Number.isNaN(sinceMs) ? invalidField(name, 'an RFC 3339 time') : ok(sinceMs)
 })
+
+/** Reads a duration or a time as a function of the current time. */
+const START = field.convert(
+  field.text(LIMITS.nameCharsMax, {
+    description: 'A duration such as 24h, or an RFC 3339 time. Default and maximum: 30d.',
+  }),
+  (text, name): Result<(nowMs: number) => number> => {
+    const duration = text === '' ? ok(HISTORY_MS) : parseDuration(text)
+    if (duration.ok) return ok((nowMs) => nowMs - duration.value)
+    // A plus sign that was not escaped arrives as a space.
+    const timeMs = /^\d{4}-\d\d-\d\d(?:$|T)/i.test(text) ? Date.parse(text.replace(' ', '+')) : Number.NaN
+    if (!Number.isNaN(timeMs)) return ok(() => timeMs)
+    return invalidField(name, `a duration such as 24h or 30d, or an RFC 3339 time, got ${quoteText(text)}`)
+  },
+)
 
 export const historyRoutes: readonly Route[] = [
   route({
@@ -92,6 +117,36 @@ export const historyRoutes: readonly Route[] = [
           }
         }),
       })
+    },
+  }),
+  route({
+    id: 'getUptime',
+    endpoint: 'GET /v1/history/:id',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    params: inPath({ id: field.segment({ description: 'Id of an entity or of a service.' }) }),
+    query: filtersInQuery({ since: START }),
+    docs: {
+      summary: 'When an entity or a service was up, for up to 30 days',
+      description:
+        'Each node answers with what it saw. Time in which it knew nothing counts neither as up nor as down.',
+      tag: 'events',
+      responses: { 200: UptimeSchema },
+    },
+    handler: async ({ context, params, query }) => {
+      const serviceId = parseServiceId(params.id)
+      const id = serviceId ?? parseEntityId(params.id)
+      if (id === undefined) return invalidField('id', `the id of an entity or a service, got ${quoteText(params.id)}`)
+      const nowMs = context.clock.wallMs()
+      const sinceMs = query.since(nowMs)
+      if (sinceMs >= nowMs) return invalidField('since', 'a time in the past')
+      const periods = await context.registry.history.periods(id, sinceMs)
+      if (periods !== undefined) return ok(uptimeJson(id, periods))
+      return fail(
+        serviceId === undefined ? 'entity_not_found' : 'service_not_found',
+        `this node has no history of ${id}`,
+      )
     },
   }),
 ]

@@ -170,14 +170,14 @@ const matchedJson = (hit: SearchAnswerHit) => {
   return matched.length === 0 ? {} : { matched: [...matched] }
 }
 
-const groupJson = ({ registry: { services } }: GatewayContext, { entity, instances }: SearchAnswerHit) => {
+const groupJson = ({ registry: { services, history } }: GatewayContext, { entity, instances }: SearchAnswerHit) => {
   const id = entity.record.service?.id
   const view = instances === undefined || id === undefined ? undefined : services.get(id)
   if (view === undefined) return {}
   const all = services.instances(view.id)
   const matching = new Set(instances)
   const routes = routable(all.filter((instance) => matching.has(instance.id)))
-  return { service: { ...serviceJson(view, all), ...routesJson(routes, HIT_INSTANCES_MAX) } }
+  return { service: { ...serviceJson(view, all, history.summary(view.id)), ...routesJson(routes, HIT_INSTANCES_MAX) } }
 }
 
 /** Zynd's clients require a number in each of these fields (zynd-wire.md §4.2). */

@@ -5,7 +5,6 @@ import {
   type Failure,
   fail,
   isSelected,
-  LIMITS,
   type Operation,
   ok,
   operationContent,
@@ -17,9 +16,7 @@ import {
   serviceOf,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
-import { signedRequestSchema } from '../pages/signed-requests.ts'
 import { payForLookup } from '../request-cost.ts'
 import { field, type Values } from '../routing/fields.ts'
 import { filtersInQuery, type Input, inPath } from '../routing/input.ts'
@@ -29,6 +26,8 @@ import { INSTANCE_STATES, ServiceDetailSchema, ServiceSchema, serviceJson, state
 import { mayCreateService } from './registration-policy.ts'
 import { requestContext } from './request-parts.ts'
 import { SELECTOR_FIELDS, selectorOf } from './selector.ts'
+import { LIST_FIELDS, listServices, ServiceListSchema, summary } from './service-list.ts'
+import { signedInput } from './signed-input.ts'
 import { withKeyLimit, withRegistrationLimits } from './write-limits.ts'
 
 const tag = 'entities'
@@ -38,16 +37,14 @@ interface SignedByOwner {
   readonly service: ServiceIdentity
 }
 
-const signedByOwner = (kind: Operation['kind']): Input<SignedByOwner> => ({
-  schema: () => signedRequestSchema(kind),
-  read: (request) => {
+const signedByOwner = (kind: Operation['kind']): Input<SignedByOwner> =>
+  signedInput(kind, (request) => {
     const operation = parseSignedRequest(kind, bodyText(request))
     if (!operation.ok) return operation
     const content = operationContent(operation.value)
     const named = content.ok ? serviceOf(content.value.body) : content
     return mapResult(named, (service) => ({ operation: { ...operation.value, by: 'developer' }, service }))
-  },
-})
+  })
 
 const idInPath = inPath({ id: field.segment({ description: 'Id of the service.' }) })
 
@@ -79,27 +76,9 @@ export const serviceRoutes: readonly Route[] = [
     cost: 'read',
     served: 'forwarded',
     needsReady: true,
-    query: filtersInQuery({
-      name: field.text(LIMITS.nameCharsMax),
-      developer: field.alias(
-        field.text(LIMITS.nameCharsMax, { description: 'Id or handle of the owner.' }),
-        'developer_id',
-        'developer_handle',
-      ),
-      limit: field.limit(100, 1_000),
-      offset: field.count(),
-    }),
-    docs: {
-      summary: 'List services by name',
-      tag,
-      responses: { 200: Type.Object({ services: Type.Array(ServiceSchema), total: Type.Integer() }) },
-    },
-    handler: ({ context, query: { name, developer, limit, offset } }) => {
-      const { services, names } = context.registry
-      const developerId = developer === '' ? undefined : (names.holderOf(developer.toLowerCase())?.id ?? developer)
-      const found = services.list({ name: name === '' ? undefined : name, developerId, limit, offset })
-      return ok({ services: found.services.map((view) => summary(context, view)), total: found.total })
-    },
+    query: filtersInQuery(LIST_FIELDS),
+    docs: { summary: 'List services', tag, responses: { 200: ServiceListSchema } },
+    handler: async ({ context, query }) => ok(await listServices(context, query)),
   }),
   route({
     id: 'getService',
@@ -195,9 +174,6 @@ const byIdOrName = async ({
   return paid.ok ? services.locate(id) : paid
 }
 
-const summary = ({ registry }: GatewayContext, view: ServiceView) =>
-  serviceJson(view, registry.services.instances(view.id))
-
 const detail = ({ context, query }: Call<unknown, Values<typeof DETAIL_FIELDS>>, view: ServiceView) => {
   const { registry, settings } = context
   const all = registry.services.instances(view.id)
@@ -206,7 +182,7 @@ const detail = ({ context, query }: Call<unknown, Values<typeof DETAIL_FIELDS>>,
   const ordered = INSTANCE_STATES.flatMap((state) => selected.filter((instance) => stateOf(instance) === state))
   const options = { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId }
   return {
-    ...serviceJson(view, all),
+    ...serviceJson(view, all, registry.history.summary(view.id)),
     instances: ordered.slice(query.offset, query.offset + query.limit).map((one) => listedEntityJson(one, options)),
     instances_total: selected.length,
   }

@@ -1,9 +1,10 @@
 /** Converts services to JSON. What a service offers is what its instances registered. */
-import type { EntityView, NameClaim, ServiceView } from '@rollcall/core'
+import type { EntityView, NameClaim, ServiceSummary, ServiceView } from '@rollcall/core'
 import { formatKey, protocolsOf } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { isoTime } from './entity-view.ts'
 import { EntityRef } from './schemas.ts'
+import { percentOf, UptimePercent } from './uptime-view.ts'
 
 const Time = Type.String({ format: 'date-time' })
 const Count = (description: string) => Type.Integer({ description })
@@ -42,6 +43,18 @@ export const ServiceSchema = Type.Object({
     failed: Count('Inactive after a silence, a failed check or an exit.'),
     stopped: Count('Signed off as planned, or not yet started.'),
   }),
+  down: Type.Optional(
+    Type.Object(
+      {
+        since: Time,
+        state: Type.String({ description: 'suspect, failed, stopped or unknown.' }),
+        reason: Type.Optional(Type.String({ description: 'As in the periods of the history.' })),
+      },
+      { description: 'How a service that is down lost its last instance. Absent if none has run yet.' },
+    ),
+  ),
+  uptime_percent: UptimePercent,
+  flapping: Type.Boolean({ description: 'Instances failed three times in 15 minutes, and came back in between.' }),
   summary: Type.String({ description: 'Of the newest instance.' }),
   versions: Type.Array(Type.String(), { description: 'Of the active instances, or of all if none is active.' }),
   protocols: Type.Array(Type.String()),
@@ -79,7 +92,11 @@ const statusOf = ({ healthy, total }: ServiceJson['counts']): ServiceJson['statu
   return healthy < total ? 'degraded' : 'healthy'
 }
 
-export const serviceJson = (view: ServiceView, instances: readonly EntityView[]): ServiceJson => {
+export const serviceJson = (
+  view: ServiceView,
+  instances: readonly EntityView[],
+  past: ServiceSummary | undefined,
+): ServiceJson => {
   const { record, developerHandle, fqan, rival } = view
   const active = instances.filter(({ status }) => status === 'active')
   const profiles = (active.length > 0 ? active : instances)
@@ -96,6 +113,9 @@ export const serviceJson = (view: ServiceView, instances: readonly EntityView[])
     ...(rival === undefined ? {} : { name_rival: rivalJson(rival) }),
     status: statusOf(counts),
     counts,
+    ...(counts.healthy === 0 ? downJson(past?.last) : {}),
+    uptime_percent: past === undefined ? null : percentOf(past),
+    flapping: past?.isFlapping ?? false,
     summary: profiles[0]?.summary ?? '',
     versions: [...new Set(profiles.flatMap(({ version }) => version ?? []))],
     protocols: [...new Set(profiles.flatMap(({ capabilitySummary }) => protocolsOf(capabilitySummary)))],
@@ -107,6 +127,12 @@ export const serviceJson = (view: ServiceView, instances: readonly EntityView[])
     created_at: isoTime(record.registeredAtMs),
     updated_at: isoTime(record.updatedAtMs),
   }
+}
+
+const downJson = (last: ServiceSummary['last']): Pick<ServiceJson, 'down'> => {
+  if (last === undefined || last.state === 'healthy') return {}
+  const { fromMs, state, reason } = last
+  return { down: { since: isoTime(fromMs), state, ...(reason === undefined ? {} : { reason }) } }
 }
 
 const rivalJson = ({ id, name, developerId, developerHandle }: NameClaim): NonNullable<ServiceJson['name_rival']> => ({

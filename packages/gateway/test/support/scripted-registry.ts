@@ -21,11 +21,13 @@ import type {
   History,
   Names,
   NodeView,
+  Period,
   Registry,
   RegistryEvent,
   RequestContext,
   Search,
   SearchAnswer,
+  ServiceSummary,
   Services,
   SessionInit,
   Transition,
@@ -234,8 +236,12 @@ export class ScriptedRegistry implements Registry {
   }
 
   transitions: readonly Transition[] = []
+  readonly periods: Map<string, readonly Period[]> = new Map()
+  readonly summaries: Map<string, ServiceSummary> = new Map()
   readonly history: History = {
     find: ({ limit }) => ({ transitions: this.transitions.slice(0, limit), completeSinceMs: WALL_MS - 1_000 }),
+    periods: async (id) => this.periods.get(id),
+    summary: (id) => this.summaries.get(id),
   }
 
   /** Every principal sees everything. */

@@ -27,7 +27,7 @@ const DAY_MS = 86_400_000
 /** Kinds of audit links without a transition. Only store format 1 wrote the last two. */
 const NO_TRANSITIONS: ReadonlySet<string> = new Set(['decision', 'moved', 'purged'])
 
-export class TransitionHistory implements History {
+export class TransitionHistory implements Pick<History, 'find'> {
   readonly #init: TransitionHistoryInit
   readonly #transitions = new RecentTransitions(TRANSITIONS_MAX)
   #completeSinceMs: number

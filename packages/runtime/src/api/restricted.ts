@@ -282,4 +282,6 @@ const historyOf = ({ all: { history }, isHidden }: Restriction): Registry['histo
       completeSinceMs: Math.max(found.completeSinceMs, omitted === undefined ? 0 : omitted.atMs + 1),
     }
   },
+  periods: async (id, sinceMs) => (isHidden(id) ? undefined : history.periods(id, sinceMs)),
+  summary: (id) => (isHidden(id) ? undefined : history.summary(id)),
 })

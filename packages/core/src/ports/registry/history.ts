@@ -1,10 +1,52 @@
-/** Recent transitions of entities and developers, as the audit chain of this node records them. */
-import type { EntityId, NodeId } from '@rollcall/protocol'
+/** What this node saw: the transitions of the last day, and when entities and services were up in the last 30 days. */
+import type { EntityId, NodeId, ServiceId } from '@rollcall/protocol'
 import type { TransitionKind } from './events.ts'
 
 export interface History {
   /** Returns transitions, newest first. Some may be missing before `completeSinceMs`, for example beyond the limit. */
   find(filter: HistoryFilter): { readonly transitions: readonly Transition[]; readonly completeSinceMs: number }
+  /** Returns the periods of an entity or a service from `sinceMs` until now. Undefined if this node knows nothing of it. */
+  periods(id: EntityId, sinceMs: number): Promise<readonly Period[] | undefined>
+  /** Summarizes the last 30 days of a service without reading the store. */
+  summary(id: ServiceId): ServiceSummary | undefined
+}
+
+export const HISTORY_MS: number = 30 * 86_400_000
+
+/**
+ * State of an entity, with its cause. A service is `healthy` while it has a healthy instance, and then has the state of the
+ * instance that it lost last.
+ */
+export type Condition =
+  | { readonly state: 'healthy' | 'suspect'; readonly reason?: undefined }
+  | { readonly state: 'failed'; readonly reason: 'crashed' | 'check_failed' | 'exited' | 'expired' }
+  | { readonly state: 'stopped'; readonly reason?: 'revoked' }
+  /** `node_away`: this node was down or not ready. `cut_off`: it did not hear the node of the entity. */
+  | { readonly state: 'unknown'; readonly reason: 'no_record' | 'node_away' | 'cut_off' | 'not_registered' }
+
+/** Periods are in ascending order and leave no gaps. */
+export type Period = Condition & { readonly fromMs: number; readonly toMs: number }
+
+export interface Uptime {
+  readonly upMs: number
+  readonly downMs: number
+  readonly unknownMs: number
+}
+
+export interface ServiceSummary extends Uptime {
+  /** Instances failed and came back several times in the last minutes. */
+  readonly isFlapping: boolean
+  /** Latest change; undefined if no instance has run yet. */
+  readonly last: (Condition & { readonly fromMs: number }) | undefined
+}
+
+export const uptimeOf = (periods: readonly Period[]): Uptime => {
+  const uptime = { upMs: 0, downMs: 0, unknownMs: 0 }
+  for (const { state, fromMs, toMs } of periods) {
+    if (state === 'unknown') uptime.unknownMs += toMs - fromMs
+    else uptime[state === 'healthy' ? 'upMs' : 'downMs'] += toMs - fromMs
+  }
+  return uptime
 }
 
 export interface HistoryFilter {

@@ -1,0 +1,67 @@
+/** Formats the answer of `GET /v1/history/ID`. The dashboard uses the same words. */
+import type { Style } from './style.ts'
+import { facts, table } from './table.ts'
+import { span } from './time.ts'
+import { clockTime } from './timeline.ts'
+
+export interface UptimeReport {
+  readonly uptime_percent: number | null
+  readonly up_seconds: number
+  readonly down_seconds: number
+  readonly unknown_seconds: number
+  readonly periods: readonly Period[]
+}
+
+interface Period {
+  readonly from: string
+  readonly to: string
+  readonly state: string
+  readonly reason?: string
+}
+
+const REASONS: Readonly<Record<string, string>> = {
+  check_failed: 'check failed',
+  expired: 'instances expired',
+  revoked: 'secret rotated',
+  no_record: 'before the history starts',
+  node_away: 'this node was down or not ready',
+  cut_off: 'cut off from its node',
+  not_registered: 'not registered',
+}
+
+const duration = (seconds: number): string => (seconds > 0 && seconds < 1 ? '<1 s' : span(Math.round(seconds)))
+
+export const percentText = ({ uptime_percent: percent }: UptimeReport): string =>
+  percent === null ? 'unknown' : `${percent} %`
+
+const stateText = ({ state, reason }: Period, isService: boolean, style: Style): string => {
+  const cause = reason === undefined ? undefined : (REASONS[reason] ?? reason)
+  const own = cause === undefined ? state : `${state} (${cause})`
+  if (state === 'unknown') return style.dim(own)
+  if (state === 'healthy') return style.green(isService ? 'up' : own)
+  const text = isService ? `down: ${cause ?? state}` : own
+  if (state === 'stopped') return text
+  return state === 'suspect' ? style.yellow(text) : style.red(text)
+}
+
+/** Lists the periods, oldest first, and ends with the totals. */
+export const uptimeLines = (
+  report: UptimeReport,
+  { isService, style, nowMs }: { readonly isService: boolean; readonly style: Style; readonly nowMs: number },
+): readonly string[] => [
+  ...table(
+    ['FROM', 'FOR', 'STATUS'],
+    report.periods.map((period) => [
+      clockTime(period.from, nowMs),
+      duration((Date.parse(period.to) - Date.parse(period.from)) / 1_000),
+      stateText(period, isService, style),
+    ]),
+  ),
+  '',
+  ...facts([
+    ['uptime', style.bold(percentText(report))],
+    ['up', duration(report.up_seconds)],
+    ['down', duration(report.down_seconds)],
+    ['unknown', report.unknown_seconds > 0 ? `${duration(report.unknown_seconds)}, not counted` : undefined],
+  ]),
+]

@@ -1,0 +1,106 @@
+/**
+ * Derives the track of each service from its instances, and keeps it in memory for lists. It changes only with the first and
+ * the last healthy instance, so one that flaps beside healthy ones takes no room in it.
+ */
+import { beatOfUse, type RegistryState } from '@rollcall/core'
+import type { NodeId, ServiceId } from '@rollcall/protocol'
+import { append, CHANGES_MAX, conditionOf, lastMarkOf, type Mark, markOf, type Track, timeOf } from './track.ts'
+import type { Witness } from './witness.ts'
+
+/** A service is flapping after this many failures within the time, with a recovery between each two. */
+const FLAPS = 3
+const FLAPS_WITHIN_MS = 900_000
+
+interface Followed {
+  readonly track: Track
+  /** Times of the latest failures of instances. */
+  failures: number[]
+  hasRecovered: boolean
+  /** Node behind which an instance may still run, even after it has expired here. */
+  silentNode: NodeId | undefined
+}
+
+export const isFailure = (mark: Mark): boolean => mark === 'suspect' || conditionOf(mark).state === 'failed'
+const isDown = (mark: Mark): boolean => mark !== 'healthy' && conditionOf(mark).state !== 'unknown'
+
+export class ServiceTracks {
+  readonly #state: RegistryState
+  readonly #witness: Witness
+  readonly #services = new Map<string, Followed>()
+
+  constructor(state: RegistryState, witness: Witness) {
+    this.#state = state
+    this.#witness = witness
+  }
+
+  restore(id: string, track: Track): void {
+    const failures = track.filter((change, i) => isFailure(markOf(change)) && markOf(track[i - 1] ?? 0) === 'healthy')
+    const silentNode = isDown(lastMarkOf(track)) ? undefined : this.#state.self
+    this.#services.set(id, { track, failures: failures.slice(-FLAPS).map(timeOf), hasRecovered: true, silentNode })
+  }
+
+  forget(id: string): void {
+    this.#services.delete(id)
+  }
+
+  trackOf(id: string): readonly number[] {
+    return this.#services.get(id)?.track ?? []
+  }
+
+  add(id: ServiceId, change: number): void {
+    const { track } = this.#followed(id)
+    append(track, change)
+    if (track.length > CHANGES_MAX) track.shift()
+  }
+
+  /** Counts failures. Instances that fail together count once. */
+  noteInstance(id: ServiceId, mark: Mark, atMs: number): void {
+    const followed = this.#followed(id)
+    if (mark === 'healthy') followed.hasRecovered = true
+    // A crash was counted when the instance became suspect.
+    if (!followed.hasRecovered || !isFailure(mark) || mark === 'crashed') return
+    followed.hasRecovered = false
+    followed.failures = [...followed.failures, atMs].slice(-FLAPS)
+  }
+
+  isFlapping(id: ServiceId, nowMs: number): boolean {
+    return (this.#services.get(id)?.failures.at(-FLAPS) ?? Number.NEGATIVE_INFINITY) > nowMs - FLAPS_WITHIN_MS
+  }
+
+  /** Returns the current mark of a service. @param cause new mark of the instance that has just changed */
+  markOf(id: ServiceId, cause?: Mark): Mark {
+    const before = lastMarkOf(this.trackOf(id))
+    if (this.#state.services.get(id) === undefined) return before === 'no_record' ? before : 'not_registered'
+    const followed = this.#followed(id)
+    const marks = new Set<Mark>()
+    let latest: { readonly mark: Mark; readonly beatMs: number } | undefined
+    for (const instance of this.#state.services.instances(id)) {
+      const entity = this.#state.entities.get(instance)
+      const mark = this.#witness.markOf(entity)
+      if (mark === 'healthy') {
+        followed.silentNode = undefined
+        return mark
+      }
+      if (entity === undefined || mark === 'not_registered') continue
+      marks.add(mark)
+      const beatMs = beatOfUse(entity.live)?.timeMs ?? 0
+      if (!isDown(mark)) followed.silentNode = this.#witness.silentNodeOf(entity)
+      else if (beatMs >= (latest?.beatMs ?? 0)) latest = { mark, beatMs }
+    }
+    const { silentNode } = followed
+    if (marks.has('node_away')) return 'node_away'
+    if (silentNode !== undefined && this.#witness.awaits(silentNode))
+      return silentNode === this.#state.self ? 'node_away' : 'cut_off'
+    followed.silentNode = undefined
+    // The cause of an outage stays when the instances expire.
+    if (isDown(before) && (before !== 'suspect' || marks.has('suspect'))) return before
+    if (cause !== undefined && isDown(cause)) return cause
+    return latest?.mark ?? (before === 'no_record' || before === 'not_registered' ? before : 'expired')
+  }
+
+  #followed(id: ServiceId): Followed {
+    const followed = this.#services.get(id) ?? { track: [], failures: [], hasRecovered: true, silentNode: undefined }
+    this.#services.set(id, followed)
+    return followed
+  }
+}

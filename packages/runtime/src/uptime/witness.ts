@@ -1,0 +1,53 @@
+/** Tells what this node knows of an entity now. It knows nothing of one that went silent behind a node that it cannot hear. */
+import { beatOfUse, type EntityState, type RegistryState } from '@rollcall/core'
+import { goodbyeReasonOf, type NodeId, recordIn } from '@rollcall/protocol'
+import type { Mark } from './track.ts'
+
+export class Witness {
+  readonly #state: RegistryState
+  readonly #returnMs: number
+  /** Monotonic times until which the entities of a node may still turn up. This node is listed after it was away. */
+  readonly #awaited = new Map<NodeId, number>()
+
+  /** @param returnMs time that entities get to turn up after their node is back */
+  constructor(state: RegistryState, returnMs: number) {
+    this.#state = state
+    this.#returnMs = returnMs
+    this.#awaited.set(state.self, Number.POSITIVE_INFINITY)
+  }
+
+  /** Follows which nodes are heard. Returns those whose entities have now had their time to turn up. */
+  tick(monotonicMs: number, isAway: boolean): NodeId[] {
+    const { members, self } = this.#state
+    const untilMs = monotonicMs + this.#returnMs
+    if (isAway || this.#awaited.get(self) === Number.POSITIVE_INFINITY) this.#awaited.set(self, untilMs)
+    for (const member of members.all())
+      if (members.state(member, monotonicMs) !== 'alive') this.#awaited.set(member.id, untilMs)
+    const back = [...this.#awaited].flatMap(([node, dueMs]) => (dueMs <= monotonicMs ? [node] : []))
+    for (const node of back) this.#awaited.delete(node)
+    return back
+  }
+
+  awaits(node: NodeId): boolean {
+    return this.#awaited.has(node) || this.#state.orphans.unreachable.has(node)
+  }
+
+  /** Returns the node that would know of an entity whose end no node has reported. */
+  silentNodeOf({ live }: EntityState): NodeId | undefined {
+    const beat = beatOfUse(live)
+    if (beat?.status !== 'active' || live.suspicion?.isRefuted === false) return undefined
+    if (live.isOrphan !== true && (live.active || live.silenceMs >= beat.timeMs)) return undefined
+    return beat.node ?? live.home ?? this.#state.self
+  }
+
+  markOf(entity: EntityState | undefined): Mark {
+    const beat = entity && recordIn(entity.entry) && beatOfUse(entity.live)
+    if (entity === undefined || beat === undefined) return 'not_registered'
+    const node = this.silentNodeOf(entity)
+    if (node !== undefined && this.#awaited.has(this.#state.self)) return 'node_away'
+    if (node !== undefined && this.awaits(node)) return 'cut_off'
+    if (entity.live.active)
+      return node !== undefined || entity.live.suspicion?.isRefuted === false ? 'suspect' : 'healthy'
+    return beat.status === 'active' ? 'crashed' : (goodbyeReasonOf(beat) ?? 'stopped')
+  }
+}
