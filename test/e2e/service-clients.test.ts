@@ -80,7 +80,8 @@ test('instances of the command and both clients run, return after their expiry, 
   for (const running of all) {
     const { code, stdout, stderr } = await running.ended
     assert.equal(code, running === command ? 4 : 1, stderr)
-    assert.match(stderr, /revoked.*secret/i)
+    assert.match(stderr, /revoked/)
+    assert.match(stderr, /secret of the service/)
     assert.doesNotMatch(stdout + stderr, /rcs_/)
   }
   assert.equal(command.stdout, 'checkout []\n')

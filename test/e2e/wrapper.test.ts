@@ -26,9 +26,9 @@ const stateOf = (pid: number | string | undefined): string => {
   }
 }
 
-/** A command that prints each of these signals, and ends at SIGTERM. */
+/** A command that prints each of these signals, and ends at SIGTERM. A shell cannot be stopped while it starts a program. */
 const trapping = (signals: readonly string[]): string =>
-  `${signals.map((name) => `trap 'echo got ${name}' ${name}; `).join('')}trap 'echo got TERM; exit 9' TERM; echo "pid $$"; while :; do sleep 0.1; done`
+  `${signals.map((name) => `trap 'echo got ${name}' ${name}; `).join('')}trap 'echo got TERM; exit 9' TERM; sleep 600 & echo "pid $$"; while :; do wait; done`
 
 test('signals reach the command, and a stop says goodbye and drains before it does', () =>
   atBuiltDesk(async (desk) => {
@@ -52,7 +52,9 @@ test('signals reach the command, and a stop says goodbye and drains before it do
     running.kill('SIGUSR1')
     await running.printed(/got USR1[\s\S]*got USR1/)
     assert.doesNotMatch(running.stdout, /got TERM/, 'the command runs during the drain')
-    await until(10_000, 'another signal ends the drain', async () => !running.child.kill('SIGTERM'))
+    const echoUntilMs = performance.now() + 300
+    await until(10_000, 'a signal is no longer an echo', async () => performance.now() > echoUntilMs)
+    running.kill('SIGTERM')
     assert.equal((await running.ended).code, 9)
     assert.doesNotMatch(running.stderr, /Debugger/)
   }))
