@@ -1,16 +1,17 @@
 /** The command and both clients behind a real forward proxy, and the Python package with input as people write it. */
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { mkdtemp } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { type AddressInfo, connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { createServer } from 'node:tls'
 import { promisify } from 'node:util'
-import { Desk } from '../../packages/cli/test/command.ts'
+import { Desk, Running } from '../../packages/cli/test/command.ts'
 import { BYPASSED, INVALID_REGISTRIES, REGISTRIES } from '../../packages/client/test/written-input.ts'
+import { stageProgram } from '../../scripts/pack/program.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { Cluster } from './support/node-process.ts'
 import { runPython, withoutPython } from './support/python-sources.ts'
@@ -66,6 +67,34 @@ describe('behind a proxy', { skip }, async () => {
         assert.equal((await running.ended).code, 0)
       })
     }
+  })
+
+  test('the bundled command, which users install, sends heartbeats too', async (t) => {
+    // Inside the checkout, the bundle finds the packages that it leaves out.
+    await mkdir(join(repoRoot, '.data'), { recursive: true })
+    const folder = await mkdtemp(join(repoRoot, '.data/bundle-'))
+    t.after(() => rm(folder, { recursive: true }))
+    await stageProgram(folder)
+    await through(plainRequests, async () => {
+      const args = [
+        'run',
+        '--registry',
+        node.origin,
+        '--key',
+        desk.path('bundled'),
+        '--name',
+        'bundled',
+        '--url',
+        'http://a.test',
+      ]
+      const running = new Running(
+        spawn(process.execPath, [join(folder, 'bin/rollcall.js'), ...args], {
+          env: { ...variables(), HOME: desk.home },
+        }),
+      )
+      t.after(() => running.kill('SIGKILL'))
+      await running.printed(/is active/)
+    })
   })
 
   test('a refusal names the proxy and not its password', async () => {

@@ -25,7 +25,8 @@ export const proxyOptions = (url: string): object => {
 }
 
 const tunnel = async (proxy: ProxyChoice, { protocol, hostname, port }: URL): Promise<Duplex> => {
-  const { Client } = await import('undici')
+  // In a bundle, a CommonJS library has only its default export.
+  const { Client } = (await import('undici')).default
   const isSecure = protocol === 'wss:'
   const target = `${hostname}:${port || (isSecure ? 443 : 80)}`
   const client = new Client(proxy.origin, { connectTimeout: TIMEOUT_MS, headersTimeout: TIMEOUT_MS })
