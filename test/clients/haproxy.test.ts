@@ -1,4 +1,4 @@
-/** HAProxy spreads requests over the instances that it finds in DNS over UDP. */
+/** HAProxy spreads requests over the instances that it finds in DNS. */
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -64,6 +64,7 @@ const PLAIN = { 'accepted_payload_size 1232': '' }
 for (const [what, count, changes] of [
   ['SRV records of 8 instances', 8, {}],
   ['SRV records that do not fit', 20, PLAIN],
+  ['SRV records over TCP', 20, { 'node1 ': 'node1 tcp@', 'size 1232': 'size 32768' }],
   ['addresses that do not fit', 40, { ...PLAIN, '_weather._tcp.rollcall.internal': 'weather.rollcall.internal:PORT' }],
 ] as const)
   test(`HAProxy reaches every instance by ${what}, and none that stopped`, async (t) => {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { startViews } from '../../packages/discovery/test/harness.ts'
 import { moreBeats, SingleNodeAgent } from '../e2e/support/beating.ts'
 import { Cluster } from '../e2e/support/node-process.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
@@ -43,4 +44,23 @@ test('promtool discovers an active agent and not an inactive one', async (t) => 
     found.map(({ labels }) => [labels.agent, labels.instance]),
     [['live', '127.0.0.1:7001']],
   )
+})
+
+test('promtool reads labels whose keys it does not allow', async (t) => {
+  if (spawnSync('promtool', ['--version']).status !== 0) return t.skip('promtool is not installed')
+  const { url, add } = await startViews(t)
+  add(1, { name: '天气', labels: { 'app.example/tier': 'gold', größe: 'L' } })
+  const folder = await mkdtemp(join(tmpdir(), 'rollcall-prometheus-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const config = join(folder, 'prometheus.yml')
+  const sources = { http_sd_configs: [{ url: `${url}/v1/discovery/prometheus?label=app.example/tier:gold` }] }
+  await writeFile(config, JSON.stringify({ scrape_configs: [{ job_name: 'agents', ...sources }] }))
+  const { stdout } = await promisify(execFile)('promtool', [
+    'check',
+    'service-discovery',
+    '--timeout=5s',
+    config,
+    'agents',
+  ])
+  assert.match(stdout, /"__meta_rollcall_label_app_example_tier": "gold"/)
 })

@@ -24,21 +24,19 @@ export interface Found {
 
 /**
  * Searches active entities until `limit` of them pass `accepts`. `caller` is the address that asks. A suspect is left out
- * if a healthy instance of its service passes. With `per: 'service'`, only the best instance of each service counts.
+ * if a healthy instance of its service passes.
  */
 export const find = async (
   context: GatewayContext,
   caller: string,
   request: Pick<SearchRequest, 'text'> & Partial<SearchRequest> & { readonly limit: number },
   accepts: Accepts = () => true,
-  per: 'instance' | 'service' = 'instance',
 ): Promise<Result<Found>> => {
   const { clock, registry, settings, hourly } = context
   hourly.searches.add()
   const hits: SearchAnswerHit[] = []
   const { limit } = request
   const spares = new Spares(registry, accepts, request.cursor !== undefined)
-  const shown = new Set<string>()
   let next = request.cursor
   for (let read = 0; ; ) {
     const paid = payForList(context, caller, PAGE)
@@ -53,10 +51,7 @@ export const find = async (
     for (const { entity } of accepted) spares.add(entity)
     for (const hit of accepted) {
       const { entity } = hit
-      const key = (per === 'service' ? entity.record.service?.id : undefined) ?? entity.id
-      const isSpared = entity.suspect && (request.status ?? 'active') === 'active' && spares.exist(entity)
-      if (isSpared || shown.has(key)) continue
-      shown.add(key)
+      if (entity.suspect && (request.status ?? 'active') === 'active' && spares.exist(entity)) continue
       hits.push(hit)
       if (hits.length === limit) return ok({ hits, total, next: hit === last ? nextCursor : hit.cursor?.() })
     }

@@ -8,9 +8,11 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  type Label,
   LIMITS,
   ok,
   parseJsonObject,
+  parseLabel,
   quoteText,
   type Result,
   type Status,
@@ -30,6 +32,9 @@ export interface CatalogQuery {
   readonly text: string
   readonly status: Status | 'any'
   readonly filter: JsonObject
+  /** Parts of the filter that search applies, so that rare matches are not beyond the hits that are read. */
+  readonly labels: readonly Label[]
+  readonly allTags: readonly string[]
 }
 
 const invalid = (name: string, problem: string): Failure => fail('validation_failed', `invalid ${name}: ${problem}`)
@@ -57,7 +62,14 @@ const readQuery = (given: Json | undefined): Result<CatalogQuery> => {
   const wanted = new Set(textsOf(statuses).map(foldText))
   const [status, ...others] = STATUSES.filter((one) => wanted.delete(one))
   if (status === undefined || wanted.size > 0) return invalid('metadata.status', `expected ${STATUSES.join(', ')}`)
-  return ok({ text: text.value, status: others.length > 0 ? 'any' : status, filter })
+  const labels: Label[] = []
+  for (const one of textsOf(filter.label)) {
+    const label = parseLabel(one)
+    if (!label.ok) return label
+    labels.push(label.value)
+  }
+  const selected = { labels, allTags: textsOf(filter.allTags) }
+  return ok({ text: text.value, status: others.length > 0 ? 'any' : status, filter, ...selected })
 }
 
 const filterProblem = (filter: JsonObject): string | undefined => {

@@ -13,7 +13,7 @@ export interface Asked {
   /** An instance must have all of these selectors. */
   readonly all: readonly string[]
   /** An instance must have one of these selectors, unless there is none. */
-  readonly any: readonly string[]
+  readonly oneOf: readonly string[]
 }
 
 export const readName = (text: string): Asked => {
@@ -27,7 +27,7 @@ export const readName = (text: string): Asked => {
     // Browsers and curl send names with other letters in Punycode.
     name: /^xn--[^.]+$/.test(name) && !/^xn--[0-9a-f]{12}$/.test(name) ? labelOfName(domainToUnicode(name)) : name,
     all: selectors.filter((selector) => !selector.startsWith(ANY_TAG)),
-    any: selectors.flatMap((selector) =>
+    oneOf: selectors.flatMap((selector) =>
       selector.startsWith(ANY_TAG) ? `tag--${selector.slice(ANY_TAG.length)}` : [],
     ),
   }
@@ -44,5 +44,6 @@ export const selectorsOf = ({ record: { profile } }: EntityView): readonly strin
     ...profile.tags.map((tag) => `tag--${tag.trim()}`),
   ].map((selector) => foldText(selector).replace(/[./\s]/g, '-'))
 
-export const isSelected = (selectors: readonly string[], { all, any }: Asked): boolean =>
-  all.every((one) => selectors.includes(one)) && (any.length === 0 || any.some((one) => selectors.includes(one)))
+export const isSelected = (selectors: () => readonly string[], { all, oneOf }: Asked): boolean =>
+  all.every((one) => selectors().includes(one)) &&
+  (oneOf.length === 0 || oneOf.some((one) => selectors().includes(one)))

@@ -23,7 +23,7 @@ export type RecordType = 'A' | 'AAAA' | 'SRV' | 'TXT'
 export interface Instance {
   readonly id: EntityId
   readonly suspect: boolean
-  readonly selectors: readonly string[]
+  selectors(): readonly string[]
   /** Undefined if it has no valid URL. */
   readonly target: Target | undefined
 }
@@ -39,7 +39,13 @@ interface Target {
 export const instanceOf = (entity: EntityView): Instance => {
   const url = endpointOf(entity)
   const target = url && { href: url.href, host: url.host, port: url.port, type: ADDRESS_TYPES[isIP(url.host)] }
-  return { id: entity.id, suspect: entity.suspect === true, selectors: selectorsOf(entity), target }
+  // Most questions have no selector.
+  let known: readonly string[] | undefined
+  const selectors = (): readonly string[] => {
+    known ??= selectorsOf(entity)
+    return known
+  }
+  return { id: entity.id, suspect: entity.suspect === true, selectors, target }
 }
 
 /** Returns one instance for each record of a type, without suspects if others have such a record. */
@@ -48,7 +54,8 @@ export const withRecord = (instances: readonly Instance[], type: RecordType): re
   const healthy = able.filter(({ suspect }) => !suspect)
   const served = healthy.length > 0 ? healthy : able
   // Several agents can have one address, and equal records are not allowed.
-  return [...new Map(served.map((instance) => [dataOf(instance, type), instance])).values()]
+  const seen = new Set<string>()
+  return served.filter((instance) => seen.size < seen.add(dataOf(instance, type)).size)
 }
 
 const dataOf = ({ id, target }: Instance, type: RecordType): string => {

@@ -62,7 +62,7 @@ export class Zone {
     const instances = this.#rotation.next(asked, isListed ? type : 'TXT', limit)
     if (instances === undefined) {
       // Longer names can exist below a handle, and below one of several alternative tags.
-      const isParent = asked.any.length > 0 || registry.names.holderOf(label) !== undefined
+      const isParent = asked.oneOf.length > 0 || registry.names.holderOf(label) !== undefined
       return this.#nothing(isParent ? 'NOERROR' : 'NXDOMAIN')
     }
     // All records of a name would help mostly attackers, who send them to others (RFC 8482).

@@ -142,9 +142,8 @@ export class ServiceCatalog {
   }
 
   #changed(name: string): number {
-    const listeners = this.#listeners.get(name) ?? []
-    this.#listeners.delete(name)
-    for (const listener of listeners) listener()
+    const listeners = this.#listeners.get(name)
+    if (listeners !== undefined && this.#listeners.delete(name)) for (const listener of listeners) listener()
     return ++this.#latest
   }
 }

@@ -18,6 +18,7 @@ export interface NameRegistry {
 /** The place of an entity. Each change of the entity replaces it. */
 export interface Member {
   readonly id: EntityId
+  readonly name: string
   /** Key of the group of its service or display name. */
   readonly group: string
   /** Its display name as a label; empty for an instance. */
@@ -78,10 +79,12 @@ export class Groups {
   /** Sets the current state of an entity; undefined if it is gone. */
   set(id: EntityId, entity: EntityView | undefined): void {
     const before = this.#members.get(id)
-    const after = entity && memberOf(entity)
+    const after = entity && memberOf(entity, before)
     if (after === undefined) this.#members.delete(id)
     else this.#members.set(id, after)
-    if (before?.slug !== after?.slug || before?.claimMs !== after?.claimMs) {
+    const isSameClaim =
+      before?.group === after?.group && before?.slug === after?.slug && before?.claimMs === after?.claimMs
+    if (!isSameClaim) {
       this.#claims.remove(id, claimsOf(before))
       this.#claims.add(id, claimsOf(after))
     }
@@ -89,6 +92,8 @@ export class Groups {
     const kept = groupsOf(active)
     for (const group of groupsOf(before)) if (!kept.includes(group)) this.#deactivate(group, id)
     if (active !== undefined) for (const group of kept) this.#activate(group, active)
+    // Most events change only the status. A change of the owner needs a new registration.
+    if (isSameClaim && before?.names === NONE && after?.names === NONE) return
     // A name of a group without members may have moved without an event about one.
     const held = (after && this.#shortNames.get(after.group)) ?? NONE
     for (const name of new Set([...shortNamesOf(before), ...shortNamesOf(after), ...held])) this.#review(name)
@@ -110,7 +115,7 @@ export class Groups {
       this.#targets.delete(name)
     }
     if (to !== undefined) {
-      this.#shortNames.set(to, [...(this.#shortNames.get(to) ?? NONE), name].sort(byLength))
+      this.#shortNames.set(to, [name].concat(this.#shortNames.get(to) ?? NONE).sort(byLength))
       this.#targets.set(name, to)
     }
     this.#onMoved(name, from, to)
@@ -118,7 +123,7 @@ export class Groups {
 
   #holderOf(shortName: string): string | undefined {
     const { services, names } = this.#registry
-    const [name = '', handle] = shortName.split('.')
+    const [name = '', handle] = shortName.includes('.') ? shortName.split('.') : [shortName]
     if (isIdLabel(shortName) && this.#ownerOfIdLabel(name) !== undefined) return ownGroup(name)
     const service = services.find(handle === undefined ? { name } : { handle, name })
     if (service !== undefined) return labelOfService(service.record)
@@ -148,17 +153,18 @@ export class Groups {
   }
 }
 
-const memberOf = ({ id, record, developerHandle: handle }: EntityView): Member => {
+const memberOf = ({ id, record, developerHandle: handle }: EntityView, before: Member | undefined): Member => {
   const { service, bindings, nameClaimMs: claimMs } = record
-  const slug = service === undefined ? slugOf(record.name) : ''
+  const known = service === undefined && before?.name === record.name && before.slug !== '' ? before : undefined
+  const slug = known?.slug ?? (service === undefined ? slugOf(record.name) : '')
   const bound = handle === undefined ? NONE : bindings.map(({ name }) => `${name}.${handle}`)
   // An entity whose name has no ASCII letter or digit is also reached by its id.
   const own = service === undefined && slug === '' ? [...bound, labelOfId(id)] : bound
   const shared =
     service === undefined ? NONE : [service.name, ...(handle === undefined ? NONE : [`${service.name}.${handle}`])]
   const names = own.length + shared.length === 0 ? NONE : [...shared, ...own]
-  const group = service === undefined ? labelOfName(record.name) : labelOfService(service)
-  return { id, group, slug, claimMs, names, isNamed: own.length > 0 }
+  const group = known?.group ?? (service === undefined ? labelOfName(record.name) : labelOfService(service))
+  return { id, name: record.name, group, slug, claimMs, names, isNamed: own.length > 0 }
 }
 
 /** A colon is in no name, so only short names reach such a group. */

@@ -1,5 +1,5 @@
 /** Names and tags under which tools of other projects group entities. */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { EntityView } from '@rollcall/core'
 import { type EntityId, foldText, slugOf } from '@rollcall/protocol'
 
@@ -16,15 +16,16 @@ const SERVICE_DIGITS = 20
  */
 export const labelOfName = (name: string): string => {
   const key = foldText(name).replace(/\s+/g, ' ')
-  return marked(slugOf(key) || 'name', createHash('sha256').update(key).digest('hex').slice(0, NAME_DIGITS))
+  return marked(slugOf(key) || 'name', hash('sha256', key).slice(0, NAME_DIGITS))
 }
 
 /** Returns the permanent label of a service. */
 export const labelOfService = ({ id, name }: { readonly id: string; readonly name: string }): string =>
   marked(name, id.slice(-SERVICE_DIGITS))
 
+/** `join` returns one flat string. With `+`, each label would keep its parts in memory. */
 const marked = (slug: string, digits: string): string =>
-  slug.slice(0, LABEL_CHARS_MAX - MARK.length - digits.length).replace(/-$/, '') + MARK + digits
+  [slug.slice(0, LABEL_CHARS_MAX - MARK.length - digits.length).replace(/-$/, ''), digits].join(MARK)
 
 /** Returns the label of one entity: the hexadecimal digits of its id. */
 export const labelOfId = (id: EntityId): string => id.slice(-32)

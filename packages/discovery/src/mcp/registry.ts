@@ -156,9 +156,10 @@ const servers = async (
   query: Values<typeof LIST_FIELDS>,
 ): Promise<Result<object>> => {
   const { search, cursor, limit, version } = query
-  const request = { text: search, tags: ['mcp'], limit, ...withoutEmpty({ cursor }) }
   const isChanged = changedSince(context, query.updated_since)
   const selector = { ...selectorIn(query), version: undefined }
+  const { labels, allTags } = selector
+  const request = { text: search, tags: ['mcp'], limit, ...withoutEmpty({ cursor, labels, allTags }) }
   const isWanted = (entity: EntityView): boolean =>
     isMcp(entity, context.cards) && isSelected(entity.record.profile, selector)
   const known = new Map<string, readonly Release[]>()

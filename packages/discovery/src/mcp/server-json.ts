@@ -84,7 +84,10 @@ export const serverOf = ({ entity, instances }: Omit<Release, 'isLatest'>, regis
     // Editors reject the whole list if the first description is empty.
     description: cutText(summary === '' ? name : summary, TITLE_CHARS_MAX),
     version: versionOf(entity),
-    remotes: instances.slice(0, REMOTES_MAX).map((one) => ({ type: 'streamable-http', url: endpointOf(one)?.href })),
+    remotes: instances
+      .slice(0, REMOTES_MAX)
+      .flatMap((one) => endpointOf(one) ?? [])
+      .map(({ href }) => ({ type: 'streamable-http', url: href })),
   }
 }
 

@@ -33,7 +33,6 @@ import {
 import { z } from 'zod'
 import { find } from '../find.ts'
 import { publicUrl } from '../instances/address.ts'
-import { selectsAll } from '../selection.ts'
 
 const SUMMARY_CHARS_MAX = 500
 const TAGS_MAX = 20
@@ -115,7 +114,9 @@ const search = async (
   const accepts = (entity: EntityView): boolean =>
     isSelected(entity.record.profile, selector.value) &&
     (protocol === undefined || protocolsSpokenBy(entity, context.cards).includes(protocol))
-  const found = await find(context, caller, { text, status: isAny ? 'any' : 'active', limit }, accepts, 'service')
+  const { anyTags: tags, ...selected } = selector.value
+  const request = { text, status: isAny ? 'any' : 'active', limit, group: 'service' } as const
+  const found = await find(context, caller, { ...request, ...withoutEmpty({ ...selected, tags }) }, accepts)
   if (!found.ok) return found
   const { hits, total } = found.value
   const agents = hits.map(({ entity }) => {
@@ -124,7 +125,7 @@ const search = async (
     const shown = instances.some(({ id }) => id === entity.id) ? entity : (instances[0] ?? entity)
     return { ...agentJson(shown, context.cards), ...serviceJson(entity, instances) }
   })
-  return ok({ agents, ...(protocol === undefined && selectsAll(selector.value) ? { total } : {}) })
+  return ok({ agents, ...(protocol === undefined ? { total } : {}) })
 }
 
 const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof SearchInput>): Result<Selector> => {
