@@ -13,6 +13,8 @@ import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import { type Bench, type Figure, isReached } from './bench.ts'
 import { churn } from './churn.ts'
+import { crowd } from './crowd.ts'
+import { failover } from './failover.ts'
 import { healing } from './heal.ts'
 import { lists } from './lists.ts'
 import { lookup } from './lookup.ts'
@@ -42,6 +44,8 @@ const BENCHES: readonly Bench[] = [
   lookup,
   soak,
   churn,
+  crowd,
+  failover,
 ]
 
 const machine = () => ({
