@@ -22,6 +22,8 @@ export interface SearchRequest {
   readonly labels?: readonly Label[]
   /** Matches the instances of the service with this id, full name or bare name. */
   readonly service?: string
+  /** If true, matches only entities that belong to no service. */
+  readonly isStandalone?: boolean
   /** With `service`, all matching instances of a service are one hit (F1f). */
   readonly group?: 'service'
   /** Raises the score of entities that have these words in skills, tags or summary; excludes none. */

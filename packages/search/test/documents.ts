@@ -1,4 +1,4 @@
-import { type EntityId, type EntityType, parseEntityId } from '@rollcall/protocol'
+import { type EntityId, type EntityType, parseEntityId, type ServiceId } from '@rollcall/protocol'
 import type { SearchDocument, SearchIndex, SearchQuery } from '@rollcall/search'
 import fc from 'fast-check'
 import { eachDocumentToken } from '../src/text/tokenizer.ts'
@@ -9,6 +9,8 @@ export const idOf = (n: number, type: EntityType = 'agent'): EntityId => {
   if (id === undefined) throw new Error(`no id for ${n}`)
   return id
 }
+
+export const serviceIdOf = (n: number): ServiceId => `zns:service:${n.toString(16).padStart(32, '0')}` as ServiceId
 
 export const documentOf = (n: number, fields: Partial<SearchDocument> = {}): SearchDocument => ({
   id: idOf(n, fields.type),
@@ -70,6 +72,10 @@ export const documents: fc.Arbitrary<SearchDocument> = fc
       developerId: fc.constantFrom('zns:dev:1', 'zns:dev:2'),
       developerHandle: fc.constantFrom(...HANDLES),
       fqan: fc.constantFrom('host/alice/one', 'HOST/bob/two'),
+      version: fc.constantFrom('2.0.0', 'V2.0.0', '2'),
+      labels: fc.constantFrom({ env: 'prod' }, { Env: 'Prod', zone: '' }, { env: 'test' }),
+      serviceId: fc.constantFrom(serviceIdOf(1), serviceIdOf(2), undefined),
+      isSuspect: fc.boolean(),
       provider: fc.constantFrom('zns:dev:1', 'example.com'),
       registeredAtMs: fc.constantFrom(0, 1, 86_400_000),
       status,
@@ -106,6 +112,19 @@ const filters: fc.Arbitrary<Partial<SearchQuery>> = fc.oneof(
   fc.record({ categories: fc.array(fc.constantFrom(...CATEGORIES), { maxLength: 2 }) }),
   fc.record({ tags: fc.array(fc.constantFrom(...TAGS), { maxLength: 3 }) }),
   fc.record({ type }),
+  fc.record({ allTags: fc.array(fc.constantFrom(...TAGS), { maxLength: 2 }) }),
+  fc.constantFrom<Partial<SearchQuery>>(
+    { version: 'v2.0.0' },
+    { labels: [{ key: 'env', value: 'PROD' }] },
+    {
+      labels: [
+        { key: 'env', value: 'prod' },
+        { key: 'zone', value: undefined },
+      ],
+    },
+    { serviceId: serviceIdOf(1) },
+    { isStandalone: true },
+  ),
   fc.record({ developerId: fc.constantFrom('zns:dev:1', 'zns:dev:2') }),
   fc.record({ developerHandle: fc.constantFrom('ALICE', 'bob'), categories: fc.constant(['data', 'FINANCE']) }),
   fc.record({ tags: fc.constant(['alpha', 'beta']), categories: fc.constantFrom(['data'], ['finance']), type }),
@@ -147,7 +166,8 @@ export const stateAfter = (history: readonly Change[]): SearchDocument[] => {
     else if (change.kind === 'remove') state.delete(change.id)
     else {
       const known = state.get(change.id)
-      if (known) state.set(change.id, { ...known, status: change.status, lastActiveMs: change.timeMs })
+      if (known)
+        state.set(change.id, { ...known, status: change.status, lastActiveMs: change.timeMs, isSuspect: false })
     }
   }
   return [...state.values()]

@@ -7,7 +7,7 @@ import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { DIMENSIONS, EQUAL, WordVectors } from '../src/meaning/word-vectors.ts'
 import { COMPARED, distanceOf } from '../src/ranking/relevance.ts'
-import { documentOf, idOf, queryOf } from './documents.ts'
+import { documentOf, idOf, queryOf, serviceIdOf } from './documents.ts'
 
 /** Words of one row mean nearly the same. */
 const TOPICS = [
@@ -46,6 +46,16 @@ test('F1a: an agent is found by what it means, though it shares no word with the
   assert.ok((hit?.breakdown.semantic_similarity ?? 0) > 0.9)
   assert.deepEqual(others, [])
   assert.deepEqual(index.search(queryOf({ text: 'qwrtzp' })).hits, [], 'an unknown word means nothing')
+})
+
+test('F1a, F1f: the instances of a service do not keep others from being found by meaning', () => {
+  const index = new SearchIndex(table)
+  for (let i = 0; i <= COMPARED; i += 1) index.put(documentOf(i, { name: 'plane', serviceId: serviceIdOf(1) }))
+  index.put(documentOf(1_000, { name: 'airline', serviceId: serviceIdOf(2) }))
+  index.put(documentOf(1_001, { name: 'flight' }))
+  index.put(documentOf(1_002, { name: 'rain', serviceId: serviceIdOf(3) }))
+  const { hits, totalFound } = index.search(queryOf({ text: 'plane', group: 'service' }))
+  assert.deepEqual([hits.map(({ id }) => id).sort(), totalFound], [[idOf(0), idOf(1_000), idOf(1_001)], 3])
 })
 
 test('F1a: a restored index finds agents by meaning', () => {

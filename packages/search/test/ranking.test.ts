@@ -42,6 +42,22 @@ test('F1c: many entities of one host take one place before those of others', () 
   }
 })
 
+test('F1c: variety lifts only results of similar relevance', () => {
+  const reviewer = { name: 'code review', tags: ['code', 'review'], provider: 'tools.example' }
+  const index = indexOf(
+    ...[1, 2, 3].map((n) => documentOf(n, reviewer)),
+    documentOf(4, { name: 'refund agent', summary: 'Sends a refund after a review', provider: 'shop.example' }),
+    documentOf(5, { ...reviewer, name: 'code review bot', provider: 'other.example' }),
+  )
+  const { hits } = index.search(queryOf({ text: 'code review' }))
+  assert.deepEqual(
+    hits.map(({ id }) => id),
+    [1, 5, 2, 3, 4].map((n) => idOf(n)),
+  )
+  const [best = 0, similar = 0, , , refund = 0] = hits.map(({ score }) => score)
+  assert.ok(similar < best && refund < best / 4, `${best} ${similar} ${refund}`)
+})
+
 test('F1c: different providers have different numbers, and so have documents without one', () => {
   const numbers = Array.from({ length: 10_000 }, (_, i) =>
     providerOf(documentOf(i, { provider: i % 2 === 0 ? `host-${i}.example` : undefined })),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseEntityId } from '@rollcall/protocol'
+import { isSelected, parseEntityId } from '@rollcall/protocol'
 import { fold, type SearchDocument, SearchIndex } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
@@ -59,6 +59,9 @@ test('F1: search finds the documents that hold a word and pass the filters, and 
         .filter((it) => !query.categories?.length || query.categories.map(label).includes(label(it.category)))
         .filter((it) => query.developerId === undefined || it.developerId === query.developerId)
         .filter((it) => !query.developerHandle || label(it.developerHandle ?? '') === label(query.developerHandle))
+        .filter((it) => isSelected(it, query))
+        .filter((it) => query.serviceId === undefined || it.serviceId === query.serviceId)
+        .filter((it) => !query.isStandalone || it.serviceId === undefined)
         .filter((it) => !query.tags?.length || it.tags.some((tag) => query.tags?.map(label).includes(label(tag))))
       const { hits, totalFound } = indexAfter(history).search({ ...query, offset: 0, limit: 100 })
       assert.deepEqual(hits.map(({ id }) => id).sort(), expected.map(({ id }) => id).sort())
@@ -87,7 +90,8 @@ test('F4: each change is seen by the next search', () => {
 
 test('F1: following cursors visits every match once, in the order of one long page', () => {
   fc.assert(
-    fc.property(changes, queries, fc.integer({ min: 1, max: 4 }), (history, query, limit) => {
+    fc.property(changes, queries, fc.integer({ min: 1, max: 4 }), fc.boolean(), (history, asked, limit, isGrouped) => {
+      const query = isGrouped ? { ...asked, group: 'service' as const } : asked
       const index = indexAfter(history)
       const whole = index.search({ ...query, limit: 100, offset: 0 }).hits
       const read = []

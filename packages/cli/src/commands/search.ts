@@ -1,6 +1,7 @@
 import type { RollcallClient, SearchHit, SearchPage, SearchQuery } from '@rollcall/client'
 import type { EntityType, Status } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { fullNameOf, healthOf, stateOf } from '../output/service.ts'
 import { statusStyle } from '../output/style.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
@@ -13,6 +14,12 @@ interface Options extends WatchOptions {
   readonly status?: Status | 'any'
   readonly category?: string
   readonly tag?: readonly string[]
+  readonly allTags?: readonly string[]
+  readonly version?: string
+  readonly label?: readonly string[]
+  readonly service?: string
+  readonly instances?: boolean
+  readonly group?: boolean
   readonly type?: EntityType
   readonly limit: number
   readonly allNodes?: boolean
@@ -35,18 +42,41 @@ export const search = (command: Command) => {
     )
     .option('--category <word>', 'filter by category; several separated by commas, any may match')
     .option('--tag <word>', 'filter by tag; repeatable, any may match', collect)
+    .option('--all-tags <words>', 'filter by tags, separated by commas; all must match', collect)
+    .option('--version <text>', 'filter by version')
+    .option('--label <key:value>', 'filter by label, or by its key; repeatable, all must match', collect)
+    .option('--service <name>', 'only instances of the service with this name, handle/name or id')
     .addOption(typeOption())
+    .option('--instances', 'show single instances instead of services')
+    .addOption(new Option('--group', 'show a service once also with --json and --quiet').conflicts('instances'))
     .option('--limit <n>', 'maximum number of results', count, LIMIT)
     .option('--all-nodes', 'query every node and compare the results')
   withWatchOption(command)
   return (context: Context, words: readonly string[], options: Options): Promise<number> => {
-    const { status, category, tag: tags = [], type, limit } = options
+    const {
+      status,
+      category,
+      tag: tags = [],
+      allTags = [],
+      label: labels = [],
+      version,
+      service,
+      type,
+      limit,
+    } = options
+    // Programs that read the output expect every entity.
+    const isGrouped = options.group ?? !(options.instances === true || context.json || context.quiet)
     const query: SearchQuery = {
       query: words.join(' '),
       tags,
+      allTags,
+      labels,
       limit,
       ...(status === undefined ? {} : { status }),
       ...(category === undefined ? {} : { category }),
+      ...(version === undefined ? {} : { version }),
+      ...(service === undefined ? {} : { service }),
+      ...(isGrouped ? { group: 'service' } : {}),
       ...(type === undefined ? {} : { type }),
     }
     const client = context.client()
@@ -102,14 +132,31 @@ const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string
   table(
     ['NAME', 'STATUS', 'CATEGORY', 'TAGS', 'URL', 'ID'],
     hits.map((hit) => [
-      marked(context, hit.name ?? '', hit.matched),
-      statusStyle(context.style, hit.status),
+      marked(context, hit.service === undefined ? (hit.name ?? '') : fullNameOf(hit.service), hit.matched),
+      statusText(context, hit),
       hit.category ?? '',
       marked(context, hit.tags?.join(',') ?? '', hit.matched),
-      hit.entity_url ?? '',
-      hit.entity_id,
+      urlText(hit),
+      hit.service?.service_id ?? hit.entity_id,
     ]),
   )
+
+const statusText = ({ style }: Context, hit: SearchHit): string => {
+  const { service } = hit
+  if (service !== undefined) {
+    const { healthy, total } = service.counts
+    return (healthy === 0 ? style.red : healthy < total ? style.yellow : style.green)(healthOf(service))
+  }
+  if (hit.service_id === undefined) return statusStyle(style, hit.suspect === true ? 'suspect' : hit.status)
+  const state = stateOf(hit)
+  return state === 'healthy' ? style.green(state) : style.yellow(state)
+}
+
+/** For a service: the URL of one instance, and the number of the others to which callers are sent. */
+const urlText = ({ entity_url: url, service }: SearchHit): string => {
+  const others = Number(service?.instances_total ?? 1) - 1
+  return others > 0 ? `${url ?? ''} +${others}` : (url ?? '')
+}
 
 /** The text with the words that the query matched in bold. */
 const marked = ({ style }: Context, text: string, words: readonly string[] = []): string =>

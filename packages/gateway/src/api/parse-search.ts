@@ -99,6 +99,7 @@ const FILTERS = {
   service: field.text(LIMITS.queryCharsMax, {
     description: 'Only instances of the service with this id, handle/name or name.',
   }),
+  standalone: field.flag({ description: 'Only entities that belong to no service.' }),
   group: field.choice(
     { '': undefined, none: undefined, service: 'service' },
     { description: 'service: all matching instances of a service are one result.' },
@@ -142,6 +143,7 @@ const filtersOf = (filters: Values<typeof FILTERS>): Omit<SearchRequest, 'text' 
     version: filters.version,
     labels: filters.label,
     service: filters.service,
+    isStandalone: filters.standalone || undefined,
     group: filters.group,
     skills: filters.skills,
     type: filters.entity_type,

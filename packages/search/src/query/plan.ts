@@ -1,5 +1,5 @@
 import { TAGS_MAX } from '../limits.ts'
-import { type FlagTest, flagTest } from '../storage/flags.ts'
+import { type FlagTest, flagTest, INSTANCE } from '../storage/flags.ts'
 import {
   categoryTerm,
   developerTerm,
@@ -55,5 +55,6 @@ export const filterOf = (query: SearchQuery, anyStatus: boolean): Filter => {
   if (version !== '') clauses.push([versionTerm(version)])
   if (query.serviceId !== undefined) clauses.push([serviceTerm(query.serviceId)])
   for (const term of new Set([...allTags.map(tagTerm), ...labels.map(labelTerm)])) clauses.push([term])
-  return { flags: flagTest(anyStatus || query.status === 'any' ? undefined : query.status, query.type), clauses }
+  const { mask, wanted } = flagTest(anyStatus || query.status === 'any' ? undefined : query.status, query.type)
+  return { flags: { mask: query.isStandalone === true ? mask | INSTANCE : mask, wanted }, clauses }
 }
