@@ -32,6 +32,8 @@ export interface SearchQuery extends Selection {
   readonly status?: Status | 'any' | 'online' | 'offline'
   /** Matches entities of this category. Several, separated by commas: any of them. */
   readonly category?: string
+  /** Matches entities with any of these tags. */
+  readonly tags?: readonly string[]
   readonly type?: EntityType
   /** Matches entities with this name, ignoring case. */
   readonly name?: string
