@@ -81,6 +81,8 @@ export interface SearchHit extends Entity {
   readonly score: number
   /** Words of the entity, as written, that match the query. */
   readonly matched?: readonly string[]
+  /** Up to three tools or skills that fit the query, best first. Descriptions are cut to 200 characters. */
+  readonly matched_tools?: readonly { readonly name: string; readonly description?: string }[]
   /** In a search with `group`: the service for which this instance stands. */
   readonly service?: Service
 }
@@ -91,6 +93,8 @@ export interface SearchPage {
   readonly total_found: number
   /** Number of inactive entities that match. Present only if no active entity matches. */
   readonly inactive_found?: number
+  /** Present and true if nothing fits the query well. The results are only the nearest. */
+  readonly weak?: boolean
   /** Cursor for the next page. Absent on the last page. */
   readonly next_cursor?: string
   readonly node_id?: string
@@ -166,6 +170,7 @@ export const searchPageOf = ({ body, registry }: Answer): SearchPage => {
     total_found: typeof total === 'number' ? total : results.length,
     complete: body.complete !== false,
     ...(typeof inactive === 'number' ? { inactive_found: inactive } : {}),
+    ...(body.weak === true ? { weak: true } : {}),
     ...(typeof next === 'string' && next !== '' ? { next_cursor: next } : {}),
     ...(typeof node === 'string' ? { node_id: node } : {}),
     ...(typeof asOf === 'string' ? { as_of: asOf } : {}),

@@ -7,7 +7,7 @@ const PAGE = 100
 /** Hits read for one response. Bounds the work for filters that match little. */
 const READ_MAX = 1_000
 
-const CURSOR_CHARS_MAX = 1024
+const CURSOR_CHARS_MAX = 2048
 
 /** The cursor of the previous page. Offsets would skip entities when others leave. */
 export const PAGE_CURSOR: Field<string> = field.text(CURSOR_CHARS_MAX)
@@ -18,6 +18,8 @@ export interface Found {
   readonly hits: readonly SearchAnswerHit[]
   /** Number of matches, including those that `accepts` rejects. */
   readonly total: number
+  /** True if nothing fits the text well, whatever `accepts` says. */
+  readonly weak: boolean
   /** Cursor of the next page, or undefined at the end. */
   readonly next: string | undefined
 }
@@ -46,6 +48,7 @@ export const find = async (
     const found = await withDeadline(clock, settings.searchTimeoutMs, page)
     if (!found.ok) return found
     const { totalFound: total, nextCursor } = found.value
+    const weak = found.value.weak === true
     const last = found.value.hits.at(-1)
     const accepted = found.value.hits.filter(({ entity }) => accepts(entity))
     for (const { entity } of accepted) spares.add(entity)
@@ -53,11 +56,11 @@ export const find = async (
       const { entity } = hit
       if (entity.suspect && (request.status ?? 'active') === 'active' && spares.exist(entity)) continue
       hits.push(hit)
-      if (hits.length === limit) return ok({ hits, total, next: hit === last ? nextCursor : hit.cursor?.() })
+      if (hits.length === limit) return ok({ hits, total, weak, next: hit === last ? nextCursor : hit.cursor?.() })
     }
     read += found.value.hits.length
     next = nextCursor
-    if (next === undefined || read >= READ_MAX) return ok({ hits, total, next })
+    if (next === undefined || read >= READ_MAX) return ok({ hits, total, weak, next })
     // Otherwise a filter that matches little would block the event loop for ten searches.
     await nextIteration()
   }

@@ -1,4 +1,4 @@
-import type { EntityId, EntityLabels, EntityType, ServiceId } from '@rollcall/protocol'
+import type { EntityId, EntityLabels, EntityType, ServiceId, ToolList } from '@rollcall/protocol'
 
 /** Status of an entity as this node shows it. */
 export type SearchStatus = 'active' | 'inactive'
@@ -13,6 +13,7 @@ export interface SearchDocument {
   readonly summary: string
   /** Skills and other words the entity declares of itself. */
   readonly capabilityWords: readonly string[]
+  readonly tools?: ToolList | undefined
   readonly version?: string | undefined
   readonly labels?: EntityLabels | undefined
   /** Service of which the entity is an instance. */

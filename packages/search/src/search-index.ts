@@ -10,6 +10,7 @@ import { marksOf, type QueryTerms, queryTerms, weighted, weightsOf, wordsOf } fr
 import { type QueryText, readQueryText } from './query/query-text.ts'
 import type { Candidate, NameDocument } from './ranking/candidate.ts'
 import { ALL_FIELDS, NAMING_FIELDS } from './ranking/fields.ts'
+import { type Best, fitsWell } from './ranking/fit.ts'
 import { FRONT_MAX, Front } from './ranking/front.ts'
 import { Ranking } from './ranking/ranking.ts'
 import {
@@ -25,12 +26,14 @@ import { ServiceGroups } from './ranking/services.ts'
 import { dayOf } from './ranking/standing.ts'
 import { Collection } from './storage/collection.ts'
 import { passes } from './storage/flags.ts'
-import { slotOf } from './storage/posting-lists.ts'
+import { SHARD_SLOTS, slotOf } from './storage/posting-lists.ts'
 import { EXAMPLES } from './storage/sample.ts'
 import type { SavedDocuments, SavedPart, SavedTerms } from './storage/saved.ts'
-import { SHARD_SLOTS, type Shard } from './storage/shard.ts'
+import type { Shard } from './storage/shard.ts'
 import { type CharBudget, matchedWords, newCharBudget } from './text/highlight.ts'
 import { fqanTerm, nameTerm } from './text/terms.ts'
+import type { IndexedList } from './tools/indexed-list.ts'
+import type { MatchedTool } from './tools/reading.ts'
 
 /** Maximum number of documents that are compared by meaning because of the distance in a cursor. Takes about a millisecond. */
 const COMPARED_MAX = 10_000
@@ -53,14 +56,16 @@ interface Shown {
   readonly groups: ServiceGroups | undefined
   readonly newestMs: number
   readonly terms: ReadonlySet<string>
-  readonly meaning: Int8Array | undefined
+  readonly plan: Plan
+  /** Instances share their matched tools. */
+  readonly tools: Map<IndexedList, readonly MatchedTool[]>
   /** For the matched words of all hits. */
   readonly budget: CharBudget
 }
 
 /**
- * Index of the entities of a node (F1). The next search sees every change (F4). Results depend on the documents alone, not on the
- * order in which they were put, nor on removed documents.
+ * Index of the entities of a node (F1). The next search sees every change (F4), that of tools after `readTools`. Results depend
+ * on the documents alone, not on the order in which they were put, nor on removed documents.
  */
 export class SearchIndex {
   readonly #wordVectors: WordVectors | undefined
@@ -85,6 +90,11 @@ export class SearchIndex {
    */
   put(document: SearchDocument): void {
     this.#collection.put(document)
+  }
+
+  /** Indexes a part of the tools that were put or removed, in a few milliseconds at most. Returns false if nothing was left. */
+  readTools(): boolean {
+    return this.#collection.tools.step()
   }
 
   /** Returns the document as it was put. Its status may have changed since (`setStatus`). */
@@ -162,7 +172,8 @@ export class SearchIndex {
     const text = readQueryText(query.text)
     const read = query.cursor === undefined ? undefined : decodeCursor(query.cursor, wordsOf(query, text))
     if (query.cursor !== undefined && read === undefined) return failed('cursor_invalid')
-    const terms = queryTerms(this.#collection.vocabulary, query, { text, marks: read?.terms })
+    const knows = (word: string): boolean => this.#wordVectors?.knows(word) === true
+    const terms = queryTerms(this.#collection.vocabulary, query, { text, cursor: read, knows })
 
     const exact = this.#exact(text)
     const entityOf = (number: number): EntityId => this.#collection.document(number).id
@@ -181,10 +192,42 @@ export class SearchIndex {
     const weights = read?.weights ?? weightsOf(this.#collection, terms)
     const plan = this.#plan(query, text, { terms, weights, day: read?.day ?? dayOf(query.nowMs) })
     if (exact !== undefined) this.#rankExact(exact, filterOf(query, true), ranking)
-    const yardstick = exact === undefined ? this.#rank(plan, read?.yardstick, ranking, groups) : NO_YARDSTICK
+    const { yardstick, best } =
+      exact === undefined
+        ? this.#rank(plan, read?.yardstick, ranking, groups)
+        : { yardstick: NO_YARDSTICK, best: undefined }
     groups?.rank(ranking, plan.words === undefined ? undefined : plan.day, query.serviceCreatedMs)
-    const cursor = { after: undefined, shown: [], day: plan.day, weights, terms: marksOf(terms), ...read, yardstick }
-    return this.#page(query, { ranking, front, cursor, plan, groups, idOf }, (next) => encodeCursor(next, terms.words))
+    const isWeak =
+      read?.isWeak ??
+      (text.kind === 'words' &&
+        best !== undefined &&
+        !this.#fits(best, ranking, terms.variants.slice(0, text.words.length), weights))
+    const cursor = {
+      after: undefined,
+      shown: [],
+      day: plan.day,
+      weights,
+      terms: marksOf(terms, weights),
+      isWeak,
+      ...read,
+      yardstick,
+    }
+    const page = this.#page(query, { ranking, front, cursor, plan, groups, idOf }, (next) =>
+      encodeCursor(next, terms.words),
+    )
+    return isWeak ? { weak: true, ...page } : page
+  }
+
+  /** A first hit with all words fits, also if they have little weight in its long texts. */
+  #fits(best: Best, ranking: Ranking, words: QueryTerms['variants'], weights: readonly number[]): boolean {
+    const collection = this.#collection
+    if (ranking.found === 0) return false
+    if (fitsWell(best, weights.slice(0, words.length), collection.textCount)) return true
+    const [first] = ranking.best()
+    return (
+      first !== undefined &&
+      words.every((variants) => variants.some(({ term }) => collection.holds(first.document, term)))
+    )
   }
 
   #plan(
@@ -211,7 +254,12 @@ export class SearchIndex {
   }
 
   /** Offers all matches to the ranking. Returns the yardstick of the cursor, or else that of the documents. */
-  #rank(plan: Plan, asked: Yardstick | undefined, ranking: Ranking, groups: ServiceGroups | undefined): Yardstick {
+  #rank(
+    plan: Plan,
+    asked: Yardstick | undefined,
+    ranking: Ranking,
+    groups: ServiceGroups | undefined,
+  ): { readonly yardstick: Yardstick; readonly best: Best } {
     // Clients can forge cursors: the scale may be empty, and a large distance would compare every document.
     const given = asked !== undefined && asked.alike > asked.unlike ? asked : undefined
     const { shards } = this.#collection
@@ -219,16 +267,20 @@ export class SearchIndex {
       this.#evaluators.push(new Evaluator(shards[this.#evaluators.length] as Shard))
     }
     const evaluators = this.#evaluators
+    if (plan.words !== undefined || plan.skills.length > 0) this.#collection.tools.score(plan)
     const words = evaluators.reduce((best, evaluator) => Math.max(best, evaluator.gather(plan)), 0)
     const isCompared = plan.meaning !== undefined
     const nearest = isCompared ? nearestDistance(evaluators) : 0
     const distance = isCompared && given ? boundedDistance(evaluators, given.distance, nearest) : nearest
-    const similarities = isCompared ? evaluators.map((evaluator) => evaluator.compareWithin(distance)) : []
+    const similarities = isCompared ? evaluators.map((evaluator) => evaluator.compareWithin(distance, plan)) : []
     const yardstick = given ?? { words, distance, ...similarityScale(similarities) }
+    const similarity = isCompared
+      ? similarities.reduce((best, part) => part.reduce((a, b) => Math.max(a, b), best), 0)
+      : undefined
     this.#evaluators.forEach((evaluator, i) => {
       evaluator.rank(i * SHARD_SLOTS, plan, { ...yardstick, distance }, ranking, groups)
     })
-    return yardstick
+    return { yardstick, best: { words, similarity } }
   }
 
   /** Returns the numbers of the documents with this id or FQAN; undefined if the text consists of words. */
@@ -279,7 +331,7 @@ export class SearchIndex {
         after: places.slice(front.length, count).at(-1) ?? cursor.after,
         shown: [...shown, ...places.slice(0, Math.min(count, front.length)).map(({ id }) => markOf(id))],
       })
-    const page = { groups, newestMs, terms, meaning: plan.meaning, budget: newCharBudget() }
+    const page = { groups, newestMs, terms, plan, tools: new Map(), budget: newCharBudget() }
     // With the spread first, V8 would create a hidden class for each hit (decision 014).
     const hits = places.slice(offset).map(({ document, score }, i) => ({
       cursor: () => cursorAfter(offset + i + 1),
@@ -289,19 +341,32 @@ export class SearchIndex {
     return { hits, totalFound: ranking.found, nextCursor: cursorAfter(end) }
   }
 
-  #hit(number: number, score: number, { groups, newestMs, terms, meaning, budget }: Shown): Omit<SearchHit, 'cursor'> {
+  #hit(
+    number: number,
+    score: number,
+    { groups, newestMs, terms, plan, tools, budget }: Shown,
+  ): Omit<SearchHit, 'cursor'> {
     const { shard, slot } = this.#collection.location(number)
     const document = this.#collection.document(number)
     const shown = shownScore(score)
-    const similarity = meaning === undefined ? 0 : shard.vectors.similarity(slot, meaning)
+    const list = shard.lists.get(slot)
+    const { meaning } = plan
+    const similarity =
+      meaning === undefined ? 0 : Math.max(0, shard.vectors.similarity(slot, meaning), list?.similarity ?? 0)
     return {
       id: document.id,
       instances: document.serviceId && groups?.instancesOf(document.serviceId),
       matched: () => (terms.size === 0 ? [] : matchedWords(document, terms, budget)),
+      matchedTools: () => {
+        if (list === undefined) return []
+        const matched = tools.get(list) ?? this.#collection.tools.matched(list, plan)
+        tools.set(list, matched)
+        return matched
+      },
       score: shown,
       breakdown: {
         text_relevance: shown,
-        semantic_similarity: Math.max(0, similarity) / EQUAL,
+        semantic_similarity: similarity / EQUAL,
         freshness: freshness(shard.lastActiveMs[slot] ?? 0, newestMs),
         availability: shard.isActive(slot) ? 1 : 0,
       },

@@ -15,7 +15,7 @@ test('F1: a cursor is safe in a URL and of bounded length', () => {
   const words = Array.from({ length: 30 }, (_, i) => `${i} word${i}`).join(' ')
   const { nextCursor } = indexOfTen().search(queryOf({ text: words, skills: words.split(' '), limit: 1 }))
   assert.ok(nextCursor !== undefined)
-  assert.match(nextCursor, /^[0-9a-z.]{1,400}$/)
+  assert.match(nextCursor, /^[0-9a-z._-]{1,400}$/)
 })
 
 test('F1: a cursor of another text, of other skills, or of nobody is rejected', () => {

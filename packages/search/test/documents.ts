@@ -35,7 +35,15 @@ export const documentTokens = (text: string): string[] => {
 /** Returns the complete answer of an index, with the matched words of each hit. */
 export const answerOf = (index: SearchIndex, query: SearchQuery) => {
   const { hits, ...answer } = index.search(query)
-  return { ...answer, hits: hits.map((hit) => ({ ...hit, matched: hit.matched(), cursor: hit.cursor() })) }
+  return {
+    ...answer,
+    hits: hits.map((hit) => ({
+      ...hit,
+      matched: hit.matched(),
+      matchedTools: hit.matchedTools(),
+      cursor: hit.cursor(),
+    })),
+  }
 }
 
 export const queryOf = (fields: Partial<SearchQuery> = {}): SearchQuery => ({

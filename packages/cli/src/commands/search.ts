@@ -1,5 +1,5 @@
 import type { RollcallClient, SearchHit, SearchPage, SearchQuery } from '@rollcall/client'
-import type { EntityType, Status } from '@rollcall/protocol'
+import { cutText, type EntityType, type Status } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { fullNameOf, healthOf, stateOf } from '../output/service.ts'
 import { statusStyle } from '../output/style.ts'
@@ -27,6 +27,7 @@ interface Options extends WatchOptions {
 
 /** Default number of hits: fits on one screen. */
 const LIMIT = 20
+const TOOL_CHARS_MAX = 64
 const STATUSES: readonly string[] = ['active', 'inactive', 'any']
 
 /** `rollcall search`: finds entities by words and filters. Lists them if no words are given. */
@@ -111,7 +112,12 @@ const here = async (
   const total = last?.total_found ?? 0
   return {
     exit: EXIT.ok,
-    json: { results: hits, total_found: total, complete: last?.complete ?? true },
+    json: {
+      results: hits,
+      total_found: total,
+      complete: last?.complete ?? true,
+      ...(last?.weak ? { weak: true } : {}),
+    },
     quiet: hits.map(({ entity_id }) => entity_id),
     human: hits.length === 0 ? ['no results'] : hitTable(context, hits),
     notes: hitNotes(hits.length, last),
@@ -122,17 +128,20 @@ const hitNotes = (shown: number, page: SearchPage | undefined): readonly string[
   const { total_found: total = 0, inactive_found: inactive = 0, complete = true } = page ?? {}
   const [match, them] = inactive === 1 ? ['agent matches', 'it'] : ['agents match', 'them']
   return [
+    ...(page?.weak && shown > 0 ? ['nothing fits well; these are only the nearest'] : []),
     ...(inactive === 0 ? [] : [`${inactive} inactive ${match}; --status any shows ${them}`]),
     ...(total > shown ? [`showing ${shown} of ${total}; use --limit to see more`] : []),
     ...(complete ? [] : ['some nodes did not answer; results may be incomplete']),
   ]
 }
 
-const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string[] =>
-  table(
-    ['NAME', 'STATUS', 'CATEGORY', 'TAGS', 'URL', 'ID'],
+const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string[] => {
+  const hasTools = hits.some((hit) => hit.matched_tools !== undefined)
+  return table(
+    ['NAME', ...(hasTools ? ['TOOLS'] : []), 'STATUS', 'CATEGORY', 'TAGS', 'URL', 'ID'],
     hits.map((hit) => [
       marked(context, hit.service === undefined ? (hit.name ?? '') : fullNameOf(hit.service), hit.matched),
+      ...(hasTools ? [hit.matched_tools?.map(({ name }) => cutText(name, TOOL_CHARS_MAX)).join(',') ?? ''] : []),
       statusText(context, hit),
       hit.category ?? '',
       marked(context, hit.tags?.join(',') ?? '', hit.matched),
@@ -140,6 +149,7 @@ const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string
       hit.service?.service_id ?? hit.entity_id,
     ]),
   )
+}
 
 const statusText = ({ style }: Context, hit: SearchHit): string => {
   const { service } = hit

@@ -37,7 +37,10 @@ import { publicUrl } from '../instances/address.ts'
 const SUMMARY_CHARS_MAX = 500
 const TAGS_MAX = 20
 const LIMIT_MAX = 50
+/** A larger card would fill the context of a model. */
+const CARD_CHARS_MAX = 64 * 1024
 const INSTANCES_MAX = 20
+const WEAK_NOTE = 'No agent fits this query well. Those listed are only the nearest, and may be unable to do the task.'
 
 const texts = (description: string) =>
   z.array(z.string()).max(LIMITS.queryFilterValuesMax).describe(description).default([])
@@ -84,7 +87,7 @@ const serverFor = (context: GatewayContext, caller: string): McpServer => {
     {
       title: 'Find agents',
       description:
-        'Finds AI agents and services that can do a task. Returns those that are running now, best first, and a service once with its healthy instances.',
+        'Finds AI agents and services that can do a task. Returns those that are running now, best first, and a service once with its healthy instances. matched_tools names the tools of an agent that fit. weak: true means that no agent fits well.',
       inputSchema: SearchInput,
       annotations: { readOnlyHint: true },
     },
@@ -118,14 +121,19 @@ const search = async (
   const request = { text, status: isAny ? 'any' : 'active', limit, group: 'service' } as const
   const found = await find(context, caller, { ...request, ...withoutEmpty({ ...selected, tags }) }, accepts)
   if (!found.ok) return found
-  const { hits, total } = found.value
-  const agents = hits.map(({ entity }) => {
+  const { hits, total, weak } = found.value
+  const agents = hits.map(({ entity, matchedTools }) => {
     const instances = instancesWith(context, entity, accepts)
     // The best match may be inactive while the service runs.
     const shown = instances.some(({ id }) => id === entity.id) ? entity : (instances[0] ?? entity)
-    return { ...agentJson(shown, context.cards), ...serviceJson(entity, instances) }
+    const tools = matchedTools?.() ?? []
+    return {
+      ...agentJson(shown, context.cards),
+      ...(tools.length === 0 ? {} : { matched_tools: tools }),
+      ...serviceJson(entity, instances),
+    }
   })
-  return ok({ agents, ...(protocol === undefined ? { total } : {}) })
+  return ok({ ...(weak ? { weak, note: WEAK_NOTE } : {}), agents, ...(protocol === undefined ? { total } : {}) })
 }
 
 const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof SearchInput>): Result<Selector> => {
@@ -151,12 +159,14 @@ const get = async (context: GatewayContext, text: string, caller: string): Promi
   if (!found.ok) return found
   const entity = found.value
   const fetched = await context.cards.get(entity, caller)
-  const card = fetched.ok ? parseJsonObject(fetched.value.text) : undefined
+  const isTooLarge = fetched.ok && fetched.value.text.length > CARD_CHARS_MAX
+  const card = fetched.ok && !isTooLarge ? parseJsonObject(fetched.value.text) : undefined
   return ok({
     ...agentJson(entity, context.cards),
     ...serviceJson(entity, instancesWith(context, entity)),
     // Strict readers reject the whole answer for half a character.
     card: card !== undefined && isWellFormedJson(card) ? card : null,
+    ...(isTooLarge ? { note: `The card is too large to show. GET /v1/entities/${entity.id}/card returns it.` } : {}),
   })
 }
 

@@ -51,7 +51,7 @@ const ignoredFields = (fields: JsonObject): string[] =>
     .slice(0, IGNORED_MAX)
     .map((name) => cutText(name, IGNORED_CHARS_MAX))
 
-const CURSOR_CHARS_MAX = 1024
+const CURSOR_CHARS_MAX = 2048
 const STATUS: Readonly<Record<string, Status | 'any'>> = {
   '': 'active',
   online: 'active',

@@ -167,7 +167,11 @@ const cardJson = (shown: CardResult | undefined) => {
 
 const matchedJson = (hit: SearchAnswerHit) => {
   const matched = hit.matched?.() ?? []
-  return matched.length === 0 ? {} : { matched: [...matched] }
+  const tools = hit.matchedTools?.() ?? []
+  return {
+    ...(matched.length === 0 ? {} : { matched: [...matched] }),
+    ...(tools.length === 0 ? {} : { matched_tools: [...tools] }),
+  }
 }
 
 const groupJson = ({ registry: { services, history } }: GatewayContext, { entity, instances }: SearchAnswerHit) => {
@@ -204,6 +208,7 @@ const answerJson = (
     ),
     total_found: found.totalFound,
     ...(found.inactiveFound === undefined ? {} : { inactive_found: found.inactiveFound }),
+    ...(found.weak ? { weak: true } : {}),
     offset,
     has_more: found.nextCursor !== undefined || (isPaged && offset + found.hits.length < found.totalFound),
     ...(found.nextCursor === undefined ? {} : { next_cursor: found.nextCursor }),

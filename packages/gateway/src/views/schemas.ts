@@ -148,6 +148,11 @@ export const HitSchema = Type.Intersect([
     matched: Type.Optional(
       Type.Array(Type.String(), { description: 'Words of the entity, as written, that match the query.' }),
     ),
+    matched_tools: Type.Optional(
+      Type.Array(Type.Object({ name: Type.String(), description: Type.Optional(Type.String()) }), {
+        description: 'Up to 3 tools or skills that fit the query, best first. Descriptions are cut to 200 characters.',
+      }),
+    ),
     card: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
     card_signature: Type.Optional(
       Type.Union([Type.Literal('verified'), Type.Literal('unverified'), Type.Literal('unsigned')]),
@@ -161,6 +166,9 @@ export const SearchAnswerSchema = Type.Object({
   total_found: Type.Integer(),
   inactive_found: Type.Optional(
     Type.Integer({ description: 'Inactive entities that match. Present if no active entity does.' }),
+  ),
+  weak: Type.Optional(
+    Type.Boolean({ description: 'Present and true if nothing fits the query well. Results are only the nearest.' }),
   ),
   ignored_fields: Type.Optional(
     Type.Array(Type.String(), { description: 'Fields of the request that search does not know.' }),

@@ -10,7 +10,7 @@ import {
   type SearchRequest,
   type ServiceId,
 } from '@rollcall/protocol'
-import type { SearchQuery } from '@rollcall/search'
+import type { SearchQuery, SearchResult } from '@rollcall/search'
 import type { Projection } from '../search/projection.ts'
 import type { Directory } from './directory.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
@@ -53,21 +53,22 @@ export class SearchService implements Search {
     if (result.problem !== undefined) return fail('validation_failed', PROBLEMS[result.problem])
     const hits: SearchAnswerHit[] = []
     let resumedMs = clock.monotonicMs()
-    for (const { id, instances, score, breakdown, matched, cursor } of result.hits) {
+    for (const { id, instances, score, breakdown, matched, matchedTools, cursor } of result.hits) {
       const view = views.find(id)
       if (view.ok) {
-        const hit = { entity: view.value, instances, score, breakdown, matched, cursor }
+        const hit = { entity: view.value, instances, score, breakdown, matched, matchedTools, cursor }
         hits.push(isLookup ? { ...hit, score: 1, breakdown: { ...breakdown, text_relevance: 1 } } : hit)
       }
       if (clock.monotonicMs() - resumedMs < SLICE_MS) continue
       await new Promise<void>((resolve) => clock.schedule(0, resolve))
       resumedMs = clock.monotonicMs()
     }
-    const { totalFound, nextCursor } = result
+    const { totalFound, nextCursor, weak } = result
     return ok({
       hits,
       totalFound,
       ...(inactiveFound === undefined ? {} : { inactiveFound }),
+      ...(weak ? { weak } : {}),
       nextCursor,
       asOfMs: Math.round(nowMs),
     })
@@ -101,7 +102,7 @@ export class SearchService implements Search {
  */
 const SLICE_MS = 5
 
-const EMPTY = { hits: [], totalFound: 0, nextCursor: undefined, problem: undefined } as const
+const EMPTY: SearchResult = { hits: [], totalFound: 0 }
 
 const PROBLEMS = {
   cursor_invalid: 'invalid cursor: expected that of the previous page of the same search',

@@ -1,6 +1,7 @@
 /** Derives search documents from replicated state alone, so equal state gives equal results (F1). */
 import { type EntityState, isSuspect } from '@rollcall/core'
 import {
+  declaredProtocols,
   type EntityId,
   type EntityLabels,
   type EntityRecord,
@@ -13,10 +14,10 @@ import {
   protocolsOf,
   recordIn,
   type ServiceId,
+  type ToolList,
 } from '@rollcall/protocol'
 import type { SearchDocument, SearchStatus } from '@rollcall/search'
 
-const CAPABILITY_WORDS_MAX = 64
 const NONE: readonly string[] = []
 
 /**
@@ -52,8 +53,11 @@ export class RecordDocument implements SearchDocument {
 
   /** The protocols of an entity count as tags, so that a filter finds for example all MCP servers. */
   get tags(): readonly string[] {
-    const { tags, capabilitySummary } = this.record.profile
-    const protocols = protocolsOf(capabilitySummary)
+    const { profile } = this.record
+    const { tags } = profile
+    const named = protocolsOf(profile.capabilitySummary)
+    const isServer = profile.transport !== undefined || profile.serverJson !== undefined
+    const protocols = isServer ? [...named, ...declaredProtocols(profile)] : named
     return protocols.length === 0 ? tags : [...new Set([...protocols, ...tags])]
   }
 
@@ -63,6 +67,10 @@ export class RecordDocument implements SearchDocument {
 
   get capabilityWords(): readonly string[] {
     return capabilityWords(this.record.profile)
+  }
+
+  get tools(): ToolList | undefined {
+    return this.record.profile.tools
   }
 
   get version(): string | undefined {
@@ -114,12 +122,11 @@ export const documentOf = ({ entry, live, shown }: EntityState): RecordDocument 
 
 const SEARCHED = Object.values(FIELDS).filter(({ isSearched }) => isSearched)
 
-/** Returns the texts in the searched fields in order, at most CAPABILITY_WORDS_MAX. */
+/** Returns the texts in the searched fields in order. */
 const capabilityWords = (profile: Profile): readonly string[] => {
   if (SEARCHED.every(({ key }) => profile[key] === undefined)) return NONE
   const words: string[] = []
   const collect = (value: Json | undefined): void => {
-    if (words.length >= CAPABILITY_WORDS_MAX) return
     if (typeof value === 'string') words.push(value)
     else if (Array.isArray(value)) value.forEach(collect)
     else if (isJsonObject(value)) Object.values(value).forEach(collect)

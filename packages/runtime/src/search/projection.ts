@@ -11,6 +11,10 @@ import type { SavedIndex, SavedIndexPart } from './saved-index.ts'
 const HASH_BYTES = 32
 /** Of the 32 digits of an id. A few hundred of a million ids have the others in common. */
 const DIGITS_IN_GROUP = 29
+/** Time after which other work runs. Texts differ too much in length for a fixed number of them. */
+const SLICE_MS = 10
+/** Entities after which other work runs, also if the clock stands still. */
+const SLICE_ENTITIES = 500
 
 export class Projection {
   readonly index: SearchIndex
@@ -20,6 +24,9 @@ export class Projection {
   #isBegun = false
   #isBuilt = false
   #isStopped = false
+  /** Set at the end of `build`, which reads all tools until then. */
+  #clock: Clock | undefined
+  #isReadScheduled = false
   /** Records of restored documents that are not in the listing yet. */
   #unlisted = new WideMap<EntityId, EntityRecord>(firstHashByteOf)
   /** Entities that changed during `restore`. */
@@ -39,6 +46,21 @@ export class Projection {
       if (this.#changed === undefined) this.#refresh(id, this.#state.entities.get(id))
       else this.#changed.add(id)
     }
+    if (this.#clock !== undefined && !this.#isReadScheduled) this.#keepReadingTools(this.#clock)
+  }
+
+  /** Usual lists of tools are indexed at once, long ones between other work. */
+  #keepReadingTools(clock: Clock): void {
+    this.#isReadScheduled = this.#readTools(clock)
+    if (this.#isReadScheduled) clock.schedule(0, () => this.#keepReadingTools(clock))
+  }
+
+  /** Indexes tools for one slice of time. Returns true if more may be left. */
+  #readTools(clock: Clock): boolean {
+    if (this.#isStopped || !this.index.readTools()) return false
+    const endMs = clock.monotonicMs() + SLICE_MS
+    while (clock.monotonicMs() < endMs) if (!this.index.readTools()) return false
+    return true
   }
 
   /** False until all restored entities are indexed. */
@@ -93,7 +115,16 @@ export class Projection {
       if (group === undefined) groups.set(beginning, [id])
       else group.push(id)
     })
-    await inSlices(clock, this.#untilStopped(inOrder(groups)), (id) => this.#listAndIndex(id))
+    let [left, endMs] = [SLICE_ENTITIES, clock.monotonicMs() + SLICE_MS]
+    for (const id of this.#untilStopped(inOrder(groups))) {
+      this.#listAndIndex(id)
+      if (--left > 0 && clock.monotonicMs() < endMs) continue
+      await pause(clock)
+      left = SLICE_ENTITIES
+      endMs = clock.monotonicMs() + SLICE_MS
+    }
+    while (this.#readTools(clock)) await pause(clock)
+    this.#clock = clock
     this.#isBuilt = !this.#isStopped
   }
 
@@ -161,6 +192,8 @@ export class Projection {
     else this.index.put(document)
   }
 }
+
+const pause = (clock: Clock): Promise<void> => new Promise((resolve) => clock.schedule(0, resolve))
 
 /** Yields the ids of all groups in order. */
 function* inOrder(groups: ReadonlyMap<string, EntityId[]>): Generator<EntityId> {

@@ -13,7 +13,7 @@ export const EQUAL = 65_536
 const UNIT = 256
 const INT8_MAX = 127
 
-/** Pieces of one text that count. */
+/** Pieces that are added at once. */
 const PIECES_MAX = 1024
 const WORD_CHARS_MAX = 40
 const SPLIT_MAX = 32_768
@@ -26,6 +26,7 @@ const WORD = /\p{Script=Han}|(?:(?!\p{Script=Han})[\p{L}\p{N}])+/gu
 export class WordVectors {
   readonly #pieces: ReadonlyMap<string, number>
   readonly #adder: PieceAdder
+  readonly #total = new Float64Array(DIMENSIONS)
   /** Characters of the longest piece. */
   readonly #longest: number
   /** Pieces of recent words: an index reads each word many times. */
@@ -50,25 +51,30 @@ export class WordVectors {
   /** The vector of the texts together. Zero if they have no word. */
   embed(texts: Iterable<string>): Int8Array {
     const { pieces, add, sum } = this.#adder
+    const total = this.#total.fill(0)
     let count = 0
+    const flush = (): void => {
+      add(count)
+      for (let i = 0; i < DIMENSIONS; i += 1) total[i] = (total[i] as number) + (sum[i] as number)
+      count = 0
+    }
     for (const text of texts) {
-      if (count === PIECES_MAX) break
       for (const word of wordsOf(text)) {
         const more = this.#piecesOf(word)
-        if (count + more.length > PIECES_MAX) break
+        if (count + more.length > PIECES_MAX) flush()
         for (const piece of more) {
           pieces[count] = piece
           count += 1
         }
       }
     }
-    add(count)
+    flush()
     let squares = 0
-    for (const value of sum) squares += value * value
+    for (const value of total) squares += value * value
     const factor = squares === 0 ? 0 : UNIT / Math.sqrt(squares)
     const vector = new Int8Array(DIMENSIONS)
     for (let i = 0; i < DIMENSIONS; i += 1) {
-      vector[i] = Math.max(-INT8_MAX, Math.min(INT8_MAX, Math.round((sum[i] as number) * factor)))
+      vector[i] = Math.max(-INT8_MAX, Math.min(INT8_MAX, Math.round((total[i] as number) * factor)))
     }
     return vector
   }

@@ -5,10 +5,11 @@
  * documents. A reader who follows cursors therefore gets each unchanged document exactly once, on any node.
  *
  * Form: `1.<query>.<day>.<yardstick>.<terms>.<place>.<mark>…<weight>…`, numbers in base 36. A place is `<score>.<second>.<a|s|o><32 hex
- * digits>` (agent, service, service with an owner), or `0` in the front. The score of a suspect is negative.
+ * digits>` (agent, service, service with an owner), or `0` in the front. The score of a suspect is negative. `_<count>` stands
+ * for many weights of 0. The cursor of a weak answer ends with `.-`.
  */
 import { type EntityId, entityTypeOf, isServiceId, parseEntryId } from '@rollcall/protocol'
-import { CURSOR_CHARS_MAX } from '../limits.ts'
+import { CURSOR_CHARS_MAX, QUERY_SKILLS_MAX, QUERY_WORDS_MAX } from '../limits.ts'
 import { FRONT_MAX } from '../ranking/front.ts'
 import type { Place } from '../ranking/ranking.ts'
 import type { Yardstick } from '../ranking/relevance.ts'
@@ -26,13 +27,15 @@ export interface Cursor {
   /** Marks of the terms that the words of the text stand for. */
   readonly terms: readonly string[]
   readonly yardstick: Yardstick
+  /** Nothing fitted well on the first page. */
+  readonly isWeak: boolean
 }
 
 const TERM_MARK_CHARS = 3
 const PLACE = '(-?[0-9a-z]{1,11})\\.([0-9a-z]{1,11})\\.([aso])([0-9a-f]{32})'
 const YARDSTICK = '([0-9a-z]{1,9})\\.([0-9a-z]{1,2})\\.([0-9a-z]{1,4})\\.([0-9a-z]{1,4})'
 const FORM = new RegExp(
-  `^1\\.([0-9a-z]{1,7})\\.([0-9a-z]{1,5})\\.${YARDSTICK}\\.((?:[0-9a-z]{3})*)\\.(?:0|${PLACE})((?:\\.[0-9a-z]{8})*)((?:\\.[0-9a-z]{1,4})*)$`,
+  `^1\\.([0-9a-z]{1,7})\\.([0-9a-z]{1,5})\\.${YARDSTICK}\\.((?:[0-9a-z]{3})*)\\.(?:0|${PLACE})((?:\\.[0-9a-z]{8})*)((?:\\.[0-9a-z]{1,4}|\\._[0-9a-z]{1,3})*)(\\.-)?$`,
 )
 
 /** Shortens an id to 8 characters. Their 37 bits distinguish the few ids of one cursor. */
@@ -44,15 +47,32 @@ export const markOfTerm = (term: string): string =>
   (fingerprint([term]) % 36 ** TERM_MARK_CHARS).toString(36).padStart(TERM_MARK_CHARS, '0')
 
 export const encodeCursor = (
-  { after, shown, day, weights, terms, yardstick }: Cursor,
+  { after, shown, day, weights, terms, yardstick, isWeak }: Cursor,
   queryWords: readonly string[],
 ): string => {
   const place = after === undefined ? ['0'] : [after.score.toString(36), after.second.toString(36), placeId(after.id)]
   const { words, distance, unlike, alike } = yardstick
-  const [head, tail] = [[fingerprint(queryWords), day, words, distance, unlike, alike], weights].map((numbers) =>
-    numbers.map((number) => number.toString(36)),
-  )
-  return ['1', ...(head ?? []), terms.join(''), ...place, ...shown, ...(tail ?? [])].join('.')
+  const head = [fingerprint(queryWords), day, words, distance, unlike, alike].map((number) => number.toString(36))
+  return ['1', ...head, terms.join(''), ...place, ...shown].join('.') + encodeWeights(weights) + (isWeak ? '.-' : '')
+}
+
+const encodeWeights = (weights: readonly number[]): string =>
+  weights
+    .map((weight) => `.${weight.toString(36)}`)
+    .join('')
+    .replace(/(?:\.0){4,}/g, (zeros) => `._${(zeros.length / 2).toString(36)}`)
+
+/** Returns undefined unless there are `count` weights, and no more above 0 than a search uses. */
+const decodeWeights = (text: string, count: number): number[] | undefined => {
+  const weights: number[] = []
+  for (const part of text.split('.').slice(1)) {
+    const isRun = part.startsWith('_')
+    const length = isRun ? fromBase36(part.slice(1)) : 1
+    if (weights.length + length > count) return undefined
+    for (let i = 0; i < length; i += 1) weights.push(isRun ? 0 : fromBase36(part))
+  }
+  const used = weights.filter((weight) => weight > 0).length
+  return weights.length === count && used <= QUERY_WORDS_MAX + QUERY_SKILLS_MAX ? weights : undefined
 }
 
 const ID_PREFIXES: Readonly<Record<string, string>> = { a: 'zns:', s: 'zns:svc:', o: 'zns:service:' }
@@ -68,10 +88,10 @@ export const decodeCursor = (text: string, queryWords: readonly string[]): Curso
   const match = FORM.exec(text)
   if (match === null) return undefined
   const [, query, day, words, distance, unlike, alike, terms = '', ...place] = match
-  const [score, second, kind = '', digits, marksText = '', weightsText = ''] = place
+  const [score, second, kind = '', digits, marksText = '', weightsText = '', weak] = place
   const shown = marksText.split('.').slice(1)
-  const weights = weightsText.split('.').slice(1).map(fromBase36)
-  if (fromBase36(query) !== fingerprint(queryWords) || weights.length !== queryWords.length) return undefined
+  const weights = decodeWeights(weightsText, queryWords.length)
+  if (fromBase36(query) !== fingerprint(queryWords) || weights === undefined) return undefined
   if (weights.some((weight) => weight > WEIGHT_MAX) || shown.length > FRONT_MAX) return undefined
   const yardstick = {
     words: fromBase36(words),
@@ -79,7 +99,14 @@ export const decodeCursor = (text: string, queryWords: readonly string[]): Curso
     unlike: fromBase36(unlike),
     alike: fromBase36(alike),
   }
-  const cursor = { shown, day: fromBase36(day), weights, terms: terms.match(/.{3}/g) ?? [], yardstick }
+  const cursor = {
+    shown,
+    day: fromBase36(day),
+    weights,
+    terms: terms.match(/.{3}/g) ?? [],
+    yardstick,
+    isWeak: weak !== undefined,
+  }
   if (score === undefined) return { ...cursor, after: undefined }
   const id = parseEntryId(`${ID_PREFIXES[kind]}${digits}`)
   const after = { score: fromBase36(score), second: fromBase36(second) }

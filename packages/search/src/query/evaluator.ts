@@ -15,6 +15,7 @@ import { leastWords, relevance, type Yardstick } from '../ranking/relevance.ts'
 import { placed } from '../ranking/score.ts'
 import type { ServiceGroups } from '../ranking/services.ts'
 import { STANDING_MAX, seniority } from '../ranking/standing.ts'
+import { wordsWithTools } from '../ranking/tools.ts'
 import { INSTANCE } from '../storage/flags.ts'
 import { payloadOf, slotOf } from '../storage/posting-lists.ts'
 import type { Shard } from '../storage/shard.ts'
@@ -45,6 +46,7 @@ export class Evaluator {
     if (meaning !== undefined) vectors.measure(meaning, slotsEnd)
     for (const { term, weight } of words ?? []) this.#addWord(terms.postings(term), weight, fields)
     if (words !== undefined) this.#raiseSameName(name)
+    if (words !== undefined || skills.length > 0) this.#addTools(words !== undefined)
     for (const skill of skills) this.#raiseSkill(skill, words !== undefined)
     return kernel.run.greatestSum(slotsEnd)
   }
@@ -61,11 +63,22 @@ export class Evaluator {
       for (const slot of slots) if (passes[slot] !== 0) take(service, distances[slot] as number)
   }
 
-  /** Between the passes: compares the documents within the distance. Returns their similarities, valid until the next search. */
-  compareWithin(distance: number): Int32Array {
-    const { kernel, slotsEnd } = this.#shard
+  /**
+   * Between the passes: compares the documents within the distance, and those with a similar tool. Returns their similarities, valid
+   * until the next search.
+   */
+  compareWithin(distance: number, { similarEnough }: Plan): Int32Array {
+    const { kernel, slotsEnd, lists } = this.#shard
+    const { passes, distances, found, similarities } = kernel
+    lists.forEach(({ similarity }, slot) => {
+      if (similarity >= similarEnough && passes[slot] !== 0) distances[slot] = 0
+    })
     this.#near = kernel.run.compareWithin(slotsEnd, distance)
-    return kernel.similarities.subarray(0, this.#near)
+    for (let i = 0; lists.size > 0 && i < this.#near; i += 1) {
+      const list = lists.get(found[i] as number)
+      if (list !== undefined) similarities[i] = Math.max(similarities[i] as number, list.similarity)
+    }
+    return similarities.subarray(0, this.#near)
   }
 
   /** Second pass: offers each match to `to`; its number is `first` plus its slot. Instances go to `groups`, if given. */
@@ -180,6 +193,14 @@ export class Evaluator {
     const { kernel } = this.#shard
     kernel.postings.set(postings)
     kernel.run.addWord(postings.length, weight, fields)
+  }
+
+  #addTools(onlyMatched: boolean): void {
+    const { sums } = this.#shard.kernel
+    this.#shard.lists.forEach(({ words, skills }, slot) => {
+      const sum = wordsWithTools(sums[slot] as number, words)
+      sums[slot] = onlyMatched && sum === 0 ? 0 : sum + skills
+    })
   }
 
   #raiseSameName({ term, weight }: WeightedTerm): void {

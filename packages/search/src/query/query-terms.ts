@@ -1,11 +1,12 @@
 /** The words of a query with the terms of the index that they stand for. */
 
+import { QUERY_WORDS_MAX } from '../limits.ts'
 import { wordWeight } from '../ranking/score.ts'
 import type { Collection } from '../storage/collection.ts'
 import { stem } from '../text/stem.ts'
 import { newBudget, type Variant, variantsOf } from '../text/variants.ts'
 import type { Vocabulary } from '../text/vocabulary.ts'
-import { markOfTerm } from './cursor.ts'
+import { type Cursor, markOfTerm } from './cursor.ts'
 import type { WeightedTerm } from './plan.ts'
 import type { SearchQuery } from './query.ts'
 import { type QueryText, readSkills } from './query-text.ts'
@@ -25,13 +26,20 @@ export const wordsOf = (query: SearchQuery, text: QueryText): readonly string[] 
   return [...words, ...joined, ...readSkills(query.skills ?? [])]
 }
 
-/** `marks`: those of the terms that the first page used. New documents must not change what a word stands for. */
+interface Reading {
+  readonly text: QueryText
+  /** Has the terms that the first page used. New documents must not change what a word stands for. */
+  readonly cursor: Cursor | undefined
+  /** Returns true for a word of the language. */
+  readonly knows: (word: string) => boolean
+}
+
 export const queryTerms = (
   vocabulary: Vocabulary,
   query: SearchQuery,
-  { text, marks }: { readonly text: QueryText; readonly marks: readonly string[] | undefined },
+  { text, cursor, knows }: Reading,
 ): QueryTerms => {
-  const used = marks && new Set(marks)
+  const used = cursor && new Set(cursor.terms)
   const wasUsed = used && ((term: string): boolean => used.has(markOfTerm(term)))
   const skills = readSkills(query.skills ?? [])
   const exact = (word: string): readonly Variant[] =>
@@ -41,7 +49,11 @@ export const queryTerms = (
   return {
     words: wordsOf(query, text),
     variants: [
-      ...words.map((word) => variantsOf(vocabulary, word, { isLast: word === last, budget, wasUsed })),
+      ...words.map((word, i) =>
+        cursor?.weights[i] === 0
+          ? []
+          : variantsOf(vocabulary, word, { isLast: word === last, isKnown: knows(word), budget, wasUsed }),
+      ),
       ...[...joined, ...skills].map(exact),
     ],
     skills: skills.length,
@@ -49,16 +61,21 @@ export const queryTerms = (
 }
 
 /** Returns the marks of the terms that the words of the text stand for. Skills have no variants. */
-export const marksOf = ({ variants, skills }: QueryTerms): readonly string[] => [
-  ...new Set(variants.slice(0, variants.length - skills).flatMap((found) => found.map(({ term }) => markOfTerm(term)))),
+export const marksOf = (terms: QueryTerms, weights: readonly number[]): readonly string[] => [
+  ...new Set(weighted(terms, weights).words.map(({ term }) => markOfTerm(term))),
 ]
 
-/** The weight of each word by the number of documents that hold one of its variants; 0 if none does. */
-export const weightsOf = (collection: Collection, { variants }: QueryTerms): number[] =>
-  variants.map((found) => {
+/** The weight of each word by the number of documents that hold one of its variants; 0 if none does, or if too many are rarer. */
+export const weightsOf = (collection: Collection, { variants, skills }: QueryTerms): number[] => {
+  const total = collection.textCount
+  const weights = variants.map((found) => {
     const count = found.reduce((sum, { term }) => sum + collection.vocabulary.count(term), 0)
-    return count === 0 ? 0 : wordWeight(Math.min(count, collection.size), collection.size)
+    return count === 0 ? 0 : wordWeight(Math.min(count, total), total)
   })
+  const ofText = weights.slice(0, weights.length - skills).flatMap((weight, at) => (weight > 0 ? { weight, at } : []))
+  for (const { at } of ofText.sort((a, b) => b.weight - a.weight).slice(QUERY_WORDS_MAX)) weights[at] = 0
+  return weights
+}
 
 /** The terms of the text and those of the skills, each with its part of the word's weight. */
 export const weighted = (

@@ -1,5 +1,5 @@
 import { type EntityId, parseEntityId } from '@rollcall/protocol'
-import { QUERY_SKILLS_MAX, QUERY_WORDS_MAX, VALUE_CHARS_MAX } from '../limits.ts'
+import { QUERY_SKILLS_MAX, VALUE_CHARS_MAX } from '../limits.ts'
 import { STOP_WORDS } from '../text/stop-words.ts'
 import { fqanKey } from '../text/terms.ts'
 import { queryTokens } from '../text/tokenizer.ts'
@@ -29,13 +29,13 @@ export const readQueryText = (text: string): QueryText => {
   if (id !== undefined) return { kind: 'id', id }
   const all = queryTokens(trimmed)
   const telling = all.filter((word) => !STOP_WORDS.has(word))
-  const words = distinct(telling.length > 0 ? telling : all, QUERY_WORDS_MAX)
+  const words = [...new Set(telling.length > 0 ? telling : all)]
   const pairs = words.slice(1).map((word, i) => `${words[i]}${word}`)
   return {
     kind: 'words',
     words,
     hasOnlyStopWords: telling.length === 0,
-    joined: distinct(pairs, QUERY_WORDS_MAX - words.length),
+    joined: [...new Set(pairs)],
     last: all.at(-1),
     fqan: trimmed.includes('/') ? fqanKey(trimmed) : undefined,
   }

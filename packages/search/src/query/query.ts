@@ -1,5 +1,6 @@
 import type { EntityId, SearchRequest, ServiceId } from '@rollcall/protocol'
 import type { CreatedMs } from '../ranking/services.ts'
+import type { MatchedTool } from '../tools/reading.ts'
 
 export interface SearchQuery extends Omit<SearchRequest, 'service'> {
   /** Matches the instances of this service. */
@@ -18,6 +19,8 @@ export interface SearchHit {
   readonly cursor: () => string
   /** Finds the words of name, tags and summary, as written, that match the text. Many answers do not show them. */
   readonly matched: () => readonly string[]
+  /** Finds the few tools that fit the text best, best first. */
+  readonly matchedTools: () => readonly MatchedTool[]
   /** 0 to 1, comparable within one query. 0 when browsing. */
   readonly score: number
   readonly breakdown: {
@@ -45,5 +48,7 @@ export interface SearchResult {
   readonly totalFound: number
   /** Present if there are more hits. Safe in URLs. */
   readonly nextCursor?: string
+  /** Present if no document that passes the filters fits the text well. */
+  readonly weak?: true
   readonly problem?: SearchProblem
 }

@@ -9,15 +9,18 @@
  * *impact* of a word) then depends on one document only. It is computed once, and no other document changes the order of pages.
  */
 import type { SearchDocument } from '../document.ts'
-import { CAPABILITY_WORDS_MAX, LABEL_CHARS_MAX, TAGS_MAX } from '../limits.ts'
+import { LABEL_CHARS_MAX, TAGS_MAX } from '../limits.ts'
 
-export interface Field {
-  /** Bit in a set of fields. */
-  readonly bit: number
+export interface Weighting {
   /** Weight of an occurrence, relative to one in the summary. */
   readonly weight: number
   /** Words of a typical value. In longer values each word counts less. */
   readonly typicalWords: number
+}
+
+export interface Field extends Weighting {
+  /** Bit in a set of fields. */
+  readonly bit: number
   readonly values: (document: SearchDocument) => readonly string[]
 }
 
@@ -32,12 +35,7 @@ export const FIELDS: readonly Field[] = [
   { bit: 1, weight: 5, typicalWords: 3, values: (it) => [it.name] },
   { bit: 2, weight: 3, typicalWords: 6, values: (it) => labels(it.tags, TAGS_MAX) },
   { bit: 4, weight: 2, typicalWords: 2, values: (it) => labels([it.category], 1) },
-  {
-    bit: 8,
-    weight: 2,
-    typicalWords: 12,
-    values: (it) => labels(it.capabilityWords, CAPABILITY_WORDS_MAX),
-  },
+  { bit: 8, weight: 2, typicalWords: 12, values: (it) => it.capabilityWords },
   { bit: 16, weight: 1, typicalWords: 20, values: (it) => [it.summary] },
 ]
 
@@ -64,7 +62,7 @@ const LENGTH_EFFECT = 0.5
 const OCCURRENCE_SCALE = 1024
 
 /** Returns the weight of one occurrence in a value of `wordCount` words, at least 1. */
-export const occurrenceWeight = (field: Field, wordCount: number): number => {
+export const occurrenceWeight = (field: Weighting, wordCount: number): number => {
   const relativeLength = 1 - LENGTH_EFFECT + (LENGTH_EFFECT * wordCount) / field.typicalWords
   return Math.max(1, Math.round((OCCURRENCE_SCALE * field.weight) / relativeLength))
 }

@@ -3,8 +3,10 @@ import { WideMap } from '@rollcall/utils'
 import type { SearchDocument, SearchStatus } from '../document.ts'
 import type { WordVectors } from '../meaning/word-vectors.ts'
 import { Vocabulary } from '../text/vocabulary.ts'
+import { ToolIndex } from '../tools/tool-index.ts'
+import { SHARD_SLOTS } from './posting-lists.ts'
 import type { SavedDocuments, SavedPart, SavedTerms } from './saved.ts'
-import { SHARD_SLOTS, Shard, type Shared } from './shard.ts'
+import { Shard, type Shared } from './shard.ts'
 import { TermSums } from './term-sums.ts'
 
 /** Location of a document. Its number is `shard number × SHARD_SLOTS + slot`. */
@@ -20,17 +22,31 @@ export class Collection {
   readonly #free: number[] = []
   /** The words of all documents. */
   readonly vocabulary = new Vocabulary()
+  readonly tools: ToolIndex
   readonly #shared: Shared
   #end = 0
   /** Undefined after a change of the newest document, until `newestMs` computes it. */
   #newestMs: number | undefined = 0
 
   constructor(wordVectors: WordVectors | undefined) {
-    this.#shared = { sums: new TermSums(), vocabulary: this.vocabulary, wordVectors }
+    this.tools = new ToolIndex(this.vocabulary, wordVectors)
+    this.#shared = { sums: new TermSums(), vocabulary: this.vocabulary, tools: this.tools, wordVectors }
   }
 
   get size(): number {
     return this.#numbers.size
+  }
+
+  /** Number of documents and of different lists of tools, among which the vocabulary counts. */
+  get textCount(): number {
+    return this.size + this.tools.size
+  }
+
+  /** Returns true if the document with this number has the term, in its own texts or in its tools. */
+  holds(number: number, term: string): boolean {
+    const { shard, slot } = this.#at(number)
+    const list = shard.lists.get(slot)
+    return shard.terms.has(term, slot) || (list !== undefined && this.tools.holds(list, term))
   }
 
   put(document: SearchDocument): void {

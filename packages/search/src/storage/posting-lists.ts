@@ -10,6 +10,9 @@
  */
 import { CellPool } from './cell-pool.ts'
 
+/** Slots of one shard: a slot fits the upper half of a posting. */
+export const SHARD_SLOTS = 65_536
+
 const SLOT_SHIFT = 16
 const PAYLOAD_MASK = 0xffff
 const LISTS_MIN = 64
@@ -44,9 +47,13 @@ export class PostingLists {
 
   /** Returns true if the slot has a posting. */
   has(list: number, slot: number): boolean {
+    return this.payload(list, slot) !== undefined
+  }
+
+  payload(list: number, slot: number): number | undefined {
     const postings = this.postings(list)
     const posting = postings[lowerBound(postings, 0, postings.length, slot)]
-    return posting !== undefined && slotOf(posting) === slot
+    return posting !== undefined && slotOf(posting) === slot ? payloadOf(posting) : undefined
   }
 
   /** Adds the slot, or changes its payload. */

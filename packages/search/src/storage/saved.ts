@@ -16,6 +16,8 @@ export interface SavedDocuments {
   readonly ids: readonly (EntityId | undefined)[]
   readonly providers: Float64Array
   readonly vectors: Int8Array
+  /** 1 for documents with tools, which are read again. The others are restored without a look at their texts. */
+  readonly hasTools: Uint8Array
 }
 
 /** Some terms of one shard, after all of its documents. */

@@ -1,4 +1,4 @@
-import type { EntityId, ServiceId } from '@rollcall/protocol'
+import type { EntityId, ServiceId, ToolList } from '@rollcall/protocol'
 import type { SearchDocument, SearchStatus } from '../document.ts'
 import { VectorColumn } from '../meaning/vector-column.ts'
 import { DIMENSIONS, type WordVectors } from '../meaning/word-vectors.ts'
@@ -8,9 +8,11 @@ import { providerOf } from '../ranking/provider.ts'
 import { standingOf } from '../ranking/standing.ts'
 import { documentTerms, eachWord, wholeTerms } from '../text/terms.ts'
 import type { Vocabulary } from '../text/vocabulary.ts'
+import type { IndexedList } from '../tools/indexed-list.ts'
+import type { ToolIndex } from '../tools/tool-index.ts'
 import { ACTIVE, DEVELOPER, INSTANCE, PRESENT, SERVICE, SUSPECT } from './flags.ts'
 import { newKernel } from './kernel.ts'
-import { slotOf } from './posting-lists.ts'
+import { SHARD_SLOTS, slotOf } from './posting-lists.ts'
 import { PART_SLOTS, type SavedDocuments, type SavedPart, type SavedTerms } from './saved.ts'
 import type { TermSums } from './term-sums.ts'
 import { TermTable } from './term-table.ts'
@@ -19,11 +21,9 @@ import { TermTable } from './term-table.ts'
 export interface Shared {
   readonly sums: TermSums
   readonly vocabulary: Vocabulary
+  readonly tools: ToolIndex
   readonly wordVectors: WordVectors | undefined
 }
-
-/** Slots of one shard: a slot fits the upper half of a posting. */
-export const SHARD_SLOTS = 65_536
 
 /** Documents or terms that `termsOf` reads for one part. Takes a few milliseconds. */
 const READ_AT_ONCE = 1_000
@@ -47,12 +47,16 @@ export class Shard {
   readonly suspects = new Set<number>()
   /** Slots of the instances, by service. */
   readonly services = new Map<ServiceId, Set<number>>()
+  /** Tools by slot. */
+  readonly lists = new Map<number, IndexedList>()
+  readonly #tools: ToolIndex
   /** Day of the standings. */
   #day = 0
   readonly #sums: TermSums
   readonly #wordVectors: WordVectors | undefined
 
-  constructor({ sums, vocabulary, wordVectors }: Shared) {
+  constructor({ sums, vocabulary, tools, wordVectors }: Shared) {
+    this.#tools = tools
     this.terms = new TermTable(vocabulary)
     this.#sums = sums
     this.#wordVectors = wordVectors
@@ -88,6 +92,15 @@ export class Shard {
     if (this.#wordVectors !== undefined) this.vectors.set(slot, this.#wordVectors.embed(textsOf(document)))
     this.providers[slot] = providerOf(document)
     this.#setColumns(slot, document)
+    this.#setTools(slot, document.tools)
+  }
+
+  /** Takes the new list first, so that an unchanged one is not read again. */
+  #setTools(slot: number, tools: ToolList | undefined): void {
+    const before = this.lists.get(slot)
+    if (tools === undefined) this.lists.delete(slot)
+    else this.lists.set(slot, this.#tools.take(tools))
+    if (before !== undefined) this.#tools.release(before)
   }
 
   #setColumns(slot: number, document: SearchDocument): void {
@@ -126,6 +139,7 @@ export class Shard {
     if (document === undefined) return
     this.#deleteTerms(slot, documentTerms(document), new Set())
     this.#leaveService(slot)
+    this.#setTools(slot, undefined)
     this.suspects.delete(slot)
     this.#documents[slot] = undefined
     this.flags[slot] = 0
@@ -168,6 +182,7 @@ export class Shard {
         ids: documents.map((document) => document?.id),
         providers: this.providers.slice(start, start + documents.length),
         vectors: this.vectors.slice(start, start + documents.length),
+        hasTools: Uint8Array.from(documents, (_, i) => Number(this.lists.has(start + i))),
       }
     }
     yield* this.terms.save(shard)
@@ -175,12 +190,13 @@ export class Shard {
 
   /** Adds saved documents to unused slots. `documents`: by position in the part; undefined for those to omit. */
   restoreDocuments(saved: SavedDocuments, documents: readonly (SearchDocument | undefined)[]): void {
-    const { start, providers, vectors } = saved
+    const { start, providers, vectors, hasTools } = saved
     this.vectors.set(start, vectors)
     this.providers.set(providers, start)
     for (const [i, document] of documents.entries()) {
       if (document === undefined) this.#documents[start + i] = undefined
       else this.#setColumns(start + i, document)
+      if (hasTools[i] === 1) this.#setTools(start + i, document?.tools)
     }
   }
 

@@ -117,6 +117,11 @@ export class TermTable {
     return number !== undefined && this.#lists.has(number, slot)
   }
 
+  payload(term: string, slot: number): number | undefined {
+    const number = this.#numbers.get(term)
+    return number === undefined ? undefined : this.#lists.payload(number, slot)
+  }
+
   #countWord(number: number, documents: number): void {
     const word = this.#words[number] as number
     if (word >= 0) this.#vocabulary.add(word, documents)

@@ -11,6 +11,9 @@ const MATCHED_MAX = 16
  * registered character can be 18 after normalization. Beyond this budget, answers omit the matched words of such texts.
  */
 const OTHER_CHARS_MAX = 10_000
+/** Characters of summaries that are compared for one answer, beyond the beginning of each. */
+const LONG_CHARS_MAX = 50_000
+const BEGINNING_CHARS = 400
 /** Bit that makes an ASCII letter lower case. Digits have it, too. */
 const LOWER_CASE = 0x20
 /** Short enough to be a whole token, and without capitals inside, which separate tokens. */
@@ -21,13 +24,16 @@ const WRITTEN_WORD = /[\p{L}\p{N}][\p{L}\p{N}\p{M}]*/gu
 const tokensOf = (word: string): readonly string[] =>
   SIMPLE_WORD.test(word) ? [word.toLowerCase()] : queryTokens(word)
 
-/** Number of characters outside ASCII texts that may still be compared. */
+/** Number of characters that may still be compared. */
 export interface CharBudget {
+  /** Outside ASCII texts. */
   left: number
+  /** Behind the beginnings of summaries. */
+  long: number
 }
 
 /** All hits of an answer share one budget. */
-export const newCharBudget = (): CharBudget => ({ left: OTHER_CHARS_MAX })
+export const newCharBudget = (): CharBudget => ({ left: OTHER_CHARS_MAX, long: LONG_CHARS_MAX })
 
 /** `terms`: the terms that the words of the query stand for. */
 export const matchedWords = (
@@ -38,7 +44,9 @@ export const matchedWords = (
   const matched = new Set<string>()
   const initials = new Set(Array.from(terms, (term) => term.charCodeAt(0)))
   const tags = document.tags.slice(0, TAGS_MAX).map((tag) => tag.slice(0, LABEL_CHARS_MAX))
-  for (const text of [document.name, ...tags, document.summary.slice(0, VALUE_CHARS_MAX)]) {
+  const summary = document.summary.slice(0, budget.long > 0 ? VALUE_CHARS_MAX : BEGINNING_CHARS)
+  budget.long -= Math.max(0, summary.length - BEGINNING_CHARS)
+  for (const text of [document.name, ...tags, summary]) {
     const isOther = NOT_ASCII.test(text)
     if (isOther && budget.left <= 0) continue
     const written = splitCamelCase(text, true)

@@ -1,4 +1,5 @@
 /** Finds the terms of the index that a word of a query may stand for: its stem, its continuation, its parts, its correction. */
+import { QUERY_INEXACT_MAX } from '../limits.ts'
 import { COMPARED_CHARS_MAX, mistakesFrom } from './spelling.ts'
 import { stem } from './stem.ts'
 import { STOP_WORDS } from './stop-words.ts'
@@ -30,12 +31,14 @@ const INEXACT_SHARE = 0.8
  */
 const COMPARED_MAX = 40_000
 
-/** Number of terms with which the words of a query may still be compared. */
 export interface Budget {
+  /** Terms with which the words of a query may still be compared. */
   left: number
+  /** Words that may still be split or corrected. */
+  words: number
 }
 
-export const newBudget = (): Budget => ({ left: COMPARED_MAX })
+export const newBudget = (): Budget => ({ left: COMPARED_MAX, words: QUERY_INEXACT_MAX })
 
 interface Options {
   readonly budget: Budget
@@ -45,18 +48,22 @@ interface Options {
 
 /**
  * Returns the stem of the word if the index contains it. Otherwise returns, in this order of preference, completions of the last
- * word, the parts of a compound, or the nearest spellings.
+ * word, the parts of a compound, or the nearest spellings. A word of the language (`isKnown`) is only completed: `carpet` is
+ * neither `car pet` nor a misspelled `carpel`.
  */
 export const variantsOf = (
   vocabulary: Vocabulary,
   word: string,
-  { isLast, ...options }: Options & { readonly isLast: boolean },
+  { isLast, isKnown, ...options }: Options & { readonly isLast: boolean; readonly isKnown: boolean },
 ): readonly Variant[] => {
   const own = stem(word)
   const isInIndex = (term: string): boolean => vocabulary.count(term) > 0
   if (isInIndex(own) && options.wasUsed?.(own) !== false) return [{ term: own, share: 1 }]
-  const longer = isLast && word.length >= PREFIX_CHARS_MIN ? continuations(vocabulary, word, options) : []
+  if (word.length < PREFIX_CHARS_MIN) return []
+  const longer = isLast ? continuations(vocabulary, word, options) : []
   if (longer.length > 0) return longer.map((term) => ({ term, share: INEXACT_SHARE }))
+  if (isKnown || options.budget.words === 0) return []
+  options.budget.words -= 1
   const parts = partsOf(word, options.wasUsed ?? isInIndex)
   if (parts.length > 0) return parts.map((term) => ({ term, share: 1 }))
   return corrections(vocabulary, own, options).map((term) => ({ term, share: INEXACT_SHARE }))

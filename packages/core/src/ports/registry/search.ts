@@ -11,6 +11,8 @@ export interface SearchAnswer {
   readonly totalFound: number
   /** Inactive entities that match, counted where no active one does and only those were searched. */
   readonly inactiveFound?: number
+  /** Present if no entity that passes the filters fits the text well. The hits are only the nearest ones. */
+  readonly weak?: true
   readonly nextCursor: string | undefined
   readonly asOfMs: number
 }
@@ -24,5 +26,7 @@ export interface SearchAnswerHit {
   readonly cursor?: () => string
   /** Finds the words of the entity, as written, that match the text. */
   readonly matched?: () => readonly string[]
+  /** Finds the few tools of the entity that fit the text best, best first. Descriptions are shortened. */
+  readonly matchedTools?: () => readonly { readonly name: string; readonly description?: string }[]
   readonly breakdown: Readonly<Record<string, number>>
 }

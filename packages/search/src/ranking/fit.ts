@@ -1,0 +1,28 @@
+/** Decides whether anything fits a query. Scores cannot, because they are relative to the best document, however bad it is. */
+import { EQUAL } from '../meaning/word-vectors.ts'
+import { IMPACT_MAX } from './fields.ts'
+import { wordWeight } from './score.ts'
+
+/** The greatest values of any document that passes the filters. */
+export interface Best {
+  readonly words: number
+  /** Undefined if nothing was compared by meaning. */
+  readonly similarity: number | undefined
+}
+
+const WORDS_SHARE = 0.5
+const FIT_MIN = 0.35
+/** The nearest of more documents is nearer by chance. The minimum rises by this for each factor of e, up to `DOCUMENTS_MAX`. */
+const CHANCE = 0.03
+const DOCUMENTS_MAX = 10_000
+
+/** `weights`: of the words of the text. Those that no document has are 0, and count as the rarest. */
+export const fitsWell = ({ words, similarity }: Best, weights: readonly number[], documents: number): boolean => {
+  if (weights.length === 0 || documents === 0) return false
+  const rarest = wordWeight(1, documents)
+  // Less than the sum, because no document has all words of a long text.
+  const asked = Math.sqrt(weights.reduce((sum, weight) => sum + (weight || rarest) ** 2, 0))
+  const covered = words / IMPACT_MAX / asked
+  const fit = (similarity === undefined ? covered : similarity / EQUAL) + WORDS_SHARE * covered
+  return fit >= FIT_MIN + CHANCE * Math.log(Math.min(documents, DOCUMENTS_MAX))
+}
