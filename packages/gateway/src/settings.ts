@@ -139,7 +139,7 @@ export const GATEWAY_DEFAULTS: GatewaySettings = {
   onboardingMode: 'restricted',
   onboardingUrl: '',
   cardsFromPrivateAddresses: false,
-  cardBytesMax: 64 * 1024,
+  cardBytesMax: 1024 * 1024,
   cardTimeoutMs: 5_000,
   cardMaxAgeSeconds: 3_600,
   cardCacheBytesMax: 32 * 1024 * 1024,

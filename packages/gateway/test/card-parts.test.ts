@@ -2,12 +2,11 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, test } from 'node:test'
-import { canonicalJson, entityIdOf, type Json } from '@rollcall/protocol'
+import { canonicalJson, cardPlaces, entityIdOf, type Json } from '@rollcall/protocol'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { isPublicAddress } from '../src/cards/addresses.ts'
 import { createCardCache } from '../src/cards/card-cache.ts'
-import { cardUrls } from '../src/cards/card-urls.ts'
 import { ConcurrencyLimiter } from '../src/cards/concurrency-limiter.ts'
 import { fetchText } from '../src/cards/fetch-text.ts'
 import { canonicalText } from '../src/cards/raw-json.ts'
@@ -88,13 +87,15 @@ test('private and special-purpose addresses are not public', () => {
 })
 
 test('an entity URL expands to the well-known card paths (zynd-wire §8)', () => {
-  const of = (url: string) => cardUrls(url).map(({ href }) => href)
+  const of = (url: string) => cardPlaces(url).map((place) => place.url)
   assert.deepEqual(of('https://a.example/card.json'), ['https://a.example/card.json'])
   assert.deepEqual(of('https://a.example/.well-known/x?y=1#z'), ['https://a.example/.well-known/x?y=1'])
   assert.deepEqual(of('http://a.example/base/?q=1'), [
     'http://a.example/base/.well-known/agent-card.json',
     'http://a.example/base/.well-known/zynd-agent.json',
     'http://a.example/base/.well-known/agent.json',
+    'http://a.example/.well-known/agent-card.json',
+    'http://a.example/.well-known/agent.json',
   ])
   assert.deepEqual(of(''), [])
 })
@@ -113,7 +114,7 @@ describe('fetchText', () => {
     const url = new URL(`http://agent.example:${agent.port}/`)
     const limits = limitsOf((address) => address === '127.0.0.1', { 'agent.example': '127.0.0.1' })
     const found = await fetchText(url, limits)
-    assert.deepEqual(found, { ok: true, value: `agent.example:${agent.port}` })
+    assert.deepEqual(found, { ok: true, value: { text: `agent.example:${agent.port}`, maxAgeSeconds: Infinity } })
     const rejected = await fetchText(
       url,
       limitsOf(() => false, { 'agent.example': '127.0.0.1' }),
@@ -159,7 +160,10 @@ describe('fetchText', () => {
       if (request.url === '/card') response.end('here')
       else response.writeHead(307, { location: '/card' }).end()
     })
-    assert.deepEqual(await fetchText(new URL(agent.url), limits), { ok: true, value: 'here' })
+    assert.deepEqual(await fetchText(new URL(agent.url), limits), {
+      ok: true,
+      value: { text: 'here', maxAgeSeconds: Infinity },
+    })
   })
 })
 
@@ -195,6 +199,8 @@ test('the card cache is bounded in bytes and evicts the least recently used card
     examples: [],
     entityUrl: '',
     fetchedMs: 0,
+    updatedAtMs: 0,
+    maxAgeSeconds: 0,
   } as const
   const ids = [1, 2, 3].map((seed) => entityIdOf('agent', new Uint8Array(32).fill(seed)))
   const [a, b, c] = ids

@@ -133,7 +133,7 @@ test('a card without a valid signature of the registered key is never served', a
     signedCard(key).replace('"kid":"ed25519:', '"kid":"ed25519:A'),
     JSON.stringify({ name: 'Stocks', 'x-zynd': { entityId: `zns:${'0'.repeat(32)}` } }),
     JSON.stringify({ name: 'Stocks', signatures: 'yes' }),
-    signedCard(key, { skills: Array<number>(6_000).fill(1) }),
+    signedCard(key, { skills: Array<number>(60_000).fill(1) }),
     olderCard(key).replace('Stöcks', 'Bonds'),
     olderCard(key).replace('"signature":"', '"signature":"A'),
     olderCard(other),

@@ -152,7 +152,7 @@ describe('section 8 and the cards of 4.1', () => {
 
   test('Z8-caps: a card beyond the cap is refused, not cut', async (t) => {
     const { card, serve } = await host(t, 'large')
-    serve(CARD, 'typescript', { fields: { description: 'x'.repeat(70_000) } })
+    serve(CARD, 'typescript', { fields: { description: 'x'.repeat(1_100_000) } })
     const reply = await card()
     assert.ok(reply.status >= 400 && reply.status < 500, reply.text)
   })

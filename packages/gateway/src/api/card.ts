@@ -17,7 +17,7 @@ import { entityInPath } from './request-parts.ts'
 
 const CardSchema = Type.Object({}, { additionalProperties: true, description: 'An A2A agent card.' })
 const DESCRIPTION =
-  'Fetched from the agent and cached for an hour. X-Card-Signature is verified (signed with the registered key), unverified (signed with another key) or unsigned. Age is in seconds. X-Card-Stale: true marks an expired card of an agent that could not be reached. A card that contradicts the registration yields card_invalid.'
+  'Fetched from the agent and cached for an hour, or less if its Cache-Control says so or the entity is updated. X-Card-Signature is verified (signed with the registered key), unverified (signed with another key) or unsigned. Age is in seconds. X-Card-Stale: true marks an expired card of an agent that could not be reached. A card that contradicts the registration yields card_invalid.'
 const CheckSchema = Type.Object({
   protocols: Type.Array(Type.String(), { description: 'Protocols that the entity speaks: mcp, a2a or api.' }),
   signature: Type.Optional(Type.String({ description: 'verified, unverified or unsigned.' })),
@@ -99,9 +99,11 @@ const sendCard = async ({ context, request, reply }: Call, entity: EntityView): 
   const found = await context.cards.get(entity, request.callerAddress)
   if (!found.ok) return found
 
-  const { text, signature, ageSeconds, isStale } = found.value
+  const { text, signature, ageSeconds, maxAgeSeconds, isStale } = found.value
   const etag = `"${createHash('sha256').update(text).digest('base64url')}"`
-  reply.header('cache-control', 'max-age=60').header('etag', etag)
+  reply
+    .header('cache-control', maxAgeSeconds === 0 ? 'no-cache' : `max-age=${Math.min(60, Math.ceil(maxAgeSeconds))}`)
+    .header('etag', etag)
   reply.header('age', ageSeconds).header('x-card-signature', signature)
   if (isStale) reply.header('x-card-stale', 'true')
   if (request.headers['if-none-match']?.includes(etag)) return notModified(reply)

@@ -14,6 +14,10 @@ export interface CachedCard {
   readonly examples: readonly string[]
   /** The entity_url from which the card was fetched. */
   readonly entityUrl: string
+  /** Time of the latest operation of the entity at the fetch. */
+  readonly updatedAtMs: number
+  /** Time after the fetch for which it is fresh. */
+  readonly maxAgeSeconds: number
   /** Monotonic time of the fetch, milliseconds. */
   readonly fetchedMs: number
 }

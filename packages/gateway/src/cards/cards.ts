@@ -1,13 +1,18 @@
 /**
  * Fetches and caches the cards of agents (zynd-wire.md §4.1, §8).
  *
- * Cached cards expire after `cardMaxAgeSeconds`. If the agent cannot be reached then, the expired card is served and
- * marked stale. Concurrent requests for one entity share a fetch, and failures are cached briefly. Concurrent fetches
+ * Cached cards expire after `cardMaxAgeSeconds`, earlier if their Cache-Control says so, and with an update of the entity.
+ * If the agent cannot be reached then, the expired card is served and marked stale.
+ *
+ * Concurrent requests for one entity share a fetch, and failures are cached briefly. Concurrent fetches
  * are limited in total, per agent host and per caller, so that unresponsive agents delay only the requests for their
  * own cards.
  */
 import type { Clock, EntityView, Log, Metrics } from '@rollcall/core'
 import {
+  type CardPlace,
+  cardPlaces,
+  describesAgentAt,
   type EntityId,
   type Failure,
   jsonObjectProblem,
@@ -20,7 +25,6 @@ import { limitKeyOf } from '../address.ts'
 import type { GatewaySettings } from '../settings.ts'
 import { isPublicAddress } from './addresses.ts'
 import { type CachedCard, type CardCache, createCardCache } from './card-cache.ts'
-import { cardUrls } from './card-urls.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { invalid, unavailable } from './failures.ts'
 import { fetchText } from './fetch-text.ts'
@@ -36,8 +40,10 @@ const WAITING_MAX = 256
 const QUEUE_TIMEOUT_MS = 2_000
 const FAILED_FOR_MS = 10_000
 const FAILED_MAX = 10_000
-/** Commas, lists and objects of a card. Real ones have a few hundred. Verifying a card with 30,000 takes 40 ms. */
-const SEPARATORS_MAX = 5_000
+/** Commas, lists and objects of a signed card. 1 MiB of skills have about 30,000, and verifying them takes 40 ms. */
+const SEPARATORS_MAX = 50_000
+/** A search reuses any card for this long, so that one request does not cause a fetch for each of its hits. */
+const SEARCH_REUSE_SECONDS = 10
 
 export interface CardsInit {
   readonly settings: GatewaySettings
@@ -54,13 +60,14 @@ export interface CardResult {
   readonly text: string
   readonly signature: CardSignature
   readonly ageSeconds: number
+  /** Age at which it expires. */
+  readonly maxAgeSeconds: number
   /** True for an expired card whose agent cannot be reached or no longer serves a valid card. */
   readonly isStale: boolean
 }
 
 interface RecentFailure {
   readonly failure: Failure
-  readonly entityUrl: string
   readonly untilMs: number
 }
 
@@ -68,8 +75,8 @@ export class Cards {
   readonly #init: CardsInit
   readonly #cache: CardCache
   readonly #limiter: ConcurrencyLimiter
-  readonly #fetching = new Map<EntityId, Promise<Result<CachedCard>>>()
-  readonly #failed = new Map<EntityId, RecentFailure>()
+  readonly #fetching = new Map<string, Promise<Result<CachedCard>>>()
+  readonly #failed = new Map<string, RecentFailure>()
   readonly #stopping = new AbortController()
 
   constructor(init: CardsInit) {
@@ -89,7 +96,7 @@ export class Cards {
    */
   async get(entity: EntityView, caller: string): Promise<Result<CardResult>> {
     const cached = this.#cached(entity)
-    if (cached !== undefined && this.#isFresh(cached)) return ok(this.#toResult(cached))
+    if (cached !== undefined && this.#isFresh(cached, entity)) return ok(this.#toResult(cached))
     const fetched = await (this.#pendingOrFailed(entity) ?? this.#fetchQueued(entity, caller))
     if (fetched.ok) return ok(this.#toResult(fetched.value))
     return cached === undefined ? fetched : ok({ ...this.#toResult(cached), isStale: true })
@@ -104,7 +111,7 @@ export class Cards {
     const pending: Promise<void>[] = []
     for (const entity of entities) {
       const cached = this.#cached(entity)
-      const isFresh = cached !== undefined && this.#isFresh(cached)
+      const isFresh = cached !== undefined && this.#isFresh(cached, entity, SEARCH_REUSE_SECONDS)
       if (cached !== undefined) found.set(entity.id, { ...this.#toResult(cached), isStale: !isFresh })
       if (isFresh) continue
       // Inactive agents rarely respond, and the caller would wait for the timeout.
@@ -151,22 +158,24 @@ export class Cards {
     return cached?.entityUrl === record.profile.url ? cached : undefined
   }
 
-  #isFresh(card: CachedCard): boolean {
-    return this.#init.clock.monotonicMs() - card.fetchedMs < this.#init.settings.cardMaxAgeSeconds * 1000
+  #isFresh(card: CachedCard, { record }: EntityView, secondsMin = 0): boolean {
+    const { clock, settings } = this.#init
+    const seconds = Math.min(Math.max(card.maxAgeSeconds, secondsMin), settings.cardMaxAgeSeconds)
+    return card.updatedAtMs === record.updatedAtMs && clock.monotonicMs() - card.fetchedMs < seconds * 1000
   }
 
-  #toResult({ text, signature, fetchedMs }: CachedCard): CardResult {
+  #toResult({ text, signature, fetchedMs, maxAgeSeconds }: CachedCard): CardResult {
     const ageSeconds = Math.floor((this.#init.clock.monotonicMs() - fetchedMs) / 1000)
-    return { text, signature, ageSeconds, isStale: false }
+    return { text, signature, ageSeconds, maxAgeSeconds, isStale: false }
   }
 
   /** Returns the pending fetch or the cached failure, if any. */
   #pendingOrFailed(entity: EntityView): Promise<Result<CachedCard>> | undefined {
-    const running = this.#fetching.get(entity.id)
+    const running = this.#fetching.get(fetchKeyOf(entity))
     if (running !== undefined) return running
-    const failed = this.#failed.get(entity.id)
+    const failed = this.#failed.get(fetchKeyOf(entity))
     const isRecent = failed !== undefined && failed.untilMs > this.#init.clock.monotonicMs()
-    return isRecent && failed.entityUrl === entity.record.profile.url ? Promise.resolve(failed.failure) : undefined
+    return isRecent ? Promise.resolve(failed.failure) : undefined
   }
 
   async #fetchQueued(entity: EntityView, caller: string): Promise<Result<CachedCard>> {
@@ -177,7 +186,7 @@ export class Cards {
       cancel()
       // Another caller may have fetched the card in the meantime.
       const cached = this.#cached(entity)
-      if (cached !== undefined && this.#isFresh(cached)) return Promise.resolve(ok(cached))
+      if (cached !== undefined && this.#isFresh(cached, entity)) return Promise.resolve(ok(cached))
       return this.#pendingOrFailed(entity) ?? this.#fetchOnce(entity)
     }
     const fetched = await this.#limiter.run(work, {
@@ -201,25 +210,24 @@ export class Cards {
       .then((result) => this.#record(entity, result))
       .finally(() => {
         cancel()
-        this.#fetching.delete(entity.id)
+        this.#fetching.delete(fetchKeyOf(entity))
       })
-    this.#fetching.set(entity.id, fetched)
+    this.#fetching.set(fetchKeyOf(entity), fetched)
     return fetched
   }
 
   #record(entity: EntityView, result: Result<CachedCard>): Result<CachedCard> {
     const { clock, metrics, log } = this.#init
     metrics.count('card_fetches_total', { outcome: result.ok ? result.value.signature : result.code })
+    this.#failed.delete(fetchKeyOf(entity))
     if (result.ok) {
-      this.#failed.delete(entity.id)
       this.#cache.set(entity.id, result.value)
       metrics.gauge('cards_cached', this.#cache.size)
       return result
     }
     log.debug('card fetch failed', { entity: entity.id, code: result.code, reason: result.message })
-    this.#failed.delete(entity.id)
     const untilMs = clock.monotonicMs() + FAILED_FOR_MS
-    this.#failed.set(entity.id, { failure: result, entityUrl: entity.record.profile.url, untilMs })
+    this.#failed.set(fetchKeyOf(entity), { failure: result, untilMs })
     const [oldest] = this.#failed.keys()
     if (this.#failed.size > FAILED_MAX && oldest !== undefined) this.#failed.delete(oldest)
     return result
@@ -231,17 +239,18 @@ export class Cards {
    */
   async #fetch(entity: EntityView, signal: AbortSignal): Promise<Result<CachedCard>> {
     let worst: Failure = unavailable('no_url', 'the entity has no valid URL')
-    for (const [place, url] of cardUrls(entity.record.profile.url).entries()) {
-      const card = await this.#fetchFrom(url, entity, signal)
+    for (const [at, place] of cardPlaces(entity.record.profile.url).entries()) {
+      const card = await this.#fetchFrom(place, entity, signal)
       if (card.ok) return card
-      if (place === 0 || card.code !== 'card_unavailable') worst = card
+      if (at === 0 || card.code !== 'card_unavailable' || card.details?.reason === 'other_agent') worst = card
       if (signal.aborted) break
     }
     return worst
   }
 
-  async #fetchFrom(url: URL, entity: EntityView, signal: AbortSignal): Promise<Result<CachedCard>> {
+  async #fetchFrom(place: CardPlace, entity: EntityView, signal: AbortSignal): Promise<Result<CachedCard>> {
     const { settings, clock, verifier, resolve } = this.#init
+    const url = new URL(place.url)
     const fetched = await fetchText(url, {
       bytesMax: settings.cardBytesMax,
       isAllowed: settings.cardsFromPrivateAddresses ? () => true : isPublicAddress,
@@ -249,17 +258,31 @@ export class Cards {
       signal,
     })
     if (!fetched.ok) return fetched
-    const text = fetched.value
-    if (separatorsIn(text) > SEPARATORS_MAX) return invalid('too many JSON values')
+    const { text } = fetched.value
     const card = parseJsonObject(text)
     if (card === undefined)
       return unavailable('not_json', `${url.host} returned no JSON object: ${jsonObjectProblem(text)}`)
+    if (place.isShared && !describesAgentAt(card, entity.record.profile.url))
+      return unavailable('other_agent', `the card at the root of ${url.host} describes an agent at another path`)
+    if ((card.signatures ?? card.signature) !== undefined && separatorsIn(text) > SEPARATORS_MAX)
+      return invalid(`it is signed and has more than ${SEPARATORS_MAX} JSON values`)
     const check = await verifyCard(text, entity, verifier)
     if (check.signature === 'invalid') return invalid(check.reason)
     const { signature } = check
     const isA2a = Array.isArray(card.skills)
     const [examples, entityUrl] = [skillExamples(card), entity.record.profile.url]
-    return ok({ text, signature, isA2a, examples, entityUrl, fetchedMs: clock.monotonicMs() })
+    const { updatedAtMs } = entity.record
+    const maxAgeSeconds = Math.min(fetched.value.maxAgeSeconds, settings.cardMaxAgeSeconds)
+    return ok({
+      text,
+      signature,
+      isA2a,
+      examples,
+      entityUrl,
+      updatedAtMs,
+      maxAgeSeconds,
+      fetchedMs: clock.monotonicMs(),
+    })
   }
 }
 
@@ -267,9 +290,18 @@ export class Cards {
 const hostOf = ({ record }: EntityView): string =>
   URL.canParse(record.profile.url) ? new URL(record.profile.url).host : ''
 
-/** Counts commas, lists and objects, also those within strings. JSON has at most twice as many values. */
+/** A fetch or a failure from before an update does not stand for one after it. */
+const fetchKeyOf = ({ id, record }: EntityView): string => `${id} ${record.updatedAtMs}`
+
+/** Counts the commas, lists and objects of valid JSON. It has at most twice as many values. */
 const separatorsIn = (text: string): number => {
   let count = 0
-  for (let i = 0; i < text.length; i++) if (',[{'.includes(text.charAt(i))) count++
+  let isInString = false
+  for (let i = 0; i < text.length; i++) {
+    const char = text.charAt(i)
+    if (char === '\\') i++
+    else if (char === '"') isInString = !isInString
+    else if (!isInString && ',[{'.includes(char)) count++
+  }
   return count
 }

@@ -10,6 +10,7 @@ export type CardReason =
   | 'redirect'
   | 'status'
   | 'not_json'
+  | 'other_agent'
   | 'too_large'
   | 'busy'
 

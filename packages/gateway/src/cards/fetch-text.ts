@@ -20,17 +20,23 @@ export interface FetchLimits {
   readonly signal: AbortSignal
 }
 
-type Hop = { readonly text: string } | { readonly location: string }
+export interface Fetched {
+  readonly text: string
+  /** Time for which the server lets others reuse the text. Infinite if it sets none. */
+  readonly maxAgeSeconds: number
+}
+
+type Hop = Fetched | { readonly location: string }
 
 /** Fetches the text at `address`, following at most three redirects. Never rejects because of the remote server. */
-export const fetchText = async (address: URL, limits: FetchLimits): Promise<Result<string>> => {
+export const fetchText = async (address: URL, limits: FetchLimits): Promise<Result<Fetched>> => {
   let url = address
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
     const rejection = checkUrl(url, limits.isAllowed)
     if (rejection !== undefined) return rejection
     const hop = await get(url, limits)
     if (!hop.ok) return hop
-    if ('text' in hop.value) return ok(hop.value.text)
+    if ('text' in hop.value) return ok(hop.value)
     if (!URL.canParse(hop.value.location, url.href))
       return unavailable('redirect', `${url.host} redirects to an invalid URL`)
     const next = new URL(hop.value.location, url)
@@ -122,6 +128,13 @@ const readResponse = (
   response.on('end', async () => {
     const encoding = headers['content-encoding'] ?? ''
     const text = await decodeBody(Buffer.concat(chunks), { host: url.host, encoding, bytesMax })
-    done(text.ok ? ok({ text: text.value }) : text)
+    done(text.ok ? ok({ text: text.value, maxAgeSeconds: maxAgeOf(headers['cache-control']) }) : text)
   })
+}
+
+/** Reads Cache-Control as a shared cache does (RFC 9111 §5.2.2). */
+const maxAgeOf = (control = ''): number => {
+  if (/(?:^|,)\s*no-(?:cache|store)\s*(?:,|$)/i.test(control)) return 0
+  const stated = /\bs-maxage="?(\d+)/i.exec(control) ?? /\bmax-age="?(\d+)/i.exec(control)
+  return stated === null ? Number.POSITIVE_INFINITY : Number(stated[1])
 }

@@ -1,7 +1,7 @@
 /** The protocols that an entity speaks. */
 
 import type { EntityView } from '@rollcall/core'
-import { foldText, protocolsOf } from '@rollcall/protocol'
+import { A2A_CARD_PATH, declaredProtocols } from '@rollcall/protocol'
 import type { Cards } from '../cards/cards.ts'
 
 /** `api`: described by an OpenAPI document. */
@@ -9,19 +9,14 @@ export type EntityProtocol = 'mcp' | 'a2a' | 'api' | 'other'
 
 export type HeldCards = Pick<Cards, 'hasA2a'>
 
-/** Path of the cards of A2A 1.0. Older Zynd agents serve cards of another form at the older path `agent.json`. */
-const A2A_CARD_PATH = '/.well-known/agent-card.json'
-
 /**
  * Returns the protocols that the entity speaks, the preferred one first. Its owner has signed the protocols and tags of the
  * record, and the URL. Free text does not count. A card counts if this node has fetched it from that URL.
  */
 export const protocolsSpokenBy = (entity: EntityView, cards: HeldCards): readonly EntityProtocol[] => {
   const { profile } = entity.record
-  const named = new Set([...protocolsOf(profile.capabilitySummary), ...profile.tags].map(foldText))
-  const spoken: EntityProtocol[] = []
-  if (named.has('mcp')) spoken.push('mcp')
-  if (named.has('a2a') || profile.url.endsWith(A2A_CARD_PATH) || cards.hasA2a(entity)) spoken.push('a2a')
+  const spoken: EntityProtocol[] = [...declaredProtocols(profile)]
+  if (!spoken.includes('a2a') && (profile.url.endsWith(A2A_CARD_PATH) || cards.hasA2a(entity))) spoken.push('a2a')
   if (profile.openapiUrl !== undefined) spoken.push('api')
   return spoken
 }

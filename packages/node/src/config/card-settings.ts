@@ -17,7 +17,7 @@ export const CARD_SETTINGS = [
     unit: 'bytes',
     min: 1024,
     max: 1024 * 1024,
-    default: 65_536,
+    default: 1024 * 1024,
     reason: 'Maximum size of an agent card. Larger cards are rejected.',
   },
   {
