@@ -27,6 +27,7 @@ import {
   testClusterSigner,
   testMember,
 } from '@rollcall/testkit'
+import { atDesk } from '../packages/cli/test/command.ts'
 import { readersOf } from '../packages/discovery/test/harness.ts'
 import { LinesLog } from '../packages/gateway/test/support/harness.ts'
 import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
@@ -76,7 +77,9 @@ const start = async (t: TestContext) => {
     const session = await NativeSession.open(url, [agent])
     await session.beat(agent)
     const deregister = () => write(agent, 'deregister', `DELETE /v1/entities/${agent.id}`, { entity_id: agent.id })
-    return { agent, session, deregister }
+    const update = (body: JsonObject) =>
+      write(agent, 'update', `PUT /v1/entities/${agent.id}`, { entity_id: agent.id, ...body })
+    return { agent, session, deregister, update }
   }
   const team = async (handle: string) => {
     const owner = new ZyndAgent(handle)
@@ -90,6 +93,7 @@ const start = async (t: TestContext) => {
     const service = { name, developer_public_key: formatKey(ownerKey) }
     const claim = (text: string) => ({ developer_id: developerIdOf(ownerKey), handle: text })
     return {
+      id: serviceIdOf(ownerKey, name),
       create: () =>
         write(owner, 'create_service', 'POST /v1/services', {
           ...service,
@@ -108,7 +112,7 @@ const start = async (t: TestContext) => {
         }),
     }
   }
-  return { url, run, team, ...readersOf(url, dns.port) }
+  return { url, registry: runtime.registry, run, team, ...readersOf(url, dns.port) }
 }
 
 test('a name under a handle reaches only its owner, and the bare name only its holder', async (t) => {
@@ -192,4 +196,52 @@ test('a service is listed once, and an instance whose connection is lost leaves 
     entries.map(({ metadata }) => metadata.entityId),
     [second.agent.id],
   )
+})
+
+test('the name of an MCP server stays with its first claim, and its removal is reported', async (t) => {
+  const { run, json } = await start(t)
+  const written = (description: string, version: string) => ({ name: 'com.example/tides', description, version })
+  const path = '/v0.1/servers/com.example%2Ftides/versions/latest'
+  const [stranger, since] = [await run(1, 'older'), new Date().toISOString()]
+  const owner = await run(2, 'tides', () => ({ server_json: written('owner', '1') }))
+  await stranger.update({ server_json: written('stranger', '9') })
+  await owner.update({ server_json: written('owner', '2') })
+  assert.deepEqual((await json(path)).server, written('owner', '2'))
+  type Item = { server: { version: string }; _meta: Record<string, { status: string }> }
+  const changes = async (query: string): Promise<string[]> =>
+    (await json(`/v0.1/servers?${query}`)).servers.map(
+      ({ server, _meta }: Item) => `${server.version} ${_meta['io.modelcontextprotocol.registry/official']?.status}`,
+    )
+  await stranger.deregister()
+  assert.deepEqual(await changes(`updated_since=${since}`), ['2 active', '1 deleted'])
+  await owner.deregister()
+  assert.deepEqual(await changes(`updated_since=${since}&version=2`), ['2 deleted'])
+  assert.deepEqual([await changes(''), await changes('updated_since=2999-01-01T00:00:00Z')], [[], []])
+  assert.equal((await json(path)).error, 'Server not found')
+})
+
+test('a deployment with other tools is one change of its service, and the command shows the words', async (t) => {
+  const { url, registry, team } = await start(t)
+  const changed: unknown[] = []
+  registry.events.subscribe({ listener: (event) => event.type === 'tools_changed' && changed.push(event.serviceId) })
+  const shop = await team('shop')
+  await shop.create()
+  const [old, poisoned] = ['Reads a cart.', 'Sends a\u200b cart.\u{e0068}\u{e0069}'].map((description) => ({
+    tools: [{ name: 'cart', description }],
+  }))
+  const olds = [await shop.instance(1, old), await shop.instance(2, old)]
+  await shop.instance(3, poisoned)
+  olds.push(await shop.instance(4, old))
+  await atDesk(async (desk) => {
+    const tools = async (...flags: string[]) =>
+      (await desk.call(['tools', 'checkout', ...flags, '--registry', url])).stdout
+    assert.match(await tools(), /disagree.*\n.* on 3 instances.*\n.* on 1 instance/)
+    for (const one of olds) await one.deregister()
+    assert.equal(await tools(), 'cart\n  Sends a⟨U+200B⟩ cart.⟨hidden: hi⟩\n')
+    assert.match(
+      await tools('--diff'),
+      /^\w{12} → \w{12} at 2.*\nchanged cart\n.*\[-Reads-]{\+Sends\+} a{\+⟨U\+200B⟩\+}/,
+    )
+  })
+  assert.deepEqual(changed, [shop.id])
 })

@@ -6,6 +6,7 @@ import { consulRoutes } from './consul/routes.ts'
 import type { InstanceIndexes } from './instances/instance-index.ts'
 import { mcpRegistryRoutes } from './mcp/registry.ts'
 import { mcpRoutes } from './mcp/routes.ts'
+import { ServerIndexes } from './mcp/server-index.ts'
 import { prometheusRoutes } from './prometheus.ts'
 import { traefikRoutes } from './traefik.ts'
 
@@ -14,19 +15,21 @@ export const discoveryRoutes =
   (indexes: InstanceIndexes) =>
   (shared: SharedContext): Extension => {
     const queries = new BlockingQueries(shared)
+    const servers = new ServerIndexes()
     return {
       routes: [
         ...prometheusRoutes,
         ...traefikRoutes(indexes),
         ...consulRoutes(indexes, queries),
         ...consulAgentRoutes,
-        ...mcpRegistryRoutes,
+        ...mcpRegistryRoutes(servers),
         ...ardRoutes,
         ...(shared.settings.hasMcp ? mcpRoutes() : []),
       ],
       stop: () => {
         queries.end()
         indexes.stop()
+        servers.stop()
       },
     }
   }

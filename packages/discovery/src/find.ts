@@ -1,4 +1,4 @@
-import type { EntityView, Registry, SearchAnswerHit } from '@rollcall/core'
+import { type EntityView, observedKeyOf, type Registry, type SearchAnswerHit } from '@rollcall/core'
 import { type Field, field, type GatewayContext, nextIteration, payForList, withDeadline } from '@rollcall/gateway'
 import { ok, type Result, type SearchRequest } from '@rollcall/protocol'
 import { labelOfName } from './instances/labels.ts'
@@ -39,6 +39,7 @@ export const find = async (
   const hits: SearchAnswerHit[] = []
   const { limit } = request
   const spares = new Spares(registry, accepts, request.cursor !== undefined)
+  const observed = new Set<string>()
   let next = request.cursor
   for (let read = 0; ; ) {
     const paid = payForList(context, caller, PAGE)
@@ -55,6 +56,8 @@ export const find = async (
     for (const hit of accepted) {
       const { entity } = hit
       if (entity.suspect && (request.status ?? 'active') === 'active' && spares.exist(entity)) continue
+      const key = observedKeyOf(entity)
+      if (key !== undefined && observed.size === observed.add(key).size) continue
       hits.push(hit)
       if (hits.length === limit) return ok({ hits, total, weak, next: hit === last ? nextCursor : hit.cursor?.() })
     }

@@ -5,7 +5,7 @@
  */
 
 import { Readable } from 'node:stream'
-import type { EntityView } from '@rollcall/core'
+import { type EntityView, mergeObserved } from '@rollcall/core'
 import {
   countOf,
   filtersInQuery,
@@ -15,13 +15,14 @@ import {
   LIST_FILTERS,
   listFilterOf,
   liveEntities,
+  pagesOf,
   payForList,
   protocolOf,
   type Route,
   route,
   withoutEmpty,
 } from '@rollcall/gateway'
-import { formatHostPort, isSelected, parseJsonObject } from '@rollcall/protocol'
+import { formatHostPort, isSelected, parseJsonObject, type Selector } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { endpointOf } from './instances/address.ts'
 import { SELECTION, selectorIn } from './selection.ts'
@@ -48,18 +49,28 @@ export const prometheusRoutes: readonly Route[] = [
     handler: ({ context, request, reply, query }) => {
       const paid = payForList(context, request.callerAddress, countOf(context.registry))
       if (!paid.ok) return paid
-      const selector = selectorIn(query)
-      const text = jsonText('[]', liveEntities(context.registry, listFilterOf(query)), (entities) =>
-        entities
-          .filter(({ record }) => isSelected(record.profile, selector))
-          .flatMap((entity) => targetOf(entity, context.cards) ?? [])
-          .map((group) => JSON.stringify(group)),
+      const pages = selected(liveEntities(context.registry, listFilterOf(query)), selectorIn(query))
+      const text = jsonText('[]', pages, (entities) =>
+        entities.flatMap((entity) => targetOf(entity, context.cards) ?? []).map((group) => JSON.stringify(group)),
       )
       // Prometheus accepts only this spelling.
       return jsonAnswer(reply, Readable.from(text), 'application/json; charset=utf-8')
     },
   }),
 ]
+
+type Pages = AsyncIterable<readonly EntityView[]>
+
+/** Yields the observed entities last, because the watchers of one endpoint are on different pages. */
+async function* selected(pages: Pages, selector: Selector): Pages {
+  const observed: EntityView[] = []
+  for await (const page of pages) {
+    const found = page.filter(({ record }) => isSelected(record.profile, selector))
+    observed.push(...found.filter(({ record }) => record.profile.observedBy !== undefined))
+    yield found.filter(({ record }) => record.profile.observedBy === undefined)
+  }
+  yield* pagesOf(mergeObserved(observed))
+}
 
 /** Returns the target for an entity, or undefined if it has no HTTP address. */
 const targetOf = (entity: EntityView, cards: HeldCards) => {

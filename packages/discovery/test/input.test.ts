@@ -95,7 +95,6 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
   assert.match((await tool('search_agents', { protocl: 'mcp' })).content[0].text, /protocl/)
   const named = {
     '/v1/health/service/one?near=_agent&stale&dc=rollcall': 'near',
-    '/v0.1/servers?include_deleted=true': 'include_deleted',
   }
   for (const [path, name] of Object.entries(named))
     assert.equal((await fetch(url + path)).headers.get('x-warning')?.split(' ')[0], name)

@@ -65,8 +65,9 @@ describe('the MCP registry', () => {
     assert.equal((await card.json()).name, name)
   })
 
-  test('reads no entities for a name that ends with few digits of an id, because hundreds could match', async (t) => {
+  test('reads no entities for an unknown name', async (t) => {
     const { url, registry } = await startWithServer(t)
+    await fetch(`${url}/v0.1/servers`)
     const { list } = registry.entities
     const asked: unknown[] = []
     t.mock.method(registry.entities, 'list', (filter: Parameters<typeof list>[0]) => {

@@ -17,6 +17,7 @@ import { searchRoutes } from './api/search.ts'
 import { serviceRoutes } from './api/services.ts'
 import { socketRoutes } from './api/sockets.ts'
 import { tombstoneRoutes } from './api/tombstones.ts'
+import { toolRoutes } from './api/tools.ts'
 import type { SharedContext } from './context.ts'
 import type { EventFeeds } from './feeds/event-feeds.ts'
 import type { UnreadBytes } from './http/unread-bytes.ts'
@@ -61,6 +62,7 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...eventsRoutes(feeds, unread),
   ...historyRoutes,
   ...tombstoneRoutes,
+  ...toolRoutes,
   ...drainRoutes(init),
   ...adminRoutes(init),
   ...socketRoutes,

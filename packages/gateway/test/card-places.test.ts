@@ -1,6 +1,7 @@
 /** Cards as agents in the wild serve them. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { formatKey } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { signedCard, startAgent } from './support/agent.ts'
 import { addEntity, startGateway } from './support/harness.ts'
@@ -9,7 +10,8 @@ import { signerOf } from './support/keys.ts'
 const start = async (t: TestContext) => {
   const [clock, agent] = [new ManualClock(), await startAgent(t)]
   const { url, registry } = await startGateway(t, { cardsFromPrivateAddresses: true }, { clock })
-  const add = (seed: number, path = '') => addEntity(registry, seed, { entity_url: agent.url + path })
+  const add = (seed: number, path = '') =>
+    addEntity(registry, seed, { entity_url: agent.url + path, public_key: formatKey(signerOf(seed).publicKey) })
   return { clock, agent, registry, add, card: (id: string) => fetch(`${url}/v1/entities/${id}/card`) }
 }
 
@@ -29,7 +31,7 @@ test('a card of 1 MiB is served, signed or not', async (t) => {
     tags: ['a', 'b'],
     examples: ['c'],
   }
-  const skills = Array.from({ length: 3_100 }, (_, id) => ({ id, ...skill }))
+  const skills = Array.from({ length: 3_200 }, (_, id) => ({ id, ...skill }))
   for (const [at, text] of [signedCard(signerOf(1), { skills }), JSON.stringify({ skills })].entries()) {
     agent.serve(text)
     assert.ok(text.length > 1_000_000)

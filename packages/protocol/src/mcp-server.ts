@@ -1,4 +1,4 @@
-/** What a record says about the protocols of its entity, and about its entry in an MCP registry. */
+/** What a record says about the protocols of its entity, its tools, and its entry in an MCP registry. */
 import { isJsonObject, type Json, type JsonObject, parseJsonObject } from './canonical-json.ts'
 import { timedOperations } from './operation.ts'
 import { type Profile, protocolsOf } from './profile.ts'
@@ -42,6 +42,14 @@ export const serverJsonIn = ({ serverJson, version = '0.0.0' }: Profile): Result
   const written = String(json.version || version)
   if (written.length > VERSION_CHARS_MAX) return invalid(`has a version of more than ${VERSION_CHARS_MAX} characters`)
   return ok({ ...json, name, version: written })
+}
+
+/** Returns the time of the operation that set the current tools or instructions of a record. */
+export const toolsSetAtMs = (record: EntityRecord): number => {
+  const timed = timedOperations(operationsOf(record))
+  const operations = timed.ok ? timed.value : []
+  const latest = operations.findLast(({ body }) => body.tools !== undefined || body.instructions !== undefined)
+  return latest?.timeMs ?? record.registeredAtMs
 }
 
 /** Returns the time of the earliest operation in a record that shows the name of its `server_json`. */

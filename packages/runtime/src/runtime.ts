@@ -33,6 +33,7 @@ import { Filters } from './search/filters.ts'
 import { Projection } from './search/projection.ts'
 import type { SavedIndex } from './search/saved-index.ts'
 import type { RuntimeSettings } from './settings.ts'
+import { ToolRecorder } from './tools/recorder.ts'
 import { UptimeRecorder } from './uptime/recorder.ts'
 
 export interface RuntimeInit {
@@ -110,6 +111,7 @@ class NodeRuntime implements Runtime {
   readonly #peers: Peers
   readonly #audit: StoredAuditChain
   readonly #observer: Observer
+  readonly #tools: ToolRecorder
   readonly #sessions: Sessions
   readonly #history: TransitionHistory
   readonly #uptime: UptimeRecorder
@@ -159,6 +161,7 @@ class NodeRuntime implements Runtime {
     const run = `${state.run}.${state.self.slice(-NODE_CHARS)}`
     const feed = new EventFeed({ clock, max: FEED_MAX, run })
     const directory = new Directory(state, settings.registryHost)
+    this.#tools = new ToolRecorder({ ...init, state, feed, directory })
     this.#observer = new Observer({ ...init, ...internals, feed, directory })
     this.#history = new TransitionHistory({ state, store, clock, log: init.log })
     const rejectedBeats = new RejectedBeats(init.log)
@@ -200,6 +203,7 @@ class NodeRuntime implements Runtime {
       search: new SearchService(service),
       cluster: this.#cluster,
       audit: this.#audit,
+      tools: this.#tools,
       events: feed,
       history,
     }
@@ -208,6 +212,7 @@ class NodeRuntime implements Runtime {
   async start(): Promise<void> {
     const { mesh, settings, clock } = this.#init
     const { state, filters } = this.#internals
+    await this.#tools.load()
     await this.#history.load()
     await this.#uptime.load()
     // Time before `start()` must not count as a stall.
@@ -273,6 +278,7 @@ class NodeRuntime implements Runtime {
     this.#internals.projection.stop()
     this.#loop.submit({ type: 'flush', isLast: true })
     await this.#loop.stop()
+    await this.#tools.flush()
     this.#peers.gossip.flush()
     await this.#uptime.stop()
     await this.#init.mesh.stop()
@@ -305,6 +311,7 @@ class NodeRuntime implements Runtime {
     for (const note of effects.suspicions) this.#observer.suspicion(note)
     this.#uptime.observe(effects)
     for (const change of effects.claims) this.#observer.claim(change)
+    this.#tools.observe(effects)
     for (const notice of effects.notices) {
       this.#observer.notice(notice)
       // After a shorter stall, missed gossip is still in the socket buffers.

@@ -66,11 +66,14 @@ const entityFacts = (context: Context, entity: Entity): readonly string[] => {
         : `${lastHeartbeat} (${ago(lastHeartbeat, Date.now())})`,
     ],
     ['url', entity.entity_url],
+    ['transport', textIn(entity.transport)],
+    ['observed by', textIn(entity.observed_by)],
+    ['tools', typeof entity.tools_count === 'number' ? `${entity.tools_count}; rollcall tools lists them` : undefined],
     ['service', typeof entity.service_id === 'string' ? entity.service_id : undefined],
     ['labels', labels.map(([key, value]) => `${key}:${value}`).join(', ')],
     ['category', entity.category],
-    ['tags', entity.tags?.join(', ')],
-    ['summary', entity.summary],
+    ...wrapped('tags', entity.tags?.join(', ')),
+    ...wrapped('summary', entity.summary),
     ['public key', entity.public_key],
     ['home node', entity.home_node ?? undefined],
     ['registered', entity.registered_at],
@@ -79,6 +82,15 @@ const entityFacts = (context: Context, entity: Entity): readonly string[] => {
     ['warning', entity.duplicate_instance === true ? 'two processes send heartbeats with this key' : undefined],
   ])
 }
+
+const textIn = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined)
+
+/** Up to 100 characters that end at a space, or else a whole word. */
+const LINE = /\S.{0,99}(?=\s|$)|\S+/gu
+
+/** Continues a long value, or one with line breaks, in rows without a name. */
+const wrapped = (name: string, text = ''): (readonly [string, string])[] =>
+  (text.match(LINE) ?? []).map((line, at) => [at === 0 ? name : '', line])
 
 const everywhere = async (context: Context, id: EntityId): Promise<Answer> => {
   // Local reads: with fresh reads every node would return the view of the home node.

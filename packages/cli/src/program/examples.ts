@@ -32,6 +32,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   search: ['rollcall search forecast by city', 'rollcall search --tag weather --status any'],
   info: ['rollcall info', 'rollcall info weather --all-nodes', 'rollcall info e97f14'],
+  tools: ['rollcall tools weather', 'rollcall tools shop/checkout --diff'],
   history: ['rollcall history', 'rollcall history weather --json'],
   watch: ['rollcall watch', 'rollcall watch --entity weather'],
   resolve: ['rollcall resolve ada-labs/forecasts'],

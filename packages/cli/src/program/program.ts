@@ -48,6 +48,7 @@ import { serviceUpdate } from '../commands/service-update.ts'
 import { tokenList } from '../commands/token-list.ts'
 import { tokenMint } from '../commands/token-mint.ts'
 import { tokenRevoke } from '../commands/token-revoke.ts'
+import { tools } from '../commands/tools.ts'
 import { unban } from '../commands/unban.ts'
 import { update } from '../commands/update.ts'
 import { version } from '../commands/version.ts'
@@ -120,6 +121,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   run,
   search,
   info,
+  tools,
   history,
   watch,
   resolve,

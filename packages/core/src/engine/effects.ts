@@ -3,6 +3,7 @@ import type {
   BeatOutcome,
   Delta,
   EntityId,
+  EntityRecord,
   Entry,
   Feature,
   GoodbyeReason,
@@ -32,6 +33,8 @@ export interface Effects {
   readonly publish: readonly Delta[]
   /** Entities whose search document may have changed. */
   readonly reindex: readonly EntityId[]
+  /** Records that this step replaced or removed. */
+  readonly replaced: readonly EntityRecord[]
   readonly transitions: readonly TransitionNote[]
   /** Active entities that became suspect or recovered (U1). */
   readonly suspicions: readonly SuspicionNote[]

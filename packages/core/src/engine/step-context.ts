@@ -7,6 +7,7 @@ import {
   carriesUnknownFields,
   type Delta,
   type EntityId,
+  type EntityRecord,
   type Entry,
   entryDelta,
   goodbyeReasonOf,
@@ -189,8 +190,11 @@ export class StepContext {
   finish(): Effects {
     const publish: Delta[] = [...this.#answered].map((tombstone) => entryDelta(tombstone))
     const transitions: TransitionNote[] = []
+    const replaced: EntityRecord[] = []
     for (const [id, change] of this.#changes) {
       const entity = this.state.entities.get(id)
+      const before = recordIn(change.before)
+      if (before !== undefined && before !== entity?.entry) replaced.push(before)
       if (entity === undefined) {
         if (change.before !== undefined) this.#remove(change.before, change, transitions)
         continue
@@ -225,6 +229,7 @@ export class StepContext {
       durable: this.durable,
       publish: [...publish, ...this.#liveness.values(), ...this.#suspicions.values()],
       reindex: [...new Set([...this.#changes.keys(), ...this.#beats, ...this.#doubted])],
+      replaced,
       transitions,
       suspicions,
       claims: this.#claimChanges(),

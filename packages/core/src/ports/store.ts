@@ -78,6 +78,11 @@ export const TABLES = {
   uptime: 11,
   /** Long values that records name by their hashes (K2). Key: SHA-256 in hexadecimal, ASCII. Value: JSON in UTF-8. */
   content: 12,
+  /**
+   * Local history of tools. Key, ASCII: `s/` and an id for its versions, `l/` and a hash for a list, `r/` and a number for a
+   * removed MCP server. Value: JSON in UTF-8.
+   */
+  tools: 13,
 } as const
 
 export type Table = keyof typeof TABLES

@@ -1,5 +1,5 @@
 /** Chooses the entries of Consul's lists. */
-import type { EntityView } from '@rollcall/core'
+import { type EntityView, mergeObserved } from '@rollcall/core'
 import { nextIteration, PAGE, pagesOf } from '@rollcall/gateway'
 import { foldText } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
@@ -34,7 +34,9 @@ export const instancesOf = async (found: Service | undefined, service: string, a
   const doubtful: Shown[] = []
   for await (const page of pagesOf(suspects))
     doubtful.push(...page.flatMap((entity) => states.map((state) => ({ entity, service, state })).find(accepts) ?? []))
-  return [...healthy, ...doubtful, ...inactive]
+  const all = [...healthy, ...doubtful, ...inactive]
+  const kept = new Set(mergeObserved(all.map(({ entity }) => entity)))
+  return all.filter(({ entity }) => kept.has(entity))
 }
 
 /** Yields the instances of all services. Each appears once, under the shortest name of its service. */

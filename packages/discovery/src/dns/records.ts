@@ -1,7 +1,7 @@
 /** DNS records of active entities. */
 
 import { isIP } from 'node:net'
-import type { EntityView } from '@rollcall/core'
+import { type EntityView, observedKeyOf } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
 import { labelOfId } from '../instances/labels.ts'
@@ -22,6 +22,8 @@ export type RecordType = 'A' | 'AAAA' | 'SRV' | 'TXT'
 /** What answers need of an entity. */
 export interface Instance {
   readonly id: EntityId
+  /** Equal for the entities of one observed endpoint. */
+  readonly key: string
   readonly suspect: boolean
   selectors(): readonly string[]
   /** Undefined if it has no valid URL. */
@@ -45,7 +47,7 @@ export const instanceOf = (entity: EntityView): Instance => {
     known ??= selectorsOf(entity)
     return known
   }
-  return { id: entity.id, suspect: entity.suspect === true, selectors, target }
+  return { id: entity.id, key: observedKeyOf(entity) ?? entity.id, suspect: entity.suspect === true, selectors, target }
 }
 
 /** Returns one instance for each record of a type, without suspects if others have such a record. */
@@ -58,10 +60,10 @@ export const withRecord = (instances: readonly Instance[], type: RecordType): re
   return served.filter((instance) => seen.size < seen.add(dataOf(instance, type)).size)
 }
 
-const dataOf = ({ id, target }: Instance, type: RecordType): string => {
-  if (target === undefined || type === 'TXT') return id
+const dataOf = ({ key, target }: Instance, type: RecordType): string => {
+  if (target === undefined || type === 'TXT') return key
   if (type !== 'SRV') return target.host
-  return target.type === undefined ? `${target.host}:${target.port}` : id
+  return target.type === undefined ? `${target.host}:${target.port}` : key
 }
 
 /** Returns the records of instances, and the addresses of those targets that are in this zone. */

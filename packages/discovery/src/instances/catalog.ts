@@ -156,7 +156,7 @@ const areAlike = ({ entity: a, groups }: Placed, { entity: b, groups: others }: 
 
 /** Returns what clients see or select by. Events do not report cards. */
 const textOf = (entity: EntityView): string => {
-  const { tags, category, labels } = entity.record.profile
+  const { tags, category, labels, observedBy } = entity.record.profile
   const entry = healthEntry({ entity, service: '', state: 'passing' }, { hasA2a: () => false })
-  return JSON.stringify([entry, tags, category, labels])
+  return JSON.stringify([entry, tags, category, labels, observedBy])
 }

@@ -1,8 +1,7 @@
 /**
- * Active MCP servers in the format of the official MCP registry (API v0.1), for editors that accept its URL.
+ * MCP servers in the format of the official MCP registry (API v0.1), for editors that accept its URL.
  */
 
-import { type EntityView, routable } from '@rollcall/core'
 import {
   AnyObject,
   type Call,
@@ -12,27 +11,22 @@ import {
   type GatewayContext,
   inPath,
   jsonAnswer,
-  protocolOf,
   type Route,
   type RouteDocs,
   route,
-  type Values,
-  warn,
-  withoutEmpty,
 } from '@rollcall/gateway'
-import { fail, isSelected, ok, quoteText, type Result } from '@rollcall/protocol'
+import { declaredProtocols, fail, foldText, ok, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { find, PAGE_CURSOR } from '../find.ts'
+import { PAGE_CURSOR } from '../find.ts'
 import { SELECTION, selectorIn } from '../selection.ts'
-import { hasVersion, isMcp, itemOf, type Release, releasesOf, serverOf, serversNamed } from './server-json.ts'
+import { deletedOf, hasVersion, listedOf, releasesOf, removedByName } from './releases.ts'
+import type { ServerIndex, ServerIndexes } from './server-index.ts'
+import { itemOf, serverOf } from './server-json.ts'
+import { listServers } from './server-list.ts'
 
 const LIMIT_DEFAULT = 50
 const LIMIT_MAX = 100
 const TEXT_CHARS_MAX = 200
-/** Transitions after which an entity is new to the list or differs. */
-const CHANGES: ReadonlySet<string> = new Set(['registered', 'updated', 'active'])
-/** Transitions read for one request. Takes about 2 ms. */
-const CHANGES_MAX = 10_000
 const CARD_SCHEMA = 'https://static.modelcontextprotocol.io/schemas/v1/server-card.schema.json'
 
 /** The format requires these headers in every response, not only after a preflight request. */
@@ -51,20 +45,16 @@ const docsOf = (summary: string): RouteDocs => ({
 })
 
 const DELETED = {
-  include_deleted: field.flag({ description: 'Not applied: the header X-Warning says so.' }),
-}
-
-const nameIgnored = ({ reply, query }: Call<unknown, Values<typeof DELETED>>): void => {
-  if (query.include_deleted) warn(reply, ['include_deleted was ignored: only active servers are listed'])
+  include_deleted: field.flag({ description: 'Also the servers that this node saw removed.' }),
 }
 
 const LIST_FIELDS = {
-  search: field.text(TEXT_CHARS_MAX),
+  search: field.text(TEXT_CHARS_MAX, { description: 'Any part of a name.' }),
   cursor: PAGE_CURSOR,
   limit: field.limit(LIMIT_DEFAULT, LIMIT_MAX),
   updated_since: field.convert(
     field.text(TEXT_CHARS_MAX, {
-      description: 'Only servers that changed or became active since. May return others too.',
+      description: 'Only servers that changed, became active or were deleted since. May return others too.',
     }),
     (text, name) => {
       // A plus sign that the client did not escape arrives as a space.
@@ -77,16 +67,23 @@ const LIST_FIELDS = {
   ...SELECTION,
 }
 
-export const mcpRegistryRoutes: readonly Route[] = [
+export const mcpRegistryRoutes = (indexes: ServerIndexes): readonly Route[] => [
   route({
     id: 'listMcpServers',
     endpoint: 'GET /v0.1/servers',
     ...RULES,
+    needsReady: true,
     query: filtersInQuery(LIST_FIELDS),
-    docs: docsOf('List active MCP servers, as the MCP registry does'),
-    handler: (call) => {
-      nameIgnored(call)
-      return servers(call.context, call.request.callerAddress, call.query)
+    docs: docsOf('List MCP servers, as the MCP registry does'),
+    handler: async ({ context, request, reply, query }) => {
+      const page = await listServers(context, await indexOf(indexes, context), {
+        ...query,
+        caller: request.callerAddress,
+        selector: { ...selectorIn(query), version: undefined },
+        sinceMs: query.updated_since,
+        withDeleted: query.include_deleted || !Number.isNaN(query.updated_since),
+      })
+      return page.ok ? jsonAnswer(reply, page.value) : page
     },
   }),
   route({
@@ -97,14 +94,11 @@ export const mcpRegistryRoutes: readonly Route[] = [
     params: inPath({ name: field.segment() }),
     query: filtersInQuery(DELETED),
     docs: docsOf('List the versions of an MCP server'),
-    handler: (call) => {
-      const { context, reply, params } = call
-      nameIgnored(call)
-      const releases = releasesOf(serversNamed(context, params.name))
-      const served = routable(releases.map(({ entity }) => entity))
-      const items = releases
-        .filter(({ entity }) => served.includes(entity))
-        .map((one) => itemOf(one, context.settings.registryHost))
+    handler: async ({ context, reply, params, query }) => {
+      const { releases, deleted } = await named(indexes, context, { ...params, ...query })
+      const listed = listedOf(releases)
+      const shown = [...(listed.length > 0 ? listed : releases), ...deleted]
+      const items = shown.map((one) => itemOf(one, context.settings.registryHost))
       return items.length === 0 ? notFound(reply) : ok({ servers: items, metadata: { count: items.length } })
     },
   }),
@@ -115,11 +109,10 @@ export const mcpRegistryRoutes: readonly Route[] = [
     needsReady: true,
     params: inPath({ name: field.segment(), version: field.segment() }),
     query: filtersInQuery(DELETED),
-    docs: docsOf('Get an active MCP server by name'),
-    handler: (call) => {
-      const { context, reply, params } = call
-      nameIgnored(call)
-      const release = releasesOf(serversNamed(context, params.name)).find((one) => hasVersion(one, params.version))
+    docs: docsOf('Get an MCP server by name, also while it is down'),
+    handler: async ({ context, reply, params, query }) => {
+      const { releases, deleted } = await named(indexes, context, { ...params, ...query })
+      const release = [...releases, ...deleted].find((one) => hasVersion(one, params.version))
       return release === undefined ? notFound(reply) : ok(itemOf(release, context.settings.registryHost))
     },
   }),
@@ -134,11 +127,9 @@ export const mcpRegistryRoutes: readonly Route[] = [
     handler: async ({ context, reply, params }) => {
       const entity = await context.lookup.find(params.id, 'local')
       if (!entity.ok) return entity
-      if (protocolOf(entity.value, context.cards) !== 'mcp') return notFound(reply)
-      const card = {
-        ...serverOf({ entity: entity.value, instances: [entity.value] }, context.settings.registryHost),
-        $schema: CARD_SCHEMA,
-      }
+      if (!declaredProtocols(entity.value.record.profile).includes('mcp')) return notFound(reply)
+      const [release] = releasesOf([entity.value], await indexOf(indexes, context))
+      const card = { ...(release && serverOf(release, context.settings.registryHost)), $schema: CARD_SCHEMA }
       return jsonAnswer(reply, JSON.stringify(card), 'application/mcp-server-card+json')
     },
   }),
@@ -150,48 +141,19 @@ const notFound = (reply: Call['reply']): Result<object> => {
   return ok({ error: 'Server not found' })
 }
 
-const servers = async (
-  context: GatewayContext,
-  caller: string,
-  query: Values<typeof LIST_FIELDS>,
-): Promise<Result<object>> => {
-  const { search, cursor, limit, version } = query
-  const isChanged = changedSince(context, query.updated_since)
-  const selector = { ...selectorIn(query), version: undefined }
-  const { labels, allTags } = selector
-  const request = { text: search, tags: ['mcp'], limit, ...withoutEmpty({ cursor, labels, allTags }) }
-  const isWanted = (entity: EntityView): boolean =>
-    isMcp(entity, context.cards) && isSelected(entity.record.profile, selector)
-  const known = new Map<string, readonly Release[]>()
-  /** Returns the release that an entity describes, if it is asked for. Each is thus on one page only. */
-  const releaseOf = (entity: EntityView): Release | undefined => {
-    const service = entity.fqan === undefined ? undefined : entity.record.service?.id
-    const releases =
-      known.get(service ?? entity.id) ??
-      releasesOf((service === undefined ? [entity] : context.registry.services.instances(service)).filter(isWanted))
-    known.set(service ?? entity.id, releases)
-    const release = releases.find((one) => one.entity.id === entity.id)
-    return release?.instances.some(isChanged) && (version === '' || hasVersion(release, version)) ? release : undefined
-  }
-  const found = await find(context, caller, request, (entity) => releaseOf(entity) !== undefined)
-  if (!found.ok) return found
-  const { hits, next } = found.value
-  return ok({
-    servers: hits
-      .flatMap(({ entity }) => releaseOf(entity) ?? [])
-      .map((one) => itemOf(one, context.settings.registryHost)),
-    metadata: { count: hits.length, ...(next === undefined ? {} : { nextCursor: next }) },
-  })
-}
+const indexOf = (indexes: ServerIndexes, { registry, settings }: GatewayContext): Promise<ServerIndex> =>
+  indexes.of(registry, settings.registryHost)
 
-/**
- * Returns a check that an entity joined the list or changed after a time. Its own time of update does not show that: it may
- * have become active later, or the update may have arrived later. Accepts all entities if the history does not reach back.
- */
-const changedSince = ({ registry }: GatewayContext, sinceMs: number): ((entity: EntityView) => boolean) => {
-  if (Number.isNaN(sinceMs)) return () => true
-  const { transitions, completeSinceMs } = registry.history.find({ kinds: CHANGES, sinceMs, limit: CHANGES_MAX })
-  if (completeSinceMs > sinceMs) return () => true
-  const changed = new Set(transitions.map(({ id }) => id))
-  return ({ id }) => changed.has(id)
+const named = async (
+  indexes: ServerIndexes,
+  context: GatewayContext,
+  asked: { readonly name: string; readonly include_deleted: boolean },
+) => {
+  const [index, name] = [await indexOf(indexes, context), foldText(asked.name)]
+  const releases = releasesOf(index.entitiesOf(name), index)
+  const removed = asked.include_deleted ? context.registry.tools.removedServers() : []
+  return {
+    releases,
+    deleted: deletedOf(removedByName(removed, context.settings.registryHost).get(name) ?? [], releases),
+  }
 }

@@ -30,6 +30,7 @@ const TYPES = {
   name_registered: 'name_registered',
   name_lost: 'name_lost',
   name_released: 'name_released',
+  tools_changed: 'tools_changed',
   gap: 'gap',
 } as const satisfies Record<RegistryEvent['type'], string>
 

@@ -19,5 +19,7 @@ export const eventJson = (event: RegistryEvent): EventJson => ({
   ...(event.from === undefined ? {} : { from: event.from }),
   ...(event.to === undefined ? {} : { to: event.to }),
   ...(event.reason === undefined ? {} : { reason: event.reason }),
+  ...(event.toolsHash === undefined ? {} : { tools_hash: event.toolsHash }),
+  ...(event.previousToolsHash === undefined ? {} : { previous_tools_hash: event.previousToolsHash }),
   ...(event.homeNode === undefined ? {} : { home_node: event.homeNode, attendant: event.homeNode }),
 })

@@ -206,6 +206,8 @@ export const EventSchema = Type.Object(
     to: Type.Optional(Type.String()),
     reason: Type.Optional(Type.String()),
     goodbye_reason: Type.Optional(Type.String({ enum: GOODBYE_REASONS })),
+    tools_hash: Type.Optional(Type.String({ description: 'After tools_changed.' })),
+    previous_tools_hash: Type.Optional(Type.String()),
     home_node: Type.Optional(Type.String()),
     attendant: Type.Optional(deprecated(Type.String(), 'home_node')),
   },

@@ -244,6 +244,8 @@ export class ScriptedRegistry implements Registry {
     summary: (id) => this.summaries.get(id),
   }
 
+  readonly tools: Registry['tools'] = { versions: () => [], read: async () => undefined, removedServers: () => [] }
+
   /** Every principal sees everything. */
   as(): Registry {
     return this

@@ -39,6 +39,7 @@ export const restricted = (all: Registry, maySee: (id: EntityId) => boolean): Re
     audit: auditOf(restriction),
     events: eventsOf(restriction),
     history: historyOf(restriction),
+    tools: toolsOf(restriction),
   }
 }
 
@@ -270,6 +271,12 @@ const eventsOf = ({ all: { events }, isHidden }: Restriction): Registry['events'
         options.listener(isHidden(holder) ? withoutHolder : event)
       },
     }),
+})
+
+const toolsOf = ({ all: { tools }, isHidden }: Restriction): Registry['tools'] => ({
+  versions: (id) => (isHidden(id) ? [] : tools.versions(id)),
+  read: async (id, hash) => (isHidden(id) ? undefined : tools.read(id, hash)),
+  removedServers: () => tools.removedServers().filter(({ id }) => !isHidden(id)),
 })
 
 const historyOf = ({ all: { history }, isHidden }: Restriction): Registry['history'] => ({

@@ -45,7 +45,7 @@ export type ClaimEventKind =
 
 export interface RegistryEvent {
   readonly cursor: string
-  readonly type: TransitionKind | SuspicionKind | ClaimEventKind | 'gap'
+  readonly type: TransitionKind | SuspicionKind | ClaimEventKind | 'tools_changed' | 'gap'
   readonly atMs: number
   readonly entityId?: EntityId
   /** Set for events about a developer, a handle or a name. */
@@ -64,6 +64,9 @@ export interface RegistryEvent {
   readonly reason?: TransitionReason | SuspicionReason | 'conflict_duplicate_name'
   /** Reason that a goodbye stated. */
   readonly goodbyeReason?: GoodbyeReason
+  /** Hashes after and before `tools_changed`. */
+  readonly toolsHash?: string
+  readonly previousToolsHash?: string
   readonly homeNode?: NodeId
   /** This node made the change and gossips it. */
   readonly isOwn?: boolean

@@ -16,6 +16,7 @@ import type { Names } from './names.ts'
 import type { Principal } from './principal.ts'
 import type { Search } from './search.ts'
 import type { Services } from './services.ts'
+import type { ToolHistory } from './tools.ts'
 
 /** The only way of an adapter to the registry. */
 export interface GuardedRegistry {
@@ -37,6 +38,7 @@ export interface Registry {
   readonly audit: AuditChain
   readonly events: Events
   readonly history: History
+  readonly tools: ToolHistory
 }
 
 export type * from './audit.ts'
@@ -47,6 +49,9 @@ export type * from './events.ts'
 export type * from './heartbeats.ts'
 export * from './history.ts'
 export type * from './names.ts'
+export * from './observed.ts'
 export * from './principal.ts'
 export type * from './search.ts'
+export * from './server-identity.ts'
 export * from './services.ts'
+export * from './tools.ts'

@@ -1,0 +1,106 @@
+import { RollcallError } from '@rollcall/client'
+import type { JsonObject } from '@rollcall/protocol'
+import type { Command } from 'commander'
+import { table } from '../output/table.ts'
+import { ago } from '../output/time.ts'
+import {
+  changeLines,
+  countText,
+  revealed,
+  shortHash,
+  type ToolsAnswer,
+  type ToolsDiff,
+  toolLines,
+  variantLines,
+} from '../output/tools.ts'
+import type { Context, Views } from '../program/context.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { findEntityOrService, findService } from '../remote/find-service.ts'
+
+interface Options {
+  readonly diff?: boolean
+  readonly versions?: boolean
+  readonly from?: string
+  readonly hash?: string
+}
+
+/** `rollcall tools`: prints the tools of a service or an entity, or what changed in them. */
+export const tools = (command: Command) => {
+  command
+    .description('list the tools of a service or an entity, or show how they changed')
+    .argument(
+      '[entity]',
+      'service such as shop/checkout, or name or id of an entity (default: that of the current key)',
+    )
+    .option('--diff', 'show what the latest change added and removed, word by word')
+    .option('--versions', 'list the versions that the node kept')
+    .option('--hash <hash>', 'use this version in place of the latest')
+    .option('--from <hash>', 'compare with this version in place of the previous one; implies --diff')
+  return async (context: Context, text: string | undefined, options: Options): Promise<undefined> => {
+    const { hash = '', from = '' } = options
+    const isDiff = options.diff === true || from !== ''
+    if (isDiff && options.versions === true) throw new UsageError('use either --versions or --diff')
+    const path = `/v1/tools/${await subjectOf(context, text)}`
+    const answer = await read<ToolsAnswer>(context, `${path}?${new URLSearchParams({ hash })}`)
+    if (isDiff) {
+      const query = new URLSearchParams({ from, to: answer.hash })
+      context.result(diffViews(context, answer, await read<ToolsDiff>(context, `${path}/diff?${query}`)))
+    } else context.result(options.versions === true ? versionViews(context, answer) : listViews(context, answer))
+  }
+}
+
+/** A service goes before its only instance, whose history ends with each deployment. */
+const subjectOf = async (context: Context, text: string | undefined): Promise<string> => {
+  const service = text === undefined ? undefined : await findService(context, text)
+  const named = service === undefined ? await findEntityOrService(context, text) : { service }
+  return 'service' in named ? named.service.service_id : named.id
+}
+
+const read = async <T>(context: Context, path: string): Promise<JsonObject & T> => {
+  try {
+    return (await context.progress('fetching the tools', context.client().read(path))) as JsonObject & T
+  } catch (error) {
+    if (!(error instanceof RollcallError) || error.code !== 'not_found' || error.message.includes('hash')) throw error
+    const message = 'this node is of a release without tools; upgrade it'
+    throw new CommandError({ code: error.code, exit: EXIT.notFound, message, cause: error })
+  }
+}
+
+const listViews = (context: Context, answer: ToolsAnswer & JsonObject): Views => {
+  const [latest, earlier] = answer.versions
+  const lines = toolLines(answer, context.style)
+  const changed = latest && earlier && `changed ${ago(latest.at, context.nowMs())}; --diff shows how`
+  return {
+    json: answer,
+    quiet: answer.tools.map(({ name }) => revealed(name)),
+    human: [...variantLines(answer, context.style), ...(lines.length === 0 ? ['no tools'] : lines)],
+    notes: [
+      `${countText(answer.tools.length, 'tool')}, version ${shortHash(answer.hash)}`,
+      ...(changed ? [changed] : []),
+    ],
+  }
+}
+
+const versionViews = (context: Context, { versions }: ToolsAnswer): Views => ({
+  json: { versions },
+  quiet: versions.map(({ hash }) => hash),
+  human: table(
+    ['VERSION', 'TOOLS', 'SINCE'],
+    versions.map(({ hash, count, at }) => [shortHash(hash), String(count), `${at} (${ago(at, context.nowMs())})`]),
+  ),
+})
+
+const diffViews = (context: Context, answer: ToolsAnswer, diff: ToolsDiff & JsonObject): Views => {
+  const { from, to, changes } = diff
+  const when = `${to.at} (${ago(to.at, context.nowMs())})`
+  const lines = changeLines(diff, context.style)
+  const human =
+    from === null
+      ? [`this node knows no version before ${shortHash(to.hash)} of ${when}`]
+      : [`${shortHash(from.hash)} → ${shortHash(to.hash)} at ${when}`, ...(lines.length === 0 ? ['no changes'] : lines)]
+  return {
+    json: { ...diff, disagree: answer.disagree, variants: answer.variants },
+    quiet: changes.map(({ tool, change }) => `${change} ${revealed(tool ?? '(instructions)')}`),
+    human: [...variantLines(answer, context.style), ...human],
+  }
+}

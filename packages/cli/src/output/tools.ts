@@ -1,0 +1,90 @@
+/** Formats tools and their changes. Owners write these texts, and a model reads every character of them. */
+import type { Style } from './style.ts'
+
+export interface ToolVersion {
+  readonly hash: string
+  readonly at: string
+  readonly count: number
+}
+
+/** The answer of `/v1/tools/{id}`. */
+export interface ToolsAnswer {
+  readonly name: string
+  readonly hash: string
+  readonly tools: readonly { readonly name: string; readonly description?: string | null }[]
+  readonly instructions?: string
+  readonly versions: readonly ToolVersion[]
+  readonly disagree: boolean
+  readonly variants: readonly (ToolVersion & {
+    readonly instances_total: number
+    readonly instances: readonly string[]
+  })[]
+}
+
+/** The answer of `/v1/tools/{id}/diff`. */
+export interface ToolsDiff {
+  readonly from: ToolVersion | null
+  readonly to: ToolVersion
+  readonly changes: readonly {
+    readonly tool: string | null
+    readonly change: 'added' | 'removed' | 'changed'
+    readonly fields: readonly { readonly field: string; readonly parts: readonly Part[] }[]
+  }[]
+}
+
+interface Part {
+  readonly text: string
+  readonly change?: 'added' | 'removed'
+}
+
+/** Characters that show as nothing or as a plain space, or that control a terminal. */
+const INVISIBLE = /(?![ \n])[\p{Default_Ignorable_Code_Point}\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Z}\u2800]/gu
+const TAGS = /[\u{e0020}-\u{e007e}]+/gu
+
+/** Spells out invisible characters. Tag characters mirror ASCII, and can hide whole sentences. */
+export const revealed = (text: string): string =>
+  text
+    .replace(TAGS, (run) => `⟨hidden: ${[...run].map((tag) => String.fromCharCode(codeOf(tag) - 0xe0000)).join('')}⟩`)
+    .replace(INVISIBLE, (char) => `⟨U+${codeOf(char).toString(16).toUpperCase().padStart(4, '0')}⟩`)
+
+const codeOf = (char: string): number => char.codePointAt(0) ?? 0
+
+export const shortHash = (hash: string): string => hash.slice(0, 12)
+
+const indented = (text: string, spaces: number): string[] => text.split('\n').map((line) => ' '.repeat(spaces) + line)
+
+export const countText = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+
+export const toolLines = ({ tools, instructions }: ToolsAnswer, style: Style): readonly string[] => [
+  ...(instructions === undefined
+    ? []
+    : [style.dim('instructions of the server'), ...indented(revealed(instructions), 2)]),
+  ...tools.flatMap(({ name, description }) => [
+    style.bold(revealed(name)),
+    ...(description ? indented(revealed(description), 2) : []),
+  ]),
+]
+
+export const variantLines = ({ disagree, variants }: ToolsAnswer, style: Style): readonly string[] => {
+  if (!disagree) return []
+  const lines = variants.map(({ hash, count, instances, instances_total: total }) => {
+    const ids = `${instances.slice(0, 2).join(', ')}${total > 2 ? ', …' : ''}`
+    return `  ${shortHash(hash)}  ${countText(count, 'tool')} on ${countText(total, 'instance')}: ${ids}`
+  })
+  return [style.yellow('the active instances disagree about their tools:'), ...lines, '']
+}
+
+/** Marks words as `git diff --word-diff` does, so that the changes show without colors too. */
+export const changeLines = ({ changes }: ToolsDiff, style: Style): readonly string[] => {
+  const partText = ({ text, change }: Part): string => {
+    if (change === undefined) return revealed(text)
+    const shown = revealed(text).replaceAll('\n', '⟨newline⟩')
+    return change === 'added' ? style.green(`{+${shown}+}`) : style.red(`[-${shown}-]`)
+  }
+  return changes.flatMap(({ tool, change, fields }) => [
+    `${change} ${style.bold(tool === null ? 'instructions of the server' : revealed(tool))}`,
+    ...fields.flatMap(({ field, parts }) =>
+      indented(`${style.dim(`${revealed(field)}:`)} ${parts.map(partText).join('')}`, 2),
+    ),
+  ])
+}

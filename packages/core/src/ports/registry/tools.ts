@@ -1,0 +1,46 @@
+/** What this node remembers of earlier tools, and of MCP servers that are gone. It is not replicated. */
+import type { DeveloperId, EntityId, Tool } from '@rollcall/protocol'
+
+export interface ToolHistory {
+  /** Returns the kept versions of an entity or a service, oldest first. An entity has none until its tools change. */
+  versions(id: EntityId): readonly ToolVersion[]
+  /** Returns the content of one of these versions. */
+  read(id: EntityId, hash: string): Promise<ToolSet | undefined>
+  /** Returns the MCP servers that were removed, or got another name or version, oldest first. */
+  removedServers(): readonly RemovedServer[]
+}
+
+/** All that an entity tells a model. */
+export interface ToolSet {
+  readonly tools: readonly Tool[]
+  readonly instructions?: string | undefined
+}
+
+export interface ToolVersion {
+  /** As `toolsHashOf` returns it, or `NO_TOOLS`. */
+  readonly hash: string
+  /** Of an entity, the time of the operation that set it. Of a service, the time at which this node saw it active. */
+  readonly atMs: number
+  readonly count: number
+}
+
+/** Stands for the hash of an entity without tools and instructions. */
+export const NO_TOOLS = 'none'
+
+/** The members from which the name and version of an MCP server follow. */
+export interface ServerIdentity {
+  readonly id: EntityId
+  readonly name: string
+  readonly version: string
+  readonly fqan?: string | undefined
+  readonly developerId?: DeveloperId | undefined
+  /** Result of `observedKeyOf`, hashed. */
+  readonly observed?: string | undefined
+  /** Of a valid `server_json`. */
+  readonly declared?: { readonly name: string; readonly version: string } | undefined
+}
+
+export interface RemovedServer extends ServerIdentity {
+  readonly registeredAtMs: number
+  readonly removedAtMs: number
+}

@@ -1,0 +1,216 @@
+/** `/v1/tools`: the tools of an entity or a service, their versions, and what changed between two of them. */
+import { type EntityView, NO_TOOLS, type ToolSet, type ToolVersion } from '@rollcall/core'
+import {
+  type EntityId,
+  fail,
+  LIMITS,
+  ok,
+  type Profile,
+  parseServiceId,
+  quoteText,
+  type Result,
+  toolsHashOf,
+  toolsIn,
+  toolsSetAtMs,
+} from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import type { GatewayContext } from '../context.ts'
+import { payForList } from '../request-cost.ts'
+import { field } from '../routing/fields.ts'
+import { filtersInQuery, inPath } from '../routing/input.ts'
+import { type Route, route } from '../routing/route.ts'
+import { isoTime } from '../views/entity-view.ts'
+import { AnyObject } from '../views/schemas.ts'
+import { diffTools, ToolChangeSchema } from '../views/tools-diff.ts'
+import { ID_SEGMENT, idOfPath } from './request-parts.ts'
+
+/** Variants of a service, and instances of a variant, in an answer. */
+const SHOWN_MAX = 20
+
+const VERSION = {
+  hash: Type.String({ description: `The tools_hash, or ${NO_TOOLS}.` }),
+  at: Type.String({ format: 'date-time' }),
+  count: Type.Integer(),
+}
+const ToolsSchema = Type.Object({
+  id: Type.String(),
+  name: Type.String(),
+  hash: VERSION.hash,
+  tools: Type.Array(AnyObject),
+  instructions: Type.Optional(Type.String()),
+  versions: Type.Array(Type.Object(VERSION), { description: 'Those that this node kept, newest first.' }),
+  disagree: Type.Boolean({ description: 'The active instances of the service have different tools.' }),
+  variants: Type.Array(
+    Type.Object({ ...VERSION, instances_total: Type.Integer(), instances: Type.Array(Type.String()) }),
+    { description: 'Tools of the active instances of a service, the most common first.' },
+  ),
+})
+const DiffSchema = Type.Object({
+  from: Type.Union([Type.Object(VERSION), Type.Null()], { description: 'Null if no earlier version is known.' }),
+  to: Type.Object(VERSION),
+  changes: Type.Array(ToolChangeSchema),
+})
+
+const RULES = {
+  access: 'everyone',
+  cost: 'read',
+  served: 'forwarded',
+  params: inPath({
+    id: field.convert(ID_SEGMENT, (text) => {
+      const service = parseServiceId(text)
+      return service === undefined ? idOfPath(text) : ok<EntityId>(service)
+    }),
+  }),
+} as const
+
+const hashField = (description: string) => field.text(LIMITS.nameCharsMax, { description })
+
+export const toolRoutes: readonly Route[] = [
+  route({
+    id: 'getTools',
+    endpoint: 'GET /v1/tools/:id',
+    ...RULES,
+    query: filtersInQuery({ hash: hashField('Start of the hash of a version. Default: the latest.') }),
+    docs: {
+      summary: 'Get the tools of an entity or a service, and their versions',
+      tag: 'entities',
+      responses: { 200: ToolsSchema },
+    },
+    handler: async ({ context, request, params: { id }, query }) => {
+      const subject = await subjectOf(context, id, request.callerAddress)
+      if (!subject.ok) return subject
+      const { name, versions, variants } = subject.value
+      const shown = await open(context, subject.value, query.hash)
+      if (!shown.ok) return shown
+      return ok({
+        id,
+        name,
+        hash: shown.value.version.hash,
+        ...shown.value.set,
+        versions: versions.map(versionJson).reverse(),
+        disagree: variants.length > 1,
+        variants: variants.slice(0, SHOWN_MAX).map(({ ids, ...version }) => ({
+          ...versionJson(version),
+          instances_total: ids.length,
+          instances: ids.slice(0, SHOWN_MAX),
+        })),
+      })
+    },
+  }),
+  route({
+    id: 'compareTools',
+    endpoint: 'GET /v1/tools/:id/diff',
+    ...RULES,
+    query: filtersInQuery({
+      from: hashField('Start of the hash of a version. Default: the one before `to`.'),
+      to: hashField('Default: the latest.'),
+    }),
+    docs: {
+      summary: 'Compare two versions of the tools of an entity or a service',
+      tag: 'entities',
+      responses: { 200: DiffSchema },
+    },
+    handler: async ({ context, request, params: { id }, query }) => {
+      const subject = await subjectOf(context, id, request.callerAddress)
+      if (!subject.ok) return subject
+      const to = await open(context, subject.value, query.to)
+      if (!to.ok) return to
+      const earlier = subject.value.versions.slice(0, Math.max(0, subject.value.versions.indexOf(to.value.version)))
+      const asked = query.from || earlier.at(-1)?.hash
+      if (asked === undefined) return ok({ from: null, to: versionJson(to.value.version), changes: [] })
+      const from = await open(context, subject.value, asked)
+      if (!from.ok) return from
+      // A tool takes about as long as an entity of a list.
+      const paid = payForList(context, request.callerAddress, from.value.version.count + to.value.version.count)
+      if (!paid.ok) return paid
+      const { hash } = from.value.version
+      return ok({
+        from: versionJson(earlier.findLast((one) => one.hash === hash) ?? from.value.version),
+        to: versionJson(to.value.version),
+        changes: await diffTools(from.value.set, to.value.set),
+      })
+    },
+  }),
+]
+
+/** Tools that entities have now. */
+interface Variant extends ToolVersion {
+  readonly profile: Profile
+  readonly ids: EntityId[]
+}
+
+interface Subject {
+  readonly id: EntityId
+  readonly name: string
+  /** Oldest first. */
+  readonly versions: readonly ToolVersion[]
+  readonly variants: readonly Variant[]
+  /** Also those of inactive entities. */
+  readonly held: readonly Variant[]
+}
+
+const subjectOf = async (context: GatewayContext, id: EntityId, caller: string): Promise<Result<Subject>> => {
+  const { registry, lookup } = context
+  const serviceId = parseServiceId(id)
+  if (serviceId === undefined) {
+    const entity = await lookup.find(id, 'local')
+    if (!entity.ok) return entity
+    const [held, kept] = [variantsOf([entity.value]), registry.tools.versions(id)]
+    const versions = kept.at(-1)?.hash === held[0]?.hash ? kept : [...kept, ...held]
+    return ok({ id, name: entity.value.record.name, versions, variants: [], held })
+  }
+  const service = registry.services.get(serviceId)
+  if (service === undefined) return fail('service_not_found', `the service ${id} does not exist`)
+  const instances = registry.services.instances(serviceId)
+  const paid = payForList(context, caller, instances.length)
+  if (!paid.ok) return paid
+  // An instance without tools may not have read them yet.
+  const equipped = instances.filter(({ record: { profile } }) => (profile.tools ?? profile.instructions) !== undefined)
+  const [held, kept] = [variantsOf(equipped), registry.tools.versions(id)]
+  const variants = variantsOf(equipped.filter(({ status }) => status === 'active'))
+  const versions =
+    kept.length > 0
+      ? kept
+      : [variants[0] ?? held[0] ?? { hash: NO_TOOLS, count: 0, atMs: service.record.registeredAtMs }]
+  return ok({ id, name: service.record.name, versions, variants, held })
+}
+
+const variantsOf = (entities: readonly EntityView[]): readonly Variant[] => {
+  const byHash = new Map<string, Variant>()
+  for (const { id, record } of entities) {
+    const { profile } = record
+    const hash = toolsHashOf(profile) ?? NO_TOOLS
+    const variant = byHash.get(hash) ?? {
+      hash,
+      atMs: toolsSetAtMs(record),
+      count: profile.tools?.count ?? 0,
+      profile,
+      ids: [],
+    }
+    byHash.set(hash, variant)
+    variant.ids.push(id)
+  }
+  return [...byHash.values()].sort((a, b) => b.ids.length - a.ids.length)
+}
+
+/** Reads the latest version whose hash starts with `start`. */
+const open = async (
+  { registry }: GatewayContext,
+  { id, versions, held }: Subject,
+  start: string,
+): Promise<Result<{ readonly version: ToolVersion; readonly set: ToolSet }>> => {
+  const matches = [...held, ...versions].filter(({ hash }) => hash.startsWith(start.toLowerCase()))
+  const version = matches.at(-1)
+  if (start !== '' && matches.some(({ hash }) => hash !== version?.hash))
+    return fail('validation_failed', `several versions have a hash that starts with ${quoteText(start)}`)
+  const unknown = fail('not_found', `this node kept no version of these tools with the hash ${quoteText(start)}`)
+  if (version === undefined) return unknown
+  if (version.hash === NO_TOOLS) return ok({ version, set: { tools: [] } })
+  const profile = held.find(({ hash }) => hash === version.hash)?.profile
+  const set = profile
+    ? { tools: toolsIn(profile.tools), instructions: profile.instructions }
+    : await registry.tools.read(id, version.hash)
+  return set === undefined ? unknown : ok({ version, set })
+}
+
+const versionJson = ({ hash, atMs, count }: ToolVersion) => ({ hash, at: isoTime(atMs), count })
