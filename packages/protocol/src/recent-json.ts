@@ -4,7 +4,7 @@ import { LIMITS } from './limits.ts'
 /** Covers the requests that a busy node processes at a time. */
 const TEXTS_MAX = 64
 const recent = new Map<string, JsonObject>()
-/** The latest request with contents. */
+/** The latest long text, which the next one replaces. */
 let large: { readonly text: string; readonly value: JsonObject } | undefined
 
 /**

@@ -118,6 +118,19 @@ test('K3: a node that was away, or is empty, has all contents when it is ready, 
   })
 })
 
+test('K3, B3: an empty node becomes ready although the records fill nearly all of its capacity', async () => {
+  await withCluster(2, async (cluster) => {
+    const [node, other] = [cluster.node(0), cluster.node(1)]
+    await other.stop()
+    for (let i = 0; i < 63; i++) await register(cluster, node, new Agent(i), { tools: toolsOf(1, 9, `own${i}`) })
+    other.store = new MemoryStore()
+    other.settings = { entitiesMax: 128 }
+    await cluster.until(other.start())
+    await cluster.pass(15_000)
+    assert.deepEqual([other.isReady, other.state.contents.size], [true, 63])
+  })
+})
+
 test('K3: a record whose content no node has is not accepted', async () => {
   await withCluster(2, async (cluster) => {
     const [node, agent] = [cluster.node(0), new Agent(1)]

@@ -14,8 +14,10 @@ export const rejectionOf = (context: StepContext, delta: EntryDelta): RejectionR
   if (isVoid(context.state, delta)) return 'removed'
   if (context.state.inherited.ends(delta.entry)) return 'deregistered'
   if (isExpired(context, delta)) return 'unused'
-  if (contentsToFetch(context.state, delta.entry).length > 0) return 'incomplete'
-  return instanceRejection(context, delta) ?? (isBeyondCapacity(context.state, delta.entry) ? 'full' : undefined)
+  const ended = instanceRejection(context, delta)
+  if (ended !== undefined) return ended
+  if (isBeyondCapacity(context.state, delta.entry)) return 'full'
+  return contentsToFetch(context.state, delta.entry).length > 0 ? 'incomplete' : undefined
 }
 
 /**

@@ -3,6 +3,7 @@
  * clock rejected it.
  */
 import { type Entry, formatOf, type Operation, timedOperation } from '@rollcall/protocol'
+import { completeEntry } from '../contents/complete.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
 import { beatOfUse, initialLiveness, newestMs } from '../liveness/rules.ts'
@@ -92,8 +93,9 @@ const removeOperations = (context: StepContext, entry: Entry): boolean => {
   }
   const { operations, rebuild } = formatOf(entry)
   const left = rebuild(entry, kept(operations(entry)))
-  // Without its registration, the rest is not a valid entry.
-  if (left.ok) context.set(entry.id, left.value, 'from_future', { own: true })
+  // Without its registration, the rest is not a valid entry. A content that an update had replaced may be freed.
+  if (left.ok && completeEntry(context.state, left.value, {}).length === 0)
+    context.set(entry.id, left.value, 'from_future', { own: true })
   else context.remove(entry.id, 'from_future')
   return true
 }

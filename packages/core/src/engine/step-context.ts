@@ -120,7 +120,6 @@ export class StepContext {
   }
 
   set(id: EntityId, replicated: Entry, reason: TransitionReason, options: { readonly own: boolean }): EntityState {
-    completeEntry(this.state, replicated, {})
     const entry = this.state.inherited.apply(replicated)
     this.touch(id, reason, options)
     const before = this.state.entities.get(id)?.entry

@@ -176,7 +176,9 @@ const mergeEntry = (context: StepContext, delta: EntryDelta, { from, source }: I
   if ((reason === undefined || reason === 'full') && takeDormant(context, delta.entry)) return
   if (reason !== undefined) {
     context.notices.push({ type: 'rejected', id: delta.id, from, reason })
-    if (reason === 'from_future' || reason === 'incomplete') context.state.members.markRejected(from)
+    // A node of version 0.1 can store a reference without its content. That must not keep others from becoming ready.
+    const isOwed = reason === 'incomplete' && context.state.members.get(from)?.supported?.includes('contents') === true
+    if (reason === 'from_future' || isOwed) context.state.members.markRejected(from)
     return
   }
   // The sender knows that all members support this. A merge without the feature would drop the update.

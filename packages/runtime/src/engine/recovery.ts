@@ -103,7 +103,7 @@ const restoreEntries = async (state: RegistryState, { store, log, clock }: Resto
     }
     const record = recordIn(row.value.delta.entry)
     if (record !== undefined && fillContents(record, (hash) => contents.get(hash)).length > 0 && !state.isEdge()) {
-      log.warn('skipped a record whose contents are not in the store; the next sync restores it', { id })
+      log.warn('skipped a record whose contents are not in the store; a sync restores it if a peer has them', { id })
       return
     }
     const beat = beatValue === undefined ? undefined : okOrLogged(readBeatRow(beatValue), log)
@@ -111,6 +111,13 @@ const restoreEntries = async (state: RegistryState, { store, log, clock }: Resto
     entries.add({ delta: row.value.delta, item: row.value.item, beat }, clock.wallMs())
   })
   state.contents.forgetChanges()
+  const unnamed = [...contents.keys()].filter((hash) => state.contents.get(hash) === undefined)
+  // Records that were left out still name theirs.
+  if (unnamed.length > 0 && entries.leftOut === 0)
+    await store.write(
+      unnamed.map((hash) => ({ kind: 'del', table: 'content', key: utf8(hash) })),
+      { durable: false },
+    )
   await inSlices(clock, state.restoreItems(), () => {})
   if (entries.leftOut > 0) {
     log.warn('store exceeds the entry limit (limits.entities); skipped the rest', {

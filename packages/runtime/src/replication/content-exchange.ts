@@ -2,7 +2,14 @@
  * Fetches the contents that the records of peers name, and serves this node's (K3). A request is `[[[hash, offset], …]]`. The
  * answer is `[[part, …]]` with as many parts as fit, in the same order; a part is null if the node lacks the content.
  */
-import { contentsToFetch, type Log, type Mesh, type Metrics, type RegistryState } from '@rollcall/core'
+import {
+  contentsToFetch,
+  isBeyondCapacity,
+  type Log,
+  type Mesh,
+  type Metrics,
+  type RegistryState,
+} from '@rollcall/core'
 import {
   base16,
   Content,
@@ -31,8 +38,8 @@ const HASH_BYTES = 32
 const PARTS_MAX = 64
 const ANSWER_BYTES_MAX = 256 * 1024
 const TIMEOUT_MS = 5_000
-/** Bytes that one peer can make this node wait for. The next sync brings further records. */
-const PENDING_BYTES_MAX = 64 * 1024 * 1024
+/** Bytes that one peer can make this node wait for: more than the records of one slice of a sync can name. The next sync brings further records. */
+const PENDING_BYTES_MAX = 96 * 1024 * 1024
 /** Other nodes that are asked for what the sender lacks: an edge node has no contents, and a full one may have freed them. */
 const OTHERS_MAX = 2
 
@@ -58,8 +65,8 @@ export class ContentExchange {
   /** Returns the contents that this node needs before it can apply a delta. */
   missingFor(delta: Delta): readonly ContentRef[] {
     const { state } = this.#init
-    // A node that is full would reject a new entry (B3).
-    if (delta.kind !== 'entry' || (state.isFull && !state.entities.has(delta.id))) return []
+    // The engine rejects what does not fit (B3).
+    if (delta.kind !== 'entry' || !namesContents(delta) || isBeyondCapacity(state, delta.entry)) return []
     return contentsToFetch(state, delta.entry)
   }
 
@@ -78,12 +85,18 @@ export class ContentExchange {
     }
   }
 
-  #start(refs: readonly ContentRef[], from: NodeId): void {
+  #start(wanted: readonly ContentRef[], from: NodeId): void {
     const lane = this.#lanes.get(from) ?? { last: Promise.resolve(), bytes: 0 }
-    const bytes = refs.reduce((sum, { size }) => sum + size, 0)
+    const refs: ContentRef[] = []
+    let bytes = 0
+    for (const ref of wanted) {
+      if (lane.bytes + bytes + ref.size > PENDING_BYTES_MAX) break
+      refs.push(ref)
+      bytes += ref.size
+    }
+    if (refs.length < wanted.length)
+      this.#init.metrics.count('dropped_total', { queue: 'contents', reason: 'full' }, wanted.length - refs.length)
     if (bytes === 0) return
-    if (lane.bytes + bytes > PENDING_BYTES_MAX)
-      return this.#init.metrics.count('dropped_total', { queue: 'contents', reason: 'full' }, refs.length)
     lane.bytes += bytes
     this.#lanes.set(from, lane)
     const fetched = lane.last.then(() => this.#fetch(refs, from))
