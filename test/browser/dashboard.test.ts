@@ -17,6 +17,7 @@ import { NativeSession } from '../e2e/support/native-agent.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
 import { stretched } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+import { Fleet } from './fleet.ts'
 import { browserMissing, launchBrowser } from './page.ts'
 
 const skip = browserMissing ?? false
@@ -331,6 +332,62 @@ test('a silent agent and a killed node are shown without a reload, and the node 
   await lost.start()
   await headline(page, 'All 3 nodes agree.')
   await page.context().close()
+})
+
+test('services are listed worst first and live, with filters in the URL, a page each and a history', {
+  skip,
+}, async (t) => {
+  const { url } = cluster.node(0)
+  const fleet = new Fleet(url)
+  t.after(() => fleet.stop())
+  const [shop, labs] = [await fleet.owner('shop'), await fleet.owner('labs')]
+  const [cart, pay] = [await fleet.service(shop, 'cart'), await fleet.service(shop, 'pay')]
+  await fleet.start(cart, { fields: { version: '1.0.0' } })
+  await fleet.start(cart, { url: cluster.node(1).url, fields: { version: '2.0.0' }, health: { queue: '<b>7</b>' } })
+  const paying = await fleet.start(pay)
+  await (await fleet.start(await fleet.service(labs, 'batch'))).end('stopped')
+  errors.length = 0
+  const page = await openPage('/', { bypassCSP: true })
+  const row = (at: number, text: RegExp) => page.locator('.dense tbody tr').nth(at).filter({ hasText: text }).waitFor()
+  const isAccessible = async (): Promise<void> => {
+    await page.evaluate(axeSource)
+    await page.emulateMedia({ colorScheme: 'dark' })
+    await page.setViewportSize({ width: 400, height: 900 })
+    assert.deepEqual(await faultsOf(page), [], page.url())
+    await page.setViewportSize({ width: 1_280, height: 900 })
+  }
+  await headline(page, '1 service is down, 2 are healthy. 3 agents are alive.')
+  await row(0, /^batchdown: stopped/)
+  await paying.end()
+  await row(0, /^paydown: (suspect|crashed).*0 of 1 healthyshop/)
+  assert.equal(await page.getByRole('region', { name: 'Alive' }).getByRole('link').count(), 3)
+
+  await page.getByRole('columnheader', { name: 'Service' }).getByRole('link').click()
+  await page.getByLabel('Owner').selectOption('shop')
+  await page.getByRole('link', { name: /^healthy/ }).click()
+  assert.match(page.url(), /\/services\?sort=name&developer=shop&status=healthy$/)
+  await page.reload()
+  await page.getByText('1 service matches.').waitFor()
+  await isAccessible()
+  await page.getByRole('link', { name: 'cart' }).click()
+  await headline(page, 'shop/cart is healthy: 2 of 2 healthy.')
+  await page.getByRole('row', { name: /2\.0\.0 node-1 .*queue <b>7<\/b>/ }).waitFor()
+  await page.getByRole('region', { name: 'Last 30 days' }).getByText('100 % uptime').waitFor()
+  await isAccessible()
+  await page.goto(`${url}/agents?q=cart`)
+  await headline(page, '1 service matches.')
+  await page.context().close()
+  assert.deepEqual(errors, [])
+
+  await atBuiltDesk(async (desk) => {
+    const history = (...words: readonly string[]) => desk.run(['history', ...words, '--registry', url])
+    const [byOwner, bare] = await Promise.all([history('shop/pay', '--since', '30d'), history('cart', '-q')])
+    assert.match(
+      byOwner.stdout,
+      /unknown \(before the history starts\)\n.* up\n.* down: suspect\n[\s\S]*uptime +[\d.]+ %/,
+    )
+    assert.equal(bare.stdout, '100\n')
+  })
 })
 
 test('the nodes view lists an agent that is missing on a node that is full', { skip }, async () => {

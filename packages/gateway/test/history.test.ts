@@ -58,7 +58,9 @@ test('a long history is read in parts, with pauses for other requests', async (t
 test('every dashboard path returns a page with the same files, whose policy allows only its own scripts', async (t) => {
   const { url } = await startGateway(t)
   const pages = await Promise.all(
-    ['/', '/agents', '/agents/zns%3A1', '/nodes', '/feed'].map((path) => fetch(url + path)),
+    ['/', '/services', '/services/shop/checkout', '/agents', '/agents/zns%3A1', '/nodes', '/feed'].map((path) =>
+      fetch(url + path),
+    ),
   )
   const texts = await Promise.all(pages.map((page) => page.text()))
   const [paths = [], ...others] = texts.map((text, i) =>

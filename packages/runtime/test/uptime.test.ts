@@ -161,6 +161,24 @@ test('the time in which the node was down is unknown, also after a crash, and de
     FAST,
   ))
 
+test('a service that is created again after a restart is not down before its first instance', () =>
+  withCluster(
+    1,
+    async (cluster) => {
+      const [node, fleet] = [cluster.node(0), new Fleet(cluster)]
+      await fleet.create()
+      fleet.kill(await fleet.instance(1))
+      await cluster.until(node.registry.services.remove(checkout.removal(node.nowMs()), CALLER))
+      await cluster.pass(1_000)
+      await node.stop()
+      await node.start()
+      await fleet.create()
+      await fleet.pass(10)
+      assert.equal(uptimeOf(await periodsOf(node, checkout)).downMs, 0)
+    },
+    FAST,
+  ))
+
 test('an entity that was active before the history existed gets one without a transition', () =>
   withCluster(1, async (cluster) => {
     const [node, agent] = [cluster.node(0), new Agent(1)]

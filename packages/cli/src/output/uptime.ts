@@ -35,11 +35,10 @@ export const percentText = ({ uptime_percent: percent }: UptimeReport): string =
   percent === null ? 'unknown' : `${percent} %`
 
 const stateText = ({ state, reason }: Period, isService: boolean, style: Style): string => {
-  const cause = reason === undefined ? undefined : (REASONS[reason] ?? reason)
-  const own = cause === undefined ? state : `${state} (${cause})`
-  if (state === 'unknown') return style.dim(own)
-  if (state === 'healthy') return style.green(isService ? 'up' : own)
-  const text = isService ? `down: ${cause ?? state}` : own
+  const cause = reason === undefined ? state : (REASONS[reason] ?? reason)
+  if (state === 'unknown') return style.dim(`unknown (${cause})`)
+  if (state === 'healthy') return style.green(isService ? 'up' : state)
+  const text = isService ? `down: ${cause}` : cause
   if (state === 'stopped') return text
   return state === 'suspect' ? style.yellow(text) : style.red(text)
 }

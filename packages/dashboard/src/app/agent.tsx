@@ -1,14 +1,27 @@
 /** One agent: why it is silent, its last 24 hours, and how to reach it. */
 
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { type Entity, type History, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { type CardStatus, cardStatus, useCard } from './card.ts'
 import { decisionsOn, doctorCommand, toolsOf, usesOf } from './commands.ts'
 import { type Check, checksOf } from './diagnosis.ts'
 import { type Live, useLive } from './live.ts'
-import { Copy, Problem, Ribbon, Section, Snippets, useHistories, useNow } from './parts.tsx'
-import { Link } from './router.tsx'
+import {
+  Copy,
+  FactList,
+  HealthData,
+  Problem,
+  Ribbon,
+  Section,
+  Snippets,
+  useHistories,
+  useNow,
+  useTitle,
+} from './parts.tsx'
+import { Link, servicePath } from './router.tsx'
+import { conditionOf, conditionText, healthPairs, toneOf } from './service-words.ts'
+import { Uptime } from './uptime.tsx'
 import { agentName, ago, clockTime, duration, eventText, explain, nodeName } from './words.ts'
 
 export const Agent = ({ id }: { id: string }) => (
@@ -59,6 +72,12 @@ const Content = ({ id }: { id: string }) => {
       </h1>
       <div>
         {entity.summary === '' ? null : <p class="lead">{entity.summary}</p>}
+        {entity.suspect === true ? (
+          <p class="problem" role="status">
+            Its connection was lost without a goodbye, or its node does not answer. Callers are sent to it only if
+            nothing healthy matches.
+          </p>
+        ) : null}
         {entity.duplicate_instance ? (
           <p class="problem" role="alert">
             Two processes send heartbeats with the key of this agent. Stop one, or give it a key of its own.
@@ -77,6 +96,7 @@ const Content = ({ id }: { id: string }) => {
           )}
           <Changes transitions={transitions} live={live} nowMs={nowMs} />
         </Section>
+        {entity.last_heartbeat === null ? null : <Uptime id={id} isService={false} version={live.version} />}
         <Uses entity={entity} protocols={card?.protocols ?? []} />
       </div>
       <aside>
@@ -84,12 +104,6 @@ const Content = ({ id }: { id: string }) => {
       </aside>
     </>
   )
-}
-
-const useTitle = (name: string | undefined): void => {
-  useEffect(() => {
-    if (name !== undefined) document.title = `${name} · rollcall`
-  }, [name])
 }
 
 const Gone = ({ transitions, live, nowMs }: ChangesProps) => {
@@ -111,6 +125,14 @@ const Gone = ({ transitions, live, nowMs }: ChangesProps) => {
 
 const statusPhrase = (entity: Entity, changedAt: string | undefined, nowMs: number) => {
   const since = changedAt === undefined ? '' : ` for ${duration(nowMs - Date.parse(changedAt))}`
+  const condition = conditionOf(entity)
+  if (entity.suspect === true || (entity.service_id !== undefined && entity.last_heartbeat !== null))
+    return (
+      <span class={toneOf(condition)}>
+        {condition.state === 'failed' ? 'has' : 'is'}{' '}
+        {condition.reason === 'check_failed' ? 'failed its check' : conditionText(condition)}.
+      </span>
+    )
   if (entity.status === 'active') return <span class="alive">is alive.</span>
   const rejected = entity.last_rejection
   if (rejected?.signed === true) return <span class="silent">had a heartbeat rejected {ago(rejected.at, nowMs)}.</span>
@@ -189,13 +211,31 @@ interface FactsProps {
 
 const Facts = ({ entity, card, live, nowMs }: FactsProps) => {
   const home = live.cluster?.nodes.find((node) => node.node_id === entity.home_node)
-  const facts: readonly (readonly [string, string | undefined])[] = [
+  const { service_id: service, health } = entity
+  const facts: Parameters<typeof FactList>[0]['facts'] = [
+    [
+      'Instance of',
+      service && (
+        <Link key="service" class="inline" href={servicePath(service)}>
+          {entity.name}
+        </Link>
+      ),
+    ],
     ['Last heartbeat', entity.last_heartbeat === null ? 'never' : ago(entity.last_heartbeat, nowMs)],
     [
       entity.status === 'active' ? 'Connected to' : 'Last connected to',
       home === undefined ? undefined : nodeName(home),
     ],
-    ['Card', card?.signature],
+    ['Health data', healthPairs(health).length === 0 ? undefined : <HealthData key="health" health={health} />],
+    [
+      'Card',
+      card?.signature && (
+        <>
+          {card.signature}
+          {entity.status === 'active' ? <small>{card.text}</small> : null}
+        </>
+      ),
+    ],
     ['Registered', clockTime(entity.registered_at, nowMs)],
     ['Updated', entity.updated_at === entity.registered_at ? undefined : clockTime(entity.updated_at, nowMs)],
     ['Category', entity.category],
@@ -206,19 +246,7 @@ const Facts = ({ entity, card, live, nowMs }: FactsProps) => {
   ]
   return (
     <Section title={entity.entity_type === 'service' ? 'Service' : 'Agent'}>
-      <dl>
-        {facts.map(([name, value]) =>
-          value === undefined || value === '' ? null : (
-            <div key={name}>
-              <dt>{name}</dt>
-              <dd class="num">
-                {value}
-                {name === 'Card' && entity.status === 'active' ? <small>{card?.text}</small> : null}
-              </dd>
-            </div>
-          ),
-        )}
-      </dl>
+      <FactList facts={facts} />
     </Section>
   )
 }

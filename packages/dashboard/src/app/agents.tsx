@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { type ApiError, type Entity, type Loaded, recall, remember, request, type SearchAnswer, useApi } from './api.ts'
 import { folded, frequentTags } from './hits.ts'
 import { useLive } from './live.ts'
-import { AgentRow, Problem, Section, useHistories, useNow, useSteady } from './parts.tsx'
+import { AgentRow, Problem, Section, ServiceRow, useHistories, useNow, useSteady } from './parts.tsx'
 import { Link, navigate, useUrl } from './router.tsx'
 import { plural } from './words.ts'
 
@@ -74,12 +74,15 @@ export const Agents = () => {
     const value = url.searchParams.get(name)
     if (value !== null) filters.set(name, value)
   }
-  const path = `/v1/search?${filters}`
+  const path = `/v1/search?${filters}&group=service`
   const first = useApi<SearchAnswer>(`${path}&limit=${PAGE}`, live.version)
   const pages = Number(url.searchParams.get('pages')) || 0
   const more = useMore(path, pages, first.value)
   const [shown, steady] = useSteady([...(first.value?.results ?? []), ...more.results], `${first.path} ${more.pages}`)
-  const histories = useHistories(shown, live.version)
+  const histories = useHistories(
+    shown.filter(({ service }) => service === undefined),
+    live.version,
+  )
   const total = first.value?.total_found ?? 0
   return (
     <main>
@@ -91,9 +94,13 @@ export const Agents = () => {
         ) : null}
         {shown.length === 0 ? null : (
           <div class="rows" {...steady}>
-            {shown.map((entity) => (
-              <AgentRow key={entity.entity_id} entity={entity} histories={histories} nowMs={nowMs} />
-            ))}
+            {shown.map((entity) =>
+              entity.service === undefined ? (
+                <AgentRow key={entity.entity_id} entity={entity} histories={histories} nowMs={nowMs} />
+              ) : (
+                <ServiceRow key={entity.service.service_id} hit={entity} service={entity.service} />
+              ),
+            )}
           </div>
         )}
         {more.error === undefined ? null : <Problem error={more.error} />}
@@ -105,7 +112,7 @@ export const Agents = () => {
           </p>
         )}
       </div>
-      <aside>
+      <aside class="facets">
         <Section title="Status">
           <div class="chips">
             {STATUSES.map(([value, label]) => (
@@ -132,7 +139,9 @@ const titleOf = ({ value, error }: Loaded<SearchAnswer>, filters: URLSearchParam
   const { total_found: total } = value
   const query = filters.get('q') ?? ''
   if (total === 0) return query === '' ? 'No agent found.' : `No agent matches “${query}”.`
-  const agents = plural(total, 'agent')
+  const services = value.results.filter(({ service }) => service !== undefined).length
+  const kind = services === 0 ? 'agent' : services === total ? 'service' : undefined
+  const agents = kind === undefined ? `${total.toLocaleString('en-US')} agents and services` : plural(total, kind)
   if (FILTERS.some((name) => filters.has(name))) return `${agents} ${total === 1 ? 'matches' : 'match'}.`
   const status = filters.get('status')
   const word = status === 'active' ? 'alive' : status === 'inactive' ? 'silent' : 'registered'

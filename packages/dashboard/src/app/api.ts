@@ -20,7 +20,17 @@ export interface Entity {
   readonly service_endpoint?: string
   readonly openapi_url?: string
   /** Sent by the owner with a heartbeat. `check` is the result of `rollcall run --check`. */
-  readonly health?: { readonly check?: unknown } | null
+  readonly health?: Readonly<Record<string, unknown>> | null
+  readonly suspect?: boolean
+  readonly inactive_reason?: string
+  readonly service_id?: string
+  readonly version?: string
+  readonly labels?: Readonly<Record<string, string>>
+  /** In search results: the service that this instance stands for, and the instances to which callers are sent. */
+  readonly service?: Service & {
+    readonly instances: readonly { readonly entity_url: string; readonly suspect: boolean }[]
+    readonly instances_total: number
+  }
   /** Present while the agent is inactive, if this node rejected its last heartbeat. */
   readonly last_rejection?: Rejection
   readonly developer_id?: string
@@ -28,6 +38,56 @@ export interface Entity {
   readonly fqan?: string
   /** In search results: the words, as written, that the search matched. */
   readonly matched?: readonly string[]
+}
+
+export interface Condition {
+  /** healthy, suspect, failed, stopped or unknown. */
+  readonly state: string
+  readonly reason?: string
+}
+
+export interface Service {
+  readonly service_id: string
+  readonly name: string
+  readonly developer_id: string
+  readonly developer_handle?: string
+  readonly fqan?: string
+  readonly status: 'down' | 'degraded' | 'healthy'
+  readonly counts: Readonly<Record<'total' | 'healthy' | 'suspect' | 'failed' | 'stopped', number>>
+  readonly down?: Condition & { readonly since: string }
+  readonly uptime_percent: number | null
+  readonly flapping: boolean
+  readonly summary: string
+  readonly versions: readonly string[]
+  readonly protocols: readonly string[]
+}
+
+export interface ServiceDetail extends Service {
+  readonly holds_name: boolean
+  readonly name_rival?: { readonly id: string; readonly developer_handle?: string }
+  readonly keys: readonly { readonly until?: string }[]
+  readonly expire_seconds: number
+  readonly instances: readonly Entity[]
+  readonly instances_total: number
+}
+
+export type Overview = Readonly<Record<Service['status'] | 'flapping', number>> &
+  Readonly<Record<'owners' | 'protocols' | 'versions', readonly string[]>>
+
+export interface ServiceList {
+  readonly services: readonly Service[]
+  readonly total: number
+  readonly overview?: Overview
+}
+
+export interface Period extends Condition {
+  readonly from: string
+  readonly to: string
+}
+
+export interface UptimeReport {
+  readonly uptime_percent: number | null
+  readonly periods: readonly Period[]
 }
 
 export interface Rejection {
@@ -112,6 +172,8 @@ export interface Transition {
   readonly name: string
   readonly status: 'active' | 'inactive' | null
   readonly reason: string
+  readonly goodbye_reason?: string
+  readonly service_id?: string
   readonly home_node: string | null
   readonly last_heartbeat: string
 }

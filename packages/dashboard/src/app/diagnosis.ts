@@ -38,9 +38,10 @@ const heartbeats = ({ entity, latest, cluster, nowMs }: DiagnosisInput): Check =
   const advice = rejected?.signed === true ? {} : { remedy: START }
   if (last === null) return { name: 'Heartbeats', result: 'failed', text: 'None was accepted yet.', ...advice }
   if (latest?.reason === 'goodbye') {
-    const text = `The agent signed off at ${clockTime(latest.at, nowMs)}`
+    const text = `${entity.inactive_reason === 'exited' ? 'Its program exited' : 'The agent signed off'} at ${clockTime(latest.at, nowMs)}`
     const check = entity.health?.check
-    const problem = typeof check === 'string' ? check : 'ok'
+    const problem =
+      typeof check === 'string' ? check : entity.inactive_reason === 'check_failed' ? 'its check failed' : 'ok'
     return problem === 'ok'
       ? { name: 'Heartbeats', result: 'failed', text: `${text}.`, ...advice }
       : { name: 'Heartbeats', result: 'failed', text: `${text}, because ${problem}.`, remedy: REPAIR }

@@ -15,6 +15,8 @@ export interface RegistryEvent {
   readonly handle?: string
   readonly name?: string
   readonly reason?: string
+  readonly goodbye_reason?: string
+  readonly service_id?: string
 }
 
 export interface Live {
@@ -34,6 +36,7 @@ const REFRESH_MS = 30_000
 const SILENCE_MS = 15_000
 const TYPES = [
   ...['registered', 'updated', 'active', 'inactive', 'deregistered'],
+  ...['suspect', 'recovered', 'service_created', 'service_updated', 'service_removed'],
   ...['developer_registered', 'developer_updated', 'developer_deregistered'],
   ...['handle_claimed', 'handle_lost', 'handle_released', 'name_registered', 'name_lost', 'name_released'],
 ]
@@ -59,10 +62,15 @@ export const reload = (): void => {
 const reloadSoon = (): void => {
   if (isReloading) return
   isReloading = true
-  setTimeout(() => {
-    isReloading = false
-    reload()
-  }, RELOAD_MS)
+  const run = (): void => {
+    // A hidden page asks nothing until it is shown again.
+    if (document.hidden) document.addEventListener('visibilitychange', run, { once: true })
+    else {
+      isReloading = false
+      reload()
+    }
+  }
+  setTimeout(run, RELOAD_MS)
 }
 
 /** Calls `onEvent` for each registry event of a stream. */

@@ -10,10 +10,13 @@ import { connect, loadEarlier, useLive } from './live.ts'
 import { Nodes } from './nodes.tsx'
 import { Now } from './now.tsx'
 import { Link, useFocus, useUrl } from './router.tsx'
+import { ServicePage } from './service.tsx'
+import { Services } from './services.tsx'
 import { nodeName } from './words.ts'
 
 const VIEWS = [
   ['/', 'Now'],
+  ['/services', 'Services'],
   ['/agents', 'Agents'],
   ['/nodes', 'Nodes'],
   ['/feed', 'Feed'],
@@ -21,6 +24,9 @@ const VIEWS = [
 
 const viewOf = (path: string) => {
   if (path.startsWith('/agents/')) return <Agent id={decodeURIComponent(path.slice('/agents/'.length))} />
+  if (path.startsWith('/services/'))
+    return <ServicePage key={path} id={decodeURIComponent(path.slice('/services/'.length))} />
+  if (path === '/services') return <Services />
   if (path === '/agents') return <Agents />
   if (path === '/nodes') return <Nodes />
   return path === '/feed' ? <Feed /> : <Now />

@@ -1,10 +1,24 @@
-/** The first view: who is alive, who fell silent and why, and whether the nodes agree. */
+/** The first view: the services that need a look, who is alive, who fell silent and why, and whether the nodes agree. */
 
-import { type History, type SearchAnswer, type Transition, useApi } from './api.ts'
+import { type History, type SearchAnswer, type ServiceList, type Transition, useApi } from './api.ts'
 import { NODE_URL, PREFIX } from './base.ts'
 import { type Live, useLive } from './live.ts'
-import { AgentRow, Copy, EventItem, Problem, Section, Unreachable, useHistories, useNow, useSteady } from './parts.tsx'
+import {
+  AgentRow,
+  Copy,
+  EventItem,
+  Phrases,
+  Problem,
+  Section,
+  Unreachable,
+  useHistories,
+  useNow,
+  useSteady,
+} from './parts.tsx'
 import { agentPath, Link } from './router.tsx'
+import { ServiceTable } from './service-table.tsx'
+import { servicesHeadline } from './service-words.ts'
+import { sortedPath } from './services.tsx'
 import {
   agentName,
   ago,
@@ -22,6 +36,7 @@ import {
 
 const HOUR_MS = 3_600_000
 const ROWS = 20
+const WORST_SERVICES = '/v1/services?sort=worst&overview=true&limit=10'
 
 export const Now = () => {
   const live = useLive()
@@ -31,24 +46,38 @@ export const Now = () => {
   const recent = useApi<History>(`/v1/history?type=inactive&limit=1000&since=${since}`, live.version)
   // Until the first report of the nodes, this node may be joining. It would reject a search.
   const isWaiting = live.cluster === undefined || isJoining(live.cluster)
-  const alive = useApi<SearchAnswer>(isWaiting ? undefined : `/v1/search?status=active&limit=${ROWS}`, live.version)
+  const alive = useApi<SearchAnswer>(
+    isWaiting ? undefined : `/v1/search?status=active&standalone=true&limit=${ROWS}`,
+    live.version,
+  )
+  const { value: list, error } = useApi<ServiceList>(isWaiting ? undefined : WORST_SERVICES, live.version)
+  const services = list?.total === 0 ? undefined : list?.overview
+  const others = services && (alive.value?.total_found ?? 0)
+  // The headline must not count the instances as agents first.
+  const isLoading = !isWaiting && list === undefined && error === undefined
   const silent = stillSilent(recent.value?.transitions ?? [])
-  if (live.cluster === undefined) return <main>{live.isConnected ? <h1>Loading…</h1> : <Unreachable />}</main>
+  if (live.cluster === undefined || isLoading)
+    return <main>{live.isConnected ? <h1>Loading…</h1> : <Unreachable />}</main>
   return (
-    <main>
+    <main class={services === undefined ? '' : 'tight'}>
       <h1 aria-live="polite">
-        {headline(live.cluster, silent.length).map(({ text, tone }) => (
-          <span key={text} class={tone ?? ''}>
-            {text}{' '}
-          </span>
-        ))}
+        {services === undefined ? null : <Phrases phrases={servicesHeadline(services)} />}
+        <span class={services === undefined ? undefined : 'rest'}>
+          <Phrases phrases={headline(live.cluster, silent.length, others)} />
+        </span>
       </h1>
+      {list === undefined || services === undefined ? null : <WorstServices list={list} nowMs={nowMs} />}
       <div>
         {isWaiting ? <Joining reasons={live.cluster.reasons} /> : null}
         {alive.error === undefined || isWaiting ? null : <Problem error={alive.error} />}
         <LostNodes live={live} nowMs={nowMs} />
         <Silent transitions={silent} live={live} nowMs={nowMs} />
-        <Alive answer={alive.value} live={live} nowMs={nowMs} />
+        <Alive
+          answer={alive.value}
+          title={services === undefined ? 'Alive' : 'Alive, without a service'}
+          live={live}
+          nowMs={nowMs}
+        />
       </div>
       <aside>
         <Nodes live={live} nowMs={nowMs} />
@@ -57,6 +86,26 @@ export const Now = () => {
     </main>
   )
 }
+
+const WorstServices = ({ list: { services, total }, nowMs }: { list: ServiceList; nowMs: number }) => (
+  <div class="across">
+    <Section title="Services" note="worst first">
+      <ServiceTable
+        services={services}
+        question="worst"
+        sort="worst"
+        isReversed={false}
+        sortedPath={(sort) => sortedPath(new URLSearchParams(), sort)}
+        nowMs={nowMs}
+      />
+      {total > services.length ? (
+        <p class="more">
+          <Link href="/services">All {plural(total, 'service')}</Link>
+        </p>
+      ) : null}
+    </Section>
+  </div>
+)
 
 const Joining = ({ reasons }: { reasons: readonly string[] }) => (
   <Section title="What it waits for">
@@ -95,15 +144,18 @@ const LostNodes = ({ live: { cluster }, nowMs }: { live: Live; nowMs: number }) 
   )
 }
 
-/** The newest silence of each entity that has not come back. */
+/** The newest silence of each entity without a service that has not come back. */
 const stillSilent = (transitions: readonly Transition[]): readonly Transition[] => {
   const seen = new Set<string>()
-  return transitions.filter(({ entity_id, status }) => {
+  return transitions.filter(({ entity_id, service_id, status }) => {
     const isNewest = !seen.has(entity_id)
     seen.add(entity_id)
-    return isNewest && status === 'inactive'
+    return isNewest && status === 'inactive' && service_id === undefined
   })
 }
+
+const isSignOff = ({ reason, goodbye_reason: stated = 'stopped' }: Transition): boolean =>
+  reason === 'goodbye' && stated === 'stopped'
 
 const Silent = ({ transitions, live, nowMs }: { transitions: readonly Transition[]; live: Live; nowMs: number }) => {
   const [shown, steady] = useSteady(transitions)
@@ -112,7 +164,11 @@ const Silent = ({ transitions, live, nowMs }: { transitions: readonly Transition
     <Section title="Fell silent" note="last hour">
       <div class="rows" {...steady}>
         {shown.slice(0, ROWS).map((transition) => (
-          <Link key={transition.entity_id} class="row short silent" href={agentPath(transition.entity_id)}>
+          <Link
+            key={transition.entity_id}
+            class={`row short ${isSignOff(transition) ? 'stopped' : 'silent'}`}
+            href={agentPath(transition.entity_id)}
+          >
             <div>
               <div class="name">
                 <span class="dot" />
@@ -135,13 +191,23 @@ const Silent = ({ transitions, live, nowMs }: { transitions: readonly Transition
   )
 }
 
-const Alive = ({ answer, live, nowMs }: { answer: SearchAnswer | undefined; live: Live; nowMs: number }) => {
+const Alive = ({
+  answer,
+  title,
+  live,
+  nowMs,
+}: {
+  answer: SearchAnswer | undefined
+  title: string
+  live: Live
+  nowMs: number
+}) => {
   const [shown, steady] = useSteady(answer)
   const histories = useHistories(shown?.results ?? [], live.version)
   if (shown === undefined) return null
   if (shown.total_found === 0) return <Empty />
   return (
-    <Section title="Alive" note={plural(shown.total_found, 'agent')}>
+    <Section title={title} note={plural(shown.total_found, 'agent')}>
       <div class="rows" {...steady}>
         {shown.results.map((entity) => (
           <AgentRow key={entity.entity_id} entity={entity} histories={histories} nowMs={nowMs} />
@@ -161,7 +227,7 @@ const Empty = () => (
     <p>Register an agent and keep it alive. It appears here within a second.</p>
     <Copy
       label="command"
-      text={`rollcall keys new\nrollcall run --registry ${NODE_URL} --name my-agent --url http://localhost:5000 -- node agent.js`}
+      text={`rollcall run --registry ${NODE_URL} --name my-agent --url http://localhost:5000 -- node agent.js`}
     />
     <p>
       Or use a client library and the{' '}

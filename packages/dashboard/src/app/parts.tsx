@@ -7,8 +7,9 @@ import type { Snippet } from './commands.ts'
 import { splitWords } from './hits.ts'
 import { type RegistryEvent, reload } from './live.ts'
 import { blocksOf } from './ribbon.ts'
-import { agentPath, Link } from './router.tsx'
-import { agentName, ago, clockTime, eventText } from './words.ts'
+import { agentPath, Link, servicePath } from './router.tsx'
+import { causeText, countText, healthPairs, serviceName, serviceTone } from './service-words.ts'
+import { agentName, ago, clockTime, eventText, type Phrase } from './words.ts'
 
 /** The current time. Renders again every second while the page is visible. */
 export const useNow = (): number => {
@@ -101,7 +102,10 @@ const ribbonOf = ({ entity, histories: { of, completeSinceMs }, nowMs }: RibbonP
 }
 
 export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
-  <Link class={`row ${entity.status === 'active' ? '' : 'silent'}`} href={agentPath(entity.entity_id)}>
+  <Link
+    class={`row ${entity.status === 'active' && entity.suspect !== true ? '' : 'silent'}`}
+    href={agentPath(entity.entity_id)}
+  >
     <div>
       <div class="name">
         <span class="dot" />
@@ -109,6 +113,7 @@ export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
           <Marked text={agentName(entity)} words={entity.matched} />
         </b>
         {entity.category === '' ? null : <span class="tag">{entity.category}</span>}
+        {entity.suspect === true ? <span class="tag warning">suspect</span> : null}
         {entity.duplicate_instance ? <span class="tag warning">two processes</span> : null}
       </div>
       <p>
@@ -125,6 +130,77 @@ export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
     </div>
   </Link>
 )
+
+/** Addresses that the row of a service names. */
+const ADDRESSES = 3
+
+/** A service in the results of a search. */
+export const ServiceRow = ({ hit, service }: { hit: Entity; service: NonNullable<Entity['service']> }) => {
+  const addresses = service.instances
+    .slice(0, ADDRESSES)
+    .map(({ entity_url: url, suspect }) => (suspect ? `${url} (suspect)` : url))
+  const more = service.instances_total - addresses.length
+  return (
+    <Link class={`row service ${serviceTone(service)}`} href={servicePath(service.service_id)}>
+      <div>
+        <div class="name">
+          <span class="dot" />
+          <b>
+            <Marked text={serviceName(service)} words={hit.matched} />
+          </b>
+          {service.status === 'healthy' ? null : <span class="tag warning">{causeText(service)}</span>}
+        </div>
+        <p>
+          <Marked text={hit.summary} words={hit.matched} />
+        </p>
+        <p class="addresses num">{addresses.join(', ') + (more > 0 ? ` and ${more} more` : '')}</p>
+      </div>
+      <div class="when num">
+        <b>{countText(service)}</b>
+      </div>
+    </Link>
+  )
+}
+
+export const Phrases = ({ phrases }: { phrases: readonly Phrase[] }) => (
+  <>
+    {phrases.map(({ text, tone }, i) => (
+      <span key={i} class={tone ?? ''}>
+        {text}{' '}
+      </span>
+    ))}
+  </>
+)
+
+export const HealthData = ({ health }: Pick<Entity, 'health'> | { health: undefined }) => (
+  <>
+    {healthPairs(health).map(([name, text]) => (
+      <span key={name} class="pair num">
+        <bdi>{name}</bdi> <bdi>{text}</bdi>{' '}
+      </span>
+    ))}
+  </>
+)
+
+/** Names and values. Empty values are left out. */
+export const FactList = ({ facts }: { facts: readonly (readonly [string, ComponentChildren])[] }) => (
+  <dl>
+    {facts.map(([name, value]) =>
+      value === undefined || value === '' ? null : (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd class="num">{value}</dd>
+        </div>
+      ),
+    )}
+  </dl>
+)
+
+export const useTitle = (name: string | undefined): void => {
+  useEffect(() => {
+    if (name !== undefined) document.title = `${name} · rollcall`
+  }, [name])
+}
 
 /** A text with the words that a search matched emphasized. */
 const Marked = ({ text, words = [] }: { text: string; words?: readonly string[] | undefined }) => (
@@ -207,7 +283,13 @@ export const Copy = ({ label, text }: { label: string; text: string }) => {
 
 /** One line of the event list. `href` leads to this event in the feed. */
 export const EventItem = ({ event, nowMs, href }: { event: RegistryEvent; nowMs: number; href?: string }) => {
-  const { at, entity_id, developer_id, handle, name } = event
+  const { at, entity_id, service_id, developer_id, handle, name } = event
+  const subject = (
+    <b>
+      <bdi>{entity_id === undefined ? (name ?? handle ?? developer_id) : agentName({ entity_id, name })}</bdi>
+    </b>
+  )
+  const path = entity_id === undefined ? service_id && servicePath(service_id) : agentPath(entity_id)
   const time = (
     <time class="num" dateTime={at}>
       {clockTime(at, nowMs)}
@@ -223,18 +305,7 @@ export const EventItem = ({ event, nowMs, href }: { event: RegistryEvent; nowMs:
         </Link>
       )}
       <span>
-        {entity_id === undefined ? (
-          <b>
-            <bdi>{name ?? handle ?? developer_id}</bdi>
-          </b>
-        ) : (
-          <Link href={agentPath(entity_id)}>
-            <b>
-              <bdi>{agentName({ entity_id, name })}</bdi>
-            </b>
-          </Link>
-        )}{' '}
-        {eventText(event)}
+        {path === undefined ? subject : <Link href={path}>{subject}</Link>} {eventText(event)}
       </span>
     </li>
   )

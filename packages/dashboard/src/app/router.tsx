@@ -34,7 +34,7 @@ export const useUrl = (): URL => {
 
 /**
  * Moves the focus to the new view if its element disappeared with the old one. Otherwise keyboards and screen readers would start
- * at the top of the page. After a return from an agent, the link to this agent gets it.
+ * at the top of the page. After a return from an agent or a service, the link to it gets it.
  */
 export const useFocus = ({ href, pathname }: URL): void => {
   const last = useRef({ href, pathname })
@@ -43,7 +43,7 @@ export const useFocus = ({ href, pathname }: URL): void => {
     last.current = { href, pathname }
     if (lastHref === href || document.activeElement !== document.body) return
     const main = document.querySelector('main')
-    const link = left.startsWith('/agents/')
+    const link = /^\/(?:agents|services)\//.test(left)
       ? main?.querySelector<HTMLElement>(`a[href="${CSS.escape(PREFIX + left)}"]`)
       : null
     if (main !== null) main.tabIndex = -1
@@ -67,5 +67,7 @@ export const Link = ({ href, children, ...rest }: LinkProps) => (
     {children}
   </a>
 )
+
+export const servicePath = (id: string): string => `/services/${encodeURIComponent(id)}`
 
 export const agentPath = (id: string): string => `/agents/${encodeURIComponent(id)}`

@@ -35,6 +35,9 @@ export const clockTime = (time: string, nowMs: number): string => {
   return isToday ? hours : `${DATE.format(date)}, ${hours}`
 }
 
+/** "3 Mar". */
+export const dateText = (ms: number): string => DATE.format(ms)
+
 /** "14:02:31". */
 export const preciseTime = (time: string): string => SECONDS.format(new Date(time))
 
@@ -48,20 +51,21 @@ const isNew = ({ ready, entities }: ClusterNode): boolean => !ready && entities.
 
 export const isJoining = ({ nodes }: Cluster): boolean => nodes.some((node) => node.self && isNew(node))
 
-/** Describes the whole cluster in one line. */
-export const headline = (cluster: Cluster, silentLately: number): readonly Phrase[] => {
+/** Describes the whole cluster in one line. Beside services, `others` counts the agents that belong to none. */
+export const headline = (cluster: Cluster, silentLately: number, others?: number): readonly Phrase[] => {
   const self = cluster.nodes.find((node) => node.self)
   if (self === undefined || isJoining(cluster)) return [{ text: JOINING }]
-  const { active, inactive } = self.entities
+  const active = others ?? self.entities.active
   const agents: Phrase[] =
-    active + inactive === 0
+    others === undefined && active + self.entities.inactive === 0
       ? [{ text: 'No agents yet.' }]
       : [{ text: plural(active, 'agent'), tone: 'alive' }, { text: active === 1 ? 'is alive.' : 'are alive.' }]
   const silent: Phrase[] =
     silentLately === 0
       ? []
       : [{ text: `${silentLately.toLocaleString('en-US')} fell silent`, tone: 'silent' }, { text: 'in the last hour.' }]
-  return [...agents, ...silent, ...agreement(cluster)]
+  const hasAgents = others === undefined || active + silentLately > 0
+  return [...(hasAgents ? agents : []), ...silent, ...agreement(cluster)]
 }
 
 /** Nothing was heard from the node for 15 s. It may be restarting. */
@@ -172,7 +176,8 @@ export const explain = (transition: Transition, cluster: Cluster | undefined, no
   const since = clockTime(transition.last_heartbeat, nowMs)
   switch (transition.type) {
     case 'inactive':
-      if (transition.reason === 'goodbye') return `Signed off at ${clockTime(transition.at, nowMs)}.`
+      if (transition.reason === 'goodbye')
+        return `${GOODBYES[transition.goodbye_reason ?? ''] ?? 'Signed off'} at ${clockTime(transition.at, nowMs)}.`
       if (transition.reason === 'lease_ended')
         return `No heartbeat since ${since}. It was connected to ${nodeOf(transition.home_node, cluster)}, which did not report.`
       return `No heartbeat since ${since}.`
@@ -187,7 +192,11 @@ export const explain = (transition: Transition, cluster: Cluster | undefined, no
   }
 }
 
+const GOODBYES: Readonly<Record<string, string>> = { check_failed: 'Its check failed', exited: 'Its program exited' }
+
 const REMOVALS: Readonly<Record<string, string>> = {
+  expired: 'Removed because it stayed inactive.',
+  revoked: 'Removed because its secret was rotated, or its service removed.',
   removed: 'Removed by the operator.',
   unused: 'Removed because it never sent a heartbeat.',
   from_future: 'Removed because it registered while the clock of this node was wrong.',
@@ -231,7 +240,14 @@ export const differenceText = (difference: Difference, cluster: Cluster): string
 }
 
 /** Describes an event in a few words that follow the name. */
-export const eventText = ({ type, reason }: Pick<RegistryEvent, 'type' | 'reason'>): string => {
+export const eventText = ({
+  type,
+  reason,
+  goodbye_reason: goodbye,
+}: Pick<RegistryEvent, 'type' | 'reason' | 'goodbye_reason'>): string => {
+  if (goodbye === 'check_failed') return 'failed its check'
+  if (goodbye === 'exited') return goodbye
+  if (reason === 'expired') return reason
   if (reason === 'goodbye') return 'signed off'
   if (type === 'deregistered' && reason !== 'owner') return 'was removed'
   return EVENT_WORDS[type] ?? type
@@ -243,6 +259,11 @@ const EVENT_WORDS: Readonly<Record<string, string>> = {
   active: 'came alive',
   inactive: 'fell silent',
   deregistered: 'was deregistered',
+  suspect: 'became suspect',
+  recovered: 'is healthy again',
+  service_created: 'was created as a service',
+  service_updated: 'was updated as a service',
+  service_removed: 'was removed as a service',
   developer_registered: 'registered as a developer',
   developer_updated: 'updated the developer record',
   developer_deregistered: 'was deregistered as a developer',

@@ -1,6 +1,6 @@
 /** `/v1/history`: recent transitions, and the uptime of one entity or service. */
 
-import { type EntityView, HISTORY_MS } from '@rollcall/core'
+import { type EntityView, HISTORY_MS, type Transition } from '@rollcall/core'
 import {
   fail,
   LIMITS,
@@ -35,6 +35,8 @@ const TransitionSchema = Type.Object({
   from: Type.String(),
   to: Type.String(),
   reason: Type.String({ description: 'beat, silence, goodbye, lease_ended, from_future, owner, removed or unused.' }),
+  goodbye_reason: Type.Optional(Type.String({ description: 'stopped, check_failed or exited.' })),
+  service_id: Type.Optional(Type.String({ description: 'Of an instance that still exists.' })),
   home_node: Type.Union([Type.String(), Type.Null()]),
   last_heartbeat: Type.String({ format: 'date-time', description: 'Latest heartbeat or operation at that time.' }),
 })
@@ -70,6 +72,13 @@ const START = field.convert(
     return invalidField(name, `a duration such as 24h or 30d, or an RFC 3339 time, got ${quoteText(text)}`)
   },
 )
+
+/** After a restart, only the latest goodbye of an entity is known with its reason. */
+const goodbyeReasonOf = (transition: Transition, entity: Result<EntityView> | undefined): string | undefined => {
+  if (transition.goodbyeReason !== undefined || transition.reason !== 'goodbye') return transition.goodbyeReason
+  const isLatest = entity?.ok === true && entity.value.lastBeatMs === transition.changedAtMs
+  return isLatest && entity.value.inactiveReason !== 'goodbye' ? entity.value.inactiveReason : undefined
+}
 
 export const historyRoutes: readonly Route[] = [
   route({
@@ -112,6 +121,8 @@ export const historyRoutes: readonly Route[] = [
             from: transition.from,
             to: transition.to,
             reason: transition.reason,
+            ...(entity?.ok === true ? withoutEmpty({ service_id: entity.value.record.service?.id }) : {}),
+            ...withoutEmpty({ goodbye_reason: goodbyeReasonOf(transition, entity) }),
             home_node: transition.homeNode ?? null,
             last_heartbeat: isoTime(transition.changedAtMs),
           }

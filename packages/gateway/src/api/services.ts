@@ -22,7 +22,14 @@ import { field, type Values } from '../routing/fields.ts'
 import { filtersInQuery, type Input, inPath } from '../routing/input.ts'
 import { type Call, mapResult, type Route, route } from '../routing/route.ts'
 import { isoTime, listedEntityJson } from '../views/entity-view.ts'
-import { INSTANCE_STATES, ServiceDetailSchema, ServiceSchema, serviceJson, stateOf } from '../views/service-view.ts'
+import {
+  INSTANCE_STATES,
+  type InstanceState,
+  ServiceDetailSchema,
+  ServiceSchema,
+  serviceJson,
+  stateOf,
+} from '../views/service-view.ts'
 import { mayCreateService } from './registration-policy.ts'
 import { requestContext } from './request-parts.ts'
 import { SELECTOR_FIELDS, selectorOf } from './selector.ts'
@@ -48,7 +55,11 @@ const signedByOwner = (kind: Operation['kind']): Input<SignedByOwner> =>
 
 const idInPath = inPath({ id: field.segment({ description: 'Id of the service.' }) })
 
-const DETAIL_FIELDS = { ...SELECTOR_FIELDS, limit: field.limit(200, 1_000), offset: field.count() }
+const ORDER = field.choice<readonly InstanceState[]>(
+  { '': INSTANCE_STATES, best: INSTANCE_STATES, worst: ['suspect', 'failed', 'healthy', 'stopped'] },
+  { description: 'best (default): healthy instances first. worst: suspect and failed ones first.' },
+)
+const DETAIL_FIELDS = { ...SELECTOR_FIELDS, order: ORDER, limit: field.limit(200, 1_000), offset: field.count() }
 const DETAIL_DOCS = { tag, responses: { 200: ServiceDetailSchema } } as const
 
 export const serviceRoutes: readonly Route[] = [
@@ -179,7 +190,7 @@ const detail = ({ context, query }: Call<unknown, Values<typeof DETAIL_FIELDS>>,
   const all = registry.services.instances(view.id)
   const selector = selectorOf(query)
   const selected = all.filter(({ record }) => isSelected(record.profile, selector))
-  const ordered = INSTANCE_STATES.flatMap((state) => selected.filter((instance) => stateOf(instance) === state))
+  const ordered = query.order.flatMap((state) => selected.filter((instance) => stateOf(instance) === state))
   const options = { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId }
   return {
     ...serviceJson(view, all, registry.history.summary(view.id)),

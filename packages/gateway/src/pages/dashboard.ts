@@ -6,7 +6,16 @@ import { ok } from '@rollcall/protocol'
 import { notModified, type Route } from '../routing/route.ts'
 import { contentPolicy, pageRoute, typeOf, withRelativePaths } from './asset.ts'
 
-const VIEWS = ['/', '/agents', '/agents/:id', '/nodes', '/feed']
+const VIEWS = [
+  '/',
+  '/services',
+  '/services/:id',
+  '/services/:handle/:name',
+  '/agents',
+  '/agents/:id',
+  '/nodes',
+  '/feed',
+]
 
 /** Proxies pass on both `/prefix` and `/prefix/` as `/`. Relative paths need the slash. */
 const ADD_SLASH =

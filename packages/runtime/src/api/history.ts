@@ -37,9 +37,11 @@ export class TransitionHistory implements Pick<History, 'find'> {
     this.#completeSinceMs = init.clock.wallMs()
   }
 
-  add({ kind, id, labels: { name = '' }, from, to, reason, homeNode, atMs, changedAtMs }: TransitionNote): void {
+  add(note: TransitionNote): void {
+    const { kind, id, from, to, reason, goodbyeReason, homeNode, atMs, changedAtMs } = note
     if (!isEntityId(id)) return
-    const oldestMs = this.#transitions.add({ kind, id, name, from, to, reason, homeNode, atMs, changedAtMs })
+    const transition = { kind, id, name: note.labels.name ?? '', from, to, reason, homeNode, atMs, changedAtMs }
+    const oldestMs = this.#transitions.add(goodbyeReason === undefined ? transition : { ...transition, goodbyeReason })
     this.#completeSinceMs = oldestMs ?? this.#completeSinceMs
   }
 

@@ -6,7 +6,7 @@ import type { HistoryFilter, Transition } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
 
 /** Members with few different values. Equal changes share an object. */
-type Change = Pick<Transition, 'kind' | 'from' | 'to' | 'reason' | 'homeNode'>
+type Change = Pick<Transition, 'kind' | 'from' | 'to' | 'reason' | 'goodbyeReason' | 'homeNode'>
 
 interface Page {
   readonly ids: EntityId[]
@@ -30,14 +30,26 @@ export class RecentTransitions {
   }
 
   /** Adds the newest transition. Returns the time of the oldest one if earlier ones were removed for it. */
-  add({ id, name, atMs, changedAtMs, kind, from, to, reason, homeNode }: Transition): number | undefined {
+  add({
+    id,
+    name,
+    atMs,
+    changedAtMs,
+    kind,
+    from,
+    to,
+    reason,
+    goodbyeReason,
+    homeNode,
+  }: Transition): number | undefined {
     const last = this.#pages.at(-1)
     const page = last === undefined || last.ids.length === this.#pageSize ? this.#newPage() : last
     page.atMs[page.ids.length] = atMs
     page.changedAtMs[page.ids.length] = changedAtMs
     page.ids.push(id)
     page.names.push(name)
-    page.changes.push(this.#share({ kind, from, to, reason, homeNode }))
+    const change = { kind, from, to, reason, homeNode }
+    page.changes.push(this.#share(goodbyeReason === undefined ? change : { ...change, goodbyeReason }))
     if (this.#pages.length <= this.#pagesMax) return undefined
     this.#pages.shift()
     // Otherwise the changes of nodes that left the cluster would stay.

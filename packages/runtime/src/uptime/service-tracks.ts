@@ -35,7 +35,8 @@ export class ServiceTracks {
 
   restore(id: string, track: Track): void {
     const failures = track.filter((change, i) => isFailure(markOf(change)) && markOf(track[i - 1] ?? 0) === 'healthy')
-    const silentNode = isDown(lastMarkOf(track)) ? undefined : this.#state.self
+    const last = lastMarkOf(track)
+    const silentNode = isDown(last) || last === 'not_registered' ? undefined : this.#state.self
     this.#services.set(id, { track, failures: failures.slice(-FLAPS).map(timeOf), hasRecovered: true, silentNode })
   }
 

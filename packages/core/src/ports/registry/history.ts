@@ -1,5 +1,5 @@
 /** What this node saw: the transitions of the last day, and when entities and services were up in the last 30 days. */
-import type { EntityId, NodeId, ServiceId } from '@rollcall/protocol'
+import type { EntityId, GoodbyeReason, NodeId, ServiceId } from '@rollcall/protocol'
 import type { TransitionKind } from './events.ts'
 
 export interface History {
@@ -65,6 +65,8 @@ export interface Transition {
   readonly from: string
   readonly to: string
   readonly reason: string
+  /** Absent for transitions from before the start of this node. */
+  readonly goodbyeReason?: GoodbyeReason
   readonly homeNode: NodeId | undefined
   /** Time of the transition on this node. */
   readonly atMs: number

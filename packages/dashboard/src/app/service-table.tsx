@@ -1,0 +1,116 @@
+/** Services, one row each. */
+import { useRef } from 'preact/hooks'
+import type { Service } from './api.ts'
+import { Link, servicePath } from './router.tsx'
+import { causeText, countText, ownerName, serviceTone } from './service-words.ts'
+import { duration } from './words.ts'
+
+/** Columns, each with the order of the API that sorts it. */
+export const COLUMNS = [
+  ['name', 'Service'],
+  ['worst', 'Status'],
+  ['healthy', 'Instances'],
+  ['owner', 'Owner'],
+  ['version', 'Versions'],
+  ['protocol', 'Protocol'],
+  ['uptime', 'Uptime, 30 days'],
+] as const
+
+/** Time after the last move of the pointer for which rows keep their places. */
+const HOLD_MS = 4_000
+
+interface TableProps {
+  readonly services: readonly Service[]
+  /** Changes with the filters and the order. The rows for another one are shown at once. */
+  readonly question: string | undefined
+  readonly sort: string
+  readonly isReversed: boolean
+  readonly sortedPath: (sort: string) => string
+  readonly nowMs: number
+}
+
+/** Keeps the order while the pointer moves over the rows, so that none slips from under a click. Their values stay live. */
+const usePlaces = (services: readonly Service[], question: string | undefined) => {
+  const held = useRef({ services, question, movedMs: Number.NEGATIVE_INFINITY })
+  const { current } = held
+  const isHeld = current.question === question && performance.now() - current.movedMs < HOLD_MS
+  const fresh = new Map(services.map((service) => [service.service_id, service]))
+  current.services = isHeld ? current.services.map((old) => fresh.get(old.service_id) ?? old) : services
+  current.question = question
+  const movedAt = (ms: number): void => {
+    current.movedMs = ms
+  }
+  const handlers = {
+    onPointerMove: () => movedAt(performance.now()),
+    onPointerLeave: () => movedAt(Number.NEGATIVE_INFINITY),
+  }
+  return [current.services, handlers] as const
+}
+
+export const ServiceTable = ({ services, question, sort, isReversed, sortedPath, nowMs }: TableProps) => {
+  const [shown, handlers] = usePlaces(services, question)
+  const direction = isReversed ? 'descending' : 'ascending'
+  return (
+    <div class="rows">
+      <table class="dense services">
+        <thead>
+          <tr>
+            {COLUMNS.map(([order, title]) => (
+              <th
+                key={order}
+                scope="col"
+                class={order === 'name' ? undefined : order}
+                aria-sort={order === sort ? direction : undefined}
+              >
+                <Link href={sortedPath(order)}>{title}</Link>
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody {...handlers}>
+          {shown.map((service) => (
+            <Row key={service.service_id} service={service} nowMs={nowMs} />
+          ))}
+        </tbody>
+      </table>
+    </div>
+  )
+}
+
+export const Flapping = ({ service }: { service: Service }) =>
+  service.flapping ? (
+    <span class="tag warning" title="Instances failed three times in 15 minutes, and came back in between">
+      flapping
+    </span>
+  ) : null
+
+const Row = ({ service, nowMs }: { service: Service; nowMs: number }) => {
+  const { down, uptime_percent: percent } = service
+  const cause = causeText(service)
+  const since = down === undefined ? '' : `, ${duration(nowMs - Date.parse(down.since))}`
+  const [versions, protocols] = [service.versions.join(', '), service.protocols.join(', ')]
+  return (
+    <tr class={serviceTone(service)}>
+      <th scope="row">
+        <Link class="name" href={servicePath(service.service_id)} title={service.name}>
+          <span class="dot" />
+          <b>{service.name}</b>
+          <Flapping service={service} />
+        </Link>
+      </th>
+      <td class="worst num" title={cause + since}>
+        <b class="state">{service.status}</b>
+        {cause === '' ? '' : `: ${cause}${since}`}
+      </td>
+      <td class="healthy num">{countText(service)}</td>
+      <td class="owner">{ownerName(service.developer_handle ?? service.developer_id)}</td>
+      <td class="version num" title={versions}>
+        <bdi>{versions}</bdi>
+      </td>
+      <td class="protocol" title={protocols}>
+        <bdi>{protocols}</bdi>
+      </td>
+      <td class="uptime num">{percent === null ? '–' : `${percent === 100 ? percent : percent.toFixed(3)} %`}</td>
+    </tr>
+  )
+}

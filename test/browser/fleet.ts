@@ -1,0 +1,115 @@
+/** Services with instances on real nodes. An instance has a connection of its own, so that it can crash alone. */
+import assert from 'node:assert/strict'
+import {
+  formatSignature,
+  formatSignedRequest,
+  type GoodbyeReason,
+  type JsonObject,
+  nativeBeatBytes,
+  nonceWithReason,
+  type Operation,
+  parseNodeId,
+} from '@rollcall/protocol'
+import { Agent } from '../../packages/runtime/test/support/agent.ts'
+import { Developer } from '../../packages/runtime/test/support/developer.ts'
+import { Service, secretKey } from '../../packages/runtime/test/support/service.ts'
+import { type Frame, FrameSocket } from '../e2e/support/frame-socket.ts'
+import { call } from '../e2e/support/zynd-agent.ts'
+
+const SECRET = secretKey(1)
+
+const post = async (url: string, operation: Operation): Promise<void> => {
+  const reply = await call(url, { method: 'POST', body: formatSignedRequest(operation) })
+  assert.equal(reply.status, 201, JSON.stringify(reply))
+}
+
+export class Instance {
+  readonly agent: Agent
+  readonly #url: string
+  readonly #health: JsonObject | undefined
+  #connection: { readonly socket: FrameSocket; readonly challenge: Frame; readonly timer: NodeJS.Timeout } | undefined
+  #beatMs = 0
+
+  constructor(agent: Agent, url: string, health: JsonObject | undefined) {
+    this.agent = agent
+    this.#url = url
+    this.#health = health
+  }
+
+  async start(): Promise<void> {
+    const socket = await FrameSocket.open(`${this.#url}/v1/session`)
+    const challenge = await socket.nextOf('challenge')
+    socket.send({ type: 'hello', entities: [this.agent.id], protocol: challenge.protocol, client: 'test' })
+    const { interval_seconds: seconds } = await socket.nextOf('welcome')
+    this.#connection = { socket, challenge, timer: setInterval(() => this.#send(), 1_000 * Number(seconds)) }
+    this.#send()
+    await socket.nextOf('ack')
+  }
+
+  /** Without a reason, it ends as by a crash. */
+  async end(reason?: GoodbyeReason): Promise<void> {
+    clearInterval(this.#connection?.timer)
+    if (reason !== undefined) this.#send(reason)
+    await this.#connection?.socket.close()
+    this.#connection = undefined
+  }
+
+  #send(reason?: GoodbyeReason): void {
+    const { socket, challenge } = this.#connection ?? assert.fail('not running')
+    this.#beatMs = Math.max(Date.now(), this.#beatMs + 1)
+    const signed = nativeBeatBytes({
+      entityId: this.agent.id,
+      node: parseNodeId(String(challenge.node_id)) ?? assert.fail('the challenge has no node id'),
+      nonce: nonceWithReason(String(challenge.nonce), reason),
+      timeMs: this.#beatMs,
+      status: reason === undefined ? 'active' : 'inactive',
+    })
+    socket.send({
+      type: reason === undefined ? 'heartbeat' : 'goodbye',
+      entity_id: this.agent.id,
+      timestamp_ms: this.#beatMs,
+      signature: formatSignature(this.agent.signer.sign(signed)),
+      health: this.#health,
+      reason,
+    })
+  }
+}
+
+export class Fleet {
+  readonly #url: string
+  readonly #instances: Instance[] = []
+  #count = 0
+
+  constructor(url: string) {
+    this.#url = url
+  }
+
+  async owner(handle: string): Promise<Developer> {
+    const owner = new Developer(this.#count++)
+    await post(`${this.#url}/v1/developers`, owner.registration(Date.now(), { handle }))
+    return owner
+  }
+
+  async service(owner: Developer, name: string): Promise<Service> {
+    const service = new Service(owner, name)
+    await post(`${this.#url}/v1/services`, service.creation(Date.now(), SECRET))
+    return service
+  }
+
+  /** Starts an instance, or an agent without a service. */
+  async start(
+    service: Service | undefined,
+    { url = this.#url, fields, health }: { url?: string; fields?: JsonObject; health?: JsonObject } = {},
+  ): Promise<Instance> {
+    const agent = new Agent(this.#count++)
+    await post(`${url}/v1/entities`, agent.registration(Date.now(), { ...fields, ...service?.proofOf(agent, SECRET) }))
+    const instance = new Instance(agent, url, health)
+    this.#instances.push(instance)
+    await instance.start()
+    return instance
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#instances.map((instance) => instance.end()))
+  }
+}
