@@ -169,7 +169,7 @@ test('a service that is created again after a restart is not down before its fir
       await fleet.create()
       fleet.kill(await fleet.instance(1))
       await cluster.until(node.registry.services.remove(checkout.removal(node.nowMs()), CALLER))
-      await cluster.pass(1_000)
+      await cluster.pass(10_000)
       await node.stop()
       await node.start()
       await fleet.create()
