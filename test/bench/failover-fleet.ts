@@ -32,6 +32,7 @@ export class Fleet {
   /** Address of the DNS server of each node. */
   readonly dns: readonly string[]
   readonly #folder: string
+  readonly #suspected = new Set<string>()
   readonly #instances: Instance[] = []
   #started = 0
 
@@ -105,9 +106,11 @@ export class Fleet {
     }
   }
 
-  /** Returns the number of suspicions that the nodes have logged. */
+  /** Returns the number of entities that a node has ever logged as suspect. A restarted node logs earlier ones again. */
   get suspicions(): number {
-    return this.cluster.nodes.flatMap(({ log }) => log.filter((line) => line.includes('entity is suspect'))).length
+    const lines = this.cluster.nodes.flatMap(({ log }) => log.filter((line) => line.includes('entity is suspect')))
+    for (const line of lines) this.#suspected.add(JSON.parse(line).id)
+    return this.#suspected.size
   }
 
   async stop(): Promise<void> {

@@ -136,7 +136,7 @@ const underLoad = async (title: string, stage: Stage, work: () => Promise<unknow
       unit: 'requests',
       goal: NONE,
     },
-    { what: `${title}: suspicions on all nodes`, value: fleet.suspicions - before, unit: 'events', goal: NONE },
+    { what: `${title}: suspected on any node`, value: fleet.suspicions - before, unit: 'instances', goal: NONE },
   ]
 }
 
