@@ -125,13 +125,38 @@ test('O3: an edge node ends the session of an instance whose key was rotated', a
   const [a, agent] = [on(cluster, full), new Agent(1)]
   await a.apply(checkout.creation(full.nowMs(), first))
   await a.register(agent, checkout.proofOf(agent, first))
+  await a.apply(checkout.rotation(full.nowMs(), [second], [first, Math.floor(full.nowMs()) + 5_000]))
   assert.equal(await edge.beat(agent), 'accepted')
   await cluster.pass(2_000)
   assert.equal(await full.status(agent), 'active')
-  await a.apply(checkout.rotation(full.nowMs(), [second]))
-  await cluster.pass(1_000)
+  await cluster.pass(5_000)
   assert.equal(await edge.beat(agent), 'not_found')
   await cluster.stop()
+})
+
+test('O3: a node that has missed a rotation asks the others before it refuses the new secret', async () => {
+  await withCluster(2, async (cluster) => {
+    const [node, other, agent] = [cluster.node(0), cluster.node(1), new Agent(1)]
+    await on(cluster, node).apply(checkout.creation(node.nowMs(), first))
+    assert.ok(node.mesh !== undefined)
+    node.mesh.publish = () => undefined
+    await cluster.until(node.registry.services.apply(checkout.rotation(node.nowMs(), [second]), CALLER))
+    assert.equal(await on(cluster, other).register(agent, checkout.proofOf(agent, second)), 'ok')
+  })
+})
+
+test('B3: a developer has a limited number of services', async () => {
+  await withCluster(
+    1,
+    async (cluster) => {
+      const node = cluster.node(0)
+      const create = (name: string) => on(cluster, node).apply(new Service(shop, name).creation(node.nowMs(), first))
+      assert.deepEqual([await create('checkout'), await create('billing')], ['ok', 'quota_exceeded'])
+      await on(cluster, node).remove(checkout.removal(node.nowMs()))
+      assert.equal(await create('billing'), 'ok')
+    },
+    { entitiesPerDeveloperMax: 1 },
+  )
 })
 
 test('O4: an inactive instance disappears from all nodes once, leaves no tombstone, and may register again', async () => {

@@ -221,7 +221,7 @@ test('U7: all nodes show the reason of a goodbye, also from a draining node and 
   })
 })
 
-test('V5: nobody is suspected while a member would not announce that an entity moved to it', async () => {
+test('V5: a lost connection is reported only when every member would announce that the entity moved to it', async () => {
   await withCluster(3, async (cluster) => {
     await cluster.node(2).stop()
     await startOld(cluster, cluster.node(2))
@@ -230,5 +230,10 @@ test('V5: nobody is suspected while a member would not announce that an entity m
     session.close()
     await cluster.pass(5_000)
     assert.deepEqual(await shown(cluster), all('active'))
+    await cluster.node(2).stop()
+    cluster.node(2).settings = {}
+    await cluster.until(cluster.node(2).start())
+    await cluster.pass(12_000)
+    assert.deepEqual(await shown(cluster), all('active suspect'))
   })
 })

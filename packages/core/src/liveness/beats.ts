@@ -105,7 +105,7 @@ export const receiveBeat = (context: StepContext, { id, beat }: BeatDelta, { fro
   if (effect === 'answer') gossipBeat(context, entity)
   if (live.gossiped?.timeMs !== gossipedBeforeMs) context.keepBeat(id)
   // A restarted node may first be asked for a beat, and then gossip it.
-  if (beat.timeMs >= newestMs(live)) reviewOrphan(context, entity, false)
+  if (beat.timeMs >= newestMs(live)) reviewOrphan(context, entity, (beat.node ?? from) !== from)
   if (effect !== 'newer') return
   live.overtakenSession = live.accepted?.sessionId
   updateState(context, entity, { reason, isAcceptedHere: false })

@@ -22,6 +22,8 @@ export class Orphans {
   /** Monotonic time until which the entities of this node may take to return after its start. */
   returnByMs: number | undefined
   hasWaited = false
+  /** False while a member lacks the feature. Connections that are lost meanwhile are reported afterwards. */
+  couldReport = true
 }
 
 /** Returns the node that accepted the newest beat. A beat in Zynd's forms does not name it. */
@@ -35,7 +37,9 @@ const isUnreachable = ({ state, monotonicMs }: StepContext, { heardMs, isLeaving
 export const watchOrphans = (context: StepContext, limit: number): number => {
   const { state } = context
   const { orphans } = state
-  if (isUsable(state, 'suspects') && hasChanged(context)) orphans.scan = state.entities.values()
+  const canReport = isUsable(state, 'suspects')
+  if (canReport && (hasChanged(context) || !orphans.couldReport)) orphans.scan = state.entities.values()
+  orphans.couldReport = canReport
   for (let work = 0; work < limit && orphans.scan !== undefined; work += 1 / CHECKS_PER_CHANGE) {
     const { done, value: entity } = orphans.scan.next()
     if (done === true) {
@@ -69,7 +73,8 @@ const check = (context: StepContext, entity: EntityState): boolean => {
   const { live } = entity
   const attendant = attendantOf(live)
   if (attendant === state.self) {
-    if (!state.orphans.hasWaited || live.accepted !== undefined || live.suspicion?.isRefuted === false) return false
+    const isLost = live.accepted === undefined ? state.orphans.hasWaited : !live.accepted.isConnected
+    if (!isLost || live.suspicion?.isRefuted === false) return false
     reportSuspect(context, entity)
     return true
   }
@@ -82,9 +87,9 @@ const isStillOrphan = ({ orphans, members }: RegistryState, live: Liveness, atte
   (live.isOrphan === true &&
     (live.newest?.timeMs ?? 0) < (members.get(attendant)?.status?.run ?? Number.POSITIVE_INFINITY))
 
-/** Decides again after a later beat. Only one that was requested from a third node can be from an unreachable one. */
-export const reviewOrphan = (context: StepContext, entity: EntityState, isRequested: boolean): void => {
-  const attendant = isRequested ? attendantOf(entity.live) : undefined
+/** Decides again after a later beat. `isHearsay` is false if the node that accepted the beat has just gossiped it. */
+export const reviewOrphan = (context: StepContext, entity: EntityState, isHearsay: boolean): void => {
+  const attendant = isHearsay ? attendantOf(entity.live) : undefined
   setOrphan(context, entity, attendant !== undefined && context.state.orphans.unreachable.has(attendant))
 }
 

@@ -1,5 +1,12 @@
 /** Services and their instances, derived from the entries. */
-import { compareText, type EntityId, type Entry, type ServiceId, type ServiceRecord } from '@rollcall/protocol'
+import {
+  compareText,
+  type DeveloperId,
+  type EntityId,
+  type Entry,
+  type ServiceId,
+  type ServiceRecord,
+} from '@rollcall/protocol'
 import { TimeBuckets } from '../liveness/time-buckets.ts'
 import { BareNames } from './bare-names.ts'
 
@@ -11,6 +18,7 @@ export class ServiceIndex {
   readonly checks: TimeBuckets = new TimeBuckets()
   readonly #services = new Map<ServiceId, ServiceRecord>()
   readonly #instances = new Map<ServiceId, Set<EntityId>>()
+  readonly #counts = new Map<DeveloperId, number>()
   #sorted: readonly ServiceRecord[] | undefined
 
   /** @param entries returns all entries that were added */
@@ -22,7 +30,7 @@ export class ServiceIndex {
     this.names.add(entry)
     if (entry.kind === 'service') {
       this.#services.set(entry.id, entry)
-      this.#changed(entry.id)
+      this.#changed(entry, 1)
     } else if (entry.kind === 'record' && entry.service !== undefined) {
       const { id } = entry.service
       this.#instances.set(id, (this.#instances.get(id) ?? new Set<EntityId>()).add(entry.id))
@@ -34,7 +42,7 @@ export class ServiceIndex {
     this.names.remove(entry)
     if (entry.kind === 'service') {
       this.#services.delete(entry.id)
-      this.#changed(entry.id)
+      this.#changed(entry, -1)
     } else if (entry.kind === 'record' && entry.service !== undefined) {
       const instances = this.#instances.get(entry.service.id)
       instances?.delete(entry.id)
@@ -57,7 +65,14 @@ export class ServiceIndex {
     return this.#sorted
   }
 
-  #changed(id: ServiceId): void {
+  countOf(developer: DeveloperId): number {
+    return this.#counts.get(developer) ?? 0
+  }
+
+  #changed({ id, developerId }: ServiceRecord, change: 1 | -1): void {
+    const count = this.countOf(developerId) + change
+    if (count === 0) this.#counts.delete(developerId)
+    else this.#counts.set(developerId, count)
     this.#sorted = undefined
     for (const instance of this.instances(id)) this.checks.set(instance, 0)
   }

@@ -1,5 +1,6 @@
 /** Operations of developers on their services: create, update and remove (O1). Signatures are already verified. */
 import {
+  developerIdOf,
   type Failure,
   fail,
   type JsonObject,
@@ -55,12 +56,20 @@ const changed = (
   const problem =
     featureProblem(state, 'services') ??
     (isNew || body.keys !== undefined ? serviceKeysProblem(body.keys) : undefined) ??
-    expiryProblem(state, body)
+    expiryProblem(state, body) ??
+    (isNew ? quotaProblem(state, service) : undefined)
   if (problem !== undefined) return problem
   const next = isNew
     ? makeServiceRecord({ ...service, operations: [operation] })
     : serviceRecordWith(service, [operation])
   return next.ok ? (writeProblem(state, next.value) ?? next) : next
+}
+
+const quotaProblem = ({ services, settings }: RegistryState, { publicKey }: ServiceIdentity): Failure | undefined => {
+  const count = services.countOf(developerIdOf(publicKey))
+  return count < settings.entitiesPerDeveloperMax
+    ? undefined
+    : fail('quota_exceeded', `this developer has ${count} services, the maximum (limits.entities_per_developer)`)
 }
 
 const expiryProblem = ({ settings }: RegistryState, { expire_seconds: seconds }: JsonObject): Failure | undefined => {

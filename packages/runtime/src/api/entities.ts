@@ -11,7 +11,9 @@ import {
 } from '@rollcall/core'
 import {
   type EntityId,
+  type Failure,
   fail,
+  keyValidUntilMs,
   type Operation,
   ok,
   operationChecks,
@@ -21,6 +23,7 @@ import {
   proofChecks,
   type Result,
   registrant,
+  type ServiceProof,
 } from '@rollcall/protocol'
 import type { Fetcher } from '../replication/fetcher.ts'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
@@ -76,11 +79,8 @@ export class EntityService implements Entities {
     // Zynd's signature covers neither the time nor all fields. On a node that missed the registration, a stranger could
     // register the entity again with the published signature and another address (G3b).
     if (operation.form === 'zynd') await fetcher.ensure(id, 'registration')
-    if (serviceProof !== undefined && state.services.get(serviceProof.id) === undefined) {
-      // The client gives up if the service does not exist, so a guess must not say so.
-      const unsure = readiness.rejectsReads({ isCertain: await fetcher.ensure(serviceProof.id) })
-      if (unsure !== undefined) return unsure
-    }
+    const unsure = serviceProof && (await this.#learnService(serviceProof))
+    if (unsure !== undefined) return unsure
     const written = await engine.write((token) => ({ type: 'register', token, operation }), context)
     return written.ok ? views.written(id, written.value.entry) : written
   }
@@ -139,6 +139,15 @@ export class EntityService implements Entities {
 
   tombstones(page: Parameters<Entities['tombstones']>[0]): readonly Deregistered<EntityId>[] {
     return this.#init.projection.listing.tombstones(page)
+  }
+
+  /** The client gives up if its service or its key is unknown, so this node asks the others first. */
+  async #learnService({ id, serviceKey }: ServiceProof): Promise<Failure | undefined> {
+    const { state, fetcher, readiness } = this.#init
+    const service = state.services.get(id)
+    if (service === undefined) return readiness.rejectsReads({ isCertain: await fetcher.ensure(id) })
+    if (keyValidUntilMs(service, serviceKey) < 0) await fetcher.refresh(id)
+    return undefined
   }
 
   /** Verifies that the owner, or the developer of the record, signed the operation. Returns the developer's key if it did. */

@@ -87,6 +87,8 @@ export class HeartbeatService implements Heartbeats {
       rejectedBeats.add(id, unsignedRejection(clock.wallMs()))
       return { outcome: 'signature_invalid', status: this.#status(id) }
     }
+    // Without the service, an edge node would not know when the key of an instance ends (O3).
+    if (record.service !== undefined && state.isEdge()) await fetcher.ensure(record.service.id)
     const { address, session, health } = source
     const { id: sessionId } = session
     const answer = await engine.ask((token) => ({ type: 'beat', token, id, beat, sessionId, address, health }))

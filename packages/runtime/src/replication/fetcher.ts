@@ -17,6 +17,7 @@ import {
   readDeltas,
 } from '@rollcall/protocol'
 import { EntryBatches, type EntryBatchesInit } from './entry-batches.ts'
+import { connectedFullNodes } from './full-nodes.ts'
 import { keysIn, type SignatureVerifier } from './signature-verifier.ts'
 import { activeBeat } from './sync/server.ts'
 
@@ -42,6 +43,7 @@ export interface FetcherInit extends EntryBatchesInit {
 
 /** Maximum entities requested at one time because of gossip. The next sync brings further ones. */
 const PENDING_MAX = 256
+const REFRESH_PEERS_MAX = 4
 
 export class Fetcher {
   readonly #init: FetcherInit
@@ -64,6 +66,12 @@ export class Fetcher {
    */
   ensure(id: EntityId, purpose: 'request' | 'registration' = 'request'): Promise<boolean> {
     return (purpose === 'request' ? this.#forClients : this.#forRegistrations).fetch(id)
+  }
+
+  /** Fetches the changes of an entry that this node holds, from some full nodes. Gossip may still be under way. */
+  async refresh(id: EntityId): Promise<void> {
+    const peers = connectedFullNodes(this.#init).slice(0, REFRESH_PEERS_MAX)
+    await Promise.all(peers.map((peer) => this.#init.sync.fetch(peer, [id])))
   }
 
   /** Fetches an entry that gossip mentioned from the sender, who chose it and may not answer. */
