@@ -1,4 +1,3 @@
-export * from './host-name.ts'
 export * from './lru-map.ts'
 export * from './token-buckets.ts'
 export * from './wide-map.ts'

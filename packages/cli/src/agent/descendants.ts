@@ -57,7 +57,8 @@ export class Descendants {
     return [...found].map(({ pid }) => pid)
   }
 
-  #isOwn({ pid, session, startTicks }: Process): boolean {
+  #isOwn({ pid, parent, session, startTicks }: Process): boolean {
+    if (pid === this.#pid && parent === process.pid) return true
     if (session === this.#pid || this.#known.get(pid) === startTicks) return true
     return new RegExp(`(?:^|\0)${RUN_VARIABLE}=[^\0]*${this.#runId}`).test(readProc(pid, 'environ') ?? '')
   }

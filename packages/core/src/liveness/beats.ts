@@ -62,7 +62,7 @@ const RECONNECT_PAUSE_MS = 1_000
 const isReturn = ({ state }: StepContext, live: Liveness, { sessionId, beat }: BeatEvent): boolean => {
   if (live.suspicion?.isRefuted === false) return true
   if (live.accepted === undefined) return true
-  if (live.accepted.sessionId >= sessionId) return false
+  if (live.accepted.newestSessionId >= sessionId) return false
   return live.home !== state.self || beat.timeMs - (live.gossiped?.timeMs ?? 0) >= RECONNECT_PAUSE_MS
 }
 
@@ -73,7 +73,10 @@ const noteAcceptance = (live: Liveness, { sessionId, address, health }: BeatEven
     accepted.atMs = atMs
     accepted.health = health ?? accepted.health
     accepted.isConnected = true
-  } else live.accepted = { atMs, sessionId, address, health: health ?? accepted?.health, isConnected: true }
+    return
+  }
+  const newestSessionId = Math.max(sessionId, accepted?.newestSessionId ?? 0)
+  live.accepted = { atMs, sessionId, newestSessionId, address, health: health ?? accepted?.health, isConnected: true }
 }
 
 /** Processes a verified beat from a peer, received by gossip (L3) or in response to a request (L7). */

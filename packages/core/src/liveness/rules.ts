@@ -64,6 +64,8 @@ export interface Acceptance {
   /** Time of this node's clock. */
   atMs: number
   readonly sessionId: number
+  /** Greatest id of the sessions that carried beats. Two processes with one key take turns, and neither is new. */
+  readonly newestSessionId: number
   readonly address: string
   health: JsonObject | undefined
   /** False once the session is lost or stops answering. */
