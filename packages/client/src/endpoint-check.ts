@@ -8,9 +8,10 @@
  */
 import { cutText, withoutCredentials } from '@rollcall/protocol'
 import { type Clock, systemClock } from './clock.ts'
+import { asksForLogin, boundedText, EndpointFault, greetMcp, type McpDialect } from './endpoint-requests.ts'
 import { reasonOf } from './http/exchange.ts'
 
-/** `http`: any path that answers. `a2a`: an agent card. `mcp`: an MCP server, which need not answer GET requests. */
+/** `http`: any path that answers. `a2a`: an agent card. `mcp`: an MCP server of any generation and transport. */
 export type EndpointKind = 'http' | 'a2a' | 'mcp'
 
 export interface EndpointCheckOptions {
@@ -31,13 +32,6 @@ const FAILURES_MAX = 3
 /** Fits into the health data of a heartbeat in any script. */
 const DETAIL_CHARS_MAX = 240
 
-const INITIALIZE = JSON.stringify({
-  jsonrpc: '2.0',
-  id: 1,
-  method: 'initialize',
-  params: { protocolVersion: '2025-06-18', capabilities: {}, clientInfo: { name: 'rollcall', version: '1' } },
-})
-
 export class EndpointCheck {
   readonly #options: EndpointCheckOptions
   readonly #clock: Clock
@@ -45,6 +39,7 @@ export class EndpointCheck {
   #isStopped = false
   #isUp: boolean | undefined
   #failures = 0
+  #dialect: McpDialect | undefined
   /** Result of the latest request, for the health data of heartbeats. */
   detail = 'not checked yet'
 
@@ -81,18 +76,21 @@ export class EndpointCheck {
   async #ask(): Promise<string | undefined> {
     const { url, kind = 'http', fetch: ask = fetch } = this.#options
     const signal = AbortSignal.timeout(TIMEOUT_MS)
-    const accept = { accept: 'application/json, text/event-stream' }
-    const post = { method: 'POST', body: INITIALIZE, headers: { ...accept, 'content-type': 'application/json' } }
     try {
-      const response = await ask(url, kind === 'mcp' ? { ...post, signal } : { signal })
-      // An agent that asks for credentials is alive.
-      const isAlive = response.ok || response.status === 401 || response.status === 403
-      if (!isAlive) return `${url} answered ${response.status}`
-      if (kind === 'a2a' && response.ok) await response.json()
+      if (kind === 'mcp') {
+        const { dialect, status } = await greetMcp({ url, fetch: ask, signal }, this.#dialect)
+        this.#dialect = dialect
+        if (dialect !== undefined || asksForLogin(status)) return undefined
+        return status < 300 ? `${url} is not an MCP server` : `${url} answered ${status}`
+      }
+      const response = await ask(url, { signal })
+      if (kind === 'a2a' && response.ok) JSON.parse(await boundedText(response, signal))
       else await response.body?.cancel()
-      return undefined
+      // An agent that asks for credentials is alive.
+      return response.ok || asksForLogin(response.status) ? undefined : `${url} answered ${response.status}`
     } catch (error) {
       if (signal.aborted) return `${url} did not answer within ${TIMEOUT_MS / 1_000} s`
+      if (error instanceof EndpointFault) return `${url} ${error.message}`
       if (error instanceof SyntaxError) return `${url} returned no agent card`
       return `${url} is unreachable: ${reasonOf(error)}`
     }

@@ -3,7 +3,9 @@
  * `HeartbeatSession` keeps them active. Node before 22 has no WebSocket; use the one of `@rollcall/client/node`.
  */
 export * from './endpoint-check.ts'
+export * from './endpoint-requests.ts'
 export * from './fetch.ts'
+export { reasonOf } from './http/exchange.ts'
 export * from './session/events.ts'
 export * from './session/frames.ts'
 export * from './session/heartbeat-session.ts'

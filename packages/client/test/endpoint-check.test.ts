@@ -59,11 +59,7 @@ test('an agent that asks for credentials is alive', async () => {
   }
 })
 
-test('an MCP server is asked to initialize, and an A2A agent for its card', async () => {
-  const mcp = started([ok()], { kind: 'mcp' })
-  await mcp.settled()
-  assert.equal(mcp.asked[0]?.method, 'POST')
-  assert.match(String(mcp.asked[0]?.body), /"initialize"/)
+test('an A2A agent is asked for its card', async () => {
   const a2a = started([ok()], { kind: 'a2a' })
   await a2a.settled()
   assert.deepEqual(a2a.changes, [[false, 'http://a/health returned no agent card']])

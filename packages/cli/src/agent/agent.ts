@@ -8,6 +8,7 @@
  */
 import {
   type EndpointCheck,
+  type Ensured,
   errorSpec,
   type GoodbyeReason,
   type HeartbeatSession,
@@ -19,6 +20,7 @@ import { EXIT } from '../program/failure.ts'
 import { forwardableSignals, onSignals } from '../program/signals.ts'
 import { Child, type ChildInit } from './child.ts'
 import { ensureRegistered, type Registration } from './ensure-registered.ts'
+import type { Listing } from './listing.ts'
 
 export interface AgentInit {
   readonly registration: Omit<Registration, 'signal'>
@@ -26,6 +28,8 @@ export interface AgentInit {
   readonly makeSession: () => HeartbeatSession
   /** Creates the check of the endpoint, if there is one. Heartbeats are sent only while it succeeds. */
   readonly makeCheck?: (onChange: (isUp: boolean, detail: string) => void) => EndpointCheck
+  /** Follows the endpoint, and registers the entity with what it says. Also decides about heartbeats, without `makeCheck`. */
+  readonly listing: Listing | undefined
   readonly child: ChildInit | undefined
   /** Time between the goodbye and the signal to the command. */
   readonly drainMs: number
@@ -53,6 +57,7 @@ export class Agent {
   #wasConnected = false
   #stopSignalMs: number | undefined
   #left: Promise<void> | undefined
+  #listingStopped: Promise<void> | undefined
 
   constructor(init: AgentInit) {
     this.#init = init
@@ -89,7 +94,7 @@ export class Agent {
       return code === 'deregistered' ? EXIT.notFound : EXIT.rejected
     } finally {
       await this.#leave()
-      await Promise.all([this.#session?.stop(), this.#child?.stop()])
+      await Promise.all([this.#session?.stop(), this.#child?.stop(), this.#listingStopped])
       release()
     }
   }
@@ -118,6 +123,7 @@ export class Agent {
     const { signal } = this.#endDrain
     this.#stop.abort()
     this.#check?.stop()
+    this.#listingStopped = this.#init.listing?.stop()
     await Promise.race([this.#session?.stop({ reason }), pause(systemClock, GOODBYE_WAIT_MS, signal)])
     // No proxy knows an entity that was never active.
     if (this.#child !== undefined && this.#wasConnected) await pause(systemClock, this.#init.drainMs, signal)
@@ -126,13 +132,25 @@ export class Agent {
 
   /** Rejects if registration fails. Resolves if a node ends the session for good. Otherwise stays pending. */
   async #sendHeartbeats(): Promise<End> {
-    const { registration, makeCheck, say } = this.#init
-    const outcome = await ensureRegistered({ ...registration, signal: this.#stop.signal })
+    const { registration, makeCheck, listing, say } = this.#init
+    const outcome = await this.#register()
     if (outcome === undefined || this.#stop.signal.aborted) return new Promise<End>(() => undefined)
-    if (outcome !== 'unchanged') say(`${outcome} ${registration.fields.name ?? ''} as ${registration.id}`)
+    if (outcome !== 'unchanged') say(`${outcome} ${this.#name ?? ''} as ${registration.id}`)
     return new Promise<End>((resolve, reject) => {
       const start = (): void => this.#startSession(resolve, reject)
-      if (makeCheck === undefined) return start()
+      if (makeCheck === undefined) {
+        if (listing === undefined) return start()
+        let wasUp: boolean | undefined
+        return listing.follow((isUp, detail) => {
+          if (!isUp) say(`no heartbeats until the endpoint answers: ${detail}`)
+          else if (wasUp === false) say('the endpoint answers')
+          // A session of its own carries the goodbye of an entity that is not active.
+          if (!wasUp) start()
+          else if (isUp) this.#session?.beatNow()
+          if (!isUp) void this.#session?.stop({ reason: 'check_failed', evenIfNeverActive: true })
+          wasUp = isUp
+        })
+      }
       this.#check = makeCheck((isUp, detail) => {
         say(isUp ? 'the endpoint answers' : `no heartbeats until the endpoint answers: ${detail}`)
         if (isUp) start()
@@ -140,6 +158,15 @@ export class Agent {
       })
       this.#check.start()
     })
+  }
+
+  get #name(): string | undefined {
+    return this.#init.listing?.name ?? this.#init.registration.fields.name
+  }
+
+  #register(): Promise<Ensured | undefined> {
+    const { listing, registration } = this.#init
+    return listing?.register() ?? ensureRegistered({ ...registration, signal: this.#stop.signal })
   }
 
   #startSession(resolve: (end: End) => void, reject: (error: unknown) => void): void {
@@ -160,12 +187,12 @@ export class Agent {
   /** Registers again after an instance has expired, or after the registry lost the record with its disk. */
   async #reregister(): Promise<void> {
     const { registration, say } = this.#init
-    if (this.#isRegistering || registration.fields.name === undefined) return
+    if (this.#isRegistering || this.#name === undefined) return
     this.#isRegistering = true
     try {
-      const outcome = await ensureRegistered({ ...registration, signal: this.#stop.signal })
+      const outcome = await this.#register()
       if (outcome !== 'registered') return
-      say(`registered ${registration.fields.name} as ${registration.id} again`)
+      say(`registered ${this.#name} as ${registration.id} again`)
       this.#session?.beatNow()
     } finally {
       this.#isRegistering = false

@@ -5,24 +5,33 @@ import { foldText, type Signer } from '@rollcall/protocol'
 import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import { endpointKey } from './endpoint-key.ts'
 import { type ProfileOptions, profileFields } from './profile-options.ts'
 
 export interface RunIdentity {
   readonly signer: Signer
   readonly fields: EntityFields
   readonly proof: Pick<RegisterOptions, 'developerProof' | 'serviceProof'>
+  /** False if the endpoint has to provide the name. */
+  readonly isNamed: boolean
 }
 
 export const runIdentity = async (
   context: Context,
   options: ProfileOptions & { readonly key?: string },
+  /** URL or command that will be read. */
+  endpoint: string | readonly string[] | undefined,
 ): Promise<RunIdentity> => {
   const fields = profileFields(options)
   const secret = context.environment.ROLLCALL_SERVICE?.trim()
   // An empty variable without a name is most likely a secret that did not arrive.
   if (secret === undefined || (secret === '' && fields.name !== undefined)) {
-    const { pair, developerProof } = await entityKey(context, options)
-    return { signer: nativeSigner(pair.seed), fields, proof: developerProof === undefined ? {} : { developerProof } }
+    const { pair, developerProof, isNamed } =
+      fields.name === undefined && endpoint !== undefined
+        ? await endpointKey(context, options, endpoint)
+        : { ...(await entityKey(context, options)), isNamed: true }
+    const proof = developerProof === undefined ? {} : { developerProof }
+    return { signer: nativeSigner(pair.seed), fields, proof, isNamed }
   }
   if (secret === '') throw new UsageError('ROLLCALL_SERVICE is empty: set it to the secret of a service, or unset it.')
   if ((options.key ?? options.developerKey ?? options.index) !== undefined)
@@ -30,10 +39,11 @@ export const runIdentity = async (
       'an instance gets a new key at each start: omit --key, --developer-key and --index, or unset ROLLCALL_SERVICE.',
     )
   const { signer, name, serviceProof } = await keyOf(secret)
-  if (!fields.entity_url) throw new UsageError(`an instance of ${name} needs --url, at which callers reach it.`)
+  if (!fields.entity_url && !Array.isArray(endpoint))
+    throw new UsageError(`an instance of ${name} needs --url, at which callers reach it.`)
   if (fields.name !== undefined && foldText(fields.name) !== name)
     throw new UsageError(`an instance has the name of its service, ${name}: omit --name, or unset ROLLCALL_SERVICE.`)
-  return { signer, fields: { ...fields, name }, proof: { serviceProof } }
+  return { signer, fields: { ...fields, name }, proof: { serviceProof }, isNamed: true }
 }
 
 const keyOf = async (secret: string) => {

@@ -28,12 +28,12 @@ export const entityKey = async (
 }
 
 /** Leaves the file unchanged if another process creates it first. */
-const createKey = async (context: Context, options: ProfileOptions): Promise<void> => {
+export const createKey = async (context: Context, options: ProfileOptions, file = context.keyPath): Promise<void> => {
   const pair = keyPairOf(generateSeed())
   // Rejects a wrong --developer-key before anything is written.
   await proofFor(context, pair, options)
-  const path = resolve(context.keyPath)
-  const written = await writeKeyFile(context.keyPath, pair).catch((cause: Error) => {
+  const path = resolve(file)
+  const written = await writeKeyFile(file, pair).catch((cause: Error) => {
     throw new Error(`cannot create the key file ${path}: ${cause.message}`, { cause })
   })
   // Also with --quiet and --json: after a mistyped path, this line is the only sign of a second identity.

@@ -1,4 +1,5 @@
 /** What `detect` and `check` learn about an endpoint. Neither rejects because of anything that the endpoint does. */
+import type { McpDialect } from '@rollcall/client'
 import type { Tool } from '@rollcall/protocol'
 
 /** `not_mcp` and `not_a2a`: a server answers, but speaks something else. `unreachable` includes errors and hangs. */
@@ -36,6 +37,7 @@ export interface CheckTarget {
   readonly url: string
   /** Saves requests if known. */
   readonly transport?: Transport | undefined
+  readonly dialect?: McpDialect | undefined
 }
 
 export interface Detection extends CheckResult {
@@ -50,6 +52,8 @@ export interface Detection extends CheckResult {
   readonly tools?: readonly Tool[] | undefined
   /** What a living endpoint did not tell, and why. For the log and the health data. */
   readonly problem?: string | undefined
+  /** An MCP server offers to report changes of its tools. */
+  readonly reportsChanges?: boolean | undefined
   /** The cheapest way to check this endpoint from now on. */
   readonly target: CheckTarget
 }

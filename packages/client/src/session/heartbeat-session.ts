@@ -45,6 +45,8 @@ export interface HeartbeatOptions {
 }
 
 export interface StopOptions {
+  /** Says goodbye without a heartbeat before it, so that the registry shows the reason and the health data. */
+  readonly evenIfNeverActive?: boolean
   /** Default true. */
   readonly goodbye?: boolean
   /** Default `stopped`, the only planned one. Nodes that know no reasons get a goodbye without one. */
@@ -122,8 +124,8 @@ export class HeartbeatSession {
    * Ends the session. With `goodbye` (default), sends a signed goodbye, so that the entities become inactive
    * immediately. Resolves when the node has acknowledged it, or after two seconds.
    */
-  async stop({ goodbye = true, reason = 'stopped' }: StopOptions = {}): Promise<void> {
-    this.#feed({ kind: 'stop', goodbye, reason })
+  async stop({ goodbye = true, reason = 'stopped', evenIfNeverActive = false }: StopOptions = {}): Promise<void> {
+    this.#feed({ kind: 'stop', goodbye, reason, evenIfNeverActive })
     await this.#stopped
   }
 

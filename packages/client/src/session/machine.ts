@@ -392,10 +392,10 @@ export class SessionMachine {
     this.#retry({ code: 0, reason }, now)
   }
 
-  #stop({ goodbye, reason = 'stopped' }: Extract<Input, { kind: 'stop' }>, now: Now): void {
+  #stop({ goodbye, reason = 'stopped', evenIfNeverActive }: Extract<Input, { kind: 'stop' }>, now: Now): void {
     const state = this.#state
     if (state.name === 'stopped' || this.#leaveByMs !== undefined) return
-    if (!goodbye || (state.name !== 'beating' && !this.#wasActive)) {
+    if (!goodbye || (state.name !== 'beating' && !this.#wasActive && !evenIfNeverActive)) {
       this.#end(undefined)
       return
     }

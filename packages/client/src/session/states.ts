@@ -26,7 +26,12 @@ export type Input =
   /** `code` is 0 without a close frame. `reason` then describes the failure. */
   | { readonly kind: 'lost'; readonly code: number; readonly reason: string }
   | { readonly kind: 'woken' }
-  | { readonly kind: 'stop'; readonly goodbye: boolean; readonly reason?: GoodbyeReason }
+  | {
+      readonly kind: 'stop'
+      readonly goodbye: boolean
+      readonly evenIfNeverActive?: boolean
+      readonly reason?: GoodbyeReason
+    }
   | { readonly kind: 'beat_now' }
 
 export type Action =

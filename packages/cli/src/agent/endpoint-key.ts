@@ -1,0 +1,51 @@
+/** Chooses the key for `rollcall run --url URL` without a name. */
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { RollcallError } from '@rollcall/client'
+import type { KeyPair } from '@rollcall/identity/node'
+import { type DeveloperProof, entityIdOf } from '@rollcall/protocol'
+import { createKey } from '../credentials/entity-key.ts'
+import { proofFor } from '../credentials/identity.ts'
+import type { Context } from '../program/context.ts'
+import type { ProfileOptions } from './profile-options.ts'
+
+const TIMEOUT_MS = 2_000
+
+/**
+ * Uses the key file if the user chose it or has registered it. Otherwise each endpoint gets a key of its own beside
+ * that file, so that a second server does not take the place of the first.
+ */
+export const endpointKey = async (
+  context: Context,
+  options: ProfileOptions & { readonly key?: string },
+  endpoint: string | readonly string[],
+): Promise<{
+  readonly pair: KeyPair
+  readonly developerProof: DeveloperProof | undefined
+  readonly isNamed: boolean
+}> => {
+  const { keyPath } = context
+  const hash = createHash('sha256').update(JSON.stringify(endpoint)).digest('hex').slice(0, 16)
+  const isChosen = Boolean(options.key ?? options.developerKey ?? context.environment.ROLLCALL_KEY?.trim())
+  const ownPath = isChosen ? keyPath : join(dirname(keyPath), 'endpoints', `${hash}.json`)
+  const hasOwn = !isChosen && (existsSync(ownPath) || Array.isArray(endpoint))
+  const isNamed = !hasOwn && existsSync(keyPath) && (await mayBeRegistered(context, options))
+  const path = isNamed ? keyPath : ownPath
+  if (!existsSync(path)) await createKey(context, options, path)
+  const pair = await context.key(path)
+  return { pair, developerProof: await proofFor(context, pair, options), isNamed }
+}
+
+const mayBeRegistered = async (context: Context, { type = 'agent' }: ProfileOptions): Promise<boolean> => {
+  const id = entityIdOf(type, (await context.key()).publicKey)
+  try {
+    await context
+      .clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS })
+      .get(id, { consistency: 'local' })
+    return true
+  } catch (error) {
+    if (!(error instanceof RollcallError)) throw error
+    return error.code !== 'entity_not_found' && error.code !== 'entity_deregistered'
+  }
+}

@@ -1,0 +1,52 @@
+/** Finds and reads the card of an A2A agent. */
+import { asksForLogin, boundedText, type EndpointRequest } from '@rollcall/client'
+import { cardPlaces, describesAgentAt, isJsonObject, type JsonObject, parseJsonObject } from '@rollcall/protocol'
+import { ANSWERS, failed, resultOfStatus } from './requests.ts'
+import { fittingTools, pick, textIn } from './tools.ts'
+import type { CheckResult, Detection } from './types.ts'
+
+interface Search {
+  readonly result: CheckResult
+  readonly found?: { readonly card: JsonObject; readonly url: string }
+}
+
+/** Many servers answer every path with some JSON. */
+export const looksLikeCard = (card: JsonObject): boolean =>
+  typeof card.name === 'string' &&
+  (card.skills ?? card.capabilities ?? card.supportedInterfaces ?? card.url) !== undefined
+
+export const findCard = async (request: EndpointRequest, isCard: (json: JsonObject) => boolean): Promise<Search> => {
+  const { fetch, signal } = request
+  const { search } = new URL(request.url)
+  let result = failed('not_a2a', request.url, 'has no agent card')
+  for (const place of cardPlaces(request.url)) {
+    // The query may select the agent, or admit the caller.
+    const url = place.url.includes('?') ? place.url : place.url + search
+    const response = await fetch(url, { headers: { accept: 'application/json' }, signal })
+    if (!response.ok) {
+      await response.body?.cancel()
+      if (asksForLogin(response.status) || response.status >= 500) result = resultOfStatus(request.url, response.status)
+      continue
+    }
+    const card = parseJsonObject(await boundedText(response, signal))
+    if (card !== undefined && isCard(card) && (!place.isShared || describesAgentAt(card, request.url)))
+      return { result: ANSWERS, found: { card, url } }
+  }
+  return { result }
+}
+
+const SKILL_MEMBERS = ['id', 'name', 'description', 'tags', 'examples', 'inputModes', 'outputModes']
+
+export const describeCard = (card: JsonObject, url: string): Detection => ({
+  ...ANSWERS,
+  kind: 'a2a',
+  name: textIn(card.name),
+  description: textIn(card.description),
+  version: textIn(card.version),
+  ...fittingTools(
+    (Array.isArray(card.skills) ? card.skills : [])
+      .filter(isJsonObject)
+      .map((skill) => pick({ ...skill, name: textIn(skill.name) ?? skill.id }, SKILL_MEMBERS)),
+  ),
+  target: { kind: 'a2a', url },
+})

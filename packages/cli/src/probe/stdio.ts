@@ -1,0 +1,118 @@
+/** A local MCP server. It runs from the first `detect` until `close`, and the next `detect` starts it again after a failure. */
+import { randomUUID } from 'node:crypto'
+import { basename } from 'node:path'
+import type { Client } from '@modelcontextprotocol/client'
+import { EndpointFault, reasonOf } from '@rollcall/client'
+import { Descendants, RUN_VARIABLE } from '../agent/descendants.ts'
+import type { Environment } from '../local/home.ts'
+import { ANSWERS, probe } from './requests.ts'
+import type { CheckResult, Detection, ProbeOptions } from './types.ts'
+
+export interface StdioOptions extends Pick<ProbeOptions, 'signal' | 'timeoutMs'> {
+  /** Default: that of this process. The server gets none of rollcall's own variables, which hold secrets. */
+  readonly env?: Environment | undefined
+  readonly cwd?: string | undefined
+  /** Called when the server reports new tools, or exits. */
+  readonly onChange?: () => void
+}
+
+/** `npx` and `uvx` may have to download the server first. */
+const START_MS = 60_000
+const CHECK_MS = 5_000
+
+export class StdioServer {
+  readonly #command: readonly string[]
+  readonly #options: StdioOptions
+  /** Arguments may be secrets, so only this is published. */
+  readonly #program: string
+  readonly #runId = randomUUID()
+  #running: { readonly client: Client; readonly close: () => Promise<void> } | undefined
+
+  constructor(command: readonly string[], options: StdioOptions) {
+    this.#command = command
+    this.#options = options
+    this.#program = basename(command[0] ?? '')
+  }
+
+  async detect(): Promise<Detection> {
+    const result = await this.#ask(this.#options.timeoutMs ?? START_MS, async (signal) => {
+      const { describeServer, listTools } = await import('./mcp-client.ts')
+      const client = this.#running?.client.transport === undefined ? await this.#start(signal) : this.#running.client
+      const { isPrivate: _, ...listed } = await listTools(client, signal)
+      return { ...ANSWERS, ...describeServer(client), ...listed }
+    })
+    return { kind: 'mcp', transport: 'stdio', target: { kind: 'mcp', url: '', transport: 'stdio' }, ...result }
+  }
+
+  check(): Promise<CheckResult> {
+    return this.#ask(CHECK_MS, async (signal) => {
+      const client = this.#running?.client
+      if (client?.transport === undefined) throw new EndpointFault('has exited')
+      const { ProtocolError } = await import('@modelcontextprotocol/client')
+      await (client.getProtocolEra() === 'modern' ? client.discover({ signal }) : client.ping({ signal })).catch(
+        (error) => {
+          // A server that rejects the request still answers.
+          if (!(error instanceof ProtocolError)) throw error
+        },
+      )
+      return ANSWERS
+    })
+  }
+
+  async close(): Promise<void> {
+    const running = this.#running
+    if (running === undefined) return
+    this.#running = undefined
+    await running.close()
+    // A launcher such as `npx` leaves the real server behind if that hangs. No process has the id -1.
+    for (const pid of new Descendants(-1, this.#runId).find() ?? []) {
+      try {
+        process.kill(pid, 'SIGKILL')
+      } catch (error) {
+        if (!['ESRCH', 'EPERM'].includes(String((error as NodeJS.ErrnoException).code))) throw error
+      }
+    }
+  }
+
+  async #ask<T extends CheckResult>(
+    timeoutMs: number,
+    work: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T | CheckResult> {
+    return probe(this.#program, { signal: this.#options.signal, timeoutMs }, ({ signal }) =>
+      work(signal).catch((error: unknown) => {
+        if (error instanceof EndpointFault) throw error
+        const isMissing = /\bENOENT\b/.test(String(error))
+        throw new EndpointFault(
+          isMissing ? 'cannot be started: no such program' : `does not answer as an MCP server: ${reasonOf(error)}`,
+        )
+      }),
+    )
+  }
+
+  async #start(signal: AbortSignal): Promise<Client> {
+    await this.close()
+    const { StdioClientTransport } = await import('@modelcontextprotocol/client/stdio')
+    const { LIST_BYTES_MAX, newClient, reportsChanges, subscribe, untilAborted } = await import('./mcp-client.ts')
+    const { env: given = process.env, cwd = process.cwd(), onChange } = this.#options
+    const env: Record<string, string> = {}
+    for (const [name, value] of Object.entries(given))
+      if (value !== undefined && !name.startsWith('ROLLCALL_')) env[name] = value
+    env[RUN_VARIABLE] = [process.env[RUN_VARIABLE] ?? [], this.#runId].flat().join(',')
+    const [command = '', ...args] = this.#command
+    const transport = new StdioClientTransport({ command, args, env, cwd, maxBufferSize: LIST_BYTES_MAX })
+    const client = newClient('auto')
+    this.#running = { client, close: () => transport.close() }
+    await untilAborted(signal, client.connect(transport))
+    if (onChange === undefined) return client
+    client.onclose = onChange
+    // Without the subscription, the refresh still finds changes.
+    if (reportsChanges(client))
+      await Promise.allSettled([
+        untilAborted(
+          signal,
+          subscribe(client, onChange, () => undefined),
+        ),
+      ])
+    return client
+  }
+}
