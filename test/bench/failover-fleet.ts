@@ -66,7 +66,7 @@ export class Fleet {
     const url = `http://${host}:${this.port}`
     const identity = 'name' in as ? ['--key', join(this.#folder, `${host}.json`), '--name', as.name] : []
     const server = [process.execPath, '--eval', SERVER, host, `${this.port}`]
-    const args = [...this.#options(this.#started), 'run', ...identity, '--url', url, '--', ...server]
+    const args = [...this.#options(this.#started), 'run', ...identity, '--url', url, '--no-detect', '--', ...server]
     const env = { ...this.#environment(), ...('secret' in as ? { ROLLCALL_SERVICE: as.secret } : {}) }
     const wrapper = spawn(process.execPath, args, { env, stdio: 'ignore' })
     killWithThisProcess(wrapper, 'SIGTERM')

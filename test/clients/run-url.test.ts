@@ -20,16 +20,24 @@ const older = 'missing' in sdk ? undefined : await olderServers(sdk.load)
 const tides = newServer('tides')
 const tool = (name: string) => ({ name, inputSchema: { type: 'object' } })
 const headers = { authorization: 'Bearer made-up-token' }
-const elsewhere = await serve({ '/': (request, response) => response.writeHead(request.headers.authorization ? 500 : 200).end() })
+const elsewhere = await serve({
+  '/': (request, response) => response.writeHead(request.headers.authorization ? 500 : 200).end(),
+})
 const routes: Record<string, Route> = {
   ...older?.routes,
   '/new': tides.route,
   '/login': (request, response) =>
-    request.headers.authorization === headers.authorization ? tides.route(request, response) : response.writeHead(401).end(),
+    request.headers.authorization === headers.authorization
+      ? tides.route(request, response)
+      : response.writeHead(401).end(),
   '/page': (_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<p>Hello'),
   '/moved': (_, response) => response.writeHead(307, { location: elsewhere.url }).end(),
   '/.well-known/agent-card.json': (_, response) =>
-    json(response, { name: 'pilot', url: `${server.url}/a2a`, skills: [{ id: 'berth', description: 'Finds a berth.' }] }),
+    json(response, {
+      name: 'pilot',
+      url: `${server.url}/a2a`,
+      skills: [{ id: 'berth', description: 'Finds a berth.' }],
+    }),
   '/paged': listingWith((cursor) => {
     const page = cursor === undefined ? 0 : cursor.length + 1
     return { tools: [{ ...tool(`t${page}`), novel: 1 }], nextCursor: page === 69 ? null : 'x'.repeat(page) }
@@ -43,13 +51,17 @@ const routes: Record<string, Route> = {
 }
 const server = await serve(routes)
 const cluster = await Cluster.start(1)
-const desk = new Desk(await mkdtemp(join(tmpdir(), 'rollcall-url-')), [cluster.node(0).url])
+const desk = new Desk(await mkdtemp(join(tmpdir(), 'rollcall-url-')), [])
 after(() => Promise.all([desk.clear(), cluster.stop(), tides.close(), server.close(), elsewhere.close()]))
 
 const PATIENT = { timeoutMs: 120_000 }
 const at = (path: string): string => server.url + path
 
-for (const [path, transport] of [['/new', 'streamable-http'], ['/old', 'streamable-http'], ['/sse', 'sse']] as const) {
+for (const [path, transport] of [
+  ['/new', 'streamable-http'],
+  ['/old', 'streamable-http'],
+  ['/sse', 'sse'],
+] as const) {
   const skip = path !== '/new' && 'missing' in sdk && sdk.missing
   test(`the MCP server at ${path} is read and checked, and keeps no session`, { skip }, async () => {
     const found = await detect(at(path), PATIENT)
@@ -57,9 +69,10 @@ for (const [path, transport] of [['/new', 'streamable-http'], ['/old', 'streamab
       [found.cause, found.transport, found.version, found.instructions, found.tools?.map(({ name }) => name)],
       ['ok', transport, '1.2.3', 'Knows the tides.', ['high_water']],
     )
-    for (const target of [found.target, { kind: 'mcp', url: at(path) } as const]) assert.equal((await check(target, PATIENT)).cause, 'ok')
+    for (const target of [found.target, { kind: 'mcp', url: at(path) } as const])
+      assert.equal((await check(target, PATIENT)).cause, 'ok')
     assert.equal(await firstCheck(at(path)), 'ok')
-    await until(10_000, 'no session', () => !older?.sessions.size)
+    await until(10_000, 'no session', async () => !older?.sessions.size)
   })
 }
 
@@ -77,7 +90,10 @@ test('a web page is no MCP server, and the card at the root describes only its o
   assert.equal((await detect(at('/page'), PATIENT)).kind, 'http')
   assert.match(await firstCheck(at('/page')), /is not an MCP server/)
   const { kind, name, tools } = await detect(at('/a2a'), PATIENT)
-  assert.deepEqual([kind, name, tools], ['a2a', 'pilot', [{ id: 'berth', name: 'berth', description: 'Finds a berth.' }]])
+  assert.deepEqual(
+    [kind, name, tools],
+    ['a2a', 'pilot', [{ id: 'berth', name: 'berth', description: 'Finds a berth.' }]],
+  )
   assert.equal((await check({ kind: 'tcp', url: server.url.replace('http', 'tcp') }, PATIENT)).cause, 'ok')
 })
 
@@ -89,7 +105,10 @@ test('a login reaches only its origin, and its private tools need consent', asyn
   assert.equal((await check({ kind: 'http', url: at('/moved') }, { ...PATIENT, headers })).cause, 'ok')
   assert.deepEqual(parseHeaders(['Authorization: Bearer $TOKEN'], { TOKEN: 'made-up-token\n' }), headers)
   for (const line of ['made-up', 'a: made-up\nb', 'a: made-up $UNSET'])
-    assert.throws(() => parseHeaders([line], {}), ({ message }: Error) => /header/.test(message) && !message.includes('made-up'))
+    assert.throws(
+      () => parseHeaders([line], {}),
+      ({ message }: Error) => /header/.test(message) && !message.includes('made-up'),
+    )
 })
 
 test('all pages are read, and a list beyond the limit says so', async () => {
@@ -126,7 +145,7 @@ const client = new RollcallClient({ registries: [cluster.node(0).url] })
 
 /** Starts `run`. The returned function waits for a state of its entity. */
 const started = async (...args: string[]) => {
-  const running = desk.start(['run', ...args])
+  const running = desk.start(['run', '--registry', cluster.node(0).url, ...args])
   await running.printed(/^registered .* as \S+$/m, 60_000)
   const id = /^registered .* as (\S+)$/m.exec(running.stdout)?.[1] ?? ''
   const shows = (what: string, holds: (entity: Entity) => boolean) =>
@@ -137,19 +156,30 @@ const started = async (...args: string[]) => {
 test('a bare URL is listed with its tools, which follow the server and outlast a login', async () => {
   routes['/bare'] = tides.route
   const { running, shows } = await started('--url', at('/bare'), '--version', '9')
-  await shows('active', ({ status, name, version, tools_count }) => `${status} ${name} ${version} ${tools_count}` === 'active tides 9 1')
+  await shows(
+    'active',
+    ({ status, name, version, tools_count }) => `${status} ${name} ${version} ${tools_count}` === 'active tides 9 1',
+  )
   tides.edit('Next flood.')
   await shows('the edit', ({ tools }) => tools?.[0]?.description === 'Next flood.')
   routes['/bare'] = (_, response) => response.writeHead(401).end()
   tides.edit('Hidden.')
-  await shows('the login', ({ status, health, tools_count }) => status === 'active' && /needs a login/.test(String(health?.check)) && tools_count === 1)
+  await shows(
+    'the login',
+    ({ status, health, tools_count }) =>
+      status === 'active' && /needs a login/.test(String(health?.check)) && tools_count === 1,
+  )
   running.kill('SIGTERM')
   assert.equal((await running.ended).code, 0)
 })
 
 test('a server that is broken from the start shows why, until it is repaired', async () => {
   const { running, shows } = await started('--url', at('/forever'))
-  await shows('the cause', ({ inactive_reason, health }) => inactive_reason === 'check_failed' && /pages without end/.test(String(health?.check)))
+  await shows(
+    'the cause',
+    ({ inactive_reason, health }) =>
+      inactive_reason === 'check_failed' && /pages without end/.test(String(health?.check)),
+  )
   assert.doesNotMatch(running.stdout, /is active/)
   routes['/forever'] = tides.route
   // The server of the test before holds the name.

@@ -103,7 +103,7 @@ test('a developer named in a registration can update and deregister the entity',
 
 test('run registers the entity, keeps it active and sends a goodbye at the end', () =>
   asAgent(async (desk, id) => {
-    const running = desk.start(['run', '--name', 'runner', '--url', 'http://a'])
+    const running = desk.start(['run', '--name', 'runner', '--url', 'http://a', '--no-detect'])
     await running.printed(/^registered runner as zns:/m)
     await running.printed(/^\[heartbeat\] connected to \S+, sending a heartbeat every 1 s$/m)
     await until(5_000, 'active', async () => (await desk.run(['info', id, '--quiet'])).stdout === 'active\n')
@@ -129,7 +129,18 @@ test('run sends beats while its command runs, and returns its output and exit co
   asAgent(async (desk, id) => {
     const script =
       "console.log('serving'); process.stdin.resume(); process.on('SIGTERM', () => process.exit(5)); setInterval(() => {}, 1e6)"
-    const running = desk.start(['run', '--name', 'wrapped', '--url', 'http://a', '--', process.execPath, '-e', script])
+    const running = desk.start([
+      'run',
+      '--name',
+      'wrapped',
+      '--url',
+      'http://a',
+      '--no-detect',
+      '--',
+      process.execPath,
+      '-e',
+      script,
+    ])
     await running.printed(/connected/)
     await until(5_000, 'active', async () => (await desk.run(['info', id, '--quiet'])).stdout === 'active\n')
     running.kill('SIGTERM')
@@ -141,7 +152,7 @@ test('run sends beats while its command runs, and returns its output and exit co
 test('L8a: a second run with the same key takes over, and the first stops its command and exits with 4', () =>
   asAgent(async (desk) => {
     const [only = ''] = cluster.nodes.map((node) => node.url)
-    const args = ['run', '--name', 'twin', '--url', 'http://a', '--registry', only]
+    const args = ['run', '--name', 'twin', '--url', 'http://a', '--no-detect', '--registry', only]
     const first = desk.start([...args, '--', 'sleep', '60'])
     await first.printed(/connected/)
     const second = desk.start(args)
@@ -155,7 +166,7 @@ test('L8a: a second run with the same key takes over, and the first stops its co
 
 test('T1: run exits with 3 when its entity is deregistered', () =>
   asAgent(async (desk, id) => {
-    const running = desk.start(['run', '--name', 'short', '--url', 'http://a'])
+    const running = desk.start(['run', '--name', 'short', '--url', 'http://a', '--no-detect'])
     await running.printed(/connected/)
     await json(desk, ['deregister', id])
     const ended = await running.ended
@@ -167,7 +178,7 @@ test('watch prints one line per event, optionally as JSON, and exits with 0', ()
   asAgent(async (desk, id) => {
     const lines = desk.start(['watch'])
     const objects = desk.start(['watch', '--entity', id, '--json'])
-    const running = desk.start(['run', '--name', 'watched', '--url', 'http://a', '--quiet'])
+    const running = desk.start(['run', '--name', 'watched', '--url', 'http://a', '--no-detect', '--quiet'])
     // The streams may start after the registration, so send updates until both have received one.
     await until(10_000, 'both feeds', async () => {
       if (lines.stdout.includes(id) && objects.stdout.includes(id)) return true
@@ -241,7 +252,16 @@ test('node start reports why it cannot start', () =>
 test('node drain moves the sessions of a node to other nodes and requires an admin token', () =>
   asAgent(async (desk, id) => {
     const drained = cluster.node(2).url
-    const running = desk.start(['run', '--name', 'sent-away', '--url', 'http://a', '--registry', drained])
+    const running = desk.start([
+      'run',
+      '--name',
+      'sent-away',
+      '--url',
+      'http://a',
+      '--no-detect',
+      '--registry',
+      drained,
+    ])
     await running.printed(/connected/)
     const drain = ['node', 'drain', '--registry', drained]
     const rejected = await desk.run([...drain, '--token', 'rca_none'])

@@ -61,7 +61,7 @@ describe('behind a proxy', { skip }, async () => {
     ] as const) {
       await through(requests, async () => {
         const args = ['--registry', registry, '--key', desk.path(name), '--name', name, '--url', 'http://a.test']
-        const running = desk.start(['run', ...args], variables())
+        const running = desk.start(['run', '--no-detect', ...args], variables())
         await running.printed(/is active/)
         running.kill('SIGTERM')
         assert.equal((await running.ended).code, 0)

@@ -88,7 +88,7 @@ test('instances of the command and both clients run, return after their expiry, 
   assert.equal(existsSync(desk.path('empty')), false, 'no file is written')
 
   const refusal = async (ROLLCALL_SERVICE: string) =>
-    (await desk.call(['run', '--url', 'http://a.test'], { ROLLCALL_SERVICE })).stderr
+    (await desk.call(['run', '--url', 'http://a.test', '--no-detect'], { ROLLCALL_SERVICE })).stderr
   assert.match(await refusal(secret), /^rollcall: secret_revoked: /)
   assert.match(await refusal(next.slice(0, -1)), /^rollcall: usage: invalid ROLLCALL_SERVICE: [^_]*incomplete[^_]*$/)
   assert.match(await refusal(''), /ROLLCALL_SERVICE is empty/)
@@ -143,7 +143,7 @@ services.set_expiry("gone", 7200)
 services.remove("gone")
 print([one["name"] for one in services.list() if one["name"] in ("mail", "gone")], secret)`)
   assert.match(printed, /^secret_revoked: .*\nstopped\nexited\n\['mail'\] rcs_/)
-  const args = ['run', '--url', 'http://a.test', '--version', '3', '--', 'sleep', '600']
+  const args = ['run', '--url', 'http://a.test', '--no-detect', '--version', '3', '--', 'sleep', '600']
   const running = desk.start(args, { ROLLCALL_SERVICE: secretIn(printed) })
   await running.printed(/is active/)
   running.kill('SIGHUP')

@@ -13,7 +13,16 @@ const cluster = await Cluster.start(1)
 after(() => cluster.stop())
 const { url } = cluster.node(0)
 
-const runArgs = (name: string): string[] => ['run', '--registry', url, '--name', name, '--url', 'http://a.test']
+const runArgs = (name: string): string[] => [
+  'run',
+  '--registry',
+  url,
+  '--name',
+  name,
+  '--url',
+  'http://a.test',
+  '--no-detect',
+]
 const statusAt = async (desk: Desk): Promise<string> =>
   (await desk.call(['info', '-q', '--registry', url])).stdout.trim()
 

@@ -258,7 +258,16 @@ describe('run without a registry', () => {
   test('keeps retrying, and exits with 0 when stopped', () =>
     atDesk(async (desk) => {
       await desk.call(['keys', 'new'])
-      const running = desk.start(['run', '--name', 'a', '--url', 'http://a', '--registry', await nowhere()])
+      const running = desk.start([
+        'run',
+        '--name',
+        'a',
+        '--url',
+        'http://a',
+        '--no-detect',
+        '--registry',
+        await nowhere(),
+      ])
       await running.printed(/not registered yet: .*(?:\n.*)*not registered yet/)
       running.kill('SIGTERM')
       assert.equal((await running.ended).code, 0)
@@ -267,7 +276,7 @@ describe('run without a registry', () => {
   test('still runs the wrapped command, and exits with its code', () =>
     atDesk(async (desk) => {
       await desk.call(['keys', 'new'])
-      const args = ['run', '--name', 'a', '--url', 'http://a', '--registry', await nowhere(), '--']
+      const args = ['run', '--name', 'a', '--url', 'http://a', '--no-detect', '--registry', await nowhere(), '--']
       const ended = await desk.run([...args, 'sh', '-c', 'echo "$0 $1"; exit 7', '--quiet', '--json'])
       assert.equal(ended.stdout, '--quiet --json\n', 'only the output of the command')
       assert.equal(ended.code, 7)
@@ -278,7 +287,7 @@ describe('run without a registry', () => {
       await desk.call(['keys', 'new'])
       const script =
         "process.on('SIGTERM', () => { console.log('stopped'); process.exit(3) }); setInterval(() => {}, 1000); console.log('up')"
-      const args = ['run', '--name', 'a', '--url', 'http://a', '--registry', await nowhere(), '--']
+      const args = ['run', '--name', 'a', '--url', 'http://a', '--no-detect', '--registry', await nowhere(), '--']
       const running = desk.start([...args, process.execPath, '-e', script])
       await running.printed(/^up$/m)
       running.kill('SIGTERM')

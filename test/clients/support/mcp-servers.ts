@@ -78,7 +78,8 @@ export const olderServers = async (load: (module: string) => Promise<unknown>) =
       response.on('close', () => sessions.delete(transport.sessionId))
       return described(Server, 'sse', 'Next high water.').connect(transport)
     },
-    '/messages': (request, response) => sessions.get(request.url?.split('=')[1] ?? '')?.handlePostMessage(request, response),
+    '/messages': (request, response) =>
+      sessions.get(request.url?.split('=')[1] ?? '')?.handlePostMessage(request, response),
   }
   return { routes, sessions }
 }
@@ -91,8 +92,13 @@ export const listingWith =
   (list: (cursor: string | undefined, response: ServerResponse) => object | undefined): Route =>
   async (request, response) => {
     const { id, method, params } = JSON.parse((await text(request)) || '{}')
-    const hello = { protocolVersion: '2025-06-18', capabilities: { tools: {} }, serverInfo: { name: 'odd', version: '1' } }
-    if (method !== 'initialize' && method !== 'tools/list') return response.writeHead(id === undefined ? 202 : 400).end()
+    const hello = {
+      protocolVersion: '2025-06-18',
+      capabilities: { tools: {} },
+      serverInfo: { name: 'odd', version: '1' },
+    }
+    if (method !== 'initialize' && method !== 'tools/list')
+      return response.writeHead(id === undefined ? 202 : 400).end()
     const result = method === 'initialize' ? hello : list(params?.cursor, response)
     return result && json(response, { jsonrpc: '2.0', id, result })
   }

@@ -120,13 +120,14 @@ class Client:
         return self.ensure(name, **fields)
 
     def heartbeats(
-        self, health: Callable[[], Mapping[str, Any]] | None = None, *, check: str | None = None
+        self, health: Callable[[], Mapping[str, Any]] | None = None, *, check: str | None = None, check_kind: str = "http"
     ) -> Heartbeats:
         """Returns heartbeats for the agent of this key. Use them in a `with` statement.
 
-        With `check`, a URL of the agent, they are sent only while the agent answers.
+        With `check`, a URL of the agent, they are sent only while the agent answers. An MCP server needs
+        `check_kind="mcp"`.
         """
-        return Heartbeats(self._registries, self._require_key(), health=health, check=check)
+        return Heartbeats(self._registries, self._require_key(), health=health, check=check, check_kind=check_kind)
 
     def deregister(self) -> None:
         """Removes the agent of this key from the registry. Has no effect if it is already deregistered."""

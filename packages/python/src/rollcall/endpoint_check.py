@@ -9,6 +9,8 @@ from urllib.error import HTTPError
 from urllib.parse import urlsplit
 from urllib.request import ProxyHandler, build_opener
 
+from .mcp_check import mcp_problem
+
 INTERVAL_SECONDS = 10.0
 TIMEOUT_SECONDS = 5.0
 FAILURES_MAX = 3
@@ -24,8 +26,11 @@ _opener = build_opener(ProxyHandler({}))
 class EndpointCheck:
     """Requests `url` from a thread. One success or three failures in a row are a change."""
 
-    def __init__(self, url: str, on_change: Callable[[bool, str], None]) -> None:
+    def __init__(self, url: str, on_change: Callable[[bool, str], None], kind: str = "http") -> None:
         """`on_change` is called with the first result and with each change: whether the agent answers, and why not."""
+        if kind not in ("http", "mcp"):
+            raise ValueError(f"invalid kind of check: {kind!r}; expected http or mcp")
+        self._kind = kind
         url = url.strip() if "://" in url else f"http://{url.strip()}"
         if "@" in urlsplit(url).netloc:
             raise ValueError("invalid check: the URL has a user name or password, which the registry would publish")
@@ -58,6 +63,8 @@ class EndpointCheck:
     def _problem(self) -> str | None:
         """Returns the reason why the agent does not answer, or None if it does."""
         try:
+            if self._kind == "mcp":
+                return mcp_problem(_opener, self._url, TIMEOUT_SECONDS)
             with _opener.open(self._url, timeout=TIMEOUT_SECONDS):
                 return None
         except HTTPError as error:

@@ -56,6 +56,7 @@ class Heartbeats:
         *,
         health: Health | None = None,
         check: str | None = None,
+        check_kind: str = "http",
         register: Callable[[], None] | None = None,
     ) -> None:
         """`health` returns up to 1 KiB of JSON, which the registry shows with the agent.
@@ -81,7 +82,7 @@ class Heartbeats:
         self._answered = threading.Event()
         #: Set while the agent answers, and at the end.
         self._up = threading.Event()
-        self._check = None if check is None else EndpointCheck(check, self._checked)
+        self._check = None if check is None else EndpointCheck(check, self._checked, check_kind)
         self._latest_ms = 0
         #: The reason if the registry ended the heartbeats. `superseded`: another process uses the same key.
         self.error: RollcallError | None = None

@@ -28,6 +28,7 @@ def instance(
     registries: str | Iterable[str] | None = None,
     health: Health | None = None,
     check: str | None = None,
+    check_kind: str = "http",
     **fields: Any,
 ) -> Heartbeats:
     """Registers a new instance of a service and returns its heartbeats. Use them in a `with` statement.
@@ -50,7 +51,7 @@ def instance(
 
     # Gossip may not have reached the other nodes yet, so the heartbeats start at the one that answered.
     register()
-    return Heartbeats(client._nodes.in_order(), key, health=health, check=check, register=register)
+    return Heartbeats(client._nodes.in_order(), key, health=health, check=check, check_kind=check_kind, register=register)
 
 
 class Services:

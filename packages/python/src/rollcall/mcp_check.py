@@ -1,0 +1,118 @@
+"""Asks if a URL is an MCP server of any generation and transport. Reads a bounded amount and leaves no session behind."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from http.client import HTTPException
+from typing import Any
+from urllib.error import HTTPError
+from urllib.parse import urljoin
+from urllib.request import OpenerDirector, Request
+
+VERSION = "2026-07-28"
+UNSUPPORTED_VERSION = -32022
+BYTES_MAX = 2 * 1024 * 1024
+REDIRECTS_MAX = 5
+_CLIENT = {"name": "rollcall", "version": "1"}
+_META = {"io.modelcontextprotocol/protocolVersion": VERSION, "io.modelcontextprotocol/clientCapabilities": {}}
+_POST = {"Accept": "application/json, text/event-stream", "Content-Type": "application/json"}
+
+
+def _message(method: str, params: dict[str, Any]) -> bytes:
+    return json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+
+
+#: Body, headers, and the member of the result that proves MCP. The newest generation comes first.
+_GREETINGS: tuple[tuple[bytes | None, dict[str, str], str], ...] = (
+    (
+        _message("server/discover", {"_meta": _META}),
+        {**_POST, "MCP-Protocol-Version": VERSION, "Mcp-Method": "server/discover"},
+        "supportedVersions",
+    ),
+    (
+        _message("initialize", {"protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": _CLIENT}),
+        _POST,
+        "protocolVersion",
+    ),
+    (None, {"Accept": "text/event-stream"}, ""),
+)
+
+
+def mcp_problem(opener: OpenerDirector, url: str, timeout: float) -> str | None:
+    """Returns why the URL is no MCP server, or None if it is one or asks for a login. Raises OSError and HTTPException."""
+    deadline = time.monotonic() + timeout
+    statuses = []
+    for body, headers, proof in _GREETINGS:
+        response = _open(opener, Request(url, body, headers), timeout)
+        try:
+            with response:
+                if response.status in (401, 403) or _is_mcp(response, proof, deadline):
+                    return None
+        finally:
+            # Some servers open a session even for a request that they reject.
+            if session := response.headers.get("Mcp-Session-Id"):
+                with suppress(OSError, HTTPException):
+                    _open(opener, Request(url, headers={"Mcp-Session-Id": session}, method="DELETE"), timeout).close()
+        statuses.append(response.status)
+    return f"{url} is not an MCP server (HTTP {statuses[1]})"
+
+
+def _open(opener: OpenerDirector, request: Request, timeout: float, redirects: int = 0) -> Any:
+    """Also returns errors as responses. Follows the redirects of a POST, such as from `/mcp` to `/mcp/`."""
+    try:
+        return opener.open(request, timeout=timeout)
+    except HTTPError as error:
+        target = urljoin(request.full_url, error.headers.get("Location", ""))
+        if error.code not in (307, 308) or redirects == REDIRECTS_MAX or not target.startswith("http"):
+            return error
+        error.close()
+        moved = Request(target, request.data, dict(request.headers), method=request.get_method())
+        return _open(opener, moved, timeout, redirects + 1)
+
+
+def _is_mcp(response: Any, proof: str, deadline: float) -> bool:
+    media_type = response.headers.get_content_type()
+    if media_type.endswith("json"):
+        return _verdict(b"".join(_chunks(response, deadline)), proof) is True
+    if media_type != "text/event-stream":
+        return False
+    pending = data = b""
+    for chunk in _chunks(response, deadline):
+        *lines, pending = (pending + chunk).split(b"\n")
+        for line in lines:
+            field, _, value = line.partition(b":")
+            if field == b"event" and value.strip() == b"endpoint":
+                return True
+            if field == b"data":
+                data += value
+            elif not line.strip():
+                if (verdict := _verdict(data, proof)) is not None:
+                    return verdict
+                data = b""
+    return False
+
+
+def _verdict(data: bytes, proof: str) -> bool | None:
+    """Returns None if the data is no answer."""
+    try:
+        message = json.loads(data)
+        if "result" in message:
+            return proof in message["result"]
+        error = message["error"]
+        return error["code"] == UNSUPPORTED_VERSION and max(error["data"]["supported"]) >= VERSION
+    except (ValueError, TypeError, KeyError, RecursionError):
+        return False if b'"error"' in data else None
+
+
+def _chunks(response: Any, deadline: float) -> Iterator[bytes]:
+    size = 0
+    while chunk := response.read1(65536):
+        size += len(chunk)
+        if size > BYTES_MAX:
+            raise HTTPException("it sent more than 2 MiB")
+        if time.monotonic() > deadline:
+            raise TimeoutError("it did not finish its answer in time")
+        yield chunk
