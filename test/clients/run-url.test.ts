@@ -182,8 +182,7 @@ test('a server that is broken from the start shows why, until it is repaired', a
   )
   assert.doesNotMatch(running.stdout, /is active/)
   routes['/forever'] = tides.route
-  // The server of the test before holds the name.
-  await shows('active', ({ status, name }) => status === 'active' && /^tides-\w{6}$/.test(String(name)))
+  await shows('active', ({ status, name }) => status === 'active' && name === 'tides')
 })
 
 test('a named entity is active although nothing answers, and gets its tools later', async () => {
