@@ -108,6 +108,19 @@ export class ActiveConnection {
     this.#sendNextHello(sender)
   }
 
+  /** Sends the frames of these entities without waiting for the next round. Announces the new ones first. */
+  changed(ids: readonly EntityId[], added: readonly EntityId[], sender: FrameSender, now: Now): void {
+    const isGreeting = this.#announcing.size > 0
+    for (const id of added) this.#unserved.add(id)
+    for (const id of ids) {
+      if (this.#unserved.has(id)) this.#unannounced = [...this.#unannounced.filter((other) => other !== id), id]
+      // A node rejects heartbeats while it handles a hello.
+      else if (isGreeting) this.#announcing.add(id)
+      else this.#beat(id, sender, now)
+    }
+    if (!isGreeting) this.#sendNextHello(sender)
+  }
+
   acknowledged(id: EntityId, beatMs: number): void {
     const oldest = this.#unanswered.get(id)
     if (oldest !== undefined && beatMs >= oldest.beatMs) this.#unanswered.delete(id)

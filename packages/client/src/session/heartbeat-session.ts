@@ -115,6 +115,15 @@ export class HeartbeatSession {
     this.#feed({ kind: 'start' })
   }
 
+  /**
+   * Starts the heartbeats of further entities. One with `goodbye` instead becomes inactive and then leaves the session,
+   * which ends with its last entity. A node admits 256 different entities on a connection, including those that left.
+   */
+  change(entities: readonly (HeartbeatOptions['entities'][number] & { goodbye?: GoodbyeReason | undefined })[]): void {
+    const changes = entities.map(({ signer, type, goodbye }) => ({ entity: sessionEntity(signer, type), goodbye }))
+    this.#feed({ kind: 'change', changes })
+  }
+
   /** Connects or sends the next heartbeats without the usual pause, for example after a new registration. */
   beatNow(): void {
     this.#feed({ kind: 'beat_now' })

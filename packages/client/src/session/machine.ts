@@ -51,6 +51,7 @@ import {
   type Action,
   type Beating,
   type Challenge,
+  type Change,
   type Input,
   type MachineInit,
   type Now,
@@ -67,6 +68,8 @@ const LATE_MS = 1_000
 export class SessionMachine {
   readonly #init: MachineInit
   readonly #entities: Map<EntityId, SessionEntity>
+  /** Entities that send goodbyes instead of heartbeats, with the time of the first one. */
+  readonly #departing = new Map<EntityId, { readonly reason: GoodbyeReason; sinceMs?: number }>()
   readonly #times = new BeatTimes()
   #state: State = { name: 'idle' }
   readonly #backoff = new AddressBackoff()
@@ -115,6 +118,9 @@ export class SessionMachine {
       case 'stop':
         this.#stop(input, now)
         break
+      case 'change':
+        this.#change(input.changes, now)
+        break
       case 'beat_now':
         if (this.#state.name === 'waiting') this.#connect(now)
         else if (this.#state.name === 'beating') this.#nextRound(this.#state, now)
@@ -129,6 +135,20 @@ export class SessionMachine {
 
   #error(code: string, message: string, entityId?: EntityId, final = false): void {
     this.#emit({ kind: 'error', code, message, entityId, final })
+  }
+
+  #change(changes: readonly Change[], now: Now): void {
+    const state = this.#state
+    if (state.name === 'stopped' || this.#leaveByMs !== undefined) return
+    const ids = [...new Set(changes.map(({ entity }) => entity.id))]
+    const added = ids.filter((id) => !this.#entities.has(id))
+    for (const { entity, goodbye } of changes) {
+      this.#entities.set(entity.id, entity)
+      if (goodbye === undefined) this.#departing.delete(entity.id)
+      else this.#departing.set(entity.id, { reason: goodbye })
+    }
+    if (state.name === 'beating') state.connection.changed(ids, added, this.#sender(state.challenge, now), now)
+    else if (state.name === 'connecting') state.unannounced = [...state.unannounced, ...added]
   }
 
   #connect(now: Now): void {
@@ -217,7 +237,10 @@ export class SessionMachine {
     const entity = this.#entities.get(id)
     if (entity === undefined) throw new Error(`no entity ${id} in this session`)
     const health = this.#healthOf(id)
-    this.#actions.push({ kind: 'send', text: heartbeatFrame({ entity, timeMs, challenge, health }) })
+    const departure = this.#departing.get(id)
+    if (departure !== undefined) departure.sinceMs ??= timeMs
+    const init = { entity, timeMs, challenge, health, reason: offered(challenge, departure?.reason) }
+    this.#actions.push({ kind: 'send', text: departure === undefined ? heartbeatFrame(init) : goodbyeFrame(init) })
     return timeMs
   }
 
@@ -250,6 +273,7 @@ export class SessionMachine {
     this.#wasActive = true
     state.connection.acknowledged(entityId, beatMs)
     this.#emit({ kind: 'acked', entityId, beatMs, status, nextExpectedMs, clockOffsetMs })
+    if (beatMs >= (this.#departing.get(entityId)?.sinceMs ?? Infinity)) this.#endFor(entityId, undefined)
   }
 
   #rejected({ entityId, code, message }: Extract<NodeFrame, { kind: 'error' }>, now: Now): void {
@@ -270,14 +294,16 @@ export class SessionMachine {
       this.#putLast(entityId)
     }
     if (state.name === 'beating') state.connection.rejected(entityId, code)
-    if (ended !== undefined) this.#endFor(entityId, ended)
+    if (ended !== undefined || (code === 'entity_not_found' && this.#departing.has(entityId)))
+      this.#endFor(entityId, ended)
   }
 
   /** Removes an entity. The session continues with the others, if any. */
-  #endFor(id: EntityId, reason: CloseReason): void {
+  #endFor(id: EntityId, reason: CloseReason | undefined): void {
     this.#entities.delete(id)
+    this.#departing.delete(id)
     if (this.#state.name === 'beating') this.#state.connection.forget(id)
-    if (this.#entities.size === 0) this.#end(stopReason(reason))
+    if (this.#entities.size === 0) this.#end(reason === undefined ? undefined : stopReason(reason))
   }
 
   /**
@@ -407,8 +433,8 @@ export class SessionMachine {
   }
 
   #sayGoodbye(challenge: Challenge, deadlineMs: number, now: Now): void {
-    const reason = challenge.goodbyeReasons?.includes(this.#reason) ? this.#reason : undefined
     for (const entity of this.#entities.values()) {
+      const reason = offered(challenge, this.#departing.get(entity.id)?.reason ?? this.#reason)
       const timeMs = this.#times.next(entity.id, now.wallMs)
       const health = this.#healthOf(entity.id)
       const text = goodbyeFrame({ entity, timeMs, challenge, health, reason })
@@ -427,6 +453,9 @@ export class SessionMachine {
     this.#emit({ kind: 'stopped', error })
   }
 }
+
+const offered = ({ goodbyeReasons }: Challenge, reason: GoodbyeReason | undefined): GoodbyeReason | undefined =>
+  reason !== undefined && goodbyeReasons?.includes(reason) ? reason : undefined
 
 /** Errors that remove one entity from the session, with the equivalent close code. */
 const FINAL_FOR_ENTITY: Readonly<Record<string, CloseReason>> = {

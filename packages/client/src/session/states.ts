@@ -33,6 +33,13 @@ export type Input =
       readonly reason?: GoodbyeReason
     }
   | { readonly kind: 'beat_now' }
+  | { readonly kind: 'change'; readonly changes: readonly Change[] }
+
+/** Adds an entity to the session. With `goodbye`, it stays only until a node has acknowledged that. */
+export interface Change {
+  readonly entity: SessionEntity
+  readonly goodbye: GoodbyeReason | undefined
+}
 
 export type Action =
   | { readonly kind: 'connect'; readonly url: string }
