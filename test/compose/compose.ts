@@ -9,7 +9,7 @@ import { freePort } from '../e2e/support/free-port.ts'
 import { output } from './programs.ts'
 
 const DEFAULT_REGISTRY = 'https://registry.npmjs.org/'
-const IMAGE = 'rollcall:compose-test'
+export const IMAGE = 'rollcall:compose-test'
 export const PROMETHEUS_IMAGE = 'rollcall-prometheus:compose-test'
 /** Label that compose adds to the containers of a project. */
 const PROJECT_LABEL = 'com.docker.compose.project'
@@ -60,6 +60,10 @@ export class Compose {
   with(file: string, variables: Readonly<Record<string, string>> = {}): Compose {
     const { files, environment } = this.#init
     return new Compose({ ...this.#init, files: [...files, file], environment: { ...environment, ...variables } })
+  }
+
+  get project(): string {
+    return this.#init.project
   }
 
   isEngineAvailable(): boolean {

@@ -1,6 +1,7 @@
 /** Checks docker-compose.yml as released. */
 
-import type { Compose } from './compose.ts'
+import { type Compose, IMAGE } from './compose.ts'
+import { checkLabels } from './labels.ts'
 import { NODES, type NodeName } from './nodes.ts'
 import { startPrometheus } from './prometheus.ts'
 import type { Check } from './run-checks.ts'
@@ -102,6 +103,16 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
       await compose.docker(['rm', '-f', container])
       await allAgree(compose)
     },
+  },
+  {
+    name: 'a watcher lists replicas by their labels, through a replacement and a broken watch',
+    run: () =>
+      checkLabels({
+        docker: (args) => compose.docker(args),
+        image: IMAGE,
+        project: compose.project,
+        registry: compose.url('node-a'),
+      }),
   },
 ]
 

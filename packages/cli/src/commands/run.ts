@@ -8,6 +8,7 @@ import { nameOf, reportFirstHeartbeat } from '../agent/first-heartbeat.ts'
 import { type ProfileOptions, profileFields, withProfileOptions } from '../agent/profile-options.ts'
 import { runIdentity } from '../agent/run-identity.ts'
 import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { type FleetOptions, isFleet, withFleetOptions } from '../fleet/options.ts'
 import { fetchWith } from '../probe/requests.ts'
 import type { Context } from '../program/context.ts'
 import { VERSION } from '../version.ts'
@@ -31,7 +32,9 @@ export const run = (command: Command) => {
   )
   withEndpointOptions(command)
   withTokenOption(command)
+  withFleetOptions(command)
   return async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
+    if (isFleet(options)) return (await import('../fleet/run.ts')).runFleet(context, words, options)
     const { watch, checkUrl, headers, isChecked } = endpointPlan(
       options,
       profileFields(options),
@@ -110,7 +113,7 @@ export const run = (command: Command) => {
   }
 }
 
-interface RunOptions extends ProfileOptions, EndpointOptions, TokenOptions {
+interface RunOptions extends ProfileOptions, EndpointOptions, TokenOptions, FleetOptions {
   /** In milliseconds. */
   readonly drain?: number
   readonly foreground?: boolean

@@ -1,0 +1,92 @@
+/** The few requests to a Docker engine that a watcher needs. All of them only read. */
+import { get, type IncomingMessage, type RequestOptions } from 'node:http'
+import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
+import { UsageError } from '../program/failure.ts'
+
+/** Minor version of the API that this code was written for. Engines that do not offer it get their nearest. */
+const API_MINOR = 44
+const ANSWER_MS = 10_000
+const ANSWER_BYTES_MAX = 64 * 2 ** 20
+const EVENTS = ['create', 'start', 'die', 'destroy', 'pause', 'unpause', 'rename', 'health_status']
+const NETWORK_EVENTS = ['connect', 'disconnect']
+
+export class DockerEngine {
+  readonly host: string
+  readonly #address: RequestOptions
+  #prefix = ''
+
+  /** @throws UsageError for an address that needs SSH or TLS. */
+  constructor(host: string | undefined) {
+    this.host = host?.trim() || 'unix:///var/run/docker.sock'
+    const [, scheme, rest = ''] = /^(\w+):\/\/(.*)$/.exec(this.host) ?? []
+    if (scheme === 'unix' || scheme === 'npipe') this.#address = { socketPath: rest }
+    else if ((scheme === 'tcp' || scheme === 'http') && URL.canParse(this.host)) {
+      const { hostname, port } = new URL(this.host)
+      this.#address = { host: hostname.replace(/^\[|\]$/g, ''), port: port || 2375 }
+    } else throw new UsageError('invalid DOCKER_HOST: expected unix://PATH or tcp://HOST:PORT.')
+  }
+
+  /** Chooses the version of the API. The engine may have been upgraded since the last call. */
+  async negotiate(signal: AbortSignal): Promise<void> {
+    const answer = await this.#json('/version', signal)
+    const minor = (member: string): number | undefined => {
+      const digits = isJsonObject(answer) ? /^1\.(\d+)$/.exec(String(answer[member]))?.[1] : undefined
+      return digits === undefined ? undefined : Number(digits)
+    }
+    const newest = minor('ApiVersion')
+    this.#prefix =
+      newest === undefined ? '' : `/v1.${Math.max(minor('MinAPIVersion') ?? 0, Math.min(newest, API_MINOR))}`
+  }
+
+  /** Returns the host name of the engine, which outlives the container of a watcher. */
+  async name(signal: AbortSignal): Promise<string> {
+    const info = await this.#json(`${this.#prefix}/info`, signal)
+    if (isJsonObject(info) && typeof info.Name === 'string' && info.Name !== '') return info.Name
+    throw new Error('the engine has no name')
+  }
+
+  async containers(signal: AbortSignal): Promise<readonly JsonObject[]> {
+    const list = await this.#json(`${this.#prefix}/containers/json?all=1`, signal)
+    if (Array.isArray(list) && list.every(isJsonObject)) return list
+    throw new Error('the answer is not a list of containers')
+  }
+
+  /** Resolves once subscribed. The stream has data whenever a container changes. */
+  events(signal: AbortSignal): Promise<IncomingMessage> {
+    const filters = JSON.stringify({ type: ['container', 'network'], event: [...EVENTS, ...NETWORK_EVENTS] })
+    return this.#open(`${this.#prefix}/events?filters=${encodeURIComponent(filters)}`, signal)
+  }
+
+  async #json(path: string, signal: AbortSignal): Promise<Json> {
+    const answer = await this.#open(path, signal)
+    const timer = setTimeout(() => answer.destroy(new Error('the answer does not end')), ANSWER_MS)
+    try {
+      const chunks: Buffer[] = []
+      let bytes = 0
+      for await (const chunk of answer) {
+        bytes += chunk.length
+        if (bytes > ANSWER_BYTES_MAX) throw new Error('the answer is too large')
+        chunks.push(chunk)
+      }
+      return JSON.parse(Buffer.concat(chunks).toString())
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  #open(path: string, signal: AbortSignal): Promise<IncomingMessage> {
+    return new Promise((resolve, reject) => {
+      const request = get({ ...this.#address, path, signal, agent: false }, (answer) => {
+        clearTimeout(timer)
+        if (answer.statusCode === 200) return resolve(answer)
+        request.destroy()
+        reject(new Error(`${path.replace(/\?.*/, '')} answered ${answer.statusCode}`))
+      })
+      const timer = setTimeout(() => request.destroy(new Error(`no answer within ${ANSWER_MS / 1000} s`)), ANSWER_MS)
+      request.on('error', (error) => {
+        clearTimeout(timer)
+        reject(error)
+      })
+    })
+  }
+}

@@ -1,0 +1,96 @@
+/** Follows the containers of an engine. Events only say when to look: each change comes from a whole list. */
+import { backoffMs, pause, systemClock } from '@rollcall/client'
+import type { JsonObject } from '@rollcall/protocol'
+import type { Environment } from '../local/home.ts'
+import type { DockerEngine } from './docker-engine.ts'
+import { serviceOfContainer, stableName } from './docker-labels.ts'
+import { keyOf, type Service, ServiceError } from './service.ts'
+
+export interface DockerWatch {
+  readonly engine: DockerEngine
+  readonly environment: Environment
+  readonly apply: (services: readonly Service[]) => void
+  readonly report: (problem: string) => void
+  readonly signal: AbortSignal
+}
+
+/** A stream can also break in silence. */
+const LIST_MS = 15_000
+const GATHER_MS = 200
+/** Time for which the entry of a removed container waits for a replacement. */
+const GRACE_MS = 30_000
+const RECONNECT = { baseMs: 500, capMs: 5_000 }
+
+/** Runs until the signal aborts. While the engine does not answer, the last services stay. */
+export const followDocker = async ({ engine, environment, apply, report, signal }: DockerWatch): Promise<void> => {
+  const known = new Containers(environment, report)
+  for (let failures = 0; !signal.aborted; failures++) {
+    const connection = new AbortController()
+    let changed = new AbortController()
+    const end = (): void => {
+      connection.abort()
+      changed.abort()
+    }
+    signal.addEventListener('abort', end)
+    try {
+      await engine.negotiate(connection.signal)
+      // The engine replays few events, so the subscription precedes the list.
+      const events = await engine.events(connection.signal)
+      events.on('data', () => changed.abort())
+      events.on('error', end).on('close', end)
+      while (!connection.signal.aborted) {
+        changed = new AbortController()
+        apply(known.update(await engine.containers(connection.signal), performance.now()))
+        failures = 0
+        await pause(systemClock, LIST_MS, changed.signal)
+        await pause(systemClock, GATHER_MS, connection.signal)
+      }
+      throw new Error('the stream of events ended')
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error)
+      if (!signal.aborted) report(`lost the watch of ${engine.host}: ${reason}; all entries stay`)
+    } finally {
+      end()
+      signal.removeEventListener('abort', end)
+    }
+    await pause(systemClock, backoffMs(failures, Math.random(), RECONNECT), signal)
+  }
+}
+
+/** The services of the containers that exist or were just removed. */
+export class Containers {
+  readonly #environment: Environment
+  readonly #report: (problem: string) => void
+  readonly #known = new Map<string, { readonly service: Service; readonly goneAtMs?: number }>()
+
+  constructor(environment: Environment, report: (problem: string) => void) {
+    this.#environment = environment
+    this.#report = report
+  }
+
+  update(containers: readonly JsonObject[], nowMs: number): readonly Service[] {
+    const present = new Map<string, Service>()
+    const invalid = new Set<string>()
+    for (const container of containers) {
+      try {
+        const service = serviceOfContainer(container, this.#environment)
+        if (service === undefined) continue
+        // A container and its replacement exist side by side for a moment. The newer one comes first.
+        const other = present.get(keyOf(service))
+        if (other === undefined || (other.down !== undefined && service.down === undefined))
+          present.set(keyOf(service), service)
+      } catch (error) {
+        if (!(error instanceof ServiceError)) throw error
+        invalid.add(stableName(container))
+        this.#report(`container ${stableName(container)}: ${error.message}`)
+      }
+    }
+    for (const [key, { service, goneAtMs = nowMs }] of this.#known) {
+      if (invalid.has(service.id)) continue
+      if (nowMs - goneAtMs >= GRACE_MS) this.#known.delete(key)
+      else this.#known.set(key, { service: { ...service, down: 'the container was removed' }, goneAtMs })
+    }
+    for (const [key, service] of present) this.#known.set(key, { service })
+    return [...this.#known.values()].map(({ service }) => service)
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * Follows the file of a watcher. It polls the path, because notifications follow the inode: they miss editors that rename,
+ * the symbolic links of Kubernetes, and network file systems.
+ */
+import { statSync } from 'node:fs'
+import { pause, systemClock } from '@rollcall/client'
+import type { Environment } from '../local/home.ts'
+import { UsageError } from '../program/failure.ts'
+import { keyOf, type Service } from './service.ts'
+import { parseServices, readLargeText } from './services-file.ts'
+
+const POLL_MS = 500
+/** The first half of a file is often valid. A version that looks like one must stay this long. */
+const DOUBT_MS = 3_000
+
+export class FollowedFile {
+  readonly #path: string
+  readonly #environment: Environment
+  #stamp: string
+  #services: readonly Service[]
+
+  /** @throws UsageError if the file is missing or invalid. */
+  constructor(path: string, environment: Environment) {
+    this.#path = path
+    this.#environment = environment
+    this.#stamp = stampOf(path)
+    this.#services = this.#read().services
+  }
+
+  /** Reports the services now and after each change, until the signal aborts. */
+  async follow(
+    to: { readonly apply: (services: readonly Service[]) => void; readonly report: (problem: string) => void },
+    signal: AbortSignal,
+    wait: (ms: number) => Promise<void> = (ms) => pause(systemClock, ms, signal),
+  ): Promise<void> {
+    to.apply(this.#services)
+    while (!signal.aborted) {
+      await wait(POLL_MS)
+      const stamp = stampOf(this.#path)
+      const staysFor = async (ms: number): Promise<boolean> => {
+        await wait(ms)
+        return !signal.aborted && stampOf(this.#path) === stamp
+      }
+      if (stamp === this.#stamp || !(await staysFor(POLL_MS))) continue
+      try {
+        const { services, endsLine } = this.#read()
+        const keys = new Set(services.map(keyOf))
+        const seemsWhole = endsLine && this.#services.every((service) => keys.has(keyOf(service)))
+        if (!(await staysFor(seemsWhole ? 0 : DOUBT_MS))) continue
+        this.#services = services
+        to.apply(services)
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error
+        to.report(`${error.message}; nothing was changed`)
+      }
+      this.#stamp = stamp
+    }
+  }
+
+  #read(): { readonly services: readonly Service[]; readonly endsLine: boolean } {
+    try {
+      const text = readLargeText(this.#path)
+      return { services: parseServices(text, this.#path, this.#environment), endsLine: text.endsWith('\n') }
+    } catch (error) {
+      if (error instanceof UsageError || !(error instanceof Error)) throw error
+      throw new UsageError(`cannot read ${this.#path}: ${error.message}`)
+    }
+  }
+}
+
+const stampOf = (path: string): string => {
+  try {
+    const stats = statSync(path)
+    // A pipe can be read only once.
+    return stats.isFile() ? [stats.dev, stats.ino, stats.size, stats.mtimeMs, stats.ctimeMs].join() : 'no file'
+  } catch (error) {
+    return String(error)
+  }
+}

@@ -1,0 +1,243 @@
+/** A service that a watcher lists, and its validation. The file, Docker's labels and `import` all use this form. */
+import type { EntityFields } from '@rollcall/client'
+import {
+  FIELDS,
+  foldText,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  LIMITS,
+  type ProfileField,
+  parseDuration,
+  parseHttpUrl,
+  quoteText,
+  SERVER_NAME_LABEL,
+  type Tool,
+} from '@rollcall/protocol'
+import type { Environment } from '../local/home.ts'
+import type { CheckTarget, Kind } from '../probe/types.ts'
+
+export interface Service {
+  readonly name: string
+  /** Tells instances of one name apart. */
+  readonly id: string
+  /** What the owner says. It wins over what is detected. */
+  readonly fields: EntityFields
+  /** Listed until the server tells its own. */
+  readonly tools: readonly Tool[] | undefined
+  /** Where the watcher reaches the service. May contain secrets. */
+  readonly address: string | undefined
+  readonly protocol: Kind | undefined
+  /** Undefined: the check follows from the detection. */
+  readonly check: CheckTarget | 'none' | undefined
+  readonly headers: Readonly<Record<string, string>>
+  readonly publishesPrivateTools: boolean
+  readonly intervalMs: number | undefined
+  readonly refreshMs: number | undefined
+  /** Names of the variables that it needs in vain. */
+  readonly unset: readonly string[]
+  /** Why it is down, if that is known without a check. */
+  readonly down?: string | undefined
+}
+
+/** An invalid value. The message never quotes a value that may be secret. */
+export class ServiceError extends Error {
+  readonly member: string
+
+  constructor(member: string, message: string) {
+    super(message)
+    this.member = member
+  }
+}
+
+/** Marks the entries of one source of one watcher, so that it finds them after a restart. */
+export const WATCH_LABEL = 'rollcall.watch'
+export const ID_LABEL = 'rollcall.id'
+
+export const keyOf = ({ name, id }: Pick<Service, 'name' | 'id'>): string => JSON.stringify([foldText(name), id])
+
+const RECORD_MEMBERS = ['summary', 'category', 'tags', 'version', 'labels', 'transport', 'server_json'] as const
+const MEMBERS: readonly string[] = [
+  ...['name', 'id', 'url', 'connect', 'protocol', 'check', 'headers', 'interval', 'refresh', 'tools', 'private_tools'],
+  ...RECORD_MEMBERS,
+]
+const KINDS = ['mcp', 'a2a', 'http'] as const
+const VARIABLE = /\$\{(\w+)(?::-([^}]*))?\}/g
+const PERIOD_MS = { min: 100, max: 86_400_000 }
+
+/** @throws ServiceError */
+export const parseService = (written: JsonObject, environment: Environment): Service => {
+  const entry = new Entry(written, environment)
+  const unknown = Object.keys(written).find((member) => !MEMBERS.includes(member) && !member.startsWith('x-'))
+  if (unknown !== undefined)
+    throw new ServiceError(unknown, `unknown member ${quoteText(unknown)}; expected one of ${MEMBERS.join(', ')}`)
+  const name = entry.text('name')
+  if (name === undefined) throw new ServiceError('name', 'name is missing')
+  const id = entry.text('id') ?? ''
+  const url = entry.url('url')
+  if (entry.unset.size > 0) throw new ServiceError('url', `url needs the variable ${[...entry.unset].join(', ')}`)
+  const isLocal = entry.choice('transport', ['streamable-http', 'sse', 'stdio']) === 'stdio'
+  if ((url ?? entry.text('connect') ?? written.server_json ?? undefined) === undefined && !isLocal)
+    throw new ServiceError('url', `${quoteText(name)} has no url`)
+  const address = entry.url('connect') ?? url
+  const check = checkOf(entry, address)
+  const isMcp = (entry.text('transport') ?? written.server_json ?? undefined) !== undefined
+  const checked = KINDS.find((kind) => kind !== 'http' && kind === entry.text('check')?.toLowerCase())
+  const protocol = entry.choice('protocol', KINDS) ?? checked ?? (isMcp ? 'mcp' : undefined)
+  const headers = headersOf(entry)
+  return {
+    name,
+    id,
+    fields: fieldsOf(entry, { name, id, url, protocol }),
+    tools: valid('tools', written.tools ?? null) === null ? undefined : (written.tools as readonly Tool[]),
+    address,
+    protocol,
+    check,
+    headers,
+    publishesPrivateTools: entry.choice('private_tools', ['true', 'false']) === 'true',
+    intervalMs: entry.period('interval'),
+    refreshMs: entry.period('refresh'),
+    unset: [...entry.unset],
+    down: address === undefined && entry.text('connect') !== undefined ? 'its address is not set' : undefined,
+  }
+}
+
+const valid = (field: ProfileField, value: Json, member: string = field): Json => {
+  const problem = FIELDS[field].type.problem(value, member)
+  if (problem !== undefined) throw new ServiceError(member, problem.message)
+  return value
+}
+
+const fieldsOf = (
+  entry: Entry,
+  { name, id, url, protocol }: Pick<Service, 'name' | 'id' | 'protocol'> & { readonly url: string | undefined },
+): EntityFields => {
+  const { tags, server_json: server } = entry.written
+  if (server !== undefined && server !== null && !(isJsonObject(server) && typeof server.name === 'string'))
+    throw new ServiceError('server_json', 'server_json is not a mapping with a name')
+  if (id.length > LIMITS.labelValueCharsMax)
+    throw new ServiceError('id', `id has more than ${LIMITS.labelValueCharsMax} characters`)
+  const labels = {
+    ...entry.mapping('labels'),
+    ...(isJsonObject(server) ? { [SERVER_NAME_LABEL]: server.name } : {}),
+    ...(id === '' ? {} : { [ID_LABEL]: id }),
+    // The watcher sets the value. It counts for the limit.
+    [WATCH_LABEL]: '',
+  }
+  const given = {
+    name,
+    summary: entry.text('summary'),
+    category: entry.text('category') ?? '',
+    tags: typeof tags === 'string' ? tags.split(',').flatMap((tag) => tag.trim() || []) : (tags ?? []),
+    version: entry.text('version'),
+    labels,
+    transport: entry.text('transport')?.toLowerCase(),
+    server_json: server ?? null,
+  }
+  const fields = Object.entries(given).flatMap(([field, value]) =>
+    value === undefined ? [] : [[field, valid(field as ProfileField, value)]],
+  )
+  return {
+    ...Object.fromEntries(fields),
+    entity_url: valid('entity_url', url ?? '', 'url'),
+    ...(protocol === undefined ? {} : { capability_summary: { protocols: [protocol] } }),
+  }
+}
+
+const checkOf = (entry: Entry, address: string | undefined): Service['check'] => {
+  const text = entry.text('check')
+  const word = text?.toLowerCase()
+  if (text === undefined || word === undefined) return address === undefined ? 'none' : undefined
+  if (word === 'none') return word
+  if (word.startsWith('tcp://')) {
+    const url = entry.expand(text)
+    if (url === undefined) return undefined
+    if (URL.canParse(url) && new URL(url).port !== '') return { kind: 'tcp', url }
+    throw new ServiceError('check', 'check is not of the form tcp://HOST:PORT')
+  }
+  if (/^https?:|^\$\{/.test(word)) {
+    const url = entry.url('check')
+    return url === undefined ? undefined : { kind: 'http', url }
+  }
+  if (!text.startsWith('/') && ![...KINDS, 'tcp'].includes(word))
+    throw new ServiceError('check', 'check is invalid; expected http, tcp, mcp, a2a, none, a path or a URL')
+  if (address === undefined || word === 'mcp' || word === 'a2a') return address === undefined ? 'none' : undefined
+  const { origin, hostname, port, protocol } = new URL(address)
+  if (word === 'tcp') return { kind: 'tcp', url: `tcp://${hostname}:${port || (protocol === 'https:' ? 443 : 80)}` }
+  return { kind: 'http', url: word === 'http' ? address : origin + (entry.expand(text) ?? '') }
+}
+
+/** Leaves out a header whose variable is unset: a server that then asks for a login is still alive. */
+const headersOf = (entry: Entry): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(entry.mapping('headers')).flatMap(([name, text]) => {
+      if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name) || typeof text !== 'string')
+        throw new ServiceError('headers', 'headers is invalid; expected lines of the form NAME: VALUE')
+      const value = entry.expand(text)
+      if (value !== undefined && /[^\t\x20-\x7e\x80-\xff]/.test(value))
+        throw new ServiceError('headers', `the header ${name} has a character that HTTP does not allow`)
+      return value === undefined ? [] : [[name, value]]
+    }),
+  )
+
+/** Reads the members of a service as written. */
+class Entry {
+  readonly written: JsonObject
+  readonly unset = new Set<string>()
+  readonly #environment: Environment
+
+  constructor(written: JsonObject, environment: Environment) {
+    this.written = written
+    this.#environment = environment
+  }
+
+  text(member: string): string | undefined {
+    const value = this.written[member] ?? ''
+    if (typeof value === 'object') throw new ServiceError(member, `${member} is a list or a mapping; expected a text`)
+    return String(value).trim() || undefined
+  }
+
+  mapping(member: string): JsonObject {
+    const value = this.written[member] ?? {}
+    if (isJsonObject(value)) return value
+    throw new ServiceError(member, `${member} is not a mapping; expected lines of the form NAME: VALUE`)
+  }
+
+  choice<T extends string>(member: string, choices: readonly T[]): T | undefined {
+    const text = this.text(member)?.toLowerCase()
+    const found = choices.find((choice) => choice === text)
+    if (text === undefined || found !== undefined) return found
+    throw new ServiceError(member, `${member} is ${quoteText(text)}; expected one of ${choices.join(', ')}`)
+  }
+
+  period(member: string): number | undefined {
+    const text = this.text(member)
+    if (text === undefined) return undefined
+    const ms = parseDuration(text, { defaultUnit: 's' })
+    if (ms.ok && ms.value >= PERIOD_MS.min && ms.value <= PERIOD_MS.max) return ms.value
+    throw new ServiceError(member, `${member} is ${quoteText(text)}; expected a time from 100ms to 24h, such as 30s`)
+  }
+
+  url(member: string): string | undefined {
+    const text = this.text(member)
+    const expanded = text === undefined ? undefined : this.expand(text)
+    if (expanded === undefined) return undefined
+    const port = /^[^/]*:(\d+)(?:\/|$)/.exec(expanded)?.[1]
+    const whole = port === undefined ? expanded : `${port === '443' ? 'https' : 'http'}://${expanded}`
+    const url = parseHttpUrl(whole, { field: member })
+    if (url.ok) return whole
+    throw new ServiceError(member, member === 'url' ? url.message : `${member} is no http or https URL without a login`)
+  }
+
+  /** Replaces variables with their values. Returns undefined if one is unset. */
+  expand(text: string): string | undefined {
+    let isWhole = true
+    const expanded = text.replace(VARIABLE, (_, name: string, fallback: string | undefined) => {
+      const value = this.#environment[name]?.trim() || fallback
+      if (value === undefined) this.unset.add(name)
+      isWhole &&= value !== undefined
+      return value ?? ''
+    })
+    return isWhole ? expanded : undefined
+  }
+}

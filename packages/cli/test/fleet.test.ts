@@ -1,0 +1,175 @@
+/** The sources of a watcher: its file and the labels of containers. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createServer, type ServerResponse } from 'node:http'
+import { test } from 'node:test'
+import type { JsonObject } from '@rollcall/protocol'
+import { DockerEngine } from '../src/fleet/docker-engine.ts'
+import { Containers, followDocker } from '../src/fleet/follow-docker.ts'
+import { FollowedFile } from '../src/fleet/follow-file.ts'
+import { Gate } from '../src/fleet/gate.ts'
+import { parseServices } from '../src/fleet/services-file.ts'
+import { atDesk } from './command.ts'
+
+const parse = (text: string) => parseServices(text, 'f.yaml', { TOKEN: 'made-up' })
+
+test('a file keeps texts as written, and fills in defaults, anchors and variables', () => {
+  const [first, second, third] = parse(`
+x-base: &base { interval: 5, version: 1.10 }
+defaults: { labels: { env: prod } }
+services:
+  007:
+    <<: *base
+    url: localhost:80
+    check: tcp
+    tags: [2024, true]
+    labels: { tools: 01234 }
+    headers: { A: "Bearer \${TOKEN}", B: "\${MISSING}", C: "\${MISSING:-c}" }
+  b: https://b.example/mcp
+  c: { server_json: { name: a.b/c, size: 1 } }
+`)
+  assert.deepEqual([first?.fields.version, first?.fields.tags, first?.intervalMs], ['1.10', ['2024', 'true'], 5_000])
+  assert.deepEqual([first?.name, first?.fields.labels?.tools, first?.fields.labels?.env], ['007', '01234', 'prod'])
+  assert.deepEqual(first?.check, { kind: 'tcp', url: 'tcp://localhost:80' })
+  assert.deepEqual([first?.headers, first?.unset], [{ A: 'Bearer made-up', C: 'c' }, ['MISSING']])
+  assert.deepEqual([second?.name, second?.address, second?.check], ['b', 'https://b.example/mcp', undefined])
+  assert.deepEqual([third?.fields.server_json, third?.check], [{ name: 'a.b/c', size: 1 }, 'none'])
+  const many = Array.from({ length: 200 }, (_, at) => `  - { <<: *a, name: s${at} }\n`).join('')
+  assert.equal(parse(`x-a: &a { url: "http://a" }\nservices:\n${many}`).length, 200)
+})
+
+test('an invalid file is reported with line and column', () => {
+  const start = 'services:\n  - name: a\n    url: http://a\n'
+  for (const [text, expected] of [
+    ['', /1:1: expected services/],
+    ['services:\n', /1:1: expected services/],
+    [`${start}  - name: b\n`, /4:5: "b" has no url/],
+    [`${start}    sumary: x\n`, /4:5: unknown member "sumary"/],
+    [`${start}    check: ping\n`, /4:5: check is invalid/],
+    [`${start}    tags: [a\n`, /5:1: /],
+    [`${start}    tags: *none\n`, /4:11: no anchor/],
+    [`${start}  - { name: A, url: "http://b" }\n`, /4:7: "A" is listed twice/],
+    [`defaults:\n  interval: soon\n${start}`, /2:3: interval is "soon"/],
+    [`${start}    connect: http://ada:made-up@a\n`, /4:5: connect is no http or https URL without a login$/],
+  ] as const)
+    assert.throws(() => parse(text), expected)
+})
+
+test('a file is followed through renames and links, and a broken or half-written one changes nothing', () =>
+  atDesk(async (desk) => {
+    const path = desk.path('services.yaml')
+    const list = (...names: string[]): string => `services:\n${names.map((one) => `  ${one}: http://a\n`).join('')}`
+    const swap = (version: string, text: string): void => {
+      mkdirSync(desk.path(version))
+      writeFileSync(desk.path(version, 'services.yaml'), text)
+      symlinkSync(version, desk.path('new'))
+      renameSync(desk.path('new'), desk.path('data'))
+    }
+    swap('1', list('a'))
+    symlinkSync('data/services.yaml', path)
+    const end = new AbortController()
+    const steps: [number, () => void][] = [
+      [0, () => swap('2', list('a', 'b'))],
+      [10_000, () => writeFileSync(path, list('a'))],
+      [12_500, () => writeFileSync(path, list('a', 'b', 'c'))],
+      [20_000, () => writeFileSync(path, 'services: [')],
+      [30_000, () => rmSync(path)],
+      [40_000, () => writeFileSync(path, list('c'))],
+      [50_000, () => end.abort()],
+    ]
+    const seen: string[] = []
+    let nowMs = 0
+    await new FollowedFile(path, {}).follow(
+      {
+        apply: (services) => seen.push(services.map(({ name }) => name).join('')),
+        report: (problem) => seen.push(/:1:12: |ENOENT/.exec(problem)?.[0] ?? problem),
+      },
+      end.signal,
+      async (ms) => {
+        nowMs += ms
+        if (nowMs >= (steps[0]?.[0] ?? Number.POSITIVE_INFINITY)) steps.shift()?.[1]()
+      },
+    )
+    assert.deepEqual(seen, ['a', 'ab', 'abc', ':1:12: ', 'ENOENT', 'c'])
+  }))
+
+test('tasks that hang delay no others', async () => {
+  const gate = new Gate(1, 1)
+  void gate.pass(() => new Promise(() => undefined))
+  assert.equal(await gate.pass(async () => 'ran'), 'ran')
+})
+
+const container = (number: number, labels: JsonObject = {}, rest: JsonObject = {}): JsonObject => ({
+  Names: [`/any-${number}`],
+  State: 'running',
+  Ports: [{ PrivatePort: 80, Type: 'tcp' }],
+  NetworkSettings: { Networks: { net: { IPAddress: `192.0.2.${number}` } } },
+  Labels: {
+    'com.docker.compose.project': 'shop',
+    'com.docker.compose.service': 'web',
+    'com.docker.compose.container-number': String(number),
+    'rollcall.path': 'mcp',
+    ...labels,
+  },
+  ...rest,
+})
+
+test('replicas have entries of their own, which wait for a replacement', () => {
+  const problems: string[] = []
+  const known = new Containers({ CHECK_A: 'a', OTHER: 'b' }, (problem) => problems.push(problem))
+  const shown = (nowMs: number, ...containers: JsonObject[]): string[] =>
+    known.update(containers, nowMs).map(({ name, id, fields, down }) => `${name} ${id} ${down ?? fields.entity_url}`)
+  const both = ['web shop-web-1 http://192.0.2.1:80/mcp', 'web shop-web-2 http://192.0.2.2:80/mcp']
+  const unlisted = [container(3, { 'rollcall.enable': 'false' }), container(4, {}, { Labels: {} })]
+  assert.deepEqual(shown(0, container(1), container(2), ...unlisted), both)
+  assert.deepEqual(
+    shown(1, container(1, {}, { State: 'created' }), container(1), container(2, {}, { Ports: [] })),
+    both,
+  )
+  assert.deepEqual(problems, ['container shop-web-2: it exposes 0 ports; add the label rollcall.port'])
+  assert.deepEqual(shown(2, container(1, {}, { Status: 'Up 1 minute (unhealthy)' })), [
+    'web shop-web-1 the container is unhealthy',
+    'web shop-web-2 the container was removed',
+  ])
+  const [stopped, ...others] = known.update([container(1, {}, { State: 'exited' })], 60_000)
+  assert.deepEqual([stopped?.down, stopped?.fields.entity_url, others], ['the container is exited', undefined, []])
+  const headers = { 'rollcall.headers.A': `\${CHECK_A}`, 'rollcall.headers.B': `\${OTHER}` }
+  assert.deepEqual(known.update([container(1, headers)], 60_000)[0]?.headers, { A: 'a' })
+})
+
+test('the watch subscribes before it lists, in a version that the engine has, and a failed list changes nothing', () =>
+  atDesk(async (desk) => {
+    const asked: string[] = []
+    const versions = [{ ApiVersion: '1.41' }, { ApiVersion: '1.52' }, { ApiVersion: '1.60', MinAPIVersion: '1.50' }]
+    let stream: ServerResponse | undefined
+    const server = createServer(({ url = '' }, response) => {
+      asked.push(url.replace(/\?.*/, ''))
+      if (url === '/version') response.end(JSON.stringify(versions.shift()))
+      else if (url.includes('/events')) {
+        stream = response
+        response.flushHeaders()
+      } else if (url.startsWith('/v1.44')) response.writeHead(500).end('[]')
+      else response.end(JSON.stringify([container(1)]))
+    }).listen(desk.path('engine.sock'))
+    await once(server, 'listening')
+    const end = new AbortController()
+    const downs: unknown[] = []
+    await followDocker({
+      engine: new DockerEngine(`unix://${desk.path('engine.sock')}`),
+      environment: {},
+      apply: (services) => {
+        downs.push(services.map(({ down }) => down))
+        if (downs.length === 1) stream?.destroy()
+        else end.abort()
+      },
+      report: () => undefined,
+      signal: end.signal,
+    })
+    server.close()
+    assert.deepEqual(downs, [[undefined], [undefined]])
+    assert.deepEqual(
+      [...new Set(asked)],
+      ['/version', ...['41', '44', '50'].flatMap((minor) => [`/v1.${minor}/events`, `/v1.${minor}/containers/json`])],
+    )
+  }))
