@@ -10,6 +10,8 @@
 # `docker compose --profile observability up` also starts Prometheus at http://127.0.0.1:9090 and Grafana at
 # http://127.0.0.1:3000, with the alerts and the dashboard in deploy/.
 #
+# To list other containers by their labels, add the watcher of docs/fleet.md. It needs the socket of the engine.
+#
 # Works with compose v2 and with docker-compose 1.29.
 
 # For every container: its log has at most 30 MB, and only its volumes and /tmp are writable.
@@ -49,7 +51,7 @@ x-instance: &instance
   # An instance needs only the secret. The demo shares the volume of the owner for it; pass it as a variable instead.
   volumes: ["checkout:/data:ro"]
   command:
-    - ROLLCALL_SERVICE=$$(cat /data/secret) exec rollcall run --url http://$$(hostname):7003 --version 1.0.0
+    - ROLLCALL_SERVICE=$$(cat /data/secret) exec rollcall run --no-detect --url http://$$(hostname):7003 --version 1.0.0
       --category demo --summary 'A demo service with three instances'
 
 services:
@@ -102,7 +104,7 @@ services:
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
     command:
-      - exec rollcall run --name demo-agent-1 --url http://demo-agent-1:7001 --category demo --tags demo,first
+      - exec rollcall run --no-detect --name demo-agent-1 --url http://demo-agent-1:7001 --category demo --tags demo,first
         --summary 'A demo agent that turns to node-a first'
 
   demo-agent-2:
@@ -112,7 +114,7 @@ services:
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-b:8080,http://node-c:8080,http://node-a:8080
     command:
-      - exec rollcall run --name demo-agent-2 --url http://demo-agent-2:7002 --category demo --tags demo,second
+      - exec rollcall run --no-detect --name demo-agent-2 --url http://demo-agent-2:7002 --category demo --tags demo,second
         --summary 'A demo agent that turns to node-b first'
 
   # Creates the service demo/checkout at the first start, and ends.

@@ -2,6 +2,12 @@ import { type Command, InvalidArgumentError } from 'commander'
 import type { ClusterOptions } from '../dev/cluster.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import { collect } from '../program/options.ts'
+
+interface ImportOptions {
+  readonly import?: readonly string[]
+  readonly start?: boolean
+}
 
 const NODES_MAX = 20
 const AGENTS_MAX = 100
@@ -18,8 +24,14 @@ const integer =
 export const dev = (command: Command) => {
   command
     .description('run a cluster with demo agents and a demo service on this machine until it is stopped')
+    .option(
+      '--import <file>',
+      'list the servers of this file instead of the demo, as import reads it; repeatable',
+      collect,
+    )
+    .option('--start', 'with --import: start each local MCP server once to read its tools, without asking')
     .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
-    .option('--agents <n>', 'number of demo agents', integer(0, AGENTS_MAX), 3)
+    .option('--agents <n>', 'number of demo agents (default: 3, or 0 with --import)', integer(0, AGENTS_MAX))
     .option(
       '--instances <n>',
       'number of instances of the demo service (default: 3, or 0 without agents)',
@@ -33,13 +45,19 @@ export const dev = (command: Command) => {
     .option('--no-open', 'do not open the dashboard in a browser')
   return async (
     context: Context,
-    given: Omit<ClusterOptions, 'instances'> & Partial<ClusterOptions>,
+    given: Omit<ClusterOptions, 'agents' | 'instances'> & Partial<ClusterOptions> & ImportOptions,
   ): Promise<number> => {
-    const options = { instances: given.agents === 0 ? 0 : 3, ...given }
+    const agents = given.agents ?? (given.import === undefined ? 3 : 0)
+    const options = { instances: agents === 0 ? 0 : 3, ...given, agents }
     checkOptions(options)
+    if (given.start && given.import === undefined) throw new UsageError('--start needs --import.')
+    const imported =
+      given.import === undefined
+        ? undefined
+        : await (await import('../import/import.ts')).importForDev(context, given.import, given)
     // Imported on demand: other commands start faster without the mesh.
     const { Cluster } = await import('../dev/cluster.ts')
-    return new Cluster({ ...options, data: context.path(options.data, '--data') }).run()
+    return new Cluster({ ...options, imported, data: context.path(options.data, '--data') }).run()
   }
 }
 

@@ -28,6 +28,8 @@ export interface ClusterOptions {
   readonly meshPort: number
   readonly fast?: boolean
   readonly open: boolean
+  /** File of a watcher, and the secrets that it refers to. */
+  readonly imported?: { readonly text: string; readonly variables: Readonly<Record<string, string>> } | undefined
 }
 
 const REDRAW_MS = 1_000
@@ -71,6 +73,7 @@ export class Cluster {
       await this.#waitUntilReady()
       for (let number = 1; number <= this.#options.agents; number++) this.#agents.push(this.#startAgent(number))
       await this.#startInstances()
+      this.#startWatcher()
       this.#printSummary()
       await this.#watch()
     } finally {
@@ -94,7 +97,7 @@ export class Cluster {
     mkdirSync(join(this.#dataDir, 'logs'), { recursive: true })
     if (this.#options.fresh) {
       // Other files in the folder belong to the user.
-      removeMatches(this.#dataDir, /^(?:(?:node|agent)-\d+|cluster\.key)$/)
+      removeMatches(this.#dataDir, /^(?:(?:node|agent)-\d+|(?:cluster|watcher)\.key)$/)
       for (const file of [OWNER_FILE, SECRET_FILE]) rmSync(join(this.#dataDir, file), { force: true })
       removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)
     }
@@ -118,7 +121,7 @@ export class Cluster {
     const name = `agent-${number}`
     const key = join(this.#dataDir, name, 'key.json')
     return this.#start(name, [
-      ...['run', '--name', name, '--url', `http://127.0.0.1:${7_000 + number}`, '--category', 'demo'],
+      ...['run', '--no-detect', '--name', name, '--url', `http://127.0.0.1:${7_000 + number}`, '--category', 'demo'],
       ...['--tags', `demo,${name}`, '--summary', `Demo agent number ${number}`],
       ...['--key', key],
       ...this.#registryFlags(number),
@@ -134,12 +137,21 @@ export class Cluster {
     )
     for (let number = 1; number <= instances; number++) {
       const args = [
-        ...['run', '--url', `http://127.0.0.1:${7_200 + number}`, '--category', 'demo', '--version', '1.0.0'],
+        ...['run', '--no-detect', '--url', `http://127.0.0.1:${7_200 + number}`, '--category', 'demo', '--version', '1.0.0'],
         ...['--label', `instance:${number}`, '--summary', 'Demo service with several instances'],
         ...this.#registryFlags(number),
       ]
       this.#agents.push(this.#start(`${DEMO_SERVICE}-${number}`, args, secret))
     }
+  }
+
+  #startWatcher(): void {
+    const { imported } = this.#options
+    if (imported === undefined || this.#stopping.signal.aborted) return
+    const file = join(this.#dataDir, 'imported.yaml')
+    writeFileSync(file, imported.text)
+    const args = ['run', '--file', file, '--watcher', 'dev', '--key', join(this.#dataDir, 'watcher.key')]
+    this.#agents.unshift(this.#start('watcher', [...args, ...this.#registryFlags(1)], undefined, imported.variables))
   }
 
   /** Spreads the entities over the nodes. Each has the other nodes as fallbacks. */
@@ -148,13 +160,13 @@ export class Cluster {
     return [...this.#plans.slice(first), ...this.#plans.slice(0, first)].flatMap(({ url }) => ['--registry', url])
   }
 
-  #start(name: string, args: readonly string[], secret?: string): Child {
+  #start(name: string, args: readonly string[], secret?: string, variables: NodeJS.ProcessEnv = {}): Child {
     const secretFile = shellQuote(join(this.#options.data, SECRET_FILE))
     const variable = secret === undefined ? '' : `ROLLCALL_SERVICE=$(cat ${secretFile}) `
     return new Child({
       name,
       args: [...process.argv.slice(1, 2), ...args],
-      env: { ...process.env, ROLLCALL_SERVICE: secret },
+      env: { ...process.env, ...variables, ROLLCALL_SERVICE: secret },
       logFile: join(this.#dataDir, 'logs', `${name}.log`),
       onUnexpectedExit: (child) => {
         this.#childDied = true
@@ -200,7 +212,8 @@ export class Cluster {
       this.#screen.print(
         "agents with Zynd's SDKs send a heartbeat every 30 s; start the cluster without --fast for them",
       )
-    this.#screen.print(`to remove or ban agents: npx rollcall ban agent-1 --data ${shellQuote(this.#options.data)}`)
+    if (this.#options.agents > 0)
+      this.#screen.print(`to remove or ban agents: npx rollcall ban agent-1 --data ${shellQuote(this.#options.data)}`)
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.\n`)
     const [first] = this.#plans
     if (this.#options.open && process.stdout.isTTY === true && first !== undefined) openBrowser(first.url, this.#screen)

@@ -19,7 +19,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'context use': ['rollcall context use production'],
   'audit verify': ['rollcall audit verify --all-nodes'],
   'keys new': ['rollcall keys new', 'rollcall keys new --key ./agent.json'],
-  dev: ['rollcall dev', 'rollcall dev --nodes 5 --agents 0 --fast --fresh'],
+  dev: ['rollcall dev', 'rollcall dev --nodes 5 --agents 0 --fast --fresh', 'rollcall dev --import .vscode/mcp.json'],
   register: ['rollcall register --name weather --url http://127.0.0.1:5000 --tags weather,forecast'],
   update: [
     'rollcall update --summary "Forecasts by city"',
@@ -29,7 +29,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   run: [
     'rollcall run --name weather --url http://127.0.0.1:5000 -- python3 agent.py',
     'rollcall run --name weather --url http://127.0.0.1:5000 --check http://127.0.0.1:5000/health',
+    'rollcall run --file services.yaml',
+    'rollcall run --docker',
   ],
+  import: ['rollcall import .vscode/mcp.json server.json', 'rollcall import ~/.cursor/mcp.json --start --out -'],
   search: ['rollcall search forecast by city', 'rollcall search --tag weather --status any'],
   info: ['rollcall info', 'rollcall info weather --all-nodes', 'rollcall info e97f14'],
   tools: ['rollcall tools weather', 'rollcall tools shop/checkout --diff'],

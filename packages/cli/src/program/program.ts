@@ -20,6 +20,7 @@ import { doctor } from '../commands/doctor.ts'
 import { handleClaim } from '../commands/handle-claim.ts'
 import { handleRelease } from '../commands/handle-release.ts'
 import { history } from '../commands/history.ts'
+import { importFiles } from '../commands/import.ts'
 import { info } from '../commands/info.ts'
 import { keysDerive } from '../commands/keys-derive.ts'
 import { keysNew } from '../commands/keys-new.ts'
@@ -119,6 +120,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   update,
   deregister,
   run,
+  import: importFiles,
   search,
   info,
   tools,
