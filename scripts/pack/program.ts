@@ -11,8 +11,8 @@ import { repoRoot } from '../repo.ts'
 import { copyLibrary } from './library.ts'
 import { publishedManifest, rangesOf } from './manifest.ts'
 
-/** Contain platform-specific binaries, so npm must install them. */
-const EXTERNAL = ['level', 'sodium-native']
+/** Contain binaries that they load from their own folders, so npm must install them. */
+const EXTERNAL = ['@cdktn/hcl2json', 'level', 'sodium-native']
 
 const BIN = `#!/usr/bin/env node
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
@@ -66,7 +66,7 @@ export const stageProgram = async (target: string): Promise<void> => {
     exports: Object.fromEntries(
       Object.entries(client.exports).map(([name, entry]) => [`./client${name.slice(1)}`, entry]),
     ),
-    dependencies: { ...client.dependencies, ...rangesOf(EXTERNAL, ['packages/store-level', 'packages/node']) },
+    dependencies: { ...client.dependencies, ...rangesOf(EXTERNAL, ['packages/store-level', 'packages/node', 'packages/cli']) },
   })
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   writeFileSync(join(target, 'THIRD-PARTY-LICENSES.txt'), licensesOf(metafile))

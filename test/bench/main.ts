@@ -15,6 +15,7 @@ import { type Bench, type Figure, isReached } from './bench.ts'
 import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
 import { failover } from './failover.ts'
+import { fleet } from './fleet.ts'
 import { healing } from './heal.ts'
 import { lists } from './lists.ts'
 import { lookup } from './lookup.ts'
@@ -44,6 +45,7 @@ const BENCHES: readonly Bench[] = [
   lookup,
   soak,
   churn,
+  fleet,
   crowd,
   failover,
 ]
