@@ -24,7 +24,7 @@ const megabytes = (pid: number | undefined, line: string): number =>
 
 const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
   // Tools are read again within five minutes. The quick run ends before that.
-  const seconds = quick ? 60 : 330
+  const seconds = quick ? 60 : 300
   const servers = await new ManyServers().start()
   const all = await BenchNodes.of(1, [])
   const figures: Figure[] = []

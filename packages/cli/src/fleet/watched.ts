@@ -41,6 +41,8 @@ export interface Surroundings {
 const FAILURES_MAX = 3
 /** A failure is confirmed sooner than the next regular check. */
 const CONFIRM_MS = 2_000
+/** A plain server has no tools to read. It is detected again after this time, or after a failure. */
+const PLAIN_MS = 3_600_000
 /** Time for which an entry is left to another process with the same key. */
 const YIELD_MS = 300_000
 /** Values of the fields that neither owner nor server sets. */
@@ -168,8 +170,9 @@ export class Watched implements Beater {
     signal.throwIfAborted()
     // A check does not read the tools, so only a detection can tell that a server with broken ones has recovered.
     this.#target = isAlive(detection) ? detection.target : undefined
+    const refreshMs = Math.max(service.refreshMs ?? this.#around.refreshMs, detection.kind === 'http' ? PLAIN_MS : 0)
     if (this.#target !== undefined || service.check !== undefined)
-      this.#detectAtMs = performance.now() + (service.refreshMs ?? this.#around.refreshMs) * (1 - Math.random() / 2)
+      this.#detectAtMs = performance.now() + refreshMs * (1 - Math.random() / 2)
     const problem = detection.problem === undefined ? undefined : withoutAddress(detection.problem, service)
     if (problem !== undefined && problem !== this.#problem) this.#tell('problem', problem)
     this.#problem = problem
