@@ -66,7 +66,10 @@ export const stageProgram = async (target: string): Promise<void> => {
     exports: Object.fromEntries(
       Object.entries(client.exports).map(([name, entry]) => [`./client${name.slice(1)}`, entry]),
     ),
-    dependencies: { ...client.dependencies, ...rangesOf(EXTERNAL, ['packages/store-level', 'packages/node', 'packages/cli']) },
+    dependencies: {
+      ...client.dependencies,
+      ...rangesOf(EXTERNAL, ['packages/store-level', 'packages/node', 'packages/cli']),
+    },
   })
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   writeFileSync(join(target, 'THIRD-PARTY-LICENSES.txt'), licensesOf(metafile))

@@ -87,12 +87,21 @@ test('two watchers list a file, follow it and its servers, and remove only their
   assert.equal((await east.ended).code, 0)
   await counted(0, 'active')
   save('services.yaml', example + agent)
-  desk.start(['run', '--file', desk.path('services.yaml'), '--watcher', 'west'])
+  const west = desk.start(['run', '--file', desk.path('services.yaml'), '--watcher', 'west'])
   const twin = await shown('agent', 'west', isActive)
   desk.start(documented('run --file services.yaml --watcher east'))
   await counted(6, 'any')
   assert.equal((await shown('tides', 'east', isActive)).entity_id, tides.entity_id)
   assert.notEqual((await shown('agent', 'east', isActive)).entity_id, twin.entity_id)
+
+  const routes = async (): Promise<number> => {
+    const answer = await fetch(`${cluster.node(0).url}/v1/health/service/agent?passing`)
+    return ((await answer.json()) as unknown[]).length
+  }
+  await until(60_000, 'one route for both watchers', async () => (await routes()) === 1)
+  west.kill('SIGTERM')
+  await shown('agent', 'west', (entity) => !isActive(entity))
+  assert.equal(await routes(), 1)
 })
 
 test('dev --import lists the servers of an editor with their tools, and writes no secret', async () => {

@@ -137,7 +137,16 @@ export class Cluster {
     )
     for (let number = 1; number <= instances; number++) {
       const args = [
-        ...['run', '--no-detect', '--url', `http://127.0.0.1:${7_200 + number}`, '--category', 'demo', '--version', '1.0.0'],
+        ...[
+          'run',
+          '--no-detect',
+          '--url',
+          `http://127.0.0.1:${7_200 + number}`,
+          '--category',
+          'demo',
+          '--version',
+          '1.0.0',
+        ],
         ...['--label', `instance:${number}`, '--summary', 'Demo service with several instances'],
         ...this.#registryFlags(number),
       ]
