@@ -15,7 +15,8 @@ const NAMES = ['ada/weather', 'ada/old-name', 'ada/new-name', 'ada/shared', 'ada
 
 /** Returns the paths whose answers a fixture records. */
 export const questions = (): readonly string[] => [
-  ...[...owners.values()].map(({ id, label }) => `/v1/${label.startsWith('dev-') ? 'developers' : 'entities'}/${id}`),
+  ...[...owners.values()].filter(({ label }) => label !== 'secret').map(({ id, label }) => `/v1/${label.startsWith('dev-') ? 'developers' : 'entities'}/${id}`),
+  ...(owners.has('secret') ? ['/v1/services?name=checkout'] : []),
   ...HANDLES.map((handle) => `/v1/handles/${handle}`),
   ...NAMES.flatMap((name) => [`/v1/names/${name}`, `/v1/names/${name}/versions`]),
 ]
@@ -68,6 +69,15 @@ export const writeCommon = async (url: string): Promise<void> => {
   await accepted(owner('zynd-ended').zynd(url, 'deregister'))
   await register(url, 'ended-by-developer', {}, ada)
   await accepted(ada.native(url, 'deregister', {}, owner('ended-by-developer')))
+}
+
+/** Writes the kinds of rows that format 3 added. An instance would expire before the tests read it. */
+export const writeFormat3 = async (url: string): Promise<void> => {
+  const ada = owner('dev-ada')
+  const service = { developer_public_key: ada.key, name: 'checkout', keys: [{ public_key: owner('secret').key }] }
+  await accepted(ada.native(url, 'create_service', service))
+  const tools = [{ name: 'get_tide', description: 'Times of 潮汐', inputSchema: { type: 'object' } }]
+  await register(url, 'with-tools', { tools, summary: 'long '.repeat(700), labels: { env: 'prod' } })
 }
 
 /** Writes what only the first release accepts or keeps. */

@@ -8,7 +8,7 @@ import { freePort } from '../e2e/support/free-port.ts'
 import { killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { answersOf, archiveOf, get } from './fixture.ts'
-import { LIVE, owner, questions, writeCommon, writeContested, writeFormat1, writePurged } from './fixture-data.ts'
+import { LIVE, owner, questions, writeCommon, writeContested, writeFormat1, writeFormat3, writePurged } from './fixture-data.ts'
 import { accepted } from './owners.ts'
 
 const [release = '', program = '', laterProgram] = process.argv.slice(2)
@@ -92,6 +92,7 @@ const firstCluster = async (): Promise<[Started, ...Started[]]> => {
 const singleNode = async (): Promise<[Started]> => {
   const early = await start('n1')
   await writeCommon(early.url)
+  if (release !== 'b0feae96') await writeFormat3(early.url)
   // A restart moves the rows from the log to a table.
   await stop(early)
   return [await start('n1')]
@@ -99,7 +100,7 @@ const singleNode = async (): Promise<[Started]> => {
 
 const nodes = release === '6e4ca93' ? await firstCluster() : await singleNode()
 const [n1] = nodes
-for (const label of LIVE) {
+for (const label of release.startsWith('0.') ? [...LIVE, 'with-tools'] : LIVE) {
   const socket = await owner(label).beat(n1.url)
   for (const { url } of nodes) {
     await until(

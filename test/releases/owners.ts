@@ -14,6 +14,7 @@ import {
   type OperationKind,
   type Signer,
   sha256,
+  splitContents,
   utf8,
 } from '@rollcall/protocol'
 import { WebSocket } from 'ws'
@@ -27,6 +28,7 @@ const ROUTES: Partial<Record<OperationKind, string>> = {
   update_developer: 'PUT /v1/developers/ID',
   deregister_developer: 'DELETE /v1/developers/ID',
   claim_handle: 'POST /v1/handles',
+  create_service: 'POST /v1/services',
 }
 
 let lastMs = 0
@@ -63,11 +65,13 @@ export class Owner {
   /** Sends a native operation on `about`. `offsetMs`: error of the owner's clock. */
   native(url: string, kind: OperationKind, fields: JsonObject, about: Owner = this, offsetMs = 0): Promise<Response> {
     lastMs = Math.max(Date.now(), lastMs + 1)
-    const body = { ...fields, [about.label.startsWith('dev-') ? 'developer_id' : 'entity_id']: about.id }
+    const parts = splitContents(kind === 'register' && fields.tools !== undefined ? fields : {})
+    const { body: references, contents } = parts.ok ? parts.value : assert.fail(parts.message)
+    const body = { ...fields, ...references, [about.label.startsWith('dev-') ? 'developer_id' : 'entity_id']: about.id }
     const payload = nativePayload({ body, issuedAtMs: lastMs + offsetMs, nonce: String(lastMs) })
     const signature = formatSignature(this.signer.sign(nativeOperationBytes(kind, payload)))
     const by = this.label.startsWith('dev-') ? 'developer' : 'entity'
-    return send(url, kind, about, JSON.stringify({ payload, signature, by }))
+    return send(url, kind, about, JSON.stringify({ payload, signature, by, ...(contents.length > 0 && { contents }) }))
   }
 
   /** Sends an operation in Zynd's form. */
