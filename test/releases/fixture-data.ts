@@ -15,7 +15,9 @@ const NAMES = ['ada/weather', 'ada/old-name', 'ada/new-name', 'ada/shared', 'ada
 
 /** Returns the paths whose answers a fixture records. */
 export const questions = (): readonly string[] => [
-  ...[...owners.values()].filter(({ label }) => label !== 'secret').map(({ id, label }) => `/v1/${label.startsWith('dev-') ? 'developers' : 'entities'}/${id}`),
+  ...[...owners.values()]
+    .filter(({ label }) => label !== 'secret')
+    .map(({ id, label }) => `/v1/${label.startsWith('dev-') ? 'developers' : 'entities'}/${id}`),
   ...(owners.has('secret') ? ['/v1/services?name=checkout'] : []),
   ...HANDLES.map((handle) => `/v1/handles/${handle}`),
   ...NAMES.flatMap((name) => [`/v1/names/${name}`, `/v1/names/${name}/versions`]),

@@ -8,7 +8,16 @@ import { freePort } from '../e2e/support/free-port.ts'
 import { killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { answersOf, archiveOf, get } from './fixture.ts'
-import { LIVE, owner, questions, writeCommon, writeContested, writeFormat1, writeFormat3, writePurged } from './fixture-data.ts'
+import {
+  LIVE,
+  owner,
+  questions,
+  writeCommon,
+  writeContested,
+  writeFormat1,
+  writeFormat3,
+  writePurged,
+} from './fixture-data.ts'
 import { accepted } from './owners.ts'
 
 const [release = '', program = '', laterProgram] = process.argv.slice(2)
