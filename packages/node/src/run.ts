@@ -63,7 +63,7 @@ const invitationIn = (environment: Environment): Result<Invitation> | undefined 
 }
 
 const complain = (sentences: readonly string[]): void => {
-  for (const sentence of sentences) process.stderr.write(`${maskControls(sentence)}\n`)
+  for (const line of sentences.flatMap((text) => text.split('\n'))) process.stderr.write(`${maskControls(line)}\n`)
 }
 
 interface SignalListener {
