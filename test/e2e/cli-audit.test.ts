@@ -209,6 +209,6 @@ test('audit verify exits with 5 if the node is unreachable', () =>
   atBuiltDesk(async (desk) => {
     const { code } = await verify(desk, '--node', 'http://127.0.0.1:1')
     assert.equal(code, 5)
-    assert.equal((await verify(desk, '--node', 'nowhere')).code, 2)
+    assert.equal((await verify(desk, '--node', 'ftp://127.0.0.1')).code, 2)
     assert.equal((await verify(desk, '--node', 'http://127.0.0.1:1', '--all-nodes')).code, 2)
   }))
