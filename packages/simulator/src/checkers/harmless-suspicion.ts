@@ -70,7 +70,10 @@ class HarmlessSuspicion implements Checker {
     if (state === undefined || state.suspects.size === 0) return []
     // A node whose statuses do not arrive counts as unreachable, even if it answers requests (U5).
     const reachable = nodes.filter(
-      (other) => other.isHealthy && !state.orphans.unreachable.has(other.id) && (paths.connectedMs(node, other) ?? 0) >= 2 * settings.syncIntervalMs,
+      (other) =>
+        other.isHealthy &&
+        !state.orphans.unreachable.has(other.id) &&
+        (paths.connectedMs(node, other) ?? 0) >= 2 * settings.syncIntervalMs,
     )
     return [...state.suspects].filter((id) =>
       reachable.some(
