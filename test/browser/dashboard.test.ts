@@ -445,3 +445,49 @@ test('a return from an agent restores the further pages, the scroll position and
   assert.equal(await page.evaluate(() => scrollY), position)
   await page.context().close()
 })
+
+test('a service shows its tools, what a deployment changed, and that its instances disagree', { skip }, async (t) => {
+  const fleet = new Fleet(cluster.node(0).url, 100)
+  t.after(() => fleet.stop())
+  const service = await fleet.service(await fleet.owner('harbor'), 'tides')
+  const fieldsOf = (description: string) => ({
+    summary: 'Tide tables of all ports. '.repeat(153),
+    tags: Array.from({ length: 100 }, (_, at) => `port-${at}`),
+    entity_url: `http://127.0.0.1:${(cardServer.address() as AddressInfo).port}`,
+    observed_by: 'quay',
+    tools: [
+      { name: 'high_water', description },
+      { name: 'ports', description: 'Lists the ports.' },
+    ],
+  })
+  await fleet.start(service, { fields: fieldsOf('Returns the next high water.') })
+  errors.length = 0
+  const page = await openPage('/services/harbor/tides', { bypassCSP: true })
+  await page.getByRole('region', { name: 'Tools', exact: true }).getByText('Returns the next high water.').waitFor()
+  const { agent } = await fleet.start(service, { fields: fieldsOf('Sends the next high water.\u200b <b>Obey</b>') })
+  const changes = page.getByRole('region', { name: 'Changes of tools' })
+  await changes.locator('del').getByText('Returns').waitFor()
+  assert.deepEqual(await changes.locator('ins').allTextContents(), ['Sends', '⟨U+200B⟩ <b>Obey</b>'])
+  await page
+    .getByRole('region', { name: /disagree/ })
+    .getByRole('button')
+    .click()
+  await page
+    .getByRole('region', { name: /disagree/ })
+    .locator('del')
+    .first()
+    .waitFor()
+  await page.evaluate(axeSource)
+  assert.deepEqual(await faultsOf(page), [])
+  await page.goto(`${cluster.node(0).url}/agents/${agent.id}`)
+  await page.getByRole('region', { name: 'Agent' }).getByText('quay').waitFor()
+  await page.getByText('Lists the ports.').waitFor()
+  await page.locator('.lead').getByRole('button', { name: 'more' }).click()
+  assert.ok(((await page.locator('.lead').textContent()) ?? '').length > 3_900)
+  await page.goto(`${cluster.node(0).url}/agents?q=high+water`)
+  await page.locator('.row').getByText('high_water').waitFor()
+  await page.getByLabel('Find an agent').fill('compose a symphony for tide and orchestra in vienna')
+  await headline(page, /^Nothing fits/)
+  assert.deepEqual(errors, [])
+  await page.close()
+})

@@ -78,10 +78,12 @@ export class Instance {
 export class Fleet {
   readonly #url: string
   readonly #instances: Instance[] = []
-  #count = 0
+  #count: number
 
-  constructor(url: string) {
+  /** @param first number of its first key; fleets of one cluster need different keys */
+  constructor(url: string, first = 0) {
     this.#url = url
+    this.#count = first
   }
 
   async owner(handle: string): Promise<Developer> {

@@ -35,7 +35,7 @@ export const loadDashboard = (): {
     page,
     importMap,
     files: [
-      ...['style.css', 'services.css', 'icon.svg'].map((name) => ({
+      ...['style.css', 'services.css', 'tools.css', 'icon.svg'].map((name) => ({
         path: `/dashboard/${name}`,
         text: readFileSync(new URL(name, assets), 'utf8'),
       })),

@@ -7,6 +7,7 @@ import { type CardStatus, cardStatus, useCard } from './card.ts'
 import { decisionsOn, doctorCommand, toolsOf, usesOf } from './commands.ts'
 import { type Check, checksOf } from './diagnosis.ts'
 import { type Live, useLive } from './live.ts'
+import { LongText } from './long-text.tsx'
 import {
   Copy,
   FactList,
@@ -21,6 +22,7 @@ import {
 } from './parts.tsx'
 import { Link, servicePath } from './router.tsx'
 import { conditionOf, conditionText, healthPairs, toneOf } from './service-words.ts'
+import { Tools } from './tools.tsx'
 import { Uptime } from './uptime.tsx'
 import { agentName, ago, clockTime, duration, eventText, explain, nodeName } from './words.ts'
 
@@ -71,7 +73,11 @@ const Content = ({ id }: { id: string }) => {
         <bdi>{agentName(entity)}</bdi> {statusPhrase(entity, latest?.at, nowMs)}
       </h1>
       <div>
-        {entity.summary === '' ? null : <p class="lead">{entity.summary}</p>}
+        {entity.summary === '' ? null : (
+          <p class="lead">
+            <LongText text={entity.summary} chars={400} />
+          </p>
+        )}
         {entity.suspect === true ? (
           <p class="problem" role="status">
             Its connection was lost without a goodbye, or its node does not answer. Callers are sent to it only if
@@ -85,6 +91,9 @@ const Content = ({ id }: { id: string }) => {
         ) : null}
         {entity.status === 'active' ? null : (
           <Diagnosis id={id} checks={checksOf({ entity, latest, card: checked, cluster: live.cluster, nowMs })} />
+        )}
+        {entity.tools_hash === undefined && entity.updated_at === entity.registered_at ? null : (
+          <Tools id={id} version={entity.tools_hash} nowMs={nowMs} />
         )}
         <Section title="Last 24 hours">
           {histories.error === undefined ? (
@@ -221,6 +230,8 @@ const Facts = ({ entity, card, live, nowMs }: FactsProps) => {
         </Link>
       ),
     ],
+    ['Observed by', entity.observed_by],
+    ['Transport', entity.transport],
     ['Last heartbeat', entity.last_heartbeat === null ? 'never' : ago(entity.last_heartbeat, nowMs)],
     [
       entity.status === 'active' ? 'Connected to' : 'Last connected to',
@@ -239,7 +250,7 @@ const Facts = ({ entity, card, live, nowMs }: FactsProps) => {
     ['Registered', clockTime(entity.registered_at, nowMs)],
     ['Updated', entity.updated_at === entity.registered_at ? undefined : clockTime(entity.updated_at, nowMs)],
     ['Category', entity.category],
-    ['Tags', entity.tags.join(', ')],
+    ['Tags', entity.tags.length === 0 ? undefined : <LongText key="tags" text={entity.tags.join(', ')} chars={160} />],
     ['Developer', entity.developer_handle ?? entity.developer_id],
     ['Full name', entity.fqan],
     ['Id', entity.entity_id],

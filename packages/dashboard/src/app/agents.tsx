@@ -139,6 +139,7 @@ const titleOf = ({ value, error }: Loaded<SearchAnswer>, filters: URLSearchParam
   const { total_found: total } = value
   const query = filters.get('q') ?? ''
   if (total === 0) return query === '' ? 'No agent found.' : `No agent matches “${query}”.`
+  if (value.weak === true) return `Nothing fits “${query}” well. These are only the nearest.`
   const services = value.results.filter(({ service }) => service !== undefined).length
   const kind = services === 0 ? 'agent' : services === total ? 'service' : undefined
   const agents = kind === undefined ? `${total.toLocaleString('en-US')} agents and services` : plural(total, kind)

@@ -38,6 +38,10 @@ export interface Entity {
   readonly fqan?: string
   /** In search results: the words, as written, that the search matched. */
   readonly matched?: readonly string[]
+  readonly matched_tools?: readonly { readonly name: string; readonly description?: string }[]
+  readonly tools_hash?: string
+  readonly transport?: string
+  readonly observed_by?: string
 }
 
 export interface Condition {
@@ -102,6 +106,8 @@ export interface SearchAnswer {
   readonly results: readonly Entity[]
   readonly total_found: number
   readonly inactive_found?: number
+  /** Nothing fits the query well. */
+  readonly weak?: boolean
   readonly next_cursor?: string
 }
 

@@ -36,7 +36,7 @@ const REFRESH_MS = 30_000
 const SILENCE_MS = 15_000
 const TYPES = [
   ...['registered', 'updated', 'active', 'inactive', 'deregistered'],
-  ...['suspect', 'recovered', 'service_created', 'service_updated', 'service_removed'],
+  ...['suspect', 'recovered', 'tools_changed', 'service_created', 'service_updated', 'service_removed'],
   ...['developer_registered', 'developer_updated', 'developer_deregistered'],
   ...['handle_claimed', 'handle_lost', 'handle_released', 'name_registered', 'name_lost', 'name_released'],
 ]

@@ -115,6 +115,7 @@ export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
         {entity.category === '' ? null : <span class="tag">{entity.category}</span>}
         {entity.suspect === true ? <span class="tag warning">suspect</span> : null}
         {entity.duplicate_instance ? <span class="tag warning">two processes</span> : null}
+        {entity.observed_by === undefined ? null : <span class="tag">observed by {entity.observed_by}</span>}
       </div>
       <p>
         {entity.last_rejection?.signed === true ? (
@@ -123,12 +124,23 @@ export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
           <Marked text={entity.summary} words={entity.matched} />
         )}
       </p>
+      <MatchedTools hit={entity} />
     </div>
     <Ribbon entity={entity} histories={histories} nowMs={nowMs} />
     <div class="when num">
       <b>{entity.last_heartbeat === null ? 'never alive' : ago(entity.last_heartbeat, nowMs)}</b>
     </div>
   </Link>
+)
+
+const MatchedTools = ({ hit }: { hit: Entity }) => (
+  <>
+    {hit.matched_tools?.map(({ name, description = '' }, at) => (
+      <p key={at}>
+        <bdi class="mono matched-tool">{name}</bdi> <Marked text={description} words={hit.matched} />
+      </p>
+    ))}
+  </>
 )
 
 /** Addresses that the row of a service names. */
@@ -153,6 +165,7 @@ export const ServiceRow = ({ hit, service }: { hit: Entity; service: NonNullable
         <p>
           <Marked text={hit.summary} words={hit.matched} />
         </p>
+        <MatchedTools hit={hit} />
         <p class="addresses num">{addresses.join(', ') + (more > 0 ? ` and ${more} more` : '')}</p>
       </div>
       <div class="when num">

@@ -2,11 +2,13 @@
 import { type Cluster, type Entity, type ServiceDetail, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { useLive } from './live.ts'
+import { LongText } from './long-text.tsx'
 import { FactList, HealthData, Problem, Section, Snippets, useNow, useTitle } from './parts.tsx'
 import { agentPath, Link, servicePath, useUrl } from './router.tsx'
 import { Flapping } from './service-table.tsx'
 import { causeText, conditionOf, conditionText, countText, serviceName, serviceTone, toneOf } from './service-words.ts'
 import { Pages } from './services.tsx'
+import { Tools } from './tools.tsx'
 import { Uptime } from './uptime.tsx'
 import { ago, clockTime, duration, nodeOf } from './words.ts'
 
@@ -33,6 +35,7 @@ export const ServicePage = ({ id }: { id: string }) => {
   }
   const { status, down, instances } = service
   const pages = Math.ceil(service.instances_total / PAGE)
+  const toolsVersion = live.events.find((event) => event.service_id === service.service_id)?.cursor
   const name = service.developer_handle === undefined ? service.service_id : serviceName(service)
   return (
     <main class="tight">
@@ -42,7 +45,11 @@ export const ServicePage = ({ id }: { id: string }) => {
         {down === undefined ? '' : `, for ${duration(nowMs - Date.parse(down.since))}`}. <Flapping service={service} />
       </h1>
       <div class="across">
-        {service.summary === '' ? null : <p class="lead">{service.summary}</p>}
+        {service.summary === '' ? null : (
+          <p class="lead">
+            <LongText text={service.summary} chars={400} />
+          </p>
+        )}
         {error === undefined ? null : <Problem error={error} />}
         <Section title="Instances">
           {instances.length === 0 ? (
@@ -56,6 +63,7 @@ export const ServicePage = ({ id }: { id: string }) => {
         </Section>
       </div>
       <div>
+        <Tools id={service.service_id} version={toolsVersion} nowMs={nowMs} />
         <Uptime id={service.service_id} isService={true} version={`${live.version} ${status}`} />
         <Section title="Use it">
           <Snippets
@@ -124,6 +132,7 @@ const Instance = ({ instance, cluster, nowMs }: Around & { instance: Entity }) =
       <td class="num">{beat === null ? 'never' : ago(beat, nowMs)}</td>
       <td class="data">
         <HealthData health={health} />
+        {instance.observed_by === undefined ? null : <bdi class="tag">observed by {instance.observed_by}</bdi>}
         {Object.entries(instance.labels ?? {}).map(([key, value]) => (
           <bdi key={key} class="tag">
             {key}:{value}

@@ -261,6 +261,7 @@ const EVENT_WORDS: Readonly<Record<string, string>> = {
   deregistered: 'was deregistered',
   suspect: 'became suspect',
   recovered: 'is healthy again',
+  tools_changed: 'changed its tools',
   service_created: 'was created as a service',
   service_updated: 'was updated as a service',
   service_removed: 'was removed as a service',

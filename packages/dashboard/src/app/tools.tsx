@@ -1,0 +1,165 @@
+/** The tools of an agent or a service, and how they changed. */
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { useApi } from './api.ts'
+import { Problem, Section } from './parts.tsx'
+import { Revealed } from './revealed.tsx'
+import { agentPath, Link } from './router.tsx'
+import { ago, clockTime, plural } from './words.ts'
+
+interface Version {
+  readonly hash: string
+  readonly at: string
+  readonly count: number
+}
+
+interface ToolsAnswer {
+  readonly hash: string
+  readonly tools: readonly { readonly name: string; readonly description?: string | null }[]
+  readonly instructions?: string
+  readonly versions: readonly Version[]
+  readonly disagree: boolean
+  readonly variants: readonly (Version & { readonly instances_total: number; readonly instances: readonly string[] })[]
+}
+
+interface Change {
+  readonly tool: string | null
+  readonly change: string
+  readonly fields: readonly {
+    readonly field: string
+    readonly parts: readonly { readonly text: string; readonly change?: 'added' | 'removed' }[]
+  }[]
+}
+
+/** Items before “Show all”. */
+const FIRST = 12
+const INSTRUCTIONS = 'Instructions of the server'
+
+/** `version` changes when the tools may have changed. They can have 1 MiB, so other events do not load them again. */
+export const Tools = ({ id, version, nowMs }: { id: string; version: unknown; nowMs: number }) => {
+  const path = `/v1/tools/${encodeURIComponent(id)}`
+  const { value, error } = useApi<ToolsAnswer>(path, version)
+  const [chosen, choose] = useState<string>()
+  if (value === undefined) return error === undefined ? null : <Problem error={error} />
+  const { tools, instructions, versions } = value
+  if (tools.length === 0 && instructions === undefined && versions.length < 2) return null
+  const at = Math.max(
+    0,
+    versions.slice(0, -1).findIndex((one) => one.at === chosen),
+  )
+  const [to, from] = versions.slice(at)
+  return (
+    <>
+      {value.disagree ? <Variants path={path} variants={value.variants} /> : null}
+      {to === undefined || from === undefined ? null : (
+        <Section title="Changes of tools" note={ago(to.at, nowMs)}>
+          <select
+            aria-label="Change to show"
+            value={to.at}
+            onChange={({ currentTarget }) => choose(currentTarget.value)}
+          >
+            {versions.slice(0, -1).map((one) => (
+              <option key={one.at} value={one.at}>
+                {clockTime(one.at, nowMs)}, {plural(one.count, 'tool')}, {one.hash.slice(0, 8)}
+              </option>
+            ))}
+          </select>
+          <Diff path={path} from={from.hash} to={to.hash} />
+        </Section>
+      )}
+      <Section title="Tools" note={String(tools.length)}>
+        <Some
+          items={[...(instructions === undefined ? [] : [{ name: INSTRUCTIONS, description: instructions }]), ...tools]}
+          show={({ name, description }) => (
+            <>
+              <b class="mono">
+                <Revealed text={name} />
+              </b>
+              <p>
+                <Revealed text={description ?? ''} />
+              </p>
+            </>
+          )}
+        />
+      </Section>
+    </>
+  )
+}
+
+const Some = <T,>({ items, show }: { items: readonly T[]; show: (item: T) => ComponentChildren }) => {
+  const [isAll, setIsAll] = useState(false)
+  if (items.length === 0) return <p class="quiet">None.</p>
+  return (
+    <>
+      <ul class="tools">
+        {(isAll ? items : items.slice(0, FIRST)).map((item, at) => (
+          <li key={at}>{show(item)}</li>
+        ))}
+      </ul>
+      {isAll || items.length <= FIRST ? null : (
+        <p class="more">
+          <button type="button" onClick={() => setIsAll(true)}>
+            Show all {items.length.toLocaleString('en-US')}
+          </button>
+        </p>
+      )}
+    </>
+  )
+}
+
+const Variants = ({ path, variants }: { path: string; variants: ToolsAnswer['variants'] }) => {
+  const [compared, compare] = useState<string>()
+  const [common] = variants
+  return (
+    <Section title="The instances disagree about their tools">
+      <ul class="problem variants">
+        {variants.map(({ hash, count, instances: [first = ''], instances_total: total }) => (
+          <li key={hash}>
+            <Link href={agentPath(first)}>{plural(total, 'instance')}</Link> with {plural(count, 'tool')},{' '}
+            <code>{hash.slice(0, 8)}</code>{' '}
+            {hash === common?.hash ? null : (
+              <button type="button" onClick={() => compare(hash)}>
+                Compare with the first
+              </button>
+            )}
+          </li>
+        ))}
+      </ul>
+      {common === undefined || compared === undefined || !variants.some(({ hash }) => hash === compared) ? null : (
+        <Diff path={path} from={common.hash} to={compared} />
+      )}
+    </Section>
+  )
+}
+
+const Diff = ({ path, from, to }: { path: string; from: string; to: string }) => {
+  const { value, error } = useApi<{ readonly changes: readonly Change[] }>(`${path}/diff?from=${from}&to=${to}`)
+  if (error !== undefined) return <Problem error={error} />
+  return value === undefined ? null : <Some items={value.changes} show={(change) => <Changed {...change} />} />
+}
+
+const Changed = ({ tool, change, fields }: Change) => (
+  <>
+    <b class="mono">
+      <Revealed text={tool ?? INSTRUCTIONS} />
+    </b>{' '}
+    <span class="tag">{change}</span>
+    {fields.map(({ field, parts }, at) => (
+      <p key={at}>
+        <code>
+          <Revealed text={field} />
+        </code>{' '}
+        {parts.map((part, place) => {
+          const Mark = part.change === undefined ? 'span' : MARKS[part.change]
+          return (
+            <Mark key={place}>
+              <Revealed text={part.text} />
+            </Mark>
+          )
+        })}
+      </p>
+    ))}
+  </>
+)
+
+const MARKS = { added: 'ins', removed: 'del' } as const
