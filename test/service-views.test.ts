@@ -245,3 +245,16 @@ test('a deployment with other tools is one change of its service, and the comman
   })
   assert.deepEqual(changed, [shop.id])
 })
+
+test('info shows a long summary whole in short lines, and who observes the entity', async (t) => {
+  const { url, run } = await start(t)
+  const { agent } = await run(1, 'tides', () => ({
+    summary: 'High water.\nEbb and flood. '.repeat(148),
+    observed_by: 'quay',
+  }))
+  await atDesk(async (desk) => {
+    const { stdout } = await desk.call(['info', agent.id, '--registry', url])
+    assert.match(stdout, /^observed by +quay$/m)
+    assert.equal(stdout.match(/water\.$/gm)?.length, 148)
+  })
+})

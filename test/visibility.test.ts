@@ -164,7 +164,7 @@ test('no route that reads shows a hidden entity', async () => {
   const expected = `listEntities getEntity search searchByQuery listCategories listTags listAuditLinks listPastEvents
     listTombstones listEntitiesOfDeveloper listNamesOfHandle getName resolveName checkName listPrometheusTargets
     getTraefikConfiguration listConsulServices listConsulInstances listConsulCatalog listMcpServers getMcpServer getServerCard
-    searchCatalog exploreCatalog listCatalog getCatalogEntry answerMcp`
+    searchCatalog exploreCatalog listCatalog getCatalogEntry answerMcp getTools`
   assert.deepEqual(
     expected.split(/\s+/).filter((id) => !revealing.includes(id)),
     [],
@@ -178,6 +178,13 @@ test('totals and pages count only visible entities', async () => {
   const { total_found: found, has_more: hasMore } = await get('/v1/search?limit=1')
   assert.deepEqual([found, hasMore, (await get('/v1/search?q=covert')).total_found], [1, false, 0])
   assert.equal((await get(`/v1/developers/${developerIdOf(owner.signer.publicKey)}`)).entity_count, 1)
+})
+
+test('the deleted MCP servers omit a hidden one', async () => {
+  const list = async (headers = {}) =>
+    (await fetch(`${node.url}/v0.1/servers?include_deleted=true`, { headers })).text()
+  assert.match(await list(ADMIN), /ada\/covert-gone/)
+  assert.doesNotMatch(await list(), SECRET)
 })
 
 test('DNS does not know a hidden entity', async () => {

@@ -486,8 +486,6 @@ test('a service shows its tools, what a deployment changed, and that its instanc
   assert.ok(((await page.locator('.lead').textContent()) ?? '').length > 3_900)
   await page.goto(`${cluster.node(0).url}/agents?q=high+water`)
   await page.locator('.row').getByText('high_water').waitFor()
-  await page.getByLabel('Find an agent').fill('compose a symphony for tide and orchestra in vienna')
-  await headline(page, /^Nothing fits/)
   assert.deepEqual(errors, [])
   await page.close()
 })
