@@ -32,8 +32,8 @@ import type { SavedDocuments, SavedPart, SavedTerms } from './storage/saved.ts'
 import type { Shard } from './storage/shard.ts'
 import { type CharBudget, matchedWords, newCharBudget } from './text/highlight.ts'
 import { fqanTerm, nameTerm } from './text/terms.ts'
-import type { IndexedList } from './tools/indexed-list.ts'
 import type { MatchedTool } from './tools/reading.ts'
+import type { IndexedList } from './tools/tool-index.ts'
 
 /** Maximum number of documents that are compared by meaning because of the distance in a cursor. Takes about a millisecond. */
 const COMPARED_MAX = 10_000
@@ -274,9 +274,7 @@ export class SearchIndex {
     const distance = isCompared && given ? boundedDistance(evaluators, given.distance, nearest) : nearest
     const similarities = isCompared ? evaluators.map((evaluator) => evaluator.compareWithin(distance, plan)) : []
     const yardstick = given ?? { words, distance, ...similarityScale(similarities) }
-    const similarity = isCompared
-      ? similarities.reduce((best, part) => part.reduce((a, b) => Math.max(a, b), best), 0)
-      : undefined
+    const similarity = isCompared ? Math.max(0, ...evaluators.map((it) => it.nearest)) : undefined
     this.#evaluators.forEach((evaluator, i) => {
       evaluator.rank(i * SHARD_SLOTS, plan, { ...yardstick, distance }, ranking, groups)
     })

@@ -32,6 +32,8 @@ export class Evaluator {
   readonly #shard: Shard
   /** Number of documents that were compared by meaning. */
   #near = 0
+  /** Greatest similarity of these. A nearer tool counts half, because one of many tools is often near by chance. */
+  nearest = 0
 
   constructor(shard: Shard) {
     this.#shard = shard
@@ -74,9 +76,12 @@ export class Evaluator {
       if (similarity >= similarEnough && passes[slot] !== 0) distances[slot] = 0
     })
     this.#near = kernel.run.compareWithin(slotsEnd, distance)
-    for (let i = 0; lists.size > 0 && i < this.#near; i += 1) {
-      const list = lists.get(found[i] as number)
-      if (list !== undefined) similarities[i] = Math.max(similarities[i] as number, list.similarity)
+    this.nearest = 0
+    for (let i = 0; i < this.#near; i += 1) {
+      const own = similarities[i] as number
+      const withTools = Math.max(own, lists.get(found[i] as number)?.similarity ?? own)
+      similarities[i] = withTools
+      this.nearest = Math.max(this.nearest, (own + withTools) / 2)
     }
     return similarities.subarray(0, this.#near)
   }

@@ -10,20 +10,20 @@ const COLON = 58
 const partOfTerm = (term: string): number =>
   (term.charCodeAt(term.length - 2) * 37) ^ (term.charCodeAt(term.length - 1) + 7 * term.length)
 
-const isWord = (term: string): boolean => term.charCodeAt(1) !== COLON
+export const isWord = (term: string): boolean => term.charCodeAt(1) !== COLON
 
 /** Terms of one shard, each with a number and its postings. Numbers of terms without documents are reused. */
 export class TermTable {
   readonly #numbers = new WideMap<string, number>(partOfTerm, PARTS)
   readonly #free: number[] = []
   readonly #lists = new PostingLists()
-  readonly #vocabulary: Vocabulary
+  readonly #vocabulary: Vocabulary | undefined
   /** Numbers in the vocabulary, by number here; -1 for terms that are not words. */
   readonly #words: number[] = []
   #end = 0
 
   /** `vocabulary`: receives the words of this shard. */
-  constructor(vocabulary: Vocabulary) {
+  constructor(vocabulary?: Vocabulary) {
     this.#vocabulary = vocabulary
   }
 
@@ -34,7 +34,7 @@ export class TermTable {
     const number = this.#free.pop() ?? this.#end
     if (number === this.#end) this.#end += 1
     this.#numbers.set(term, number)
-    this.#words[number] = isWord(term) ? this.#vocabulary.enter(term) : -1
+    this.#words[number] = this.#vocabulary !== undefined && isWord(term) ? this.#vocabulary.enter(term) : -1
     return number
   }
 
@@ -51,7 +51,7 @@ export class TermTable {
     const before = this.#lists.length(number)
     this.#lists.delete(number, slot)
     const left = this.#lists.length(number)
-    if (left < before && isWord(term)) this.#vocabulary.leave(term)
+    if (left < before && isWord(term)) this.#vocabulary?.leave(term)
     if (left > 0) return
     this.#numbers.delete(term)
     this.#free.push(number)
@@ -117,14 +117,9 @@ export class TermTable {
     return number !== undefined && this.#lists.has(number, slot)
   }
 
-  payload(term: string, slot: number): number | undefined {
-    const number = this.#numbers.get(term)
-    return number === undefined ? undefined : this.#lists.payload(number, slot)
-  }
-
   #countWord(number: number, documents: number): void {
     const word = this.#words[number] as number
-    if (word >= 0) this.#vocabulary.add(word, documents)
+    if (word >= 0) this.#vocabulary?.add(word, documents)
   }
 }
 

@@ -62,6 +62,7 @@ const withoutCompatibility = (text: string): string => text.normalize('NFKC').sl
 export const splitCamelCase = (text: string, withWhole: boolean): string => {
   if (!MAY_HAVE_HUMP.test(text)) return text
   return withoutCompatibility(text.replace(IGNORABLE, '')).replace(WORD, (word) => {
+    if (!MAY_HAVE_HUMP.test(word)) return word
     const parts = word.split(HUMP)
     return parts.length > 1 && withWhole ? `${parts.join(' ')} ${word}` : parts.join(' ')
   })

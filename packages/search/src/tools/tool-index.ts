@@ -8,12 +8,19 @@ import type { Plan, WeightedTerm } from '../query/plan.ts'
 import { ALL_FIELDS } from '../ranking/fields.ts'
 import { relevance } from '../ranking/relevance.ts'
 import { listSimilarity, listWords } from '../ranking/tools.ts'
-import { payloadOf, SHARD_SLOTS, slotOf } from '../storage/posting-lists.ts'
-import { TermTable } from '../storage/term-table.ts'
+import { isWord } from '../storage/term-table.ts'
 import type { Vocabulary } from '../text/vocabulary.ts'
-import { IndexedList, POSITIONS } from './indexed-list.ts'
-import { type MatchedTool, meaningOf, readTerms, STEP_TERMS, shownOf } from './reading.ts'
-import { ToolVectors } from './tool-vectors.ts'
+import {
+  IMPACT_BITS,
+  IMPACT_MASK,
+  type ListTerms,
+  type MatchedTool,
+  meaningOf,
+  readTerms,
+  STEP_TERMS,
+  shownOf,
+} from './reading.ts'
+import { ToolColumns } from './tool-columns.ts'
 
 /** Tools that one hit names. */
 const MATCHED_MAX = 3
@@ -22,15 +29,39 @@ const SIMILAR_SCORE = 0.7
 /** Steps after which the next list has its turn, so that short lists do not wait for long ones. */
 const TURN_STEPS = 256
 
+/** One list of tools, shared by all documents that have it. */
+export class IndexedList {
+  readonly hash: string
+  /** Numbers in the columns: of the list as one text, and of each tool. */
+  readonly whole: number
+  readonly numbers: number[] = []
+  readonly shown: MatchedTool[] = []
+  /** Number of documents. */
+  users = 0
+  /** True from the end of its reading until its last document leaves. */
+  isSearched = false
+  inverted: ListTerms | undefined
+  /** Number of terms that have their postings. */
+  posted = 0
+
+  /** What the list adds to its documents in the current search. */
+  words = 0
+  skills = 0
+  similarity = 0
+
+  constructor(hash: string, whole: number) {
+    this.hash = hash
+    this.whole = whole
+  }
+}
+
 export class ToolIndex {
   readonly #vocabulary: Vocabulary
   readonly #wordVectors: WordVectors | undefined
-  readonly #byHash = new Map<string, IndexedList>()
-  readonly #byNumber: (IndexedList | undefined)[] = []
-  readonly #free: number[] = []
-  /** Lists by term; one table for each `SHARD_SLOTS` lists. */
-  readonly #tables: TermTable[] = []
-  readonly #vectors = new ToolVectors()
+  readonly #lists = new Map<string, IndexedList>()
+  readonly #columns = new ToolColumns()
+  /** The plan whose scores the columns have. */
+  #scored: Plan | undefined
   readonly #work = new Map<IndexedList, Iterator<void>>()
   #steps = 0
 
@@ -42,16 +73,15 @@ export class ToolIndex {
 
   /** Number of different lists. */
   get size(): number {
-    return this.#byHash.size
+    return this.#lists.size
   }
 
   /** Adds a document to the users of a list. */
   take(tools: ToolList): IndexedList {
-    let list = this.#byHash.get(tools.hash)
+    let list = this.#lists.get(tools.hash)
     if (list === undefined) {
-      list = new IndexedList(tools.hash, this.#free.pop() ?? this.#byNumber.length)
-      this.#byHash.set(list.hash, list)
-      this.#byNumber[list.number] = list
+      list = new IndexedList(tools.hash, this.#columns.add())
+      this.#lists.set(list.hash, list)
       this.#work.set(list, this.#read(list, tools))
     }
     list.users += 1
@@ -62,12 +92,12 @@ export class ToolIndex {
     list.users -= 1
     if (list.users > 0) return
     list.isSearched = false
-    this.#byHash.delete(list.hash)
+    this.#lists.delete(list.hash)
     this.#work.set(list, this.#remove(list))
   }
 
   holds(list: IndexedList, term: string): boolean {
-    return list.isSearched && this.#tableOf(list).has(term, list.number % SHARD_SLOTS)
+    return list.isSearched && this.#columns.has(term, list.whole)
   }
 
   /** Runs one step. Returns false if there was none. */
@@ -75,6 +105,7 @@ export class ToolIndex {
     const [first] = this.#work
     if (first === undefined) return false
     const [list, steps] = first
+    this.#scored = undefined
     this.#steps = (this.#steps + 1) % TURN_STEPS
     const { done } = steps.next()
     if (done || this.#steps === 0) this.#work.delete(list)
@@ -85,66 +116,63 @@ export class ToolIndex {
   /** Sets what each list adds to its documents. */
   score(plan: Plan): void {
     if (this.size === 0) return
-    const { meaning, skills } = plan
-    if (meaning !== undefined) this.#vectors.compareWith(meaning)
-    this.#addTerms(termsOf(plan))
-    for (const list of this.#byHash.values()) {
-      list.words = drain(list)
-      list.skills = 0
-      list.similarity = 0
-      if (meaning === undefined || !list.isSearched) continue
-      let nearest = 0
-      for (const number of list.vectors) nearest = Math.max(nearest, this.#vectors.similarity(number))
-      list.similarity = listSimilarity(nearest, list.shown.length)
+    const hasSkills = plan.skills.length > 0
+    if (hasSkills) {
+      this.#columns.score(plan.skills)
+      for (const list of this.#lists.values()) list.skills = this.#wordsOf(list)
     }
-    if (skills.length === 0) return
-    this.#addTerms(skills)
-    for (const list of this.#byHash.values()) list.skills = drain(list)
+    this.#scoreTools(plan)
+    for (const list of this.#lists.values()) {
+      if (!hasSkills) list.skills = 0
+      list.words = this.#wordsOf(list)
+      list.similarity = plan.meaning === undefined ? 0 : this.#similarityOf(list)
+    }
   }
 
   /** Returns the tools that fit the text best, best first. Independent of their order in the list, as the hash is. */
   matched(list: IndexedList, plan: Plan): readonly MatchedTool[] {
     if (!list.isSearched || plan.words === undefined) return []
-    const table = this.#tableOf(list)
-    for (const { term, weight } of termsOf(plan)) {
-      const payload = table.payload(term, list.number % SHARD_SLOTS)
-      if (payload !== undefined) list.addTerm(term, payload, weight)
-    }
-    const { meaning, similarEnough } = plan
-    if (meaning !== undefined) this.#vectors.compareWith(meaning)
-    const by = { words: list.bestSum(), distance: 0, unlike: 0, alike: EQUAL }
-    const scores = list.shown.map((_, i) => {
-      const sum = list.sums[i] as number
-      const similarity = meaning === undefined ? 0 : this.#vectors.similarity(list.vectors[i] as number)
-      return sum > 0 || similarity >= similarEnough ? relevance(sum, similarity, by) : 0
+    if (this.#scored !== plan) this.#scoreTools(plan)
+    const by = { words: this.#bestSum(list), distance: 0, unlike: 0, alike: EQUAL }
+    const scores = list.numbers.map((number) => {
+      const sum = this.#columns.sums[number] as number
+      const similarity = plan.meaning === undefined ? 0 : (this.#columns.similarities[number] as number)
+      return sum > 0 || similarity >= plan.similarEnough ? relevance(sum, similarity, by) : 0
     })
-    list.clearSums()
     const least = Math.max(1, SIMILAR_SCORE * Math.max(...scores))
-    return list.shown
-      .flatMap((tool, i) => ((scores[i] as number) < least ? [] : { tool, score: scores[i] as number }))
-      .sort((a, b) => b.score - a.score || compareTools(a.tool, b.tool))
-      .slice(0, MATCHED_MAX)
-      .map(({ tool }) => tool)
+    const best: { readonly tool: MatchedTool; readonly score: number }[] = []
+    scores.forEach((score, i) => {
+      if (score < (best[MATCHED_MAX - 1]?.score ?? least)) return
+      best.push({ tool: list.shown[i] as MatchedTool, score })
+      best.sort((a, b) => b.score - a.score || compareTools(a.tool, b.tool)).splice(MATCHED_MAX)
+    })
+    return best.map(({ tool }) => tool)
   }
 
-  #addTerms(terms: readonly WeightedTerm[]): void {
-    for (const [i, table] of this.#tables.entries()) {
-      for (const { term, weight } of terms) {
-        const postings = table.postings(term)
-        if (postings === undefined) continue
-        for (let at = 0; at < postings.length; at += 1) {
-          const posting = postings[at] as number
-          const list = this.#byNumber[i * SHARD_SLOTS + slotOf(posting)]
-          if (list?.isSearched) list.addTerm(term, payloadOf(posting), weight)
-        }
-      }
-    }
+  #scoreTools(plan: Plan): void {
+    this.#columns.score(termsOf(plan), plan.meaning)
+    this.#scored = plan
   }
 
-  #tableOf({ number }: IndexedList): TermTable {
-    const at = Math.floor(number / SHARD_SLOTS)
-    while (this.#tables.length <= at) this.#tables.push(new TermTable(this.#vocabulary))
-    return this.#tables[at] as TermTable
+  #wordsOf(list: IndexedList): number {
+    const whole = list.isSearched ? (this.#columns.sums[list.whole] as number) : 0
+    return whole === 0 ? 0 : listWords(whole, this.#bestSum(list), list.numbers.length)
+  }
+
+  #bestSum({ numbers }: IndexedList): number {
+    const { sums } = this.#columns
+    let best = 0
+    for (let i = 0; i < numbers.length; i += 1) best = Math.max(best, sums[numbers[i] as number] as number)
+    return best
+  }
+
+  #similarityOf({ isSearched, numbers }: IndexedList): number {
+    if (!isSearched) return 0
+    const { similarities } = this.#columns
+    let nearest = 0
+    for (let i = 0; i < numbers.length; i += 1)
+      nearest = Math.max(nearest, similarities[numbers[i] as number] as number)
+    return listSimilarity(nearest, numbers.length)
   }
 
   *#read(list: IndexedList, source: ToolList): Generator<void> {
@@ -152,44 +180,53 @@ export class ToolIndex {
     for (const tool of tools) {
       yield
       list.shown.push(shownOf(tool))
-      if (this.#wordVectors !== undefined)
-        list.vectors.push(this.#vectors.add(this.#wordVectors.embed(meaningOf(tool))))
+      list.numbers.push(this.#columns.add(this.#wordVectors?.embed(meaningOf(tool))))
     }
-    list.inverted = yield* readTerms(tools)
-    const table = this.#tableOf(list)
-    for (const term of list.inverted.terms) {
-      table.set(table.numberOf(term), list.number % SHARD_SLOTS, list.posted % POSITIONS)
-      if (++list.posted % STEP_TERMS === 0) yield
+    const inverted = yield* readTerms(tools)
+    list.inverted = inverted
+    let work = 0
+    for (const term of inverted.terms) {
+      work += eachPosting(list, list.posted++, (number, impact) => this.#columns.set(term, number, impact))
+      if (isWord(term)) this.#vocabulary.add(this.#vocabulary.enter(term), 1)
+      if (work < STEP_TERMS) continue
+      work = 0
+      yield
     }
-    list.sums = new Uint32Array(tools.length)
     list.isSearched = true
   }
 
   /** Also removes a list that was read in part. */
   *#remove(list: IndexedList): Generator<void> {
-    const table = this.#tableOf(list)
-    for (const number of list.vectors) this.#vectors.remove(number)
+    let work = 0
     while (list.posted > 0) {
-      table.delete(list.inverted.terms[--list.posted] as string, list.number % SHARD_SLOTS)
-      if (list.posted % STEP_TERMS === 0) yield
+      const term = list.inverted?.terms[--list.posted] as string
+      work += eachPosting(list, list.posted, (number) => this.#columns.delete(term, number))
+      if (isWord(term)) this.#vocabulary.leave(term)
+      if (work < STEP_TERMS) continue
+      work = 0
+      yield
     }
-    this.#byNumber[list.number] = undefined
-    this.#free.push(list.number)
+    // Backwards, so that the next list gets ascending numbers, which postings take fastest.
+    for (const number of [list.whole, ...list.numbers].reverse()) this.#columns.remove(number)
   }
+}
+
+/** Calls `take` with the postings of the term at this position of a list. Returns their number. */
+const eachPosting = (list: IndexedList, position: number, take: (number: number, impact: number) => void): number => {
+  const { starts, entries } = list.inverted as ListTerms
+  const [start, end] = [starts[position] as number, starts[position + 1] as number]
+  take(list.whole, entries[start] as number)
+  for (let at = start + 1; at < end; at += 1) {
+    const entry = entries[at] as number
+    take(list.numbers[entry >>> IMPACT_BITS] as number, entry & IMPACT_MASK)
+  }
+  return end - start
 }
 
 /** A text of stop words matches only a tool of exactly this name. */
 const termsOf = ({ words, fields, name }: Plan): readonly WeightedTerm[] => {
   if (words === undefined) return []
   return fields === ALL_FIELDS ? [...words, name] : [name]
-}
-
-/** Returns the score of the words that were added to a list, and resets its sums. */
-const drain = (list: IndexedList): number => {
-  if (list.wholeSum === 0) return 0
-  const words = listWords(list.wholeSum, list.bestSum(), list.shown.length)
-  list.clearSums()
-  return words
 }
 
 const compareTools = (a: MatchedTool, b: MatchedTool): number =>
