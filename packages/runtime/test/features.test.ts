@@ -20,9 +20,9 @@ test('V1, V5: an update of an unknown field fails while an old node is a member,
       await startOld(cluster, old)
       await cluster.pass(3_000)
       await node.register(agent)
-      await assert.rejects(node.update(agent, { tools: 'a' }), /upgrade or forget node-1$/)
+      await assert.rejects(node.update(agent, { pricing_plan: 'a' }), /upgrade or forget node-1$/)
       // An old node would reject a record that keeps the first of these updates.
-      await node.update(agent, { summary: 'a', tools: 'a' })
+      await node.update(agent, { summary: 'a', pricing_plan: 'a' })
       await node.update(agent, { summary: 'b' })
       assert.equal(isCarried(node, agent), false)
 
@@ -30,7 +30,7 @@ test('V1, V5: an update of an unknown field fails while an old node is a member,
       old.settings = {}
       await cluster.until(old.start())
       await cluster.pass(3_000)
-      await node.update(agent, { tools: 'b' })
+      await node.update(agent, { pricing_plan: 'b' })
       await cluster.pass(1_000)
       for (const one of cluster.nodes) {
         assert.equal(isCarried(one, agent), true)
@@ -44,14 +44,14 @@ test('V2, V3: a message with an unknown kind and a longer summary is applied, wh
   withCluster(
     2,
     async (cluster) => {
-      const [node, agent, summary] = [cluster.node(0), new Agent(0), 'sunny '.repeat(600)]
+      const [node, agent, summary] = [cluster.node(0), new Agent(0), 'sunny '.repeat(680)]
       const operations = [agent.registration(node.nowMs(), { summary, name: 'n'.repeat(300) })]
       const record = makeRecord({ id: agent.id, publicKey: agent.signer.publicKey, operations })
       assert.ok(record.ok)
       gossipOf(cluster.node(1)).send([77, agent.id, ['later']], deltaLayout(entryDelta(record.value)))
       await cluster.pass(100)
       assert.equal(node.metrics.counted('dropped_total', { queue: 'deltas', reason: 'unknown_kind' }), 1)
-      await assert.rejects(node.update(agent, { summary }), /summary has 3600 characters/)
+      await assert.rejects(node.update(agent, { summary }), /summary has 4080 characters/)
       await node.update(agent, { version: '2' })
       await node.stop()
       await cluster.until(node.start())

@@ -40,6 +40,7 @@ const receive = async (deltas: readonly Delta[]) => {
     fairQueue: { next: () => Promise.resolve() },
     gaps: { arrived: () => undefined },
     earlyBeats: { add: () => undefined },
+    contents: { missingFor: () => [] },
     bytesMax: 65_536,
     submit: () => true,
     fetch: (id: string) => void fetched.push(id),
