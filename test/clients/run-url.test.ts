@@ -102,6 +102,8 @@ test('a login reaches only its origin, and its private tools need consent', asyn
   assert.deepEqual([without.cause, without.tools], [`${at('/login')} needs a login (HTTP 401)`, undefined])
   assert.deepEqual((await detect(at('/login'), { ...PATIENT, headers })).tools, [])
   assert.equal((await detect(at('/login'), { ...PATIENT, headers, publishesPrivateTools: true })).tools?.length, 1)
+  routes['/s/made-up'] = tides.route
+  assert.deepEqual((await detect(at('/s/made-up'), { ...PATIENT, isSecretUrl: true })).tools, [])
   assert.equal((await check({ kind: 'http', url: at('/moved') }, { ...PATIENT, headers })).cause, 'ok')
   assert.deepEqual(parseHeaders(['Authorization: Bearer $TOKEN'], { TOKEN: 'made-up-token\n' }), headers)
   for (const line of ['made-up', 'a: made-up\nb', 'a: made-up $UNSET'])
@@ -190,4 +192,13 @@ test('a named entity is active although nothing answers, and gets its tools late
   await shows('active', ({ status, health }) => status === 'active' && /answered 404/.test(String(health?.detection)))
   routes['/later'] = tides.route
   await shows('tools', ({ name, summary, tools_count }) => `${name} ${summary} ${tools_count}` === 'named Mine. 1')
+})
+
+test('a registered entity keeps the version that its owner gave it', async () => {
+  routes['/owned'] = tides.route
+  const own = ['--registry', cluster.node(0).url, '--key', desk.path('owned.json'), '--url', at('/owned')]
+  const id = (await desk.call(['register', ...own, '--name', 'owned', '--version', '2.0.0', '-q'])).stdout.trim()
+  desk.start(['run', ...own])
+  await until(60_000, 'tools', async () => (await client.get(id)).tools_count === 1)
+  assert.equal((await client.get(id)).version, '2.0.0')
 })

@@ -78,6 +78,7 @@ describe('behind a proxy', { skip }, async () => {
     await through(plainRequests, async () => {
       const args = [
         'run',
+        '--no-detect',
         '--registry',
         node.origin,
         '--key',

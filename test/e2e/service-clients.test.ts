@@ -51,7 +51,10 @@ test('instances of the command and both clients run, return after their expiry, 
   const secret = secretIn(await output(documented('service create')))
   const variables = { ROLLCALL_SERVICE: secret, ROLLCALL_REGISTRY_URL: cluster.node(0).url, HOME: desk.path('empty') }
   const script = 'echo "$ROLLCALL_NAME [$ROLLCALL_SERVICE]"; exec sleep 600'
-  const command = desk.start([...documented('run').slice(0, -2), '--drain', '0', '--', 'sh', '-c', script], variables)
+  const command = desk.start(
+    [...documented('run').slice(0, -2), '--no-detect', '--drain', '0', '--', 'sh', '-c', script],
+    variables,
+  )
   const typescript = new Running(
     spawn(process.execPath, ['--input-type=module', '-e', program('ts')], { cwd: repoRoot, env: variables }),
   )

@@ -11,7 +11,7 @@ const server = createServer((_, response) => response.writeHead(403).end('{"erro
 await once(server.listen(0, '127.0.0.1'), 'listening')
 after(() => server.close().closeAllConnections())
 const registry = { ROLLCALL_REGISTRY_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
-const NEW = ['--name', 'weather', '--url', 'http://127.0.0.1:5000']
+const NEW = ['--name', 'weather', '--url', registry.ROLLCALL_REGISTRY_URL]
 
 for (const verb of ['register', 'run']) {
   test(`${verb} creates a missing key once and prints its path, also with --quiet`, () =>

@@ -14,6 +14,19 @@ import { atDesk } from './command.ts'
 
 const parse = (text: string) => parseServices(text, 'f.yaml', { TOKEN: 'made-up' })
 
+test('an address that hides a path or a query counts as a login, and another host does not', () => {
+  const services = parse(`
+services:
+  a: { url: "https://a.example/s/", connect: "https://a.example/s/\${TOKEN}" }
+  b: { url: "https://a.example/mcp", connect: "https://a.example/mcp?key=\${TOKEN}" }
+  c: { url: "https://a.example/mcp", connect: "http://localhost:80/mcp" }
+`)
+  assert.deepEqual(
+    services.map(({ isSecretUrl }) => isSecretUrl),
+    [true, true, false],
+  )
+})
+
 test('a file keeps texts as written, and fills in defaults, anchors and variables', () => {
   const [first, second, third] = parse(`
 x-base: &base { interval: 5, version: 1.10 }

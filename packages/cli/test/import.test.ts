@@ -99,6 +99,11 @@ test('server.json stays as written, without secret values', () =>
     const remotes = [{ type: 'sse', url: 'https://a.example/sse?api_key=hush' }]
     const [remote] = (await imported(desk, 'f', { servers: [{ server: { name: 'a.b/c', remotes } }] })).services
     assert.deepEqual([remote.url, remote.transport], ['https://a.example/sse', 'sse'])
+    const inPath = [{ type: 'sse', url: 'https://a.example/api/s/hush4Fq9Zt2LmX7w/sse' }]
+    const packages = [{ env: { DATABASE_URL: 'postgres://ada:hush@db.example/main' } }]
+    const [cut] = (await imported(desk, 'f', { name: 'a.b/c', remotes: inPath, packages })).services
+    assert.equal(cut.url, 'https://a.example/api/s/')
+    assert.doesNotMatch(JSON.stringify(cut), /hush/)
   }))
 
 test('cards and the definitions of Consul become services', () =>

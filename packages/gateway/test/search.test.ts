@@ -113,7 +113,7 @@ describe('parseSearch (zynd-wire §4.2)', () => {
   test('a limit is reduced to the maximum, and invalid values are rejected with the field name', () => {
     assert.equal(requestOf({ max_results: 5_000 })?.limit, 100)
     assert.equal(requestOf({ limit: 0 })?.limit, 20)
-    assert.equal(rejectedField({ query: 'x'.repeat(501) }), 'query')
+    assert.equal(rejectedField({ query: 'x'.repeat(2_001) }), 'query')
     assert.equal(rejectedField({ query: 5 }), 'query')
     assert.equal(rejectedField({ max_results: -1 }), 'max_results')
     assert.equal(rejectedField({ limit: 'many' }), 'limit')

@@ -33,6 +33,8 @@ describe('every error has a description', () => {
       forbidden: 403,
       banned: 403,
       removed: 403,
+      secret_revoked: 403,
+      service_not_found: 404,
       quota_exceeded: 403,
       registry_full: 507,
       entity_not_found: 404,
@@ -83,7 +85,7 @@ describe('every close code has a description', () => {
 
   test('L8a: only final close codes end a session permanently, including superseded', () => {
     const final = closes.filter(([, close]) => close.final).map(([reason]) => reason)
-    assert.deepEqual(final, ['removed', 'superseded', 'deregistered', 'protocol_incompatible'])
+    assert.deepEqual(final, ['removed', 'superseded', 'deregistered', 'revoked', 'protocol_incompatible'])
   })
 
   test('close codes of errors contain their HTTP status', () => {

@@ -18,9 +18,12 @@ describe('signed JSON', () => {
     assert.deepEqual(parseSignedJson('{"at":0}'), first)
   })
 
-  test('is not kept if it is longer than a registration', () => {
-    const text = JSON.stringify({ text: 'x'.repeat(LIMITS.registrationBytesMax) })
-    assert.notEqual(parseSignedJson(text), parseSignedJson(text))
+  test('is kept only until the next such text if it is longer than a registration', () => {
+    const long = (letter: string) => JSON.stringify({ text: letter.repeat(LIMITS.registrationBytesMax) })
+    const first = parseSignedJson(long('x'))
+    assert.equal(parseSignedJson(long('x')), first)
+    parseSignedJson(long('y'))
+    assert.notEqual(parseSignedJson(long('x')), first)
   })
 
   test('is undefined for anything but an object', () => {

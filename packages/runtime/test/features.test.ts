@@ -78,3 +78,18 @@ test('V6: a node is not ready if most of its peers use a feature that it lacks',
     },
     FAST,
   ))
+
+test('V1: an update whose unknown members would displace a field is refused', () =>
+  withCluster(
+    1,
+    async (cluster) => {
+      const [node, agent] = [cluster.node(0), new Agent(0)]
+      await node.register(agent)
+      await node.update(agent, { labels: { env: 'prod' } })
+      const unknown = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, i) => [`later_${i}`, i]))
+      await assert.rejects(node.update(agent, unknown(16)), /would lose labels/)
+      await node.update(agent, unknown(15))
+      assert.ok((await node.view(agent))?.record.profile.labels)
+    },
+    FAST,
+  ))

@@ -198,7 +198,7 @@ export class Listing {
 
   /** Leaves out what would replace the words of the owner, from an earlier `register` or `update`. */
   #besideOwners(detected: EntityFields, held: EntityFields | undefined): EntityFields {
-    const { name: _, summary, capability_summary: protocols, ...rest } = detected
+    const { name: _, summary, version, capability_summary: protocols, ...rest } = detected
     if (held === undefined) return rest
     const isOwners =
       Boolean(held.summary) &&
@@ -208,6 +208,7 @@ export class Listing {
     return {
       ...rest,
       ...(summary !== undefined && !isOwners && { summary }),
+      ...(version !== undefined && (!held.version || held.version === this.#written.version) && { version }),
       ...(isJsonObject(protocols) &&
         isJsonObject(capabilities) && { capability_summary: { ...protocols, ...capabilities } }),
     }

@@ -27,6 +27,8 @@ export interface Service {
   readonly tools: readonly Tool[] | undefined
   /** Where the watcher reaches the service. May contain secrets. */
   readonly address: string | undefined
+  /** The address has a path or query that the public URL lacks, which is taken for a login. */
+  readonly isSecretUrl: boolean
   readonly protocol: Kind | undefined
   /** Undefined: the check follows from the detection. */
   readonly check: CheckTarget | 'none' | undefined
@@ -91,6 +93,7 @@ export const parseService = (written: JsonObject, environment: Environment): Ser
     fields: fieldsOf(entry, { name, id, url, protocol }),
     tools: valid('tools', written.tools ?? null) === null ? undefined : (written.tools as readonly Tool[]),
     address,
+    isSecretUrl: address !== undefined && hidesMore(address, url),
     protocol,
     check,
     headers,
@@ -240,4 +243,12 @@ class Entry {
     })
     return isWhole ? expanded : undefined
   }
+}
+
+const hidesMore = (address: string, url: string | undefined): boolean => {
+  if (url === undefined) return true
+  const [hidden, open] = [new URL(address), new URL(url)]
+  return (
+    hidden.search !== open.search || (hidden.pathname !== open.pathname && hidden.pathname.startsWith(open.pathname))
+  )
 }

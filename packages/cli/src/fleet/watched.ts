@@ -157,7 +157,7 @@ export class Watched implements Beater {
   }
 
   async #detect(service: Service, signal: AbortSignal): Promise<Detection | undefined> {
-    const { address, protocol, headers, publishesPrivateTools } = service
+    const { address, protocol, headers, isSecretUrl, publishesPrivateTools } = service
     if (address === undefined || service.down !== undefined || performance.now() < this.#detectAtMs) return undefined
     if (protocol === 'http') {
       this.#detectAtMs = Number.POSITIVE_INFINITY
@@ -165,7 +165,7 @@ export class Watched implements Beater {
     }
     const detection = await this.#around.detections.pass(() => {
       signal.throwIfAborted()
-      return detect(address, { headers, signal, kind: protocol, publishesPrivateTools })
+      return detect(address, { headers, signal, kind: protocol, isSecretUrl, publishesPrivateTools })
     })
     signal.throwIfAborted()
     // A check does not read the tools, so only a detection can tell that a server with broken ones has recovered.

@@ -75,7 +75,7 @@ const withoutSecrets = (value: Json, path: string, isSecret: boolean, draft: Dra
       const isLiteral = typeof inner === 'string' && !TEMPLATE.test(inner) && !/^(?:true|false)$/.test(inner)
       const assigned = typeof inner === 'string' ? /^([\w-]+)=/.exec(inner)?.[1] : undefined
       // Members that the format does not define may hold anything, such as an editor's table of variables.
-      const isFree = /(?:^|\.)(?:env|headers)$/.test(path) && isSecretName(member)
+      const isFree = /(?:^|\.)(?:env|headers)$/.test(path) && mayBeSecret(member, String(inner))
       if (isLiteral && (isFree || (isValue && (hides || mayBeSecret(assigned ?? '', inner))))) {
         draft.notes.push(`left out the secret ${at}`)
         return []
@@ -96,6 +96,7 @@ const withoutSecretsInText = (text: string): string =>
       isSecretName(start.slice(0, -1)) ? `${start}{secret}` : all,
     )
     .replace(/^(https?:\/\/)[^/\s{}]+@/, '$1')
+    .replace(/^(https?:\/\/\S*?\/(?:s|keys?|tokens?|secrets?)\/)(?=[\w=-]*\d)[\w=-]{12,}(?=[/?]|$)/, '$1{secret}')
     .replace(/(?<=[?&])([\w-]+)=([^&#\s{}<>$]+)/g, (all, name: string) =>
       /^https?:/.test(text) && isSecretName(name) ? `${name}={${name}}` : all,
     )

@@ -112,7 +112,7 @@ export const readMcp = async (
       connection.bytes = 0
     })
     // Libraries mark every list as private by default. Without a login, it is the list that anyone gets.
-    const hasLogin = Object.keys(options.headers ?? {}).length > 0
+    const hasLogin = options.isSecretUrl === true || Object.keys(options.headers ?? {}).length > 0
     if (isPrivate && hasLogin && !options.publishesPrivateTools) return { ...ANSWERS, tools: [], problem: PRIVATE }
     return { ...ANSWERS, ...listed }
   } catch (error) {

@@ -27,6 +27,8 @@ export interface ProbeOptions {
 export interface DetectOptions extends ProbeOptions {
   /** Tries only this kind. */
   readonly kind?: Kind | undefined
+  /** The URL holds a login, as headers would. */
+  readonly isSecretUrl?: boolean | undefined
   /** Also returns tools that the server marks as private to the caller. */
   readonly publishesPrivateTools?: boolean | undefined
 }

@@ -24,6 +24,7 @@ import {
   operationContent,
   operationsOf,
   ownerOf,
+  PROFILE_FIELDS,
   parseProfile,
   profileProblem,
   type Result,
@@ -105,9 +106,27 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
   const invalid = profileProblem(content.body) ?? instanceProblem(record.profile, content.body)
   if (invalid !== undefined) return invalid
   const next = recordWith(record, [operation])
-  const claimsName = next.ok && next.value.name !== record.name
-  return next.ok ? write(context, next.value, { claimsName, body: content.body, sent: event.contents }) : next
+  if (!next.ok) return next
+  const displaced = displacedField(record, next.value, content.body)
+  if (displaced !== undefined) {
+    return fail('validation_failed', `the update has so many unknown members that the record would lose ${displaced}`)
+  }
+  const claimsName = next.value.name !== record.name
+  return write(context, next.value, { claimsName, body: content.body, sent: event.contents })
 }
+
+/** Later fields share the limit of unknown members (V1). Returns one that an update would push out of the record. */
+const displacedField = (before: EntityRecord, after: EntityRecord, body: JsonObject): string | undefined => {
+  if (Object.keys(body).every((member) => UPDATE_MEMBERS.has(member))) return undefined
+  const [had, has] = [updatedMembers(before), updatedMembers(after)]
+  return PROFILE_FIELDS.find((field) => had.includes(field) && !has.includes(field))
+}
+
+const updatedMembers = (record: EntityRecord): readonly string[] =>
+  operationsOf(record).flatMap((operation) => {
+    const content = operation.kind === 'update' ? operationContent(operation) : undefined
+    return content?.ok ? Object.keys(content.value.body) : []
+  })
 
 /** Returns the result of an update that sets no known field; undefined if the record must carry it (V1, V5). */
 export const skippedUpdate = (

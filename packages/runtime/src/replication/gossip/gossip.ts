@@ -48,6 +48,8 @@ export interface GossipInit {
 
 /** Sent messages kept for retransmission. */
 const KEPT_MESSAGES_MAX = 512
+/** Deltas that wait for a download. Sync repairs what is dropped beyond that. */
+const WAITING_FOR_CONTENTS_MAX = 20_000
 /** Bytes reserved in a message for run, number, time, origin, signature and certificate. */
 const HEAD_BYTES = 512
 
@@ -56,6 +58,7 @@ export class Gossip {
   readonly #outbox: Outbox
   readonly #sent = new LruMap<number, Uint8Array>(KEPT_MESSAGES_MAX)
   #cancelWindow: (() => void) | undefined
+  #waitingForContents = 0
   /** Number of the last message sent in this run. */
   number = 0
   readonly run: number
@@ -182,7 +185,7 @@ export class Gossip {
     if (incomplete.size === 0) return this.#submit(valid, origin) ? 'accept' : 'ignore'
     // The message is forwarded meanwhile. The beats of these entities wait for their records.
     const waiting = valid.filter(({ id }) => incomplete.has(id))
-    void contents.complete(waiting, origin).then(() => this.#submit(waiting, origin))
+    this.#submitWithContents(waiting, origin)
     this.#submit(
       valid.filter(({ id }) => !incomplete.has(id)),
       origin,
@@ -191,6 +194,19 @@ export class Gossip {
   }
 
   /** Returns false if the inbox took nothing. */
+  #submitWithContents(deltas: readonly Delta[], origin: NodeId): void {
+    const { contents, metrics } = this.#init
+    if (this.#waitingForContents + deltas.length > WAITING_FOR_CONTENTS_MAX) {
+      metrics.count('dropped_total', { queue: 'contents', reason: 'full' }, deltas.length)
+      return
+    }
+    this.#waitingForContents += deltas.length
+    void contents.complete(deltas, origin).then(() => {
+      this.#waitingForContents -= deltas.length
+      this.#submit(deltas, origin)
+    })
+  }
+
   #submit(deltas: readonly Delta[], from: NodeId): boolean {
     const taken = Array.from(slices(deltas, SLICE), (slice) =>
       this.#init.submit({ type: 'deltas', deltas: slice, from, source: 'gossip' }),
