@@ -30,10 +30,13 @@ test('every file of a release loads, and only deprecated settings cause warnings
   }
 })
 
-test('no default of a release has changed, and each of its bounds is still accepted', () => {
+/** Limits whose default has grown. */
+const RAISED = ['cards.max_bytes=1048576']
+
+test('no other default of a release has changed, and each of its bounds is still accepted', () => {
   for (const release of readdirSync(folder)) {
     const config = join(folder, release, 'default.toml')
-    assert.deepEqual(load({ config }).config, load({}).config, release)
+    assert.deepEqual(load({ config, set: RAISED }).config, load({}).config, release)
     const ranges = [...readFileSync(config, 'utf8').matchAll(/(?<!port) from (\S+) to (\S+)\.\s(?:# )?(ROLLCALL_\w+)/g)]
     assert.ok(ranges.length > 30)
     for (const [, min, max, variable = ''] of ranges) {

@@ -125,7 +125,7 @@ describe('parseSearch (zynd-wire §4.2)', () => {
     assert.equal(rejectedField({ tags: { a: 1 } }), 'tags')
     assert.equal(rejectedField({ tags: Array(33).fill('a') }), 'tags')
     assert.equal(rejectedField({ tags: ['x'.repeat(65)] }), 'tags')
-    assert.equal(rejectedField({ cursor: 'x'.repeat(2_000) }), 'cursor')
+    assert.equal(rejectedField({ cursor: 'x'.repeat(2_049) }), 'cursor')
   })
 })
 
