@@ -100,6 +100,7 @@ test(
       ROLLCALL_REGISTRATON_POLICY: 'token',
       ROLLCALL_DATA_DIR: '/srv/rollcall',
       ROLCALL_KEY: 'k',
+      ROLLCALL_NODE: 'a',
     }
     for (const command of ['node check', 'node config show', 'token list', 'context list']) {
       const { code, stderr } = await desk.call(command.split(' '), environment)
@@ -110,7 +111,7 @@ test(
       if (command !== 'context list') assert.match(stderr, /node\.data_dir.*quotes/)
     }
     const checked = JSON.parse((await desk.call(['node', 'check', '--json'], environment)).stdout)
-    assert.deepEqual([checked.data_dir, checked.warnings.length, existsSync('"')], [desk.path('data'), 4, false])
+    assert.deepEqual([checked.data_dir, checked.warnings.length, existsSync('"')], [desk.path('data'), 5, false])
 
     const injected = {
       ROLLCALL_SERVICE_HOST: '10.0.0.1',

@@ -122,7 +122,7 @@ const place = (draft: Draft, listed: readonly JsonObject[]): void => {
   const namesakes = listed.filter((entry) => foldText(String(entry.name)) === foldText(name))
   const isSame = ({ url, id }: JsonObject): boolean =>
     url === members.url && (members.id === undefined || id === members.id)
-  if (namesakes.some(isSame)) draft.skipped = 'it is already listed'
+  if (namesakes.some(isSame)) draft.skipped = 'it is already listed; remove its entry to import it again'
   const taken = new Set(namesakes.map(({ id }) => keyOf({ name, id: textIn(id) ?? '' })))
   for (let number = 2; taken.has(keyOf({ name, id: textIn(members.id) ?? '' })); number++) members.id = String(number)
 }
