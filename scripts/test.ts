@@ -14,8 +14,11 @@
  */
 
 import { spawn } from 'node:child_process'
-import { constants } from 'node:os'
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { constants, tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { stageProgram } from './pack/program.ts'
 import { readRepo, repoRoot } from './repo.ts'
 import { hasDepth, inStartOrder, isAllowedSkip, isAlone, isPure, isQuick, isTestFile, partOf } from './test-files.ts'
 import { type Lane, runLane, sources } from './test-process.ts'
@@ -47,6 +50,15 @@ async function runChecks(): Promise<string[]> {
     if ((await run(args)) !== 0) failed.push(name)
   }
   return failed
+}
+
+/** Gives the tests on real processes the command as users install it, which starts in half the time of the checkout. */
+async function bundleProgram(): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'rollcall-program-'))
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+  await stageProgram(folder)
+  symlinkSync(join(repoRoot, 'node_modules'), join(folder, 'node_modules'))
+  process.env.ROLLCALL_TEST_PROGRAM = join(folder, 'bin/rollcall.js')
 }
 
 /** Runs two files at a time. While both wait for real processes, a third lane computes in the background. */
@@ -83,6 +95,7 @@ async function main(): Promise<number> {
   if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => !isAlone(path))])
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
   const failedChecks = hasWords || values.rest ? [] : await runChecks()
+  if (files.some(isAlone) && !failedChecks.includes('types')) await bundleProgram()
   const results = await runFiles(files, hasWords)
   if (!hasWords) console.log(describeSlowest(results))
   return conclude({ results, failedChecks, maySkip: values['no-skips'] ? isAllowedSkip : () => true }, console.log)

@@ -46,5 +46,5 @@ test('N1, N3: a developer can register, claim a handle and bind a name that anot
     assert.equal((await desk.run(['resolve', fqan])).code, 3)
     await ok(desk, 'handle', 'release', 'ada-labs')
     assert.equal((await desk.run(['handle', 'claim', 'NO'])).code, 4)
-    assert.equal((await desk.run(['resolve', 'nonsense'])).code, 3)
+    assert.equal((await desk.run(['resolve', 'nonsense'])).code, 2)
   }))

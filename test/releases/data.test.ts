@@ -12,7 +12,8 @@ import { until } from '../e2e/support/wait.ts'
 import { assertAnswers, contentOf, get, unpack } from './fixture.ts'
 import { accepted, Owner } from './owners.ts'
 
-const ROLLCALL = fileURLToPath(new URL('../../packages/cli/bin/rollcall.js', import.meta.url))
+const ROLLCALL =
+  process.env.ROLLCALL_TEST_PROGRAM ?? fileURLToPath(new URL('../../packages/cli/bin/rollcall.js', import.meta.url))
 
 const rollcall = (...words: string[]): Promise<{ readonly code: unknown; readonly output: string }> =>
   new Promise((resolve) => {

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { runCommand } from '../src/program/main.ts'
 
 const binary = fileURLToPath(new URL('../bin/rollcall.js', import.meta.url))
+const built = process.env.ROLLCALL_TEST_PROGRAM ?? binary
 const sources = ['--import', 'tsx', '--conditions=@rollcall/source']
 
 export interface Ended {
@@ -94,7 +95,7 @@ export class Desk {
   }
 
   start(args: readonly string[], environment: Record<string, string> = {}): Running {
-    const child = spawn(process.execPath, [...this.#flags, binary, ...args], {
+    const child = spawn(process.execPath, [...this.#flags, this.#flags === sources ? binary : built, ...args], {
       env: { ...this.environment, ...environment },
       cwd: fileURLToPath(new URL('../../..', import.meta.url)),
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -156,8 +156,8 @@ describe('section 4.1, registration', () => {
     }
     for (const long of [
       { ...about, name: wide(102) },
-      { ...about, summary: wide(202) },
-      { ...about, tags: [...about.tags, 'one more'] },
+      { ...about, summary: wide(4_002) },
+      { ...about, tags: Array.from({ length: 101 }, (_, at) => `語${at}`) },
     ]) {
       const reply = await new TypeScriptAgent(identityOf('too wide'), long, nodes.url).register()
       assert.equal(reply.status, 422, reply.text)

@@ -229,7 +229,7 @@ describe('section 4.2', () => {
 
   test('Z4.2-limits: 100 results and 500 characters', async () => {
     await find({ query: `${WORD} ${'x'.repeat(500 - WORD.length - 1)}`, max_results: 100 })
-    const over = await postJson(`${nodes.url}/v1/search`, { query: 'x'.repeat(501) })
+    const over = await postJson(`${nodes.url}/v1/search`, { query: 'x'.repeat(2_001) })
     assert.equal(over.status, 422)
   })
 

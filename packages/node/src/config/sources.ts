@@ -108,7 +108,8 @@ export const fromEnvironment = (environment: Environment): Gathered =>
     Object.entries(environment).map(([variable, text]) => {
       if (text === undefined || !variable.startsWith(PREFIX)) return { given: [], problems: [] }
       const [section = '', ...rest] = variable.slice(PREFIX.length).toLowerCase().split('_')
-      if (rest.length === 0 || !SECTIONS.has(section) || isServiceLink(variable, text)) return { given: [], problems: [] }
+      if (rest.length === 0 || !SECTIONS.has(section) || isServiceLink(variable, text))
+        return { given: [], problems: [] }
       return fromKeyAndText(`${section}.${rest.join('_')}`, text, `environment ${variable}`)
     }),
   )
