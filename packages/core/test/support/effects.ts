@@ -66,7 +66,11 @@ const checkPublished = ({ state, effects }: StepTaken, delta: Delta): void => {
   const entry = state.entities.get(id)?.entry
   assert.ok(entry, 'a published entry must exist')
   const table = delta.kind === 'entry' ? 'entry' : 'beat'
-  assert.ok(writtenIn(effects.store, table, id), `what is published of ${id} is persisted with it`)
+  // Suspicions are kept in memory only.
+  assert.ok(
+    delta.kind === 'suspicion' || writtenIn(effects.store, table, id),
+    `what is published of ${id} is persisted with it`,
+  )
   const wire = encodeDelta(delta)
   assert.equal(hex(encodeDelta(unwrap(decodeDelta(wire)))), hex(wire), 'the encoding must round-trip')
   if (delta.kind === 'entry') checkAll(unwrap(formatOf(delta.entry).checks(delta.entry)), delta.entry.kind)

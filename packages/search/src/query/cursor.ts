@@ -38,9 +38,11 @@ const FORM = new RegExp(
   `^1\\.([0-9a-z]{1,7})\\.([0-9a-z]{1,5})\\.${YARDSTICK}\\.((?:[0-9a-z]{3})*)\\.(?:0|${PLACE})((?:\\.[0-9a-z]{8})*)((?:\\.[0-9a-z]{1,4}|\\._[0-9a-z]{1,3})*)(\\.-)?$`,
 )
 
-/** Shortens an id to 8 characters. Their 37 bits distinguish the few ids of one cursor. */
-export const markOf = (id: EntityId): string =>
-  (Number.parseInt(id.slice(-9), 16) * 2 + (entityTypeOf(id) === 'service' ? 1 : 0)).toString(36).padStart(8, '0')
+/** Shortens an id to 8 characters. Their 38 bits distinguish the few ids of one cursor. */
+export const markOf = (id: EntityId): string => {
+  const kind = isServiceId(id) ? 2 ** 37 : Number(entityTypeOf(id) === 'service')
+  return (Number.parseInt(id.slice(-9), 16) * 2 + kind).toString(36).padStart(8, '0')
+}
 
 /** Shortens a term to 3 characters. Among the few terms that are similar to a word, equal marks are rare and harmless. */
 export const markOfTerm = (term: string): string =>
