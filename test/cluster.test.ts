@@ -20,8 +20,8 @@ describe('options', () => {
   test('have the documented defaults', () =>
     atDesk(async (desk) => {
       const { stdout } = await desk.call(['dev', '--help'])
-      const defaults = [...stdout.matchAll(/\(default:\s+([^)\s]+)\)/g)].map(([, value]) => value)
-      assert.deepEqual(defaults, ['3', '3', '".data/cluster"', '8081', '9001'])
+      const defaults = [...stdout.matchAll(/\(default:\s+([^),\s]+)[,)]/g)].map(([, value]) => value)
+      assert.deepEqual(defaults, ['3', '3', '3', '".data/cluster"', '8081', '9001'])
     }))
 
   test('are rejected with the value and the allowed range', () =>

@@ -1,4 +1,4 @@
-"""Asks if a URL is an MCP server of any generation and transport. Reads a bounded amount and leaves no session behind."""
+"""Asks if a URL is an MCP server of any generation and transport. Reads a bounded amount and leaves no session."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ _GREETINGS: tuple[tuple[bytes | None, dict[str, str], str], ...] = (
 
 
 def mcp_problem(opener: OpenerDirector, url: str, timeout: float) -> str | None:
-    """Returns why the URL is no MCP server, or None if it is one or asks for a login. Raises OSError and HTTPException."""
+    """Returns why the URL is no MCP server, or None if it is one or needs a login. Raises OSError, HTTPException."""
     deadline = time.monotonic() + timeout
     statuses = []
     for body, headers, proof in _GREETINGS:

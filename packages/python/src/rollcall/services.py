@@ -51,7 +51,9 @@ def instance(
 
     # Gossip may not have reached the other nodes yet, so the heartbeats start at the one that answered.
     register()
-    return Heartbeats(client._nodes.in_order(), key, health=health, check=check, check_kind=check_kind, register=register)
+    return Heartbeats(
+        client._nodes.in_order(), key, health=health, check=check, check_kind=check_kind, register=register
+    )
 
 
 class Services:
