@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { type Entity, RollcallClient } from '@rollcall/client'
-import { atDesk } from '../../packages/cli/test/command.ts'
+import { atDesk, type Running } from '../../packages/cli/test/command.ts'
 import { until } from './view.ts'
 
 const WAIT_MS = 60_000
@@ -37,30 +37,26 @@ export const checkLabels = ({ docker, image, project, registry }: LabelsInit): P
       const compose = { project, service: 'labelled', 'container-number': replica }
       const labels = [
         ...Object.entries(compose).map(([key, value]) => `com.docker.compose.${key}=${value}`),
-        ...[`rollcall.version=${version}`, 'rollcall.interval=1s'],
+        ...[`rollcall.version=${version}`, 'rollcall.interval=1s', 'rollcall.port=80'],
       ]
-      const flags = [
-        ...labels.flatMap((label) => ['-l', label]),
-        '--expose=80',
-        '--no-healthcheck',
-        '--entrypoint=node',
-      ]
+      const flags = [...labels.flatMap((label) => ['-l', label]), '--no-healthcheck', '--entrypoint=node']
       const id = (await docker(['run', '-d', ...flags, image, '-e', SERVER])).trim()
       containers.push(id)
       return id
     }
+    let watcher: Running | undefined
     const client = new RollcallClient({ registries: [registry] })
     const listed = async (): Promise<readonly Entity[]> =>
       (await client.search({ name: 'labelled', status: 'any' })).results
     const shows = (expected: string): Promise<number> =>
       until(WAIT_MS, async () => {
         const seen = (await listed()).map(({ version, status }) => `${version} ${status}`).sort()
-        return seen.join(', ') === expected || `expected ${expected}, got ${seen.join(', ')}`
+        return seen.join(', ') === expected || `expected ${expected}, got ${seen.join(', ')}; ${watcher?.stderr}`
       })
     const ids = async (): Promise<string[]> => (await listed()).map(({ entity_id: id }) => id).sort()
     try {
       await open()
-      const watcher = desk.start(['run', '--docker', '--registry', registry], {
+      watcher = desk.start(['run', '--docker', '--registry', registry], {
         DOCKER_HOST: `unix://${desk.path('engine.sock')}`,
       })
       const [first, second] = await Promise.all([start(1, 'a'), start(2, 'b')])

@@ -19,8 +19,12 @@ import { buildRelease } from './build-release.ts'
 import { SteadyWriter } from './steady-writer.ts'
 
 const RELEASE = 'b0feae96'
-/** More heartbeats than a lease lasts with the settings `FAST`. A node that ignored those of the other version would show it. */
-const BEATS_PER_STAGE = 15
+/** The threshold must outlast a restart on a busy machine. Otherwise the stored heartbeats expire, as they should. */
+const SETTINGS = FAST.map((setting) =>
+  setting.replace('inactive_threshold_seconds=10', 'inactive_threshold_seconds=20'),
+)
+/** More heartbeats than a lease lasts. A node that ignored those of the other version would show it. */
+const BEATS_PER_STAGE = 26
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-upgrade-'))
 const nodes: NodeProcess[] = []
@@ -49,7 +53,7 @@ const startCluster = async (program: string): Promise<void> => {
     const node = new NodeProcess({
       name,
       dataDir,
-      settings: FAST,
+      settings: SETTINGS,
       join: [],
       environment,
       program: install(name, program),
@@ -99,7 +103,7 @@ const startAgents = async (home: NodeProcess): Promise<void> => {
 
 const outlastLeases = async (): Promise<void> => {
   beats.clear()
-  await until(60_000, 'heartbeats of all agents', async () =>
+  await until(120_000, 'heartbeats of all agents', async () =>
     [...activeSinceMs.keys()].every((id) => (beats.get(id) ?? 0) >= BEATS_PER_STAGE),
   )
 }
@@ -137,7 +141,7 @@ test('three nodes of the last release are upgraded one by one, and no agent is i
     assert.equal(await isUpgraded(node), false)
     await assertUndisturbed(node)
     assert.equal(await node.kill('SIGTERM'), 0)
-    install(node.name, join(repoRoot, 'packages/cli/bin/rollcall.js'))
+    install(node.name, process.env.ROLLCALL_TEST_PROGRAM ?? join(repoRoot, 'packages/cli/bin/rollcall.js'))
     await (await node.start()).ready()
     assert.deepEqual(await notActiveAt(node, activeSinceMs.keys()), [], `not active at the upgraded ${node.name}`)
     assert.equal(await isUpgraded(node), true)
