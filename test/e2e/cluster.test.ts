@@ -87,7 +87,7 @@ test('a restart reuses the agents; a killed instance is suspect; a killed node i
   await shown(/^1 of 3 nodes not responding$/m)
   child.kill('SIGTERM')
   assert.equal(await ended, 1)
-  assert.equal(new Set(seen.text.match(/^agent-\d +zns:\w+…(?=( +active){3}$)/gm)).size, 3)
+  assert.equal(new Set(seen.text.match(/(?<=^agent-\d +)zns:\w+…(?=( +active){3}$)/gm)).size, 3, seen.text)
 })
 
 test('the error lists busy ports and options for a second cluster, and --fresh removes only the data of earlier runs', async () => {
