@@ -71,9 +71,9 @@ export const isQuick = (path: string): boolean =>
 /** Returns true for a file that needs a process of its own: the helpers of these tests keep state for one file. */
 export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
 
-/** Divides the full suite. CI runs `packages` beside the container test, which leaves the processors idle. */
-export const partOf = (path: string): 'processes' | 'packages' =>
-  isAlone(path) || path.startsWith('packages/simulator/') ? 'processes' : 'packages'
+/** Divides the full suite. CI runs `seeds` beside the container test, which leaves a processor idle. */
+export const partOf = (path: string): 'main' | 'seeds' =>
+  /^packages\/simulator\/test\/(pinned|mutations|zero-resurrections)/.test(path) ? 'seeds' : 'main'
 
 export const isPure = (path: string): boolean => PURE_TESTS.test(path)
 

@@ -5,7 +5,7 @@
  *   npm test -- gossip e2e/      all test files whose path contains one of these words, without the checks
  *   npm run test:all             the checks and all tests, with more cases of property tests and more simulator seeds
  *   npm run test:all -- --rest   the same without what `npm test` has already shown
- *   npm run test:all -- --part processes    only tests on real processes, and the simulator; `packages` runs the others
+ *   npm run test:all -- --part seeds    only the long runs of the simulator, on one core; `main` runs the others
  *   npm run test:watch -- gossip unit tests, rerun after each change
  *
  * Every step runs even if an earlier one fails, so that one run shows all failures. The last line is
@@ -76,7 +76,9 @@ async function runFiles(files: string[], withPassed: boolean): Promise<FileResul
     results.push(result)
     console.log(describeFile(result, withPassed))
   }
-  await Promise.all([lane, lane, background].map((one) => runLane(one, onResult)))
+  const isOnlySeeds = files.every((path) => partOf(path) === 'seeds')
+  const lanes = isOnlySeeds ? [{ ...background, next: lane.next }] : [lane, lane, background]
+  await Promise.all(lanes.map((one) => runLane(one, onResult)))
   return results
 }
 
