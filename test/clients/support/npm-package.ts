@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { repoRoot } from '../../../scripts/repo.ts'
 
-const INSTALL_MS = 60_000
+const INSTALL_MS = 240_000
 const RUN_MS = 20_000
 
 interface NpmPackage {

@@ -7,7 +7,7 @@ import { repoRoot } from '../../../scripts/repo.ts'
 import { findPython } from '../../e2e/support/python.ts'
 
 const run = promisify(execFile)
-const INSTALL_MS = 60_000
+const INSTALL_MS = 240_000
 
 /**
  * Installs a package from PyPI in a folder that later runs use again. Returns the path of one of its programs, or the

@@ -10,7 +10,7 @@ const run = promisify(execFile)
 const PYTHONS = ['python3.13', 'python3.12', 'python3.11', 'python3']
 /** Includes the build backend, so that a failure of the build itself is not mistaken for a missing registry. */
 const NEEDED = ['cryptography', 'websockets', 'flit_core']
-const INSTALL_MS = 60_000
+const INSTALL_MS = 240_000
 
 /** Returns the command of a Python from version 3.`minor` on that has venv and pip. */
 export const findPython = (minor: number): string | undefined =>

@@ -17,7 +17,7 @@ const SDK = 'zyndai-agent==0.6.5'
 const NEEDED = 'base58 cryptography eth-account flask pydantic python-dotenv requests rich web3 websockets x402'.split(
   ' ',
 )
-const INSTALL_MS = 60_000
+const INSTALL_MS = 240_000
 
 /** Returns the interpreter of the environment, or the reason why there is none. */
 export const pythonWithSdk = async (): Promise<{ readonly python: string } | { readonly missing: string }> => {
