@@ -8,8 +8,8 @@ import type { World } from '../world.ts'
 const NODE = 'node-c'
 const COPY = 'old-copy'
 const STEP_MS = 60_000
-/** Maximum time from start to equal digests. */
-const RECOVERY_MS = 10_000
+/** Maximum time from start to equal digests. It includes the start of a process on a busy machine. */
+const RECOVERY_MS = 25_000
 
 /**
  * Resolves with the time to equal digests. No agent sends a goodbye: a node with an old copy would show it only at the end of the

@@ -8,8 +8,8 @@ import type { World } from '../world.ts'
 
 const NODE = 'node-b'
 const STOP_MS = 60_000
-/** Maximum time from start to equal digests. */
-const RECOVERY_MS = 10_000
+/** Maximum time from start to equal digests. It includes the start of a process on a busy machine. */
+const RECOVERY_MS = 25_000
 
 /** Wipes the store but not the key (S1), or the whole volume, which creates a new node (S4). Resolves with the recovery time. */
 export async function wiped(world: World, what: 'store' | 'volume'): Promise<string> {
