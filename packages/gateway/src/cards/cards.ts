@@ -242,7 +242,8 @@ export class Cards {
     for (const [at, place] of cardPlaces(entity.record.profile.url).entries()) {
       const card = await this.#fetchFrom(place, entity, signal)
       if (card.ok) return card
-      if (at === 0 || card.code !== 'card_unavailable' || card.details?.reason === 'other_agent') worst = card
+      const explainsMissing = worst.code === 'card_unavailable' && card.details?.reason === 'other_agent'
+      if (at === 0 || card.code !== 'card_unavailable' || explainsMissing) worst = card
       if (signal.aborted) break
     }
     return worst
