@@ -22,9 +22,17 @@ const plain = (text: string): string => text.replaceAll(/[*|]/g, '\\$&')
 
 const rowOf = (setting: Setting): readonly string[] => [
   code(setting.key),
-  code(JSON.stringify(setting.default)),
+  setting.required ? 'required' : code(JSON.stringify(setting.default)),
   plain(setting.reason),
   plain(describeAllowed(setting)),
+]
+
+/** Lists the keys of a table after the setting that holds it. */
+const withFields = (setting: Setting): readonly Setting[] => [
+  setting,
+  ...(setting.kind === 'tables' ? setting.fields : []).flatMap((field) =>
+    withFields({ ...field, key: `${setting.key}[].${field.key}` }),
+  ),
 ]
 
 const sectionOf = (setting: Setting): string =>
@@ -32,7 +40,9 @@ const sectionOf = (setting: Setting): string =>
 
 export const renderSettings = (): string => {
   const sections = [...new Set(SETTINGS.map(sectionOf))].map((section) => {
-    const rows = SETTINGS.filter((setting) => sectionOf(setting) === section).map(rowOf)
+    const rows = SETTINGS.filter((setting) => sectionOf(setting) === section)
+      .flatMap(withFields)
+      .map(rowOf)
     return `## ${section}\n\n${table(['setting', 'default', 'meaning', 'values'], rows)}`
   })
   const constraints = RELATIONS.map(({ key, must, words, why }) => [code(key), `${must} ${words}`, why])

@@ -1,29 +1,29 @@
 /** Typed configuration of a node: `heartbeat.interval_seconds` becomes `config.heartbeat.intervalSeconds`. */
+import { propertyName } from './property-name.ts'
 import type { SettingValue } from './setting.ts'
 import { SETTINGS, type SettingKey } from './settings.ts'
 
 type Camel<S extends string> = S extends `${infer Head}_${infer Tail}` ? `${Head}${Capitalize<Camel<Tail>>}` : S
 type Known = (typeof SETTINGS)[number]
 type Section = SettingKey extends `${infer S}.${string}` ? S : never
-type ValueOf<S extends Known> = S extends { kind: 'flag' }
+type ValueOf<S> = S extends { kind: 'flag' }
   ? boolean
   : S extends { kind: 'integer' | 'number' }
     ? number
     : S extends { kind: 'list' }
-      ? readonly string[]
-      : S extends { choices: readonly (infer C)[] }
-        ? C
-        : string
+      ? readonly TextOf<S>[]
+      : S extends { kind: 'pairs' }
+        ? Readonly<Record<string, string>>
+        : S extends { fields: readonly (infer F extends { key: string })[] }
+          ? readonly { readonly [K in F as Camel<K['key']>]: ValueOf<K> }[]
+          : TextOf<S>
+type TextOf<S> = S extends { choices: readonly (infer C)[] } ? C : string
 
 export type Config = {
   readonly [S in Section]: {
     readonly [K in Known as K['key'] extends `${S}.${infer Name}` ? Camel<Name> : never]: ValueOf<K>
   }
 }
-
-/** `inactive_threshold_seconds` → `inactiveThresholdSeconds`. */
-export const propertyName = (name: string): string =>
-  name.replace(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
 
 /** Splits `heartbeat.interval_seconds` into section and name. */
 export const splitKey = (key: string): readonly [section: string, name: string] => {

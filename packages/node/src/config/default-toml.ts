@@ -32,7 +32,10 @@ const entry = (setting: Setting, name: string): string =>
   [
     comment(setting.reason),
     comment(`${capital(describeAllowed(setting))}. ${environmentName(setting.key)}`),
-    stringify({ [name]: setting.default }).trim(),
+    ...(setting.kind === 'tables' ? [comment(`Each is a [[${setting.key}]]; see docs/settings.md.`)] : []),
+    setting.kind === 'tables' || setting.kind === 'pairs'
+      ? `# ${name} = ${JSON.stringify(setting.default)}`
+      : stringify({ [name]: setting.default }).trim(),
   ].join('\n')
 
 /** Renders the complete file. */

@@ -4,17 +4,28 @@
  * The parsers for file, environment and flags, the validation, `rollcall node config show` and
  * deploy/config/default.toml all use it.
  */
-export type Setting = TextSetting | FlagSetting | NumberSetting | ChoiceSetting | ListSetting
+export type Setting =
+  | TextSetting
+  | FlagSetting
+  | NumberSetting
+  | ChoiceSetting
+  | ListSetting
+  | PairsSetting
+  | TablesSetting
 
 interface Described {
-  /** `section.key` in snake case, with the unit as suffix. */
-  readonly key: `${string}.${string}`
+  /** `section.key` in snake case, with the unit as suffix. The fields of a table have no section. */
+  readonly key: string
   /**
    * One or two sentences: the effect of the setting and the cost of higher or lower values. Written to default.toml.
    */
   readonly reason: string
   /** The setting causes a warning. `reason` then says what replaces it. */
   readonly deprecated?: true
+  /** Every table needs this field, with a value that is not empty. */
+  readonly required?: true
+  /** The value is never shown. */
+  readonly secret?: true
 }
 
 /** Format of a text setting, validated in `formats.ts`. */
@@ -65,11 +76,32 @@ export interface ChoiceSetting extends Described {
 export interface ListSetting extends Described {
   readonly kind: 'list'
   readonly default: readonly string[]
-  readonly format: Format
+  /** Without a format or choices, an item is any text. */
+  readonly format?: Format
+  readonly choices?: readonly string[]
   readonly max: number
 }
 
-export type SettingValue = string | number | boolean | readonly string[]
+/** Texts by name: `{ team = "payments" }` in the file, JSON in the environment and in flags. */
+export interface PairsSetting extends Described {
+  readonly kind: 'pairs'
+  readonly default: Readonly<Record<string, string>>
+  readonly max: number
+}
+
+/** List of tables: `[[section.key]]` in the file, JSON in the environment and in flags. */
+export interface TablesSetting extends Described {
+  readonly kind: 'tables'
+  readonly default: readonly never[]
+  readonly fields: readonly Setting[]
+  readonly max: number
+}
+
+export interface Table {
+  readonly [property: string]: SettingValue
+}
+
+export type SettingValue = string | number | boolean | readonly string[] | Table | readonly Table[]
 
 /** A parsed value, with what the operator should change, or why there is none. An empty cause says nothing more. */
 export type Reading<T = SettingValue> = { readonly value: T; readonly warning?: string } | { readonly cause: string }

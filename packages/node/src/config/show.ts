@@ -1,5 +1,6 @@
-import { propertyName, splitKey } from './config.ts'
+import { splitKey } from './config.ts'
 import { type LoadedConfig, loadConfig } from './load.ts'
+import { propertyName } from './property-name.ts'
 import { SETTINGS } from './settings.ts'
 import type { NodeOptions } from './sources.ts'
 import { showValue } from './values.ts'

@@ -1,9 +1,11 @@
 /** Parses, validates and prints the values of settings. */
 import { existsSync } from 'node:fs'
 import { parsePath, withoutQuotes } from '@rollcall/identity/node'
-import { cutText, maskControls, parseDuration, quoteText, withoutCredentials } from '@rollcall/protocol'
+import { cutText, isJsonObject, maskControls, parseDuration, quoteText, withoutCredentials } from '@rollcall/protocol'
 import { FORMATS } from './formats.ts'
-import type { ListSetting, NumberSetting, Reading, Setting, TextSetting } from './setting.ts'
+import { propertyName } from './property-name.ts'
+import type { ListSetting, NumberSetting, Reading, Setting, TablesSetting, TextSetting } from './setting.ts'
+import { readPairs, readTables } from './tables.ts'
 
 const TEXT_CHARS_MAX = 4096
 
@@ -20,7 +22,11 @@ export const describeAllowed = (setting: Setting): string => {
     case 'choice':
       return `one of ${setting.choices.join(', ')}`
     case 'list':
-      return `a list of at most ${setting.max}, each ${FORMATS[setting.format].words}`
+      return `a list of at most ${setting.max}, each ${describeAllowed(itemOf(setting))}`
+    case 'pairs':
+      return `a table of at most ${setting.max} texts`
+    case 'tables':
+      return `at most ${setting.max} tables with the keys ${setting.fields.map(({ key }) => key).join(', ')}`
     case 'text':
       return setting.format === undefined
         ? `a text of at most ${TEXT_CHARS_MAX} characters`
@@ -28,12 +34,23 @@ export const describeAllowed = (setting: Setting): string => {
   }
 }
 
+const itemOf = ({ key, reason, format, choices }: ListSetting): Setting =>
+  choices === undefined
+    ? { key, reason, kind: 'text', default: '', ...(format && { format }) }
+    : { key, reason, kind: 'choice', default: '', choices }
+
 const INVALID = { cause: '' } as const
 
 /** Parses and validates a value of the file, or the text of a variable or flag. `home` replaces `~` in paths. */
 export const readValue = (setting: Setting, raw: unknown, home: string): Reading => {
   if (setting.kind === 'text') return typeof raw === 'string' ? readText(setting, raw, home) : INVALID
   if (setting.kind === 'list') return readList(setting, raw)
+  if (setting.kind === 'pairs') return readPairs(setting, raw)
+  if (setting.kind === 'tables')
+    return readTables(setting, raw, {
+      read: (field, given) => readValue(field, given, home),
+      describe: describeAllowed,
+    })
   if (typeof raw === 'object') return INVALID
   const word = bare(String(raw)).toLowerCase()
   if (/\s#/.test(word)) return { cause: 'move the comment to a line of its own' }
@@ -89,9 +106,9 @@ const readList = (setting: ListSetting, raw: unknown): Reading => {
   const values: string[] = []
   let warning: string | undefined
   for (const [index, item] of items.entries()) {
-    const reading = typeof item === 'string' ? FORMATS[setting.format].read(bare(item)) : INVALID
+    const reading = typeof item === 'string' ? readValue(itemOf(setting), item, '') : INVALID
     if ('cause' in reading) return { cause: `item ${index + 1}: ${reading.cause || 'invalid'}` }
-    values.push(reading.value)
+    values.push(String(reading.value))
     warning ??= reading.warning
   }
   return warning === undefined ? { value: values } : { value: values, warning }
@@ -107,6 +124,8 @@ const SHOWN_CHARS_MAX = 200
 
 /** Formats a value for display. Masks secrets and truncates long texts. */
 export const showValue = (setting: Setting, value: unknown): string => {
+  if (setting.secret === true && String(value) !== '') return '********'
+  if (setting.kind === 'tables') return showTables(setting, value)
   if (setting.kind === 'text' && setting.secretFile === true && value !== '') {
     return typeof value === 'string' && existsSync(value) ? value : '********'
   }
@@ -116,6 +135,18 @@ export const showValue = (setting: Setting, value: unknown): string => {
   const text = isText ? shown : (JSON.stringify(shown) ?? String(shown))
   const cut = cutText(text, SHOWN_CHARS_MAX)
   return cut === text ? text : `${cut}…`
+}
+
+/** Shows the fields that differ from their defaults. An invalid text may hold a secret anywhere, and is not shown. */
+const showTables = ({ fields }: TablesSetting, tables: unknown): string => {
+  if (!Array.isArray(tables) || !tables.every(isJsonObject)) return '…'
+  const shown = tables.map((table) =>
+    fields.flatMap((field) => {
+      const value = table[propertyName(field.key)] ?? table[field.key] ?? field.default
+      return JSON.stringify(value) === JSON.stringify(field.default) ? [] : `${field.key} = ${showValue(field, value)}`
+    }),
+  )
+  return `[${shown.map((pairs) => `{ ${pairs.join(', ')} }`).join(', ')}]`
 }
 
 /** The text may be a list, in which a password cannot be told from the items before it. */
