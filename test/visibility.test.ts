@@ -25,7 +25,7 @@ import {
 } from '@rollcall/testkit'
 import { WebSocket } from 'ws'
 import { EventStream } from '../packages/gateway/test/support/event-stream.ts'
-import { LinesLog } from '../packages/gateway/test/support/harness.ts'
+import { accepting, LinesLog } from '../packages/gateway/test/support/harness.ts'
 import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
 import { documentedFrame } from './e2e/support/dialects.ts'
 import { FrameSocket, rejectedUpgrade } from './e2e/support/frame-socket.ts'
@@ -44,8 +44,8 @@ const HIDDEN_IDS = [hidden.id, gone.id, late.id]
 const SECRET = new RegExp(['covert', ...HIDDEN_IDS.map((id) => id.slice(-32))].join('|'))
 const ADMIN = { authorization: 'Bearer admin' }
 
-const policy: ReadPolicy = ({ scope }) =>
-  scope === 'admin'
+const policy: ReadPolicy = ({ scopes }) =>
+  scopes.includes('admin')
     ? 'all'
     : (id) => {
         if (id === late.id) throw new Error('a faulty check hides the entity')
@@ -66,8 +66,8 @@ const start = async () => {
   const registry = guardRegistry(runtime.registry, policy)
   const indexes = new InstanceIndexes(systemClock)
   const info = { name: 'node', version: 'test', url: '' }
-  const scopeOf = (token: string) => (token === 'admin' ? token : undefined)
-  const gateway = createGateway({ ...common, registry, info, scopeOf, extension: discoveryRoutes(indexes) })
+  const authenticator = accepting({ admin: 'admin' })
+  const gateway = createGateway({ ...common, registry, info, authenticator, extension: discoveryRoutes(indexes) })
   const loopback = { host: '127.0.0.1', port: 0 }
   const url = `http://127.0.0.1:${(await gateway.start(loopback)).port}`
   const dns = await startDns({ ...common, ...loopback, domain: 'a.internal', registry, principal: ANONYMOUS, indexes })

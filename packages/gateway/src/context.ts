@@ -3,6 +3,7 @@
 import type { Clock, GuardedRegistry, Log, Metrics, Principal, Random, Registry } from '@rollcall/core'
 import type { Verifier } from '@rollcall/protocol'
 import { TokenBuckets } from '@rollcall/utils'
+import { Authenticator } from './access/authenticator.ts'
 import { ActivityBus } from './activity/activity-bus.ts'
 import { Lookup } from './api/lookup.ts'
 import { Cards } from './cards/cards.ts'
@@ -18,6 +19,7 @@ export interface SharedContext {
   readonly log: Log
   readonly metrics: Metrics
   readonly info: GatewayInfo
+  readonly authenticator: Authenticator
   readonly cards: Cards
   readonly limits: RequestLimits
   readonly hourly: { readonly searches: HourlyCount; readonly transitions: HourlyCount }
@@ -45,6 +47,7 @@ export interface GatewayInfo {
 type ContextInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics' | 'info'> & {
   readonly settings?: Partial<GatewaySettings>
   readonly verifier: Verifier
+  readonly authenticator?: Authenticator
 }
 
 export interface RequestLimits {
@@ -74,6 +77,7 @@ export const makeSharedContext = (init: ContextInit, isStopping: () => boolean):
     log: init.log,
     metrics,
     info: init.info,
+    authenticator: init.authenticator ?? new Authenticator({ sources: [], clock }),
     cards: new Cards({ settings, clock, log: init.log, metrics, verifier: init.verifier }),
     limits: {
       reads: buckets(settings.readsPerAddressPerMinute),

@@ -8,6 +8,7 @@
  * const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })
  * await gateway.stop()
  */
+export { Authenticator, type TokenSource, tokenOf } from './access/authenticator.ts'
 export { AddressCounts } from './address-counts.ts'
 export { entityInPath, FILTER_CHARS_MAX, LIST_FILTERS, listFilterOf } from './api/request-parts.ts'
 export { SELECTOR_FIELDS, selectorOf } from './api/selector.ts'
@@ -22,7 +23,6 @@ export type { Extension, Gateway, GatewayInit, TlsCredentials, TlsSource } from 
 export { countOf, type EntityFilter, entityPages, liveEntities } from './paging/entity-pages.ts'
 export { jsonText, nextIteration, PAGE, pagesOf } from './paging/pages.ts'
 export { payForList } from './request-cost.ts'
-export type { TokenScope } from './routing/access.ts'
 export { type Field, field, type Values, withoutEmpty } from './routing/fields.ts'
 export { filtersInQuery, type Input, inBody, inPath, inQuery } from './routing/input.ts'
 export { type Call, jsonAnswer, mapResult, type Route, type RouteDocs, route } from './routing/route.ts'

@@ -3,8 +3,8 @@
 import type { Clock, GuardedRegistry, Log, Metrics, Random } from '@rollcall/core'
 import type { NodeId, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { InjectOptions, LightMyRequestResponse } from 'fastify'
+import type { Authenticator } from './access/authenticator.ts'
 import type { GatewayInfo, SharedContext } from './context.ts'
-import type { ScopeOf } from './routing/access.ts'
 import type { Route } from './routing/route.ts'
 import type { GatewaySettings } from './settings.ts'
 
@@ -26,7 +26,7 @@ export interface GatewayInit {
   /** Certificate of the API. Absent without TLS. */
   readonly tls?: TlsSource | undefined
   /** If absent, no token is accepted. */
-  readonly scopeOf?: ScopeOf
+  readonly authenticator?: Authenticator
   /** Makes the node dial this multiaddr until it stops. If absent, `POST /v1/network/peers` returns 404. */
   readonly addPeer?: (address: string) => Result<NodeId>
   /**

@@ -7,11 +7,13 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, lchownSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Log } from '@rollcall/core'
-import type { TokenScope } from '@rollcall/gateway'
+import { holder, type Log, type Principal } from '@rollcall/core'
+import type { TokenSource } from '@rollcall/gateway'
 import { readTextFile } from '@rollcall/identity/node'
-import { cutText, isJsonObject, jsonProblem } from '@rollcall/protocol'
+import { cutText, isJsonObject, jsonProblem, ok, type Result } from '@rollcall/protocol'
 import type { Config } from './config/index.ts'
+
+type TokenScope = 'admin' | 'read'
 
 const SCOPES: readonly TokenScope[] = ['admin', 'read']
 
@@ -92,11 +94,11 @@ export const revokeToken = (file: string, id: string): boolean => {
 }
 
 /** Verifies tokens against a file and reloads it after changes. */
-export class AdminTokens {
+export class AdminTokens implements TokenSource {
   readonly #file: string
   readonly #log: Log
   #version = ''
-  #scopes: ReadonlyMap<string, TokenScope> = new Map()
+  #holders: ReadonlyMap<string, Principal> = new Map()
 
   constructor(init: { readonly file: string; readonly log: Log }) {
     this.#file = init.file
@@ -104,10 +106,11 @@ export class AdminTokens {
   }
 
   /** Returns undefined for an invalid token, and for every token if the file is missing or invalid. */
-  scopeOf(token: string): TokenScope | undefined {
+  check(token: string): Result<Principal> | undefined {
     if (!token.startsWith(PREFIX)) return undefined
     this.#refresh()
-    return this.#scopes.get(digestOf(token))
+    const principal = this.#holders.get(digestOf(token))
+    return principal && ok(principal)
   }
 
   #refresh(): void {
@@ -115,9 +118,14 @@ export class AdminTokens {
     if (version === this.#version) return
     this.#version = version
     try {
-      this.#scopes = new Map(listTokens(this.#file).map(({ sha256, scope }) => [sha256, scope]))
+      this.#holders = new Map(
+        listTokens(this.#file).map(({ id, sha256, scope }) => [
+          sha256,
+          holder({ subject: `token:${id}`, scopes: [scope], teams: [] }),
+        ]),
+      )
     } catch (error) {
-      this.#scopes = new Map()
+      this.#holders = new Map()
       this.#log.error('invalid admin token file; rejecting all admin requests', { file: this.#file, error })
     }
   }

@@ -11,7 +11,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ANONYMOUS, type Log, type Registry, type Store } from '@rollcall/core'
 import { type DnsInit, discoveryRoutes, domainOf, InstanceIndexes, startDns } from '@rollcall/discovery'
-import { createGateway } from '@rollcall/gateway'
+import { Authenticator, createGateway } from '@rollcall/gateway'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import type { Verifier } from '@rollcall/protocol'
 import { type HostPort, parseHostPort } from '@rollcall/protocol'
@@ -148,6 +148,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('http.listen')
   const tokens = new AdminTokens({ file: adminTokenFile(config), log })
+  const authenticator = new Authenticator({ sources: [tokens], clock })
   const registry = guardRegistry(runtime.registry, EVERYONE)
   const indexes = new InstanceIndexes(clock)
   const gateway = createGateway({
@@ -159,7 +160,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     info: { name, version: VERSION, url },
     tls,
     metricsText: () => metrics.text(),
-    scopeOf: (token) => tokens.scopeOf(token),
+    authenticator,
     fullNodeUrls: config.node.mode === 'edge' ? () => runtime.fullNodeUrls() : undefined,
     addPeer: (address) => addPeer(mesh, address),
     drain: () => runtime.drain(),

@@ -11,15 +11,20 @@ after(() => rmSync(root, { recursive: true }))
 const lines: string[] = []
 const log = new PinoLog({ level: 'info', format: 'json', destination: { write: (line) => lines.push(line) } })
 
+const scopeOf = (tokens: AdminTokens, token: string) => {
+  const checked = tokens.check(token)
+  return checked?.ok ? checked.value.scopes.join() : undefined
+}
+
 test('new tokens are accepted, revoked ones are rejected, and the file never contains a token', () => {
   const file = join(root, 'deep', 'tokens')
   const tokens = new AdminTokens({ file, log })
-  assert.equal(tokens.scopeOf('rca_guess'), undefined)
+  assert.equal(scopeOf(tokens, 'rca_guess'), undefined)
   const { token, entry } = mintToken(file, 'for the tests')
   const other = mintToken(file, '')
-  assert.equal(tokens.scopeOf(token), 'admin')
-  assert.equal(tokens.scopeOf(other.token), 'admin')
-  assert.equal(tokens.scopeOf(`${token}x`), undefined)
+  assert.equal(scopeOf(tokens, token), 'admin')
+  assert.equal(scopeOf(tokens, other.token), 'admin')
+  assert.equal(scopeOf(tokens, `${token}x`), undefined)
   assert.equal(readFileSync(file, 'utf8').includes(token), false)
   assert.equal(statSync(file).mode & 0o777, 0o600)
   assert.deepEqual(
@@ -31,37 +36,37 @@ test('new tokens are accepted, revoked ones are rejected, and the file never con
   )
   assert.equal(revokeToken(file, entry.id), true)
   assert.equal(revokeToken(file, entry.id), false)
-  assert.equal(tokens.scopeOf(token), undefined)
-  assert.equal(tokens.scopeOf(other.token), 'admin')
+  assert.equal(scopeOf(tokens, token), undefined)
+  assert.equal(scopeOf(tokens, other.token), 'admin')
 })
 
 test('a token keeps its scope, and tokens of older files are admin tokens', () => {
   const file = join(root, 'scopes')
   const tokens = new AdminTokens({ file, log })
   const [admin, read] = [mintToken(file, '').token, mintToken(file, '', 'read').token]
-  assert.deepEqual([tokens.scopeOf(admin), tokens.scopeOf(read)], ['admin', 'read'])
+  assert.deepEqual([scopeOf(tokens, admin), scopeOf(tokens, read)], ['admin', 'read'])
   const text = readFileSync(file, 'utf8')
   writeFileSync(file, text.replace('"scope":"admin",', ''))
-  assert.equal(tokens.scopeOf(admin), 'admin')
+  assert.equal(scopeOf(tokens, admin), 'admin')
   writeFileSync(file, text.replace('"read"', '"write"'))
-  assert.equal(tokens.scopeOf(read), undefined, 'an unknown scope makes the file invalid')
+  assert.equal(scopeOf(tokens, read), undefined, 'an unknown scope makes the file invalid')
 })
 
 test('a token file stays valid when an editor adds a byte order mark', () => {
   const file = join(root, 'edited')
   const { token } = mintToken(file, '')
   writeFileSync(file, `\ufeff${readFileSync(file, 'utf8')}`)
-  assert.equal(new AdminTokens({ file, log }).scopeOf(token), 'admin')
+  assert.equal(scopeOf(new AdminTokens({ file, log }), token), 'admin')
 })
 
 test('an invalid token file rejects all tokens and is logged once', () => {
   const file = join(root, 'broken')
   const { token } = mintToken(file, '')
   const tokens = new AdminTokens({ file, log })
-  assert.equal(tokens.scopeOf(token), 'admin')
+  assert.equal(scopeOf(tokens, token), 'admin')
   writeFileSync(file, `${readFileSync(file, 'utf8')}not a token\n`)
-  assert.equal(tokens.scopeOf(token), undefined)
-  assert.equal(tokens.scopeOf(token), undefined)
+  assert.equal(scopeOf(tokens, token), undefined)
+  assert.equal(scopeOf(tokens, token), undefined)
   assert.equal(lines.filter((line) => line.includes('broken, line 2')).length, 1)
   assert.throws(() => listTokens(file), /^Error: invalid admin token in .*broken, line 2;/)
 })
@@ -76,7 +81,7 @@ test('a token file that becomes readable later is read again', () => {
   for (const content of [text.replace('{', '?'), text]) {
     writeFileSync(file, content)
     utimesSync(file, mtime, mtime)
-    assert.equal(tokens.scopeOf(token), content === text ? 'admin' : undefined)
+    assert.equal(scopeOf(tokens, token), content === text ? 'admin' : undefined)
   }
 })
 

@@ -19,7 +19,7 @@ export const healthRoutes = ({ metricsText }: GatewayInit): readonly Route[] => 
   route({
     id: 'getHealth',
     endpoint: 'GET /health',
-    access: 'everyone',
+    access: 'public',
     cost: 'probe',
     served: 'local',
     docs: {
@@ -41,7 +41,7 @@ export const healthRoutes = ({ metricsText }: GatewayInit): readonly Route[] => 
   route({
     id: 'getReadiness',
     endpoint: 'GET /ready',
-    access: 'everyone',
+    access: 'public',
     cost: 'probe',
     served: 'local',
     docs: {

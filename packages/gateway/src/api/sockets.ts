@@ -15,7 +15,7 @@ const SOCKETS = [
   {
     id: 'openEntitySocket',
     endpoint: 'GET /v1/entities/:id/ws',
-    access: 'everyone',
+    access: 'public',
     summary: 'Heartbeats of one entity, as sent by Zynd SDKs',
     description: 'Frames {timestamp, signature}. The node sends data frames only if the URL has ?ack=1.',
     tag: 'heartbeat',
@@ -23,7 +23,7 @@ const SOCKETS = [
   {
     id: 'openHeartbeatSocket',
     endpoint: 'GET /v1/heartbeat',
-    access: 'everyone',
+    access: 'public',
     summary: 'Heartbeats of many entities, as documented by Zynd',
     description: 'Frames {type: "heartbeat", agent_id, timestamp, signature}. Each gets an ack or an error.',
     tag: 'heartbeat',
@@ -31,7 +31,7 @@ const SOCKETS = [
   {
     id: 'openSession',
     endpoint: 'GET /v1/session',
-    access: 'everyone',
+    access: 'public',
     summary: 'Heartbeats of one or many entities, bound to this session',
     description: 'challenge → hello → welcome, then heartbeat and goodbye frames. Each gets an ack or an error.',
     tag: 'heartbeat',

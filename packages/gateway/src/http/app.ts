@@ -5,11 +5,11 @@
  * overload check → body → turn → route → metrics.
  */
 
+import { allows } from '@rollcall/core'
 import { CONTENTS_MEDIA_TYPE, cutText, type Failure, fail } from '@rollcall/protocol'
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { addressOf, limitKeyOf } from '../address.ts'
 import { requestIdOf } from '../request-id.ts'
-import { principalOf } from '../routing/access.ts'
 import { pathOfRoute } from '../routing/route.ts'
 import { takeRawBodies } from './body.ts'
 import { handleClientError } from './client-errors.ts'
@@ -68,7 +68,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     request.callerAddress = addressOf(request.raw, settings.trustProxy)
     setCommonHeaders(request, reply, settings.corsOrigins)
     if (request.method === 'OPTIONS') return sendPreflight(reply)
-    const rejection = admit(context, request)
+    const rejection = await admit(context, request)
     return rejection === undefined ? undefined : sendFailure(reply, rejection)
   })
   app.addHook('preHandler', async (request, reply) => {
@@ -98,7 +98,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
 }
 
 /** Sets the principal of a request. Returns the failure for a request that must not reach its route. */
-const admit = (context: Transport, request: FastifyRequest): Failure | undefined => {
+const admit = async (context: Transport, request: FastifyRequest): Promise<Failure | undefined> => {
   const cost = request.declared?.cost ?? (request.method === 'PUT' || request.method === 'DELETE' ? 'write' : 'read')
   if (cost !== 'probe' && context.isStopping())
     return fail('node_not_ready', 'the node is stopping; the request was not executed')
@@ -108,10 +108,10 @@ const admit = (context: Transport, request: FastifyRequest): Failure | undefined
     context.metrics.count('dropped_total', { queue: 'http', reason: kind })
     return rateLimited(`too many ${kind} from your address`, waitSeconds)
   }
-  request.principal = principalOf(request.raw, context.scopeOf)
+  request.principal = await context.authenticator.principalOf(request.raw)
   if (cost === 'probe') return undefined
   // Operators need the dashboard and their requests most while a node is overloaded. A page without one of its files is empty.
-  if (!context.queue.rejects(kind) || cost === 'page' || request.principal.scope !== 'none') {
+  if (!context.queue.rejects(kind) || cost === 'page' || allows(request.principal, 'read')) {
     return undefined
   }
   context.metrics.count('dropped_total', { queue: 'http', reason: 'overload' })

@@ -62,7 +62,7 @@ export const loadAsset = (name: string): ((reply: FastifyReply) => Result<string
 export const pageRoute = (path: string, handler: Route['handler']): Route => ({
   id: `page ${path}`,
   endpoint: `GET /${path.slice(1)}`,
-  access: 'everyone',
+  access: 'public',
   cost: 'page',
   served: 'local',
   docs: 'unlisted',

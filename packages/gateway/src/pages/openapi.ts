@@ -54,7 +54,7 @@ export const openapiRoutes = (): readonly Route[] => [
     route({
       id: `description ${endpoint}`,
       endpoint,
-      access: 'everyone',
+      access: 'public',
       cost: 'read',
       served: 'local',
       docs: 'unlisted',

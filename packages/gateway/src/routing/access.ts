@@ -1,9 +1,12 @@
-import type { IncomingMessage } from 'node:http'
-import { ANONYMOUS, type Principal } from '@rollcall/core'
+import { ANONYMOUS, allows, type Principal } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
+import { UNKNOWN_TOKEN } from '../access/authenticator.ts'
 
 /** Each kind of access, with its security requirements in OpenAPI. The registry verifies signatures. */
 export const ACCESS = {
+  /** Open at every node. Reveals no entity. */
+  public: [],
+  /** Everyone who may read. */
   everyone: [],
   /** The body is signed. */
   signed_body: [],
@@ -28,41 +31,22 @@ export const SECURITY_SCHEMES = {
   },
 } as const
 
-export type TokenScope = Exclude<Principal['scope'], 'none'>
-
-/** Returns the scope of a bearer token, or undefined if it is invalid. */
-export type ScopeOf = (token: string) => TokenScope | undefined
-
-const HOLDERS: Readonly<Record<TokenScope, Principal>> = {
-  admin: { id: 'token:admin', scope: 'admin' },
-  read: { id: 'token:read', scope: 'read' },
-}
-
-/** The sender of an invalid token. It sees what anonymous callers see, and gets another error from guarded routes. */
-const STRANGER: Principal = { ...ANONYMOUS }
-
-/** Returns the principal of an HTTP request, an event stream or a socket. */
-export const principalOf = ({ headers }: IncomingMessage, scopeOf: ScopeOf | undefined): Principal => {
-  const token = headers.authorization && /^Bearer +(\S+)$/i.exec(headers.authorization)?.[1]
-  if (!token) return ANONYMOUS
-  // Zynd's clients send signatures in the same header.
-  const scope = token.startsWith('ed25519:') ? undefined : scopeOf?.(token)
-  return scope === undefined ? STRANGER : HOLDERS[scope]
-}
-
 /** Returns the failure for a principal that lacks this access. */
 export const denialOf = (access: Access, principal: Principal): Failure | undefined => {
-  if (access === 'token' && principal.scope === 'none') {
+  if (access !== 'token' && access !== 'admin') return undefined
+  if (allows(principal, access === 'token' ? 'read' : 'admin')) return undefined
+  const { rejection } = principal
+  if (rejection !== undefined && rejection !== UNKNOWN_TOKEN) return rejection
+  if (access === 'token') {
     if (principal !== ANONYMOUS) return fail('forbidden', 'invalid token')
     return fail(
       'unauthenticated',
       'missing token: expected Authorization: Bearer. metrics.listen serves metrics without a token',
     )
   }
-  if (access !== 'admin' || principal.scope === 'admin') return undefined
   if (principal === ANONYMOUS) return fail('unauthenticated', 'missing admin token: expected Authorization: Bearer')
   return fail(
     'forbidden',
-    principal.scope === 'read' ? 'this token can only read metrics: expected an admin token' : 'invalid admin token',
+    allows(principal, 'read') ? 'this token can only read metrics: expected an admin token' : 'invalid admin token',
   )
 }

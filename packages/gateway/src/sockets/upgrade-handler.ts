@@ -20,7 +20,7 @@ import { writeFailure } from '../http/raw-response.ts'
 import { listenForErrors } from '../http/socket-errors.ts'
 import type { Transport } from '../http/transport.ts'
 import { requestIdOf } from '../request-id.ts'
-import { denialOf, principalOf } from '../routing/access.ts'
+import { denialOf } from '../routing/access.ts'
 import { readyOr503 } from '../routing/readiness.ts'
 import { mapResult, pathOfRoute, type Route } from '../routing/route.ts'
 import { ActivitySocket } from './activity-socket.ts'
@@ -121,13 +121,13 @@ export class UpgradeHandler {
 
   /** Checks if the upgrade is permitted. */
   async #admit({ request, caller, route }: UpgradeRequest): Promise<Result<Admitted>> {
-    const { limits, feeds, settings, routes, scopeOf } = this.#context
+    const { limits, feeds, settings, routes, authenticator } = this.#context
     if (this.#context.isStopping()) return fail('node_not_ready', 'the node is stopping')
     const waitSeconds = limits.reads.take(limitKeyOf(caller.address))
     if (waitSeconds > 0) return this.#countRejected(rateLimited('too many requests from your address', waitSeconds))
     const declared = routes.find((one) => pathOfRoute(one) === route?.pattern)
     if (route === undefined || declared === undefined) return fail('not_found', 'no WebSocket endpoint at this path')
-    const principal = principalOf(request, scopeOf)
+    const principal = await authenticator.principalOf(request)
     const denial = denialOf(declared.access, principal)
     if (denial !== undefined) return denial
     const context = this.#contextOf(principal)

@@ -1,16 +1,18 @@
 /** Starts a gateway on a free port with test doubles for its dependencies. */
 import { randomBytes } from 'node:crypto'
 import type { TestContext } from 'node:test'
-import type { Clock, Log, LogFields } from '@rollcall/core'
-import { type EntityId, formatKey, type JsonObject, type Operation, zyndRegistration } from '@rollcall/protocol'
-import { CountingMetrics, inlineVerifier } from '@rollcall/testkit'
+import { type Clock, holder, type Log, type LogFields } from '@rollcall/core'
 import {
-  createGateway,
-  type Gateway,
-  type GatewayInit,
-  type GatewaySettings,
-  type TokenScope,
-} from '../../src/index.ts'
+  type EntityId,
+  formatKey,
+  type JsonObject,
+  type Operation,
+  ok,
+  type Scope,
+  zyndRegistration,
+} from '@rollcall/protocol'
+import { CountingMetrics, inlineVerifier } from '@rollcall/testkit'
+import { Authenticator, createGateway, type Gateway, type GatewayInit, type GatewaySettings } from '../../src/index.ts'
 import { nodeSigner } from './keys.ts'
 import { ScriptedRegistry, viewOf } from './scripted-registry.ts'
 
@@ -54,10 +56,16 @@ export interface Harness {
   readonly port: number
 }
 
-const TOKENS = new Map<string, TokenScope>([
-  ['let-me-in', 'admin'],
-  ['read-only', 'read'],
-])
+/** Accepts these tokens, each with one scope. */
+export const accepting = (tokens: Readonly<Record<string, Scope>>): Authenticator => {
+  const check = (token: string) => {
+    const scope = Object.hasOwn(tokens, token) ? tokens[token] : undefined
+    return scope && ok(holder({ subject: `token:${scope}`, scopes: [scope], teams: [] }))
+  }
+  return new Authenticator({ sources: [{ check }], clock: systemClock })
+}
+
+const TOKENS = { 'let-me-in': 'admin', 'read-only': 'read' } as const
 
 /** Starts a gateway that accepts `TOKENS`. */
 export const startGateway = async (
@@ -78,7 +86,7 @@ export const startGateway = async (
     signer: nodeSigner,
     verifier: inlineVerifier,
     info: { name: 'node-a', version: '0.1.0', url: 'http://a.example' },
-    scopeOf: (token) => TOKENS.get(token),
+    authenticator: accepting(TOKENS),
     ...change,
   })
   const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })

@@ -1,10 +1,24 @@
+import type { DeveloperId, Failure, Scope } from '@rollcall/protocol'
+
 /** The caller of the registry. */
 export interface Principal {
-  /** Principals with the same id see the same entities. */
+  /** Principals with the same id see the same entities. There are few ids, because indexes are kept for each. */
   readonly id: string
-  /** `admin` allows all operator requests, `read` only those that change nothing and copy no data: the metrics. */
-  readonly scope: 'admin' | 'read' | 'none'
+  /** Names the caller in logs and to agents, such as `token:4f0c9a1e`. Contains no secret. */
+  readonly subject: string
+  readonly scopes: readonly Scope[]
+  /** Developers for which the caller acts. With the scope `register`, it registers only under these, if there are any. */
+  readonly teams: readonly DeveloperId[]
+  readonly expiresAtMs?: number
+  /** Reason why the token of the caller was not accepted. It then has no scopes. */
+  readonly rejection?: Failure
 }
 
-/** A caller without a valid token. */
-export const ANONYMOUS: Principal = { id: 'anonymous', scope: 'none' }
+/** A caller without a token. */
+export const ANONYMOUS: Principal = { id: 'anonymous', subject: 'anonymous', scopes: [], teams: [] }
+
+/** Returns the principal of a valid token. */
+export const holder = (rights: Omit<Principal, 'id' | 'rejection'>): Principal => ({ ...rights, id: 'holder' })
+
+export const allows = ({ scopes }: Principal, scope: Scope): boolean =>
+  scopes.includes(scope) || scopes.includes('admin')

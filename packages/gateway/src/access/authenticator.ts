@@ -1,0 +1,95 @@
+/** Turns the token of a request into a principal, and reports when that token ends. */
+import type { IncomingMessage } from 'node:http'
+import { ANONYMOUS, type Clock, type Principal } from '@rollcall/core'
+import { fail, type Result } from '@rollcall/protocol'
+
+/** One kind of tokens. */
+export interface TokenSource {
+  /**
+   * Returns undefined for a token of another kind. Never throws. It is called for each request, and returns one object per
+   * token as long as it can: streams are checked once per object.
+   */
+  check(token: string): Result<Principal> | Promise<Result<Principal>> | undefined
+}
+
+/** Failure of a token that no source recognizes. */
+export const UNKNOWN_TOKEN = fail('unauthenticated', 'invalid token: it is mistyped, revoked or of another cluster')
+
+const RECHECK_MS = 1_000
+
+/** Returns the token that a request has for the node. Zynd's clients send signatures in the same header. */
+export const tokenOf = ({ headers }: Pick<IncomingMessage, 'headers'>): string | undefined => {
+  const bearer = headers.authorization && /^Bearer +(\S+)$/i.exec(headers.authorization)?.[1]
+  if (bearer && !bearer.startsWith('ed25519:')) return bearer
+  const consul = headers['x-consul-token']
+  return typeof consul === 'string' && consul !== '' ? consul : undefined
+}
+
+export class Authenticator {
+  readonly #sources: readonly TokenSource[]
+  readonly #clock: Clock
+  readonly #tokens = new WeakMap<Principal, string>()
+  /** Listeners by token. */
+  readonly #watched = new Map<string, Set<() => void>>()
+  #cancelTimer: (() => void) | undefined
+
+  constructor(init: { readonly sources: readonly TokenSource[]; readonly clock: Clock }) {
+    this.#sources = init.sources
+    this.#clock = init.clock
+  }
+
+  principalOf(request: Pick<IncomingMessage, 'headers'>): Principal | Promise<Principal> {
+    const token = tokenOf(request)
+    return token === undefined ? ANONYMOUS : this.holderOf(token)
+  }
+
+  /** Returns the principal of a token, with a `rejection` if the token is invalid. */
+  holderOf(token: string): Principal | Promise<Principal> {
+    for (const source of this.#sources) {
+      const checked = source.check(token)
+      if (checked instanceof Promise) return checked.then((result) => this.#principal(token, result))
+      if (checked !== undefined) return this.#principal(token, checked)
+    }
+    return this.#principal(token, UNKNOWN_TOKEN)
+  }
+
+  /**
+   * Calls `onEnd` once, about a second after the token of the principal was revoked or expired. Returns a function that
+   * cancels this. A principal without a valid token never ends.
+   */
+  watch(principal: Principal, onEnd: () => void): () => void {
+    const token = this.#tokens.get(principal)
+    if (token === undefined) return () => {}
+    const listeners = this.#watched.get(token) ?? new Set()
+    const listener = (): void => onEnd()
+    this.#watched.set(token, listeners.add(listener))
+    this.#cancelTimer ??= this.#clock.schedule(RECHECK_MS, () => this.#recheck())
+    return () => {
+      if (listeners.delete(listener) && listeners.size === 0) this.#watched.delete(token)
+      if (this.#watched.size > 0) return
+      this.#cancelTimer?.()
+      this.#cancelTimer = undefined
+    }
+  }
+
+  #principal(token: string, checked: Result<Principal>): Principal {
+    if (!checked.ok) return { ...ANONYMOUS, rejection: checked }
+    this.#tokens.set(checked.value, token)
+    return checked.value
+  }
+
+  #recheck(): void {
+    this.#cancelTimer = this.#watched.size > 0 ? this.#clock.schedule(RECHECK_MS, () => this.#recheck()) : undefined
+    for (const token of this.#watched.keys()) void this.#endIfInvalid(token)
+  }
+
+  async #endIfInvalid(token: string): Promise<void> {
+    const { rejection, expiresAtMs = Number.POSITIVE_INFINITY } = await this.holderOf(token)
+    const listeners = this.#watched.get(token)
+    if (listeners === undefined || (rejection === undefined && expiresAtMs > this.#clock.wallMs())) return
+    this.#watched.delete(token)
+    const ended = [...listeners]
+    listeners.clear()
+    for (const listener of ended) listener()
+  }
+}
