@@ -240,6 +240,7 @@ test('an operator verifies the audit log, and drains a node and reverts it', { s
   await page.getByRole('button', { name: 'Verify the log of this node' }).click()
   await page.getByText(/^The audit log is intact: \d+ entries, confirmed by node-/).waitFor()
   await page.getByLabel('Admin token').fill(adminToken)
+  await page.getByRole('button', { name: 'Use token' }).click()
   await page.getByRole('button', { name: 'Drain this node' }).click()
   await page.getByText('Not ready: this node is draining.').waitFor()
   // The node reports its new state to the page after some seconds.
@@ -326,6 +327,7 @@ test('a silent agent and a killed node are shown without a reload, and the node 
   await page.getByRole('region', { name: 'Fell silent' }).getByText('invoice-reader-3').waitFor()
   const nodes = await openPage('/nodes')
   await nodes.getByLabel('Admin token').fill(adminToken)
+  await nodes.keyboard.press('Enter')
   await nodes.getByRole('button', { name: 'Forget node-2' }).click()
   await nodes.getByText('This node no longer lists node-2.').waitFor()
   await nodes.context().close()

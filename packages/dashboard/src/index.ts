@@ -1,6 +1,6 @@
 /**
  * Lists the files of the dashboard by URL path. The browser loads them as they are: `tsc` compiles the modules, and an import
- * map in the page resolves `preact`.
+ * map in the page resolves the libraries.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 
@@ -14,6 +14,7 @@ const VENDOR = {
   preact: '/dashboard/preact.js',
   'preact/hooks': '/dashboard/preact-hooks.js',
   'preact/jsx-runtime': '/dashboard/preact-jsx-runtime.js',
+  oauth4webapi: '/dashboard/oauth4webapi.js',
 } as const
 
 const app = new URL('../dist/app/', import.meta.url)
@@ -27,7 +28,9 @@ export const loadDashboard = (): {
 } => {
   const importMap = JSON.stringify({ imports: VENDOR })
   const modules = readdirSync(app).filter((name) => name.endsWith('.js'))
-  const preloads = [...Object.values(VENDOR), ...modules.map((name) => `/dashboard/${name}`)]
+  // Only a login needs that library.
+  const libraries = Object.values(VENDOR).filter((path) => path !== VENDOR.oauth4webapi)
+  const preloads = [...libraries, ...modules.map((name) => `/dashboard/${name}`)]
   const page = readFileSync(new URL('index.html', assets), 'utf8')
     .replace('{}', importMap)
     .replace('<!-- preloads -->', preloads.map((path) => `<link rel="modulepreload" href="${path}">`).join('\n    '))
@@ -35,7 +38,7 @@ export const loadDashboard = (): {
     page,
     importMap,
     files: [
-      ...['style.css', 'services.css', 'tools.css', 'icon.svg'].map((name) => ({
+      ...['style.css', 'login.css', 'services.css', 'tools.css', 'icon.svg'].map((name) => ({
         path: `/dashboard/${name}`,
         text: readFileSync(new URL(name, assets), 'utf8'),
       })),

@@ -5,6 +5,7 @@ import type { NodeId, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { InjectOptions, LightMyRequestResponse } from 'fastify'
 import type { Authenticator } from './access/authenticator.ts'
 import type { GatewayInfo, SharedContext } from './context.ts'
+import type { Login } from './login/login.ts'
 import type { Route } from './routing/route.ts'
 import type { GatewaySettings } from './settings.ts'
 
@@ -27,6 +28,8 @@ export interface GatewayInit {
   readonly tls?: TlsSource | undefined
   /** If absent, no token is accepted. */
   readonly authenticator?: Authenticator
+  /** Absent without an OpenID Connect issuer. */
+  readonly login?: Login | undefined
   /** Makes the node dial this multiaddr until it stops. If absent, `POST /v1/network/peers` returns 404. */
   readonly addPeer?: (address: string) => Result<NodeId>
   /**

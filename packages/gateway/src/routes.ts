@@ -22,6 +22,7 @@ import type { SharedContext } from './context.ts'
 import type { EventFeeds } from './feeds/event-feeds.ts'
 import type { UnreadBytes } from './http/unread-bytes.ts'
 import type { GatewayInit } from './init.ts'
+import { loginRoutes } from './login/routes.ts'
 import { dashboardRoutes } from './pages/dashboard.ts'
 import { openapiRoutes } from './pages/openapi.ts'
 import type { Route } from './routing/route.ts'
@@ -67,5 +68,6 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...adminRoutes(init),
   ...socketRoutes,
   ...openapiRoutes(),
-  ...dashboardRoutes(),
+  ...loginRoutes(init.login),
+  ...dashboardRoutes(init.login),
 ]

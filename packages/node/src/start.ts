@@ -24,6 +24,7 @@ import type { Config } from './config/index.ts'
 import { markLargeHeapInBackground } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
 import { KEY_FILE } from './key.ts'
+import { openLogin } from './login.ts'
 import { AddressBook } from './membership/address-book.ts'
 import { listsMembers } from './membership/founding.ts'
 import { establishMembership, type Invitation } from './membership/index.ts'
@@ -148,7 +149,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('http.listen')
   const tokens = new AdminTokens({ file: adminTokenFile(config), log })
-  const authenticator = new Authenticator({ sources: [tokens], clock })
+  const login = openLogin(config, { registry: runtime.registry, clock, log, stack })
+  const authenticator = new Authenticator({ sources: [tokens, ...(login ? [login.tokens] : [])], clock })
   const registry = guardRegistry(runtime.registry, EVERYONE)
   const indexes = new InstanceIndexes(clock)
   const gateway = createGateway({
@@ -161,6 +163,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     tls,
     metricsText: () => metrics.text(),
     authenticator,
+    login,
     fullNodeUrls: config.node.mode === 'edge' ? () => runtime.fullNodeUrls() : undefined,
     addPeer: (address) => addPeer(mesh, address),
     drain: () => runtime.drain(),

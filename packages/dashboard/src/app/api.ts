@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { PREFIX } from './base.ts'
+import { fetchAsUser } from './session.ts'
 
 export interface Entity {
   readonly entity_id: string
@@ -205,7 +206,7 @@ export const request = async <T>(path: string, init: RequestInit = {}): Promise<
   const fail = (): never => {
     throw new ApiError('unreachable', 'This node does not answer.')
   }
-  const response = await fetch(PREFIX + path, { signal: AbortSignal.timeout(TIMEOUT_MS), ...init }).catch(fail)
+  const response = await fetchAsUser(PREFIX + path, { signal: AbortSignal.timeout(TIMEOUT_MS), ...init }).catch(fail)
   // Proxies send errors in other formats.
   const body = await response.json().catch(() => (response.ok ? fail() : {}))
   const { error = 'failed', message = `The node answered ${response.status}.` } = body

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import { type Cluster, type ClusterNode, type History, request } from './api.ts'
-import { PREFIX } from './base.ts'
+import { followEvents } from './event-stream.ts'
 
 export interface RegistryEvent {
   readonly cursor: string
@@ -32,8 +32,6 @@ const EVENTS_MAX = 500
 const RELOAD_MS = 2_000
 /** Heartbeats cause no events. The lists load again after this time, so that they do not show old ones. */
 const REFRESH_MS = 30_000
-/** The node reports its cluster every 2 s. A connection can end without an error, for example when a laptop changes its network. */
-const SILENCE_MS = 15_000
 const TYPES = [
   ...['registered', 'updated', 'active', 'inactive', 'deregistered'],
   ...['suspect', 'recovered', 'tools_changed', 'service_created', 'service_updated', 'service_removed'],
@@ -45,8 +43,6 @@ let live: Live = { isConnected: true, cluster: undefined, events: [], version: 0
 const listeners = new Set<(live: Live) => void>()
 let isReloading = false
 let reloadedMs = Date.now()
-/** Cursor of the newest event. */
-let newest: string | undefined
 
 const update = (change: Partial<Live>): void => {
   live = { ...live, ...change }
@@ -73,52 +69,32 @@ const reloadSoon = (): void => {
   setTimeout(run, RELOAD_MS)
 }
 
-/** Calls `onEvent` for each registry event of a stream. */
-export const listen = (source: EventSource, onEvent: (event: RegistryEvent) => void): void => {
-  for (const type of TYPES) source.addEventListener(type, ({ data }) => onEvent(JSON.parse(data)))
+/** Returns the registry event in a message of the stream, unless the dashboard does not know its type. */
+export const eventIn = (type: string, data: string, after: string | undefined): RegistryEvent | undefined =>
+  TYPES.includes(type) ? { ...JSON.parse(data), after } : undefined
+
+const onCluster = (data: string): void => {
+  const status = JSON.parse(data)
+  // During an upgrade, the stream may come from a node of version 0.1, which lacks these members.
+  const missing = status.nodes.flatMap(({ node_id, state }: ClusterNode) => (state === 'alive' ? [] : [node_id]))
+  const healthy = status.converged && missing.length === 0
+  update({ cluster: { lag_seconds: 0, warnings: [], missing, healthy, ...status } })
+  if (Date.now() - reloadedMs > REFRESH_MS && !document.hidden) reloadSoon()
 }
 
 export const connect = (): void => {
-  const since = newest === undefined ? '' : `&since=${encodeURIComponent(newest)}`
-  const source = new EventSource(`${PREFIX}/v1/events?cluster=true${since}`)
-  let silence: ReturnType<typeof setTimeout> | undefined
-  const expectMore = (): void => {
-    clearTimeout(silence)
-    silence = setTimeout(() => {
-      source.close()
-      update({ isConnected: false })
-      connect()
-    }, SILENCE_MS)
-  }
-  expectMore()
-  source.addEventListener('open', () => {
-    update({ isConnected: true })
-    reloadSoon()
-  })
-  source.addEventListener('error', () => {
-    update({ isConnected: false })
-    // The browser reconnects by itself, except after an error status.
-    if (source.readyState !== EventSource.CLOSED) return
-    clearTimeout(silence)
-    setTimeout(connect, 2 * RELOAD_MS)
-  })
-  source.addEventListener('cluster', ({ data, lastEventId }) => {
-    expectMore()
-    newest = lastEventId
-    const status = JSON.parse(data)
-    // During an upgrade, the stream may come from a node of version 0.1, which lacks these members.
-    const missing = status.nodes.flatMap(({ node_id, state }: ClusterNode) => (state === 'alive' ? [] : [node_id]))
-    const healthy = status.converged && missing.length === 0
-    const cluster: Cluster = { lag_seconds: 0, warnings: [], missing, healthy, ...status }
-    update({ cluster })
-    if (Date.now() - reloadedMs > REFRESH_MS && !document.hidden) reloadSoon()
-  })
-  source.addEventListener('gap', reloadSoon)
-  listen(source, (event) => {
-    const linked = newest === undefined ? event : { ...event, after: newest }
-    newest = event.cursor
-    update({ events: [linked, ...live.events].slice(0, EVENTS_MAX) })
-    reloadSoon()
+  followEvents({
+    hasCluster: true,
+    onConnection: (isConnected) => {
+      update({ isConnected })
+      if (isConnected) reloadSoon()
+    },
+    onEvent: (type, data, before) => {
+      if (type === 'cluster') onCluster(data)
+      const event = eventIn(type, data, before)
+      if (event !== undefined) update({ events: [event, ...live.events].slice(0, EVENTS_MAX) })
+      if (event !== undefined || type === 'gap') reloadSoon()
+    },
   })
 }
 

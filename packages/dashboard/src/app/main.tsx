@@ -7,11 +7,13 @@ import { Agents, Find } from './agents.tsx'
 import { PREFIX } from './base.ts'
 import { Feed } from './feed.tsx'
 import { connect, loadEarlier, useLive } from './live.ts'
+import { Account, LoginPage } from './login.tsx'
 import { Nodes } from './nodes.tsx'
 import { Now } from './now.tsx'
 import { Link, useFocus, useUrl } from './router.tsx'
 import { ServicePage } from './service.tsx'
 import { Services } from './services.tsx'
+import { currentSession, openSession } from './session.ts'
 import { nodeName } from './words.ts'
 
 const VIEWS = [
@@ -23,6 +25,7 @@ const VIEWS = [
 ] as const
 
 const viewOf = (path: string) => {
+  if (path === '/login' || !currentSession().may_read) return <LoginPage />
   if (path.startsWith('/agents/')) return <Agent id={decodeURIComponent(path.slice('/agents/'.length))} />
   if (path.startsWith('/services/'))
     return <ServicePage key={path} id={decodeURIComponent(path.slice('/services/'.length))} />
@@ -32,7 +35,7 @@ const viewOf = (path: string) => {
   return path === '/feed' ? <Feed /> : <Now />
 }
 
-const App = () => {
+const App = ({ notice }: { notice: string | undefined }) => {
   const url = useUrl()
   const { pathname } = url
   useFocus(url)
@@ -49,15 +52,25 @@ const App = () => {
           <Link class="logo" href="/" aria-label="rollcall">
             <Check /> rollcall
           </Link>
-          <nav aria-label="Views">
-            {VIEWS.map(([path, name]) => (
-              <Link key={path} href={path} aria-current={current?.[0] === path ? 'page' : undefined}>
-                {name}
-              </Link>
-            ))}
-          </nav>
-          <Find />
+          {currentSession().may_read ? (
+            <>
+              <nav aria-label="Views">
+                {VIEWS.map(([path, name]) => (
+                  <Link key={path} href={path} aria-current={current?.[0] === path ? 'page' : undefined}>
+                    {name}
+                  </Link>
+                ))}
+              </nav>
+              <Find />
+            </>
+          ) : null}
+          <Account />
         </div>
+        {notice === undefined ? null : (
+          <p class="notice" role="alert">
+            {notice}
+          </p>
+        )}
         {isConnected ? null : (
           <p class="offline" role="status">
             The connection to this node is lost. Numbers may be old; the page connects again by itself.
@@ -83,6 +96,9 @@ const Check = () => (
   </svg>
 )
 
-render(<App />, document.body)
-connect()
-void loadEarlier()
+const notice = await openSession()
+render(<App notice={notice} />, document.body)
+if (currentSession().may_read) {
+  connect()
+  void loadEarlier()
+}

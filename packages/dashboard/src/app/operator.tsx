@@ -1,14 +1,12 @@
-/** Sections for operators: the audit log, and actions that need an admin token. */
+/** Sections for operators: the audit log, and actions that need the scope `admin`. */
 
 import { useState } from 'preact/hooks'
 import { ApiError, type AuditReport, type Cluster, request, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { removeNode } from './commands.ts'
+import { isAdmin, LoginForm } from './login.tsx'
 import { Section, Snippets } from './parts.tsx'
 import { auditText, isDead, isJoining, nodeName } from './words.ts'
-
-/** Survives a change of the view, but not a reload. */
-let savedToken = ''
 
 /** Runs one action at a time and keeps its outcome. */
 const useAction = () => {
@@ -65,57 +63,49 @@ const DRAIN = { method: 'POST', label: 'Drain this node', outcome: 'Agents are m
 const UNDO_DRAIN = { method: 'DELETE', label: 'Accept agents again', outcome: 'This node accepts agents again.' }
 
 export const Operator = ({ cluster }: { cluster: Cluster }) => {
-  const [token, setToken] = useState(savedToken)
   const { isRunning, run, result } = useAction()
   const { value: health } = useApi<{ readonly not_ready?: string }>('/health', isRunning)
-  const isDisabled = token === '' || isRunning
   const problem = health?.not_ready
   const drain = problem === 'this node is draining' ? UNDO_DRAIN : DRAIN
   const send = (method: string, path: string, outcome: string) =>
     run(async () => {
-      await request(path, { method, headers: { authorization: `Bearer ${token}` } })
+      await request(path, { method })
       return outcome
     })
   return (
     <Section title="Operator">
-      <form class="operator" onSubmit={(event) => event.preventDefault()}>
-        <input
-          type="password"
-          aria-label="Admin token"
-          placeholder="Admin token"
-          autoComplete="off"
-          value={token}
-          onInput={({ currentTarget: { value } }) => {
-            savedToken = value
-            setToken(value)
-          }}
-        />
-        <button
-          type="button"
-          disabled={isDisabled}
-          onClick={() => send(drain.method, '/v1/admin/drain', drain.outcome)}
-        >
-          {drain.label}
-        </button>
-        {cluster.nodes.filter(isDead).map((node) => (
+      {isAdmin() ? (
+        <div class="operator">
           <button
-            key={node.node_id}
             type="button"
-            disabled={isDisabled}
-            onClick={() =>
-              send('DELETE', `/v1/cluster/nodes/${node.node_id}`, `This node no longer lists ${nodeName(node)}.`)
-            }
+            disabled={isRunning}
+            onClick={() => send(drain.method, '/v1/admin/drain', drain.outcome)}
           >
-            Forget {nodeName(node)}
+            {drain.label}
           </button>
-        ))}
-      </form>
+          {cluster.nodes.filter(isDead).map((node) => (
+            <button
+              key={node.node_id}
+              type="button"
+              disabled={isRunning}
+              onClick={() =>
+                send('DELETE', `/v1/cluster/nodes/${node.node_id}`, `This node no longer lists ${nodeName(node)}.`)
+              }
+            >
+              Forget {nodeName(node)}
+            </button>
+          ))}
+        </div>
+      ) : (
+        <LoginForm label="Admin token" />
+      )}
       {/* The top of the page explains why a joining node is not ready. */}
       {problem === undefined || isJoining(cluster) ? null : <p>Not ready: {problem}.</p>}
       {result}
       <p class="quiet">
-        These actions concern only this node. <code>rollcall token mint</code> creates a token, and{' '}
-        <code>rollcall node forget</code> removes a dead node from the lists of all nodes.
+        Operators drain this node and forget dead ones. That needs the scope admin, and concerns only this node.{' '}
+        <code>rollcall token mint</code> creates a token, and <code>rollcall node forget</code> removes a dead node from
+        the lists of all nodes.
       </p>
       <Snippets snippets={cluster.nodes.filter(isDead).map((node) => removeNode(node, NODE_URL))} />
     </Section>

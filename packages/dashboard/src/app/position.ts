@@ -1,8 +1,8 @@
 /** Follows the events from a position in the feed on, which a link names by its cursor. */
 
 import { useEffect, useState } from 'preact/hooks'
-import { PREFIX } from './base.ts'
-import { listen, type RegistryEvent } from './live.ts'
+import { followEvents } from './event-stream.ts'
+import { eventIn, type RegistryEvent } from './live.ts'
 
 /** Events to load. A link continues after the last one. */
 export const POSITION_EVENTS_MAX = 200
@@ -21,17 +21,18 @@ export const usePosition = (cursor: string | undefined): Position => {
   useEffect(() => {
     setPosition(START)
     if (cursor === undefined) return
-    const source = new EventSource(`${PREFIX}/v1/events?since=${encodeURIComponent(cursor)}`)
     const events: RegistryEvent[] = []
-    source.addEventListener('gap', () => {
-      if (events.length === 0) setPosition({ ...START, isGone: true })
+    const stop = followEvents({
+      since: cursor,
+      onEvent: (type, data, before) => {
+        if (type === 'gap' && events.length === 0) setPosition({ ...START, isGone: true })
+        const event = eventIn(type, data, before)
+        if (event === undefined) return
+        if (events.push(event) >= POSITION_EVENTS_MAX) stop()
+        setPosition(({ isGone }) => ({ events: [...events], isGone }))
+      },
     })
-    listen(source, (event) => {
-      events.push({ ...event, after: events.at(-1)?.cursor ?? cursor })
-      if (events.length >= POSITION_EVENTS_MAX) source.close()
-      setPosition(({ isGone }) => ({ events: [...events], isGone }))
-    })
-    return () => source.close()
+    return stop
   }, [cursor])
   return position
 }

@@ -15,14 +15,17 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 }
 
-/** Allows scripts and styles from this node only. Forbids frames, forms and string-to-script conversions. */
-export const contentPolicy = (inlineScripts: readonly string[] = []): string =>
+/**
+ * Allows scripts and styles from this node only, and requests also to `otherSource`. Forbids frames, forms and
+ * string-to-script conversions.
+ */
+export const contentPolicy = (inlineScripts: readonly string[] = [], otherSource?: string): string =>
   [
     "default-src 'none'",
     ["script-src 'self'", ...inlineScripts.map(hashOf)].join(' '),
     "style-src 'self'",
     "img-src 'self'",
-    "connect-src 'self'",
+    otherSource === undefined ? "connect-src 'self'" : `connect-src 'self' ${otherSource}`,
     "base-uri 'none'",
     "form-action 'none'",
     "frame-ancestors 'none'",

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import { loadDashboard } from '@rollcall/dashboard'
 import { ok } from '@rollcall/protocol'
+import { type Login, tokenEndpointSource } from '../login/login.ts'
 import { notModified, type Route } from '../routing/route.ts'
 import { contentPolicy, pageRoute, typeOf, withRelativePaths } from './asset.ts'
 
@@ -15,6 +16,7 @@ const VIEWS = [
   '/agents/:id',
   '/nodes',
   '/feed',
+  '/login',
 ]
 
 /** Proxies pass on both `/prefix` and `/prefix/` as `/`. Relative paths need the slash. */
@@ -24,12 +26,13 @@ const ADD_SLASH =
 const PIN_ICON = "{const icon=document.querySelector('link[rel=icon]');icon.setAttribute('href',icon.href)}"
 const ICON = /<link rel="icon"[^>]*>/
 
-export const dashboardRoutes = (): readonly Route[] => {
+export const dashboardRoutes = (login: Login | undefined): readonly Route[] => {
   const { page, importMap, files } = loadDashboard()
   const views = VIEWS.map((path) =>
     pageRoute(path, ({ request, reply }) => {
       const script = path === '/' ? ADD_SLASH + PIN_ICON : PIN_ICON
-      reply.header('content-security-policy', contentPolicy([script, withRelativePaths(importMap, request)]))
+      const scripts = [script, withRelativePaths(importMap, request)]
+      reply.header('content-security-policy', contentPolicy(scripts, login && tokenEndpointSource(login)))
       reply.type(typeOf('index.html'))
       return ok(withRelativePaths(page, request).replace(ICON, `$&<script>${script}</script>`))
     }),
@@ -43,5 +46,9 @@ export const dashboardRoutes = (): readonly Route[] => {
       return ok(text)
     })
   })
-  return [...views, ...assets]
+  // The issuer sends its code in the query.
+  return [
+    ...views.map((view): Route => (view.endpoint === 'GET /login' ? { ...view, hasSecretQuery: true } : view)),
+    ...assets,
+  ]
 }

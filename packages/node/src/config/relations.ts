@@ -1,5 +1,6 @@
 /** Constraints between settings (L11). Each error names both settings and the bound. */
 import type { Config } from './config.ts'
+import { loginContradictions } from './login-relations.ts'
 import type { SettingKey } from './settings.ts'
 
 interface Relation {
@@ -67,6 +68,7 @@ export const contradictions = (config: Config): readonly string[] => [
   ...(config.node.mode === 'edge' && config.dns.listen !== ''
     ? [`invalid dns.listen = ${config.dns.listen}: must be empty on an edge node, which does not hold all entities.`]
     : []),
+  ...loginContradictions(config),
 ]
 
 /**

@@ -4,6 +4,7 @@ import { LIMITS, NODE_MODES } from '@rollcall/protocol'
 import { CARD_SETTINGS } from './card-settings.ts'
 import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
 import { LIMIT_SETTINGS } from './limit-settings.ts'
+import { LOGIN_SETTINGS } from './login-settings.ts'
 import type { Setting } from './setting.ts'
 
 const DAY = 86_400
@@ -297,6 +298,7 @@ export const SETTINGS = [
     reason: 'URL of the page that issues developer keys. Empty: /onboard of this node.',
   },
 
+  ...LOGIN_SETTINGS,
   ...CARD_SETTINGS,
 
   {

@@ -1,0 +1,119 @@
+/** The page that logs in and shows who is logged in, and its link in the header. */
+
+import { useState } from 'preact/hooks'
+import { useApi } from './api.ts'
+import { PREFIX } from './base.ts'
+import { beginLogin } from './code-flow.ts'
+import { stored } from './credentials.ts'
+import { FactList } from './parts.tsx'
+import { Link } from './router.tsx'
+import { type Caller, currentSession, logInWith, logOut } from './session.ts'
+
+/** The subject of an issuer's token begins with that issuer. */
+const nameOf = ({ subject }: Caller): string => stored('credentials')?.name ?? subject.replace(/^[^#]*#/, '')
+
+export const isAdmin = (): boolean => currentSession().caller?.scopes.includes('admin') === true
+
+/** Returns the view to open after a login: the current one. */
+const nextView = (): string => {
+  const path = location.pathname.slice(PREFIX.length)
+  return /^\/login\/?$/.test(path) ? '/' : path + location.search + location.hash
+}
+
+export const Account = () => {
+  const { caller, provider, may_read } = currentSession()
+  if (caller === undefined && (provider === undefined || !may_read)) return null
+  return (
+    <Link class="account" href="/login">
+      {caller === undefined ? 'Log in' : nameOf(caller)}
+    </Link>
+  )
+}
+
+export const LoginForm = ({ label }: { label: string }) => {
+  const { provider } = currentSession()
+  const [token, setToken] = useState('')
+  const [problem, setProblem] = useState<string>()
+  const attempt = (action: Promise<void>): void => {
+    setProblem(undefined)
+    action.catch((error: Error) => setProblem(error.message))
+  }
+  return (
+    <div class="login">
+      {provider === undefined ? null : (
+        <button type="button" class="primary" onClick={() => attempt(beginLogin(provider, nextView()))}>
+          Log in at {new URL(provider.issuer).host}
+        </button>
+      )}
+      <form
+        onSubmit={(event) => {
+          event.preventDefault()
+          attempt(logInWith(token, nextView()))
+        }}
+      >
+        <input
+          type="password"
+          aria-label={label}
+          placeholder={label}
+          autoComplete="off"
+          value={token}
+          onInput={({ currentTarget }) => setToken(currentTarget.value)}
+        />
+        <button type="submit" disabled={token.trim() === ''}>
+          Use token
+        </button>
+      </form>
+      {problem === undefined ? null : (
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      )}
+    </div>
+  )
+}
+
+export const LoginPage = () => {
+  const { caller, may_read } = currentSession()
+  if (caller !== undefined) return <LoggedIn caller={caller} mayRead={may_read} />
+  return (
+    <main class="single">
+      <h1>{may_read ? 'Log in.' : 'This registry is private.'}</h1>
+      <div>
+        <LoginForm label="Token" />
+        <p class="quiet">
+          An operator creates tokens with <code>rollcall token mint</code>. A login lasts until you close this tab.
+        </p>
+      </div>
+    </main>
+  )
+}
+
+const LoggedIn = ({ caller, mayRead }: { caller: Caller; mayRead: boolean }) => (
+  <main class="single">
+    <h1>You are logged in as {nameOf(caller)}.</h1>
+    <div class="logged-in">
+      {mayRead ? null : <p class="problem">To read this registry you need the scope search. Ask its operator.</p>}
+      <FactList
+        facts={[
+          ['Subject', caller.subject],
+          ['Scopes', caller.scopes.join(', ') || 'none'],
+          ['Teams', caller.teams.length === 0 ? 'none' : caller.teams.map((id) => <Team key={id} id={id} />)],
+          ['Expires', expiryOf(caller)],
+        ]}
+      />
+      <button type="button" onClick={logOut}>
+        Log out
+      </button>
+    </div>
+  </main>
+)
+
+const Team = ({ id }: { id: string }) => {
+  const path = currentSession().may_read ? `/v1/developers/${id}` : undefined
+  return <div>{useApi<{ readonly dev_handle?: string }>(path).value?.dev_handle || id}</div>
+}
+
+const expiryOf = ({ expires_at }: Caller): string => {
+  if (stored('credentials')?.refreshToken !== undefined) return 'with your session at the issuer'
+  return expires_at === undefined ? 'never' : new Date(expires_at).toLocaleString()
+}

@@ -1,0 +1,72 @@
+/** Maps the claims of a verified token to scopes and teams. */
+import { type DeveloperId, isJsonObject, parseDeveloperId, type Scope } from '@rollcall/protocol'
+import type { Grant } from './settings.ts'
+
+export type Claims = Readonly<Record<string, unknown>>
+
+/** Returns the developer that holds a handle. */
+export type TeamOf = (handle: string) => DeveloperId | undefined
+
+export interface Rights {
+  readonly scopes: readonly Scope[]
+  readonly teams: readonly DeveloperId[]
+}
+
+/** Claims that list their values in one text, separated by spaces (RFC 8693 §4.2). */
+const SPACED = ['scope', 'scp']
+
+/** Returns the sum of all grants that match, or undefined if none does. */
+export const rightsOf = (claims: Claims, grants: readonly Grant[], teamOf: TeamOf): Rights | undefined => {
+  const given = grants.filter((grant) => applies(grant, claims)).map((grant) => rightsFrom(grant, claims, teamOf))
+  if (given.length === 0) return undefined
+  return {
+    scopes: [...new Set(given.flatMap(({ scopes }) => scopes))],
+    teams: [...new Set(given.flatMap(({ teams }) => teams))],
+  }
+}
+
+const applies = (grant: Grant, claims: Claims): boolean =>
+  Object.entries(grant.claims).every(([name, pattern]) => textsOf(claims, name).some((text) => matches(pattern, text)))
+
+const rightsFrom = ({ scopes, teams: listed, teamsClaim }: Grant, claims: Claims, teamOf: TeamOf): Rights => {
+  if (listed.length === 0 && teamsClaim === '') return { scopes, teams: [] }
+  const teams = [...listed, ...textsOf(claims, teamsClaim)].flatMap((written) => {
+    // Keycloak writes groups as paths.
+    const name = written.replace(/^[/@]/, '').toLowerCase()
+    return parseDeveloperId(name) ?? teamOf(name) ?? []
+  })
+  // Without a team, `register` would allow all teams.
+  return { scopes: teams.length > 0 ? scopes : scopes.filter((scope) => scope !== 'register'), teams }
+}
+
+const textsOf = (claims: Claims, name: string): readonly string[] => {
+  const value = claimAt(claims, name)
+  if (typeof value === 'string' && SPACED.includes(name)) return value.split(' ')
+  return [value].flat().flatMap((item) => (item === undefined || typeof item === 'object' ? [] : String(item)))
+}
+
+/** Dots separate levels, and are also part of names: `kubernetes.io.namespace` has two levels. */
+const claimAt = (value: unknown, path: string): unknown => {
+  if (!isJsonObject(value)) return undefined
+  if (Object.hasOwn(value, path)) return value[path]
+  for (const [name, inner] of Object.entries(value)) {
+    const found = path.startsWith(`${name}.`) ? claimAt(inner, path.slice(name.length + 1)) : undefined
+    if (found !== undefined) return found
+  }
+  return undefined
+}
+
+/** `*` stands for any characters. */
+const matches = (pattern: string, text: string): boolean => {
+  const [first = '', ...middle] = pattern.split('*')
+  const last = middle.pop()
+  if (last === undefined) return text === pattern
+  if (!text.startsWith(first)) return false
+  let end = first.length
+  for (const part of middle) {
+    const found = text.indexOf(part, end)
+    if (found < 0) return false
+    end = found + part.length
+  }
+  return text.slice(end).endsWith(last)
+}
