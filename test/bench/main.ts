@@ -11,6 +11,7 @@
  */
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
+import { alerts } from './alerts.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
 import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
@@ -48,6 +49,7 @@ const BENCHES: readonly Bench[] = [
   fleet,
   crowd,
   failover,
+  alerts,
 ]
 
 const machine = () => ({

@@ -1,5 +1,6 @@
 /** Checks statements of the Markdown files about the repository. */
 
+import { ALERT_TYPES } from '@rollcall/core'
 import type { RepoFile } from '../../scripts/repo.ts'
 import { type Finding, isCode } from './finding.ts'
 
@@ -87,6 +88,7 @@ export function deadCommands(files: readonly RepoFile[], facts: Facts): Finding[
 export function deadSettings(files: readonly RepoFile[], facts: Facts): Finding[] {
   const sections = [...new Set([...facts.settings].map((key) => key.split('.')[0]))]
   return mentions(files, new RegExp(`\`((?:${sections.join('|')})\\.[a-z_]+)(?: = [^\`]*)?\``, 'g'))
+    .filter(({ name }) => !ALERT_TYPES.some((type) => type === name))
     .filter(({ name }) => !facts.settings.has(name) && !/\.(?:ts|mjs|json|toml)$/.test(name))
     .map(({ path, line, name }) => ({ path, line, message: `there is no setting ${name}` }))
 }

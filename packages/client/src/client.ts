@@ -328,6 +328,35 @@ export class RollcallClient {
     return this.#send({ method: 'DELETE', path, adminToken, ...options })
   }
 
+  /** Makes the node that answers send a test message to one receiver of alerts, or to all. */
+  testAlerts(receiver: string | undefined, adminToken: string, options: CallOptions = {}): Promise<JsonObject> {
+    const path = `/v1/alerts/test?receiver=${encodeURIComponent(receiver ?? '')}`
+    return this.#send({ method: 'POST', path, adminToken, ...options })
+  }
+
+  /** Mutes the alerts of a service on all nodes. */
+  muteAlerts(
+    serviceId: string,
+    mute: { readonly seconds: number; readonly reason?: string },
+    adminToken: string,
+  ): Promise<JsonObject> {
+    return this.#send({
+      method: 'PUT',
+      path: `/v1/alerts/mutes/${encodeURIComponent(serviceId)}`,
+      body: JSON.stringify(mute),
+      adminToken,
+    })
+  }
+
+  unmuteAlerts(serviceId: string, adminToken: string, options: CallOptions = {}): Promise<JsonObject> {
+    return this.#send({
+      method: 'DELETE',
+      path: `/v1/alerts/mutes/${encodeURIComponent(serviceId)}`,
+      adminToken,
+      ...options,
+    })
+  }
+
   /** Sends an operator decision, signed with the cluster key, to any node. */
   async decide(decision: Uint8Array, options: CallOptions = {}): Promise<JsonObject> {
     const body = JSON.stringify({ decision: base64(decision) })

@@ -38,7 +38,7 @@ export const loadDashboard = (): {
     page,
     importMap,
     files: [
-      ...['style.css', 'login.css', 'services.css', 'tools.css', 'icon.svg'].map((name) => ({
+      ...['style.css', 'login.css', 'services.css', 'tools.css', 'alerts.css', 'icon.svg'].map((name) => ({
         path: `/dashboard/${name}`,
         text: readFileSync(new URL(name, assets), 'utf8'),
       })),

@@ -1,6 +1,6 @@
 /** Dependencies of a gateway, and its interface to the node. */
 
-import type { Clock, GuardedRegistry, Log, Metrics, Random } from '@rollcall/core'
+import type { Alerts, Clock, GuardedRegistry, Log, Metrics, Random } from '@rollcall/core'
 import type { NodeId, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { InjectOptions, LightMyRequestResponse } from 'fastify'
 import type { Authenticator } from './access/authenticator.ts'
@@ -43,6 +43,8 @@ export interface GatewayInit {
   readonly resume?: () => void
   /** Streams a copy of the store without the node key. If absent, `GET /v1/admin/backup` returns 404. */
   readonly backup?: () => AsyncIterable<Uint8Array>
+  /** Absent on a node without receivers. */
+  readonly alerts?: Alerts | undefined
   /** Creates further routes. */
   readonly extension?: (shared: SharedContext) => Extension
 }

@@ -1,5 +1,6 @@
 /** All routes of the gateway. A new route belongs in the list of its file. */
 import { adminRoutes, drainRoutes } from './api/admin.ts'
+import { alertRoutes } from './api/alerts.ts'
 import { auditRoutes } from './api/audit.ts'
 import { cardRoutes } from './api/card.ts'
 import { clusterRoutes } from './api/cluster.ts'
@@ -64,6 +65,7 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...historyRoutes,
   ...tombstoneRoutes,
   ...toolRoutes,
+  ...alertRoutes(init),
   ...drainRoutes(init),
   ...adminRoutes(init),
   ...socketRoutes,

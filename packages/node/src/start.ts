@@ -9,6 +9,7 @@
  */
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { AlertService } from '@rollcall/alerts'
 import { ANONYMOUS, type Log, type Registry, type Store } from '@rollcall/core'
 import { type DnsInit, discoveryRoutes, domainOf, InstanceIndexes, startDns } from '@rollcall/discovery'
 import { Authenticator, createGateway } from '@rollcall/gateway'
@@ -28,6 +29,7 @@ import { openLogin } from './login.ts'
 import { AddressBook } from './membership/address-book.ts'
 import { listsMembers } from './membership/founding.ts'
 import { establishMembership, type Invitation } from './membership/index.ts'
+import { openAlerts } from './open-alerts.ts'
 import { publicUrl, withPort } from './own-address.ts'
 import { gatewaySettings, meshSettings, runtimeSettings } from './part-settings.ts'
 import { ThreadVerifier } from './signatures/thread-verifier.ts'
@@ -130,6 +132,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const url = publicUrl(config.http.publicUrl, http, config.http.tlsKeyFile === '' ? 'http' : 'https')
 
   at('state')
+  let alerts: AlertService | undefined
   const runtime = await createRuntime({
     ...common,
     settings: runtimeSettings(config, { url, joins }),
@@ -138,6 +141,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     signer: { ...key.signer, certificate: membership.certificate },
     clusterKey: membership.clusterKey,
     ...(await openSearchFiles(config)),
+    answerAlerts: (body, from) => alerts?.answer(body, from),
     onFault: throwUnhandled,
   })
   created(runtime)
@@ -146,6 +150,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   await runtime.start()
   const book = new AddressBook({ config, membership, mesh, state: runtime.inside.state, store, clock, log })
   stack.push('address book', () => book.stop())
+  alerts = await openAlerts(config, { ...common, runtime, mesh, store, stack })
 
   at('http.listen')
   const tokens = new AdminTokens({ file: adminTokenFile(config), log })
@@ -165,6 +170,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     authenticator,
     login,
     fullNodeUrls: config.node.mode === 'edge' ? () => runtime.fullNodeUrls() : undefined,
+    alerts,
     addPeer: (address) => addPeer(mesh, address),
     drain: () => runtime.drain(),
     resume: () => runtime.resume(),

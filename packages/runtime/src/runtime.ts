@@ -55,13 +55,15 @@ export interface RuntimeInit {
   readonly wordVectors?: Uint8Array
   readonly log: Log
   readonly metrics: Metrics
+  /** Answers a peer that sends alerts. Returns undefined if this node has no receivers. */
+  readonly answerAlerts?: (body: Uint8Array, from: NodeId) => Uint8Array | undefined
   /** Called once if an engine step throws. The state in memory is then undefined, so the process must exit. */
   readonly onFault: (error: unknown) => void
 }
 
 export interface Runtime {
   readonly registry: Registry
-  /** Internal state for the invariant checks of the simulator. Read only. */
+  /** Internal state for alerts and for the invariant checks of the simulator. Read only. */
   readonly inside: RuntimeInside
   /** Returns the name of a node, for the log. */
   nameOf(node: string): string | undefined
@@ -85,6 +87,8 @@ export interface RuntimeInside {
   readonly filters: Filters
   /** Returns the number of events in the engine inbox. */
   readonly inboxLength: () => number
+  readonly handleOf: Directory['handleOf']
+  readonly peek: Peers['fetcher']['peek']
 }
 
 /** Events that a subscriber of the event feed can replay. */
@@ -106,7 +110,7 @@ class NodeRuntime implements Runtime {
   readonly registry: Registry
   readonly inside: RuntimeInside
   readonly #init: RuntimeInit
-  readonly #internals: Omit<RuntimeInside, 'inboxLength'>
+  readonly #internals: Pick<RuntimeInside, 'state' | 'projection' | 'filters'>
   readonly #loop: Loop
   readonly #peers: Peers
   readonly #audit: StoredAuditChain
@@ -123,7 +127,7 @@ class NodeRuntime implements Runtime {
   /** A step left work for the next tick, which is already scheduled. */
   #hasMoreWork = false
 
-  constructor(init: RuntimeInit, internals: Omit<RuntimeInside, 'inboxLength'>) {
+  constructor(init: RuntimeInit, internals: Pick<RuntimeInside, 'state' | 'projection' | 'filters'>) {
     const { settings, store, clock } = init
     const { state } = internals
     this.#init = init
@@ -137,7 +141,12 @@ class NodeRuntime implements Runtime {
         this.#applyEffects(effects)
       },
     })
-    this.inside = { ...internals, inboxLength: () => this.#loop.length }
+    this.inside = {
+      ...internals,
+      inboxLength: () => this.#loop.length,
+      handleOf: (id) => directory.handleOf(id),
+      peek: (...asked) => this.#peers.fetcher.peek(...asked),
+    }
     const lost = new LostConnections({ clock, timers: this.#timers, submit: (event) => this.#loop.submit(event) })
     this.#sessions = new Sessions(lost, settings.intervalMs + settings.suspectMs)
     const signatures = new SignatureVerifier(init.verifier, state)

@@ -1,6 +1,8 @@
 /** Examples by command, for `--help` and docs/cli.md. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'node start': ['rollcall node start --name node-a --data ./data'],
+  'alerts test': ['rollcall alerts test --token TOKEN'],
+  'alerts mute': ['rollcall alerts mute shop/checkout --for 2h --reason migration --token TOKEN'],
   'node drain': ['rollcall node drain --registry http://node-a:8081 --token TOKEN'],
   'node forget': [
     'rollcall node forget node-b --registry http://node-a:8081 --registry http://node-c:8081 --token TOKEN',

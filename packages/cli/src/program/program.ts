@@ -1,6 +1,10 @@
 /** Table of commands. Each command is implemented in the file of its name. */
 import { unknownVariables } from '@rollcall/node/variables'
 import { type Argument, Command, type Option, type OutputConfiguration } from 'commander'
+import { alertsList } from '../commands/alerts-list.ts'
+import { alertsMute } from '../commands/alerts-mute.ts'
+import { alertsTest } from '../commands/alerts-test.ts'
+import { alertsUnmute } from '../commands/alerts-unmute.ts'
 import { auditVerify } from '../commands/audit-verify.ts'
 import { backup } from '../commands/backup.ts'
 import { ban } from '../commands/ban.ts'
@@ -107,6 +111,10 @@ const GROUPS: Readonly<Record<string, { readonly about: string; readonly verbs: 
   context: {
     about: 'save the registries of several clusters under names',
     verbs: { add: contextAdd, use: contextUse, list: contextList, remove: contextRemove },
+  },
+  alerts: {
+    about: 'test, mute and list alerts',
+    verbs: { list: alertsList, test: alertsTest, mute: alertsMute, unmute: alertsUnmute },
   },
   audit: { about: 'verify the audit chains of nodes', verbs: { verify: auditVerify } },
   keys: { about: 'create and show keys', verbs: { new: keysNew, show: keysShow, derive: keysDerive } },

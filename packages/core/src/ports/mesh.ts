@@ -89,6 +89,8 @@ export const MESH_PROTOCOLS = [
   '/rollcall/dormant/1',
   /** Requests parts of contents by their hashes (K3). */
   '/rollcall/content/1',
+  /** Sends alerts, deliveries and mutes to a node that has receivers (W3). */
+  '/rollcall/alerts/1',
 ] as const
 export type MeshProtocol = (typeof MESH_PROTOCOLS)[number]
 

@@ -24,6 +24,16 @@ export const METRICS = {
   entities: { kind: 'gauge', labels: ['status'], help: 'Entities by status, as seen by this node.' },
   suspects: { kind: 'gauge', labels: [], help: 'Active entities whose connection is lost, as seen by this node.' },
   suspicions_total: { kind: 'counter', labels: ['reason'], help: 'Times that an entity became suspect, by reason.' },
+  alert_attempts_total: {
+    kind: 'counter',
+    labels: ['receiver', 'outcome'],
+    help: 'Messages that this node sent to receivers of alerts: delivered, retrying, or failed for good.',
+  },
+  alerts_waiting: {
+    kind: 'gauge',
+    labels: ['receiver'],
+    help: 'Events that a receiver has not accepted yet, muted ones included.',
+  },
   contents: { kind: 'gauge', labels: [], help: 'Tool lists and long texts that records name. Equal ones count once.' },
   services: { kind: 'gauge', labels: [], help: 'Services with an owner.' },
   transitions_total: {

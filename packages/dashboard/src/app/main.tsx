@@ -4,6 +4,7 @@ import { render } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { Agent } from './agent.tsx'
 import { Agents, Find } from './agents.tsx'
+import { Alerts } from './alerts.tsx'
 import { PREFIX } from './base.ts'
 import { Feed } from './feed.tsx'
 import { connect, loadEarlier, useLive } from './live.ts'
@@ -22,6 +23,7 @@ const VIEWS = [
   ['/agents', 'Agents'],
   ['/nodes', 'Nodes'],
   ['/feed', 'Feed'],
+  ['/alerts', 'Alerts'],
 ] as const
 
 const viewOf = (path: string) => {
@@ -31,6 +33,7 @@ const viewOf = (path: string) => {
     return <ServicePage key={path} id={decodeURIComponent(path.slice('/services/'.length))} />
   if (path === '/services') return <Services />
   if (path === '/agents') return <Agents />
+  if (path === '/alerts') return <Alerts />
   if (path === '/nodes') return <Nodes />
   return path === '/feed' ? <Feed /> : <Now />
 }

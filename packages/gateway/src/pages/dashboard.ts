@@ -16,6 +16,7 @@ const VIEWS = [
   '/agents/:id',
   '/nodes',
   '/feed',
+  '/alerts',
   '/login',
 ]
 

@@ -8,6 +8,7 @@ import {
   type Result,
   withoutCredentials,
 } from '@rollcall/protocol'
+import { ALERT_FORMAT_RULES } from './alert-formats.ts'
 import { parseMultiaddr } from './multiaddr.ts'
 import type { Format, Reading } from './setting.ts'
 
@@ -79,6 +80,7 @@ const readOrigin = (text: string): Reading<string> => {
 }
 
 export const FORMATS: Readonly<Record<Format, FormatRule>> = {
+  ...ALERT_FORMAT_RULES,
   name_host: {
     words: 'a host name: 1 to 253 of a-z, 0-9, hyphens and dots',
     read: (text) => valid(/^([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)[./]?$/.exec(text.toLowerCase())?.[1]),

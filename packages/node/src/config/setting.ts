@@ -37,6 +37,11 @@ export type Format =
   | 'optional_url'
   | 'origin'
   | 'developer_id'
+  | 'receiver_url'
+  | 'receiver_name'
+  | 'signing_secret'
+  | 'team'
+  | 'label'
   | 'peer_id'
 
 export interface TextSetting extends Described {

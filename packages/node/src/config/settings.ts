@@ -1,6 +1,7 @@
 /** All settings of a node, in the order of deploy/config/default.toml. A test finds settings that no code reads. */
 import type { REGISTRATION_POLICIES } from '@rollcall/gateway'
 import { LIMITS, NODE_MODES } from '@rollcall/protocol'
+import { ALERT_SETTINGS } from './alert-settings.ts'
 import { CARD_SETTINGS } from './card-settings.ts'
 import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
 import { LIMIT_SETTINGS } from './limit-settings.ts'
@@ -300,6 +301,7 @@ export const SETTINGS = [
 
   ...LOGIN_SETTINGS,
   ...CARD_SETTINGS,
+  ...ALERT_SETTINGS,
 
   {
     key: 'security.zynd_signatures',

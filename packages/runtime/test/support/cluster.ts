@@ -250,9 +250,12 @@ export class TestNode {
     })
   }
 
-  async register(agent: Agent): Promise<void> {
+  async register(agent: Agent, fields: JsonObject = {}): Promise<void> {
     const result = await this.#cluster.until(
-      this.registry.entities.register(agent.registration(this.nowMs()), { requestId: 'r', address: '127.0.0.1' }),
+      this.registry.entities.register(agent.registration(this.nowMs(), fields), {
+        requestId: 'r',
+        address: '127.0.0.1',
+      }),
     )
     if (!result.ok) throw new Error(result.message)
   }

@@ -1,0 +1,181 @@
+/** Connects the parts, runs their timer, and implements the port for the API. */
+import type { Alerts, DeliveryView, Mute, ReceiverView } from '@rollcall/core'
+import type { NodeId, ServiceId } from '@rollcall/protocol'
+import { byImportance, sentenceOf } from './formats/message.ts'
+import type { AlertsInit } from './init.ts'
+import { Exchange, SILENT_MS } from './ledger/exchange.ts'
+import { byTime, Ledger } from './ledger/ledger.ts'
+import { LedgerStore } from './ledger/ledger-store.ts'
+import type { Delivery } from './ledger/rows.ts'
+import { receiversOf } from './send/receiver.ts'
+import { Sender } from './send/sender.ts'
+import { Watcher } from './watch/watcher.ts'
+
+const TICK_MS = 250
+const PRUNE_MS = 60_000
+/** Time that a stop leaves to requests under way. One that it aborts may be repeated. */
+const STOP_MS = 2_000
+const EVENTS_SHOWN = 5
+
+export class AlertService implements Alerts {
+  readonly #init: AlertsInit
+  readonly #ledger: Ledger
+  readonly #store: LedgerStore
+  readonly #exchange: Exchange
+  readonly #watcher: Watcher
+  readonly #senders: readonly Sender[]
+  /** Monotonic times of the last tick and prune, until which the ledger may be outdated, and at which this node was not ready. */
+  readonly #last = { tickMs: 0, pruneMs: 0, outdatedMs: 0, unreadyMs: 0 }
+  #cancelTick = (): void => {}
+  #unsubscribe = (): void => {}
+
+  constructor(init: AlertsInit) {
+    this.#init = init
+    const ledger = new Ledger(init.clock)
+    this.#ledger = ledger
+    this.#store = new LedgerStore(init)
+    this.#watcher = new Watcher(init, ledger)
+    const share = (): void => void this.#share()
+    this.#senders = receiversOf(init.settings.receivers).map(
+      (receiver) => new Sender(init, { receiver, ledger, share }),
+    )
+    const usable = (): string[] =>
+      this.#senders.flatMap(({ receiver, isDisabled }) => (isDisabled ? [] : [receiver.id]))
+    this.#exchange = new Exchange(init, ledger, usable)
+  }
+
+  async start(): Promise<void> {
+    const { clock, registry, metrics } = this.#init
+    await this.#store.load(this.#ledger)
+    for (const { receiver } of this.#senders) {
+      this.#ledger.merge({ kind: 'receiver', id: receiver.id, atMs: Math.floor(clock.wallMs()) })
+      for (const outcome of ['delivered', 'retrying', 'failed'])
+        metrics.count('alert_attempts_total', { receiver: receiver.name, outcome }, 0)
+    }
+    this.#unsubscribe = registry.events.subscribe({ listener: (event) => this.#watcher.onRegistry(event) })
+    const nowMs = clock.monotonicMs()
+    Object.assign(this.#last, { tickMs: nowMs, outdatedMs: nowMs + SILENT_MS, unreadyMs: nowMs })
+    this.#tick()
+  }
+
+  async stop(): Promise<void> {
+    this.#cancelTick()
+    this.#unsubscribe()
+    const abort = (): void => {
+      for (const sender of this.#senders) sender.abort()
+    }
+    const cancel = this.#init.clock.schedule(STOP_MS, abort)
+    await Promise.all(this.#senders.map(({ sending }) => sending))
+    cancel()
+    abort()
+    await this.#share()
+  }
+
+  /** Answers a request of a peer. */
+  answer(body: Uint8Array, from: NodeId): Uint8Array {
+    return this.#exchange.answer(body, from)
+  }
+
+  receivers(): readonly ReceiverView[] {
+    const { state, settings } = this.#init
+    const nameOf = (id: NodeId): string => (id === state.self ? settings.nodeName : (state.members.get(id)?.name ?? id))
+    return this.#senders.map(({ receiver: { id, name, format }, backlog }) => ({
+      name,
+      format,
+      nodes: this.#exchange.turns(id).map(nameOf),
+      waiting: backlog.size,
+    }))
+  }
+
+  deliveries(limit: number): readonly DeliveryView[] {
+    const newest = [...this.#ledger.deliveries()].sort((a, b) => byTime(b, a)).slice(0, limit)
+    return newest.map((delivery) => this.#view(delivery))
+  }
+
+  mutes(): readonly Mute[] {
+    return this.#ledger.mutesAt(this.#init.clock.wallMs())
+  }
+
+  async mute(serviceId: ServiceId, { name, forMs, reason }: Parameters<Alerts['mute']>[1]): Promise<Mute> {
+    const fromMs = Math.floor(this.#init.clock.wallMs())
+    const mute = { kind: 'mute', serviceId, name, reason, fromMs, untilMs: fromMs + forMs } as const
+    this.#endMutes(serviceId, fromMs)
+    this.#ledger.merge(mute)
+    await this.#share()
+    return mute
+  }
+
+  async unmute(serviceId: ServiceId): Promise<boolean> {
+    const wasMuted = this.#endMutes(serviceId, Math.floor(this.#init.clock.wallMs()))
+    await this.#share()
+    return wasMuted
+  }
+
+  async test(name: string | undefined): Promise<readonly DeliveryView[]> {
+    const senders = this.#senders.filter(({ receiver }) => (name ?? receiver.name) === receiver.name)
+    return Promise.all(senders.map(async (sender) => this.#view(await sender.test())))
+  }
+
+  #tick(): void {
+    const { clock, state, registry, metrics } = this.#init
+    const [last, nowMs] = [this.#last, clock.monotonicMs()]
+    this.#cancelTick = clock.schedule(TICK_MS, () => this.#tick())
+    // After a start or a stall, the peers must first tell what they have done.
+    const stallMs = state.ready ? nowMs - last.tickMs : Infinity
+    if (stallMs > SILENT_MS / 2) last.outdatedMs = Math.max(last.outdatedMs, nowMs + Math.min(SILENT_MS, stallMs / 2))
+    if (!registry.cluster.readiness('reads').ready || nowMs - last.tickMs > state.settings.suspectMs)
+      last.unreadyMs = nowMs
+    last.tickMs = nowMs
+    const isCurrent = nowMs > last.outdatedMs && !this.#exchange.isBehind
+    this.#watcher.tick({
+      turn: isCurrent && last.unreadyMs < nowMs ? this.#exchange.turns().indexOf(state.self) : undefined,
+      isWarm: nowMs - last.unreadyMs >= state.settings.intervalMs + state.settings.suspectMs,
+      floorMs: Math.max(
+        this.#ledger.horizonMs,
+        Math.min(...this.#senders.map(({ receiver }) => this.#ledger.sinceMs(receiver.id))),
+      ),
+    })
+    for (const sender of isCurrent ? this.#senders : []) {
+      sender.tick(this.#exchange.turns(sender.receiver.id))
+      metrics.gauge('alerts_waiting', sender.backlog.size, { receiver: sender.receiver.name })
+    }
+    if (isCurrent && nowMs - last.pruneMs >= PRUNE_MS) {
+      last.pruneMs = nowMs
+      this.#ledger.prune()
+    }
+    void this.#share()
+  }
+
+  async #share(): Promise<void> {
+    await Promise.all([this.#exchange.push(), this.#store.flush()])
+  }
+
+  #endMutes(serviceId: string, untilMs: number): boolean {
+    // The clock of the node that set a mute may be ahead.
+    const all = [untilMs, untilMs + this.#init.state.settings.skewMs].flatMap((atMs) => this.#ledger.mutesAt(atMs))
+    const mutes = all.filter((mute) => mute.serviceId === serviceId)
+    for (const mute of mutes) this.#ledger.merge({ ...mute, untilMs })
+    return mutes.length > 0
+  }
+
+  #view({ id, receiverName, state, attempts, nodeName, atMs, nextMs, error, eventIds }: Delivery): DeliveryView {
+    const events = byImportance(eventIds.flatMap((one) => this.#ledger.event(one) ?? [])).slice(0, EVENTS_SHOWN)
+    return {
+      id,
+      receiver: receiverName,
+      state,
+      attempts,
+      node: nodeName,
+      atMs,
+      nextAttemptMs: nextMs,
+      error,
+      eventCount: eventIds.length,
+      events: events.map((event) => ({
+        id: event.id,
+        type: event.type,
+        subject: event.subject,
+        text: sentenceOf(event),
+      })),
+    }
+  }
+}

@@ -1,0 +1,58 @@
+/** Version 2 of the API of Alertmanager. It knows states, so a recovery is the end of an alert and not one of its own. */
+import type { Ledger } from '../ledger/ledger.ts'
+import { type AlertEvent, isOpen } from '../ledger/rows.ts'
+import { iso, type Message, sentenceOf } from './message.ts'
+
+/** An alert ends by itself if no node repeats it within this time. A change of tools and a test fire this long. */
+const FIRING_MS = 300_000
+
+const NAMES: Readonly<Record<string, string>> = {
+  'entity.down': 'RollcallEntityDown',
+  'service.degraded': 'RollcallServiceDegraded',
+  'service.down': 'RollcallServiceDown',
+  'tools.changed': 'RollcallToolsChanged',
+  'node.down': 'RollcallNodeDown',
+  test: 'RollcallTest',
+}
+
+/** Returns the events whose alerts fire, or have just ended. */
+export const firingIn = (ledger: Ledger, nowMs: number): AlertEvent[] =>
+  [...ledger.chains()].flatMap((chain) =>
+    chain.filter((event, at) => isOpen(event) && (chain[at + 1]?.atMs ?? nowMs) > nowMs - FIRING_MS),
+  )
+
+export const alertmanagerBody = (
+  { events }: Message,
+  of: { readonly ledger: Ledger; readonly isWanted: (event: AlertEvent) => boolean; readonly nowMs: number },
+): string => {
+  const { ledger, isWanted, nowMs } = of
+  const withEnded = events.flatMap((event) => {
+    const chain = ledger.chainOf(event)
+    // Two nodes can report one change, and Alertmanager may have either.
+    const before = chain.slice(0, Math.max(0, chain.indexOf(event)))
+    const ended = before.slice(before.findLastIndex(({ type }) => type !== before.at(-1)?.type) + 1)
+    return [...ended.filter(isOpen), event]
+  })
+  const alerts = [...new Set(withEnded)]
+    .filter((event) => event.type in NAMES && isWanted(event))
+    .map((event) => {
+      const chain = isOpen(event) ? ledger.chainOf(event) : []
+      const end = chain.slice(chain.indexOf(event) + 1).find(({ type }) => type !== event.type)
+      return {
+        // No label names the sender or a reason, because different labels would be different alerts.
+        labels: {
+          alertname: NAMES[event.type],
+          severity: event.type.endsWith('.down') && event.type !== 'entity.down' ? 'critical' : 'warning',
+          subject: event.subject,
+          name: event.name,
+          service_id: event.serviceId,
+          team: event.handle ?? event.team,
+          tools_hash: event.toolsHash,
+        },
+        annotations: { summary: sentenceOf(event), event_id: event.id, reason: event.reason, end_event_id: end?.id },
+        startsAt: iso(Math.min(event.atMs, nowMs)),
+        endsAt: iso(end === undefined ? nowMs + FIRING_MS : Math.min(end.atMs, nowMs)),
+      }
+    })
+  return JSON.stringify(alerts)
+}

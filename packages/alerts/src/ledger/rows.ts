@@ -1,0 +1,109 @@
+/** Rows of the ledger, as they are stored and sent to peers. Members that a later version adds are kept. */
+import { type Static, Type } from '@sinclair/typebox'
+import { Value } from '@sinclair/typebox/value'
+
+export const MESSAGE_EVENTS_MAX = 5_000
+export const ROW_BYTES_MAX: number = 160 * 1024
+
+const Id = Type.String({ pattern: '^[\\w:]{1,100}$' })
+const Text = Type.String({ maxLength: 1_000 })
+/** The maximum is in the year 2500, so that every value is a date. */
+const Ms = Type.Integer({ minimum: 0, maximum: 2 ** 44 })
+const Count = Type.Integer({ minimum: 0, maximum: 2 ** 32 })
+
+const EventRow = Type.Object({
+  kind: Type.Literal('event'),
+  id: Id,
+  /** An `AlertType`, or one of two that no receiver gets: `closed` ends an alert without a recovery, `left` excuses a node. */
+  type: Type.String({ maxLength: 64 }),
+  /** Id of an entity, a service or a node. */
+  subject: Id,
+  name: Text,
+  atMs: Ms,
+  reason: Type.Optional(Text),
+  /** Estimated time of the failure. */
+  sinceMs: Type.Optional(Ms),
+  lastBeatMs: Type.Optional(Ms),
+  serviceId: Type.Optional(Id),
+  team: Type.Optional(Id),
+  handle: Type.Optional(Text),
+  /** Of a service, those of all its instances. */
+  labels: Type.Optional(Type.Array(Type.Tuple([Text, Text]))),
+  healthy: Type.Optional(Count),
+  failed: Type.Optional(Count),
+  toolsHash: Type.Optional(Text),
+  previousToolsHash: Type.Optional(Text),
+  /** Repeats what was just reported, and causes no message of its own for a while. */
+  isRepeat: Type.Optional(Type.Boolean()),
+})
+
+const DeliveryRow = Type.Object({
+  kind: Type.Literal('delivery'),
+  /** Id of the message. */
+  id: Id,
+  receiver: Id,
+  receiverName: Text,
+  eventIds: Type.Array(Id, { maxItems: MESSAGE_EVENTS_MAX }),
+  state: Type.Union([
+    Type.Literal('sending'),
+    Type.Literal('retrying'),
+    Type.Literal('failed'),
+    Type.Literal('delivered'),
+  ]),
+  attempts: Count,
+  node: Id,
+  nodeName: Text,
+  atMs: Ms,
+  nextMs: Type.Optional(Ms),
+  error: Type.Optional(Text),
+  /** The receiver found the message too large. */
+  isShort: Type.Optional(Type.Boolean()),
+})
+
+const MuteRow = Type.Object({
+  kind: Type.Literal('mute'),
+  serviceId: Id,
+  name: Text,
+  reason: Text,
+  fromMs: Ms,
+  untilMs: Ms,
+})
+
+/** Time at which the first node had this receiver. It gets nothing earlier. */
+const ReceiverRow = Type.Object({ kind: Type.Literal('receiver'), id: Id, atMs: Ms })
+
+/** Time before which a full ledger has forgotten what was delivered. */
+const HorizonRow = Type.Object({ kind: Type.Literal('horizon'), atMs: Ms })
+
+const AnyRow = Type.Union([EventRow, DeliveryRow, MuteRow, ReceiverRow, HorizonRow])
+
+export type AlertEvent = Readonly<Static<typeof EventRow>>
+export type Delivery = Readonly<Static<typeof DeliveryRow>>
+export type MutePeriod = Readonly<Static<typeof MuteRow>>
+export type Row = Readonly<Static<typeof AnyRow>>
+
+export const isRow = (value: unknown): value is Row => Value.Check(AnyRow, value)
+
+export const keyOf = (row: Row): string => {
+  if (row.kind === 'horizon') return row.kind
+  return row.kind === 'mute' ? `mute/${row.serviceId}/${row.fromMs}` : `${row.kind}/${row.id}`
+}
+
+export const isSettled = ({ state }: Delivery): boolean => state === 'delivered' || state === 'failed'
+
+/** Returns true for an event that lasts until the next one of its subject. */
+export const isOpen = (event: AlertEvent | undefined): boolean =>
+  event !== undefined && (event.type.endsWith('.down') || event.type === 'service.degraded')
+
+const rankOf = (row: Row): number => {
+  if (row.kind === 'horizon') return row.atMs
+  // A mute can only be shortened. A longer one is a new row.
+  if (row.kind === 'mute') return -row.untilMs
+  if (row.kind !== 'delivery') return -row.atMs
+  if (isSettled(row)) return row.state === 'delivered' ? 2 ** 41 : 2 ** 40
+  return 2 * row.attempts + Number(row.state === 'retrying')
+}
+
+/** Orders two rows with one key, in the same way on all nodes (W3). */
+export const supersedes = (row: Row, held: Row): boolean =>
+  rankOf(row) === rankOf(held) ? JSON.stringify(row) > JSON.stringify(held) : rankOf(row) > rankOf(held)

@@ -1,0 +1,119 @@
+/** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
+import { ALERT_TYPES, type Clock } from '@rollcall/core'
+import { byTime, type Ledger } from '../ledger/ledger.ts'
+import { type AlertEvent, type Delivery, isOpen, isSettled, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
+import { type Receiver, wants } from './receiver.ts'
+
+/** A message waits until no event has arrived for the first time, and at most for the second. */
+const QUIET_MS = 1_500
+const GROUP_MS = 5_000
+/** Time for which a repeat waits for another message to join. */
+const REPEAT_MS = 900_000
+
+const SENT_TYPES: ReadonlySet<string> = new Set(ALERT_TYPES)
+
+export class Backlog {
+  readonly #receiver: Receiver
+  readonly #ledger: Ledger
+  readonly #clock: Clock
+  /** Ids of events, with the monotonic time since which each may be sent. */
+  readonly #waiting = new Map<string, number | undefined>()
+  /** Ids of the events that need no further attempt, by the key of their delivery. */
+  readonly #settled = new Map<string, string>()
+  readonly #deliveries = new Map<string, Delivery>()
+  readonly #unsettled = new Map<string, Delivery>()
+
+  constructor(receiver: Receiver, ledger: Ledger, clock: Clock) {
+    this.#receiver = receiver
+    this.#ledger = ledger
+    this.#clock = clock
+    ledger.subscribe((key, row) => (row === undefined ? this.#onRemoved(key) : this.#onRow(key, row)))
+  }
+
+  get size(): number {
+    return this.#waiting.size
+  }
+
+  /** Returns the oldest message that needs another attempt. Later events wait behind it, so that they arrive in order. */
+  unsettled(): Delivery | undefined {
+    const { horizonMs } = this.#ledger
+    const isOwed = (id: string): boolean => !this.#settled.has(id) && (this.#ledger.event(id)?.atMs ?? 0) >= horizonMs
+    return [...this.#unsettled.values()].sort(byTime).find(({ eventIds }) => eventIds.some(isOwed))
+  }
+
+  /** Returns the events of a new message, oldest first. Empty if none is due. */
+  due(): AlertEvent[] {
+    const [nowMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallMs()]
+    const events: AlertEvent[] = []
+    let [firstMs, lastMs] = [Infinity, -Infinity]
+    for (const [id, readyMs = nowMs] of this.#waiting) {
+      const event = this.#ledger.event(id)
+      const fate = event === undefined ? 'skip' : this.#fateOf(event)
+      if (fate === 'skip') this.#waiting.delete(id)
+      if (fate !== 'send' || event === undefined) continue
+      events.push(event)
+      if (event.isRepeat === true && wallMs < event.atMs + REPEAT_MS) continue
+      this.#waiting.set(id, readyMs)
+      firstMs = Math.min(firstMs, readyMs)
+      lastMs = Math.max(lastMs, readyMs)
+    }
+    const isDue = firstMs <= nowMs && (nowMs - lastMs >= QUIET_MS || nowMs - firstMs >= GROUP_MS)
+    return isDue ? events.sort(byTime).slice(0, MESSAGE_EVENTS_MAX) : []
+  }
+
+  /** Returns true if the receiver has got this event, or would have before the ledger forgot. */
+  hasSent({ id, atMs }: AlertEvent): boolean {
+    return this.#settled.has(id) || (atMs < this.#ledger.horizonMs && atMs >= this.#ledger.sinceMs(this.#receiver.id))
+  }
+
+  #fateOf(event: AlertEvent): 'send' | 'hold' | 'skip' {
+    const [ledger, receiver] = [this.#ledger, this.#receiver]
+    if (event.atMs < ledger.horizonMs) return 'skip'
+    const chain = ledger.chainOf(event)
+    const at = chain.indexOf(event)
+    const outage = chain.slice(chain.findLastIndex((one, place) => place < at && !isOpen(one)) + 1, at)
+    const told = outage.filter((one) => this.hasSent(one))
+    // Alertmanager needs the end of each alert that it has, whatever the filter says.
+    if (receiver.format === 'alertmanager' && told.some((one) => wants(receiver, one.type, one))) return 'send'
+    if (!SENT_TYPES.has(event.type)) return 'skip'
+    const isMuted = ledger.isMuted(event, this.#clock.wallMs())
+    if (event.type.endsWith('.up')) {
+      const isKnown = (one: AlertEvent): boolean => told.includes(one) || this.#isNews(one)
+      if (!outage.some((one) => isKnown(one) && wants(receiver, event.type, one))) return 'skip'
+      return isMuted && told.length === 0 ? 'hold' : 'send'
+    }
+    // Two nodes can report one change with different evidence.
+    const isTwin = chain[at - 1]?.type === event.type && chain[at - 1]?.toolsHash === event.toolsHash
+    if (isTwin || !this.#isNews(event) || !wants(receiver, event.type, event)) return 'skip'
+    return isMuted ? 'hold' : 'send'
+  }
+
+  /** Returns false for an event from before the receiver, and for a state that ended during a mute. */
+  #isNews(event: AlertEvent): boolean {
+    const chain = this.#ledger.chainOf(event)
+    const next = isOpen(event) ? chain.slice(chain.indexOf(event)).find(({ type }) => type !== event.type) : undefined
+    return event.atMs >= this.#ledger.sinceMs(this.#receiver.id) && !(next && this.#ledger.isMuted(event, next.atMs))
+  }
+
+  #onRow(key: string, row: Row): void {
+    if (row.kind === 'event' && !this.#settled.has(row.id)) this.#waiting.set(row.id, this.#waiting.get(row.id))
+    // Another node had the receiver earlier, and may have left events undelivered.
+    if (row.kind === 'receiver' && row.id === this.#receiver.id)
+      for (const chain of this.#ledger.chains()) for (const event of chain) this.#onRow(key, event)
+    if (row.kind !== 'delivery' || row.receiver !== this.#receiver.id) return
+    this.#deliveries.set(key, row)
+    if (!isSettled(row)) return void this.#unsettled.set(key, row)
+    this.#unsettled.delete(key)
+    for (const id of row.eventIds) {
+      this.#settled.set(id, key)
+      this.#waiting.delete(id)
+    }
+  }
+
+  #onRemoved(key: string): void {
+    for (const id of this.#deliveries.get(key)?.eventIds ?? [])
+      if (this.#settled.get(id) === key) this.#settled.delete(id)
+    this.#deliveries.delete(key)
+    this.#unsettled.delete(key)
+  }
+}

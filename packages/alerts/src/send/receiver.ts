@@ -1,0 +1,49 @@
+/** Receivers and their filters. */
+import type { AlertFormat } from '@rollcall/core'
+import { foldText, isSelected } from '@rollcall/protocol'
+import { idOf } from '../ids.ts'
+import type { ReceiverSettings } from '../init.ts'
+import type { AlertEvent } from '../ledger/rows.ts'
+
+export interface Receiver extends Pick<ReceiverSettings, 'name' | 'url' | 'format' | 'secret'> {
+  /** Equal on all nodes that have this URL and format, whatever its name and filter there. */
+  readonly id: string
+  /** An event must pass one of them. */
+  readonly filters: readonly Filter[]
+}
+
+type Filter = Pick<ReceiverSettings, 'teams' | 'labels' | 'types'>
+
+const ALERTMANAGER_PATH = '/api/v2/alerts'
+
+const urlOf = (text: string, format: AlertFormat): string => {
+  const url = new URL(text)
+  if (format === 'alertmanager' && !url.pathname.endsWith(ALERTMANAGER_PATH))
+    url.pathname = url.pathname.replace(/\/$/, '') + ALERTMANAGER_PATH
+  return url.href
+}
+
+/** Joins the settings that have one URL and format, so that it gets each event once. */
+export const receiversOf = (settings: readonly ReceiverSettings[]): Receiver[] => {
+  const receivers = new Map<string, Receiver>()
+  for (const { name, format, secret, ...one } of settings) {
+    const url = urlOf(one.url, format)
+    const id = idOf('rcv', [format, url])
+    const first = receivers.get(id) ?? { id, name, url, format, secret, filters: [] }
+    receivers.set(id, { ...first, secret: first.secret || secret, filters: [...first.filters, one] })
+  }
+  return [...receivers.values()]
+}
+
+/** Returns true if the receiver wants events of this type about the subject that `about` describes. */
+export const wants = ({ filters }: Receiver, type: string, about: AlertEvent): boolean =>
+  filters.some(
+    ({ teams, labels, types }) =>
+      (types.length === 0 || types.includes(type)) &&
+      (teams.length === 0 || teams.some((team) => [about.team, about.handle].includes(foldText(team)))) &&
+      labels.every((label) =>
+        (about.labels ?? []).some(([key, value]) =>
+          isSelected({ tags: [], labels: { [key]: value } }, { labels: [label] }),
+        ),
+      ),
+  )

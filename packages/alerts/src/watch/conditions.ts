@@ -1,0 +1,127 @@
+/**
+ * Tells how an entity is doing. A node that was away may have missed a goodbye, and would take the entity for dead. It
+ * therefore asks its peers about each end that no node has reported (W1).
+ */
+import { beatOfUse, type EntityState, isSuspect } from '@rollcall/core'
+import { type Beat, type EntityId, type EntityRecord, goodbyeReasonOf, type NodeId, recordIn } from '@rollcall/protocol'
+import type { AlertsInit } from '../init.ts'
+
+export type Condition =
+  | { readonly is: 'gone' }
+  | { readonly is: 'healthy' | 'stopped'; readonly record: EntityRecord; readonly lastBeatMs: number }
+  | Failing
+
+export interface Failing {
+  readonly is: 'suspect' | 'inactive'
+  readonly record: EntityRecord
+  readonly lastBeatMs: number
+  readonly reason: 'connection_lost' | 'node_unreachable' | 'silence' | 'check_failed' | 'exited'
+  /** Time of the last beat that all nodes know. */
+  readonly evidenceMs: number
+  /** Latest time at which it can have become inactive; infinite for a suspect. */
+  readonly endMs: number
+  /** The entity or the node with its connection said so. */
+  readonly isReported: boolean
+}
+
+const GONE = { is: 'gone' } as const
+const PEERS_MAX = 3
+const ASKED_AT_ONCE = 8
+const TIMEOUT_MS = 2_000
+
+export class Conditions {
+  readonly #init: AlertsInit
+  /** The newest beat that the peers know. `gone`: they no longer have the entity. */
+  readonly #opinions = new Map<EntityId, Beat | 'gone' | 'none'>()
+  readonly #wanted = new Set<EntityId>()
+  #isAsking = false
+
+  constructor(init: AlertsInit) {
+    this.#init = init
+  }
+
+  of(id: EntityId): Condition {
+    const entity = this.#init.state.entities.get(id)
+    const record = recordIn(entity?.entry)
+    if (entity === undefined || record === undefined) return GONE
+    const own = beatOfUse(entity.live)
+    if (own === undefined) return { is: 'stopped', record, lastBeatMs: 0 }
+    if (entity.live.active && !isSuspect(entity.live)) return { is: 'healthy', record, lastBeatMs: own.timeMs }
+    const opinion = this.#opinions.get(id)
+    if (opinion === 'gone') return GONE
+    const beat = typeof opinion === 'object' && opinion.timeMs > own.timeMs ? opinion : own
+    if (beat.status === 'active') return this.#silent(entity, record, beat.timeMs)
+    const [reason = 'stopped', lastBeatMs] = [goodbyeReasonOf(beat), beat.timeMs]
+    if (reason === 'stopped') return { is: 'stopped', record, lastBeatMs }
+    return { is: 'inactive', record, lastBeatMs, reason, evidenceMs: lastBeatMs, endMs: lastBeatMs, isReported: true }
+  }
+
+  /** Returns whether the peers have the entity, or undefined until they were asked. */
+  confirm(id: EntityId): boolean | undefined {
+    const opinion = this.#opinions.get(id)
+    if (opinion === undefined) this.#wanted.add(id)
+    return opinion && opinion !== 'gone'
+  }
+
+  /** Drops what the peers said, after news about the entity. */
+  forget(id: EntityId): void {
+    this.#opinions.delete(id)
+    this.#wanted.delete(id)
+  }
+
+  /** Asks the peers about the entities that wait for it. */
+  async ask(): Promise<void> {
+    if (this.#isAsking || this.#wanted.size === 0) return
+    const { mesh, state } = this.#init
+    const isFit = (peer: NodeId): boolean => {
+      const status = state.members.get(peer)?.status
+      return status?.mode === 'full' && status.ready && !state.orphans.unreachable.has(peer)
+    }
+    const peers = new Set(mesh.connectedPeers().filter(isFit).slice(0, PEERS_MAX))
+    const ids = this.#wanted.values()
+    const work = async (): Promise<void> => {
+      for (const id of ids) {
+        const opinion = await this.#opinionOn(id, peers)
+        if (this.#wanted.delete(id)) this.#opinions.set(id, opinion)
+      }
+    }
+    this.#isAsking = true
+    await Promise.all(Array.from({ length: ASKED_AT_ONCE }, work))
+    this.#isAsking = false
+  }
+
+  async #opinionOn(id: EntityId, peers: Set<NodeId>): Promise<Beat | 'gone' | 'none'> {
+    const ask = async (peer: NodeId) => {
+      try {
+        const deltas = await this.#init.peek(id, peer, TIMEOUT_MS)
+        return [deltas.find((delta) => delta.kind === 'entry' && delta.entry.kind === 'record')]
+      } catch (error) {
+        this.#init.log.debug('asking a peer about a silent entity failed', { peer, id, error })
+        // One timeout per entity would delay the alerts of all.
+        peers.delete(peer)
+        return []
+      }
+    }
+    const answers = (await Promise.all([...peers].map(ask))).flat()
+    if (answers.length > 0 && answers.every((delta) => delta === undefined)) return 'gone'
+    const beats = answers.flatMap((delta) => (delta?.kind === 'entry' && delta.beat !== undefined ? [delta.beat] : []))
+    return beats.sort((a, b) => b.timeMs - a.timeMs)[0] ?? 'none'
+  }
+
+  #silent({ live }: EntityState, record: EntityRecord, beatMs: number): Failing {
+    const { settings, leaseMs } = this.#init.state
+    const reportedMs = live.suspicion?.isRefuted === false ? live.suspicion.timeMs : -1
+    const isReported = reportedMs >= beatMs
+    const lastBeatMs = Math.max(beatMs, reportedMs)
+    const known = {
+      record,
+      lastBeatMs,
+      isReported,
+      evidenceMs: isReported ? reportedMs : (live.gossiped?.timeMs ?? beatMs),
+    }
+    if (live.active)
+      return { ...known, is: 'suspect', reason: isReported ? 'connection_lost' : 'node_unreachable', endMs: Infinity }
+    const endMs = live.silenceMs >= beatMs ? live.silenceMs + settings.thresholdMs : beatMs + leaseMs
+    return { ...known, is: 'inactive', reason: 'silence', endMs }
+  }
+}

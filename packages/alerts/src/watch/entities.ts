@@ -1,0 +1,77 @@
+/** Decides when an entity is down, and when it is up again (W1, W2). */
+import type { EntityId } from '@rollcall/protocol'
+import { type AlertEvent, isOpen } from '../ledger/rows.ts'
+import type { Condition, Failing } from './conditions.ts'
+import { closing, describeEntity, type Finding, recoveryMs, type Scene, type Verdict } from './finding.ts'
+
+/** Time from the loss of a connection to its report (U2). */
+const REPORT_MS = 2_000
+/** An instance that replaces a failed one and fails within this time is part of a crash loop. */
+const SHORT_LIFE_MS = 60_000
+
+export const judgeEntity = (scene: Scene, id: EntityId): Verdict => {
+  const [condition, latest] = [scene.conditions.of(id), scene.ledger.latest(id)]
+  if (latest === undefined || !isOpen(latest))
+    return isNews(scene, condition, latest) ? down(scene, condition, latest) : undefined
+  if (condition.is === 'gone') return closing(latest, scene.settings.upAfterMs)
+  if (condition.is === 'stopped')
+    return closing(latest, scene.settings.upAfterMs, Math.max(condition.lastBeatMs, latest.lastBeatMs ?? 0))
+  if (condition.is !== 'healthy') return undefined
+  if (!hasReturned(condition, latest)) return 'unclear'
+  const describe = () => ({ ...describeEntity(scene, condition.record), lastBeatMs: condition.lastBeatMs })
+  return { type: 'entity.up', holdMs: recoveryMs(scene, id), evidence: [latest.id], describe }
+}
+
+/** A node that missed the failure also shows the entity as healthy, but it knows no later beat. */
+export const hasReturned = (condition: Condition, down: AlertEvent): boolean =>
+  condition.is === 'healthy' && condition.lastBeatMs > (down.lastBeatMs ?? 0)
+
+/** Returns true for a failure that is neither old nor explained by the latest event. */
+export const isNews = (
+  { floorMs }: Scene,
+  condition: Condition,
+  latest: AlertEvent | undefined,
+): condition is Failing =>
+  (condition.is === 'suspect' || condition.is === 'inactive') &&
+  condition.endMs >= floorMs &&
+  !(latest?.type === 'closed' && condition.lastBeatMs <= (latest.lastBeatMs ?? 0))
+
+/**
+ * Returns the time that has passed when a node counts as unreachable, from its first missing status. Nodes send three in
+ * that time.
+ */
+export const unnoticedMs = ({ state }: Scene): number => (2 / 3) * state.settings.suspectMs
+
+const down = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): Finding => ({
+  type: 'entity.down',
+  holdMs: holdMs(scene, failing, latest),
+  evidence: [failing.evidenceMs],
+  describe: (seenMs) => {
+    const { record, reason, lastBeatMs } = failing
+    const lateMs = reason === 'connection_lost' ? REPORT_MS : scene.state.settings.suspectMs
+    const sinceMs = failing.is === 'suspect' ? Math.max(lastBeatMs, Math.round(seenMs - lateMs)) : lastBeatMs
+    const isRepeat = sinceMs - record.registeredAtMs < SHORT_LIFE_MS && replacesFailed(scene, failing)
+    return { ...describeEntity(scene, record), reason, lastBeatMs, sinceMs, ...(isRepeat && { isRepeat }) }
+  },
+})
+
+const holdMs = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): number => {
+  const { settings, conditions, clock, state } = scene
+  if (!failing.isReported && (conditions.confirm(failing.record.id) === undefined || !scene.isWarm)) return Infinity
+  if (failing.is === 'suspect') return settings.downAfterMs - (failing.isReported ? 0 : unnoticedMs(scene))
+  // This node lacks a beat that a peer knows, and is about to get it.
+  if (
+    failing.reason === 'silence' &&
+    clock.wallMs() < failing.lastBeatMs + state.settings.thresholdMs - state.settings.skewMs
+  )
+    return Infinity
+  return failing.lastBeatMs < (latest?.lastBeatMs ?? 0) ? settings.downAfterMs : 0
+}
+
+const replacesFailed = ({ state, ledger }: Scene, { record }: Failing): boolean => {
+  for (const other of record.service === undefined ? [] : state.services.instances(record.service.id)) {
+    const event = ledger.latest(other)
+    if (isOpen(event) && (event?.sinceMs ?? Infinity) < record.registeredAtMs) return true
+  }
+  return false
+}

@@ -1,0 +1,75 @@
+import type { EntityRecord } from '@rollcall/protocol'
+import type { AlertsInit } from '../init.ts'
+import type { Ledger } from '../ledger/ledger.ts'
+import type { AlertEvent } from '../ledger/rows.ts'
+import type { Conditions } from './conditions.ts'
+
+/** What a judge may read. */
+export interface Scene extends Pick<AlertsInit, 'state' | 'registry' | 'handleOf' | 'settings' | 'clock'> {
+  readonly ledger: Ledger
+  readonly conditions: Conditions
+  /** Earlier failures are no news. */
+  readonly floorMs: number
+  /** False after a start, until agents and nodes have had their time to come back. */
+  readonly isWarm: boolean
+}
+
+/** A difference between the registry and the ledger. */
+export interface Finding {
+  readonly type: AlertEvent['type']
+  /** Time for which it must last before it becomes an event. */
+  readonly holdMs: number
+  /** Gossiped facts from which the id of the event derives. */
+  readonly evidence: readonly (string | number)[]
+  /** @param seenMs time at which this node first had the finding */
+  readonly describe: (seenMs: number) => Description
+}
+
+export type Description = Omit<AlertEvent, 'kind' | 'id' | 'type' | 'subject' | 'atMs'>
+
+/** `unclear`: no finding yet, and no event of the registry will announce one. */
+export type Verdict = Finding | 'unclear' | undefined
+
+const FLAPS_WITHIN_MS = 3_600_000
+const DOUBLINGS_MAX = 5
+/** Keeps an event far below the size of a row. */
+const LABEL_CHARS_MAX = 30_000
+
+/** Returns the time for which a recovery must last. It doubles with each one in the last hour that did not (W2). */
+export const recoveryMs = ({ ledger, settings, clock }: Scene, subject: string): number => {
+  const recent = ledger.chain(subject).filter(({ atMs }) => atMs > clock.wallMs() - FLAPS_WITHIN_MS)
+  const recoveries = recent.filter(
+    ({ type }, at) => type.endsWith('.up') || (type === 'service.degraded' && recent[at - 1]?.type === 'service.down'),
+  )
+  return settings.upAfterMs * 2 ** Math.min(recoveries.length, DOUBLINGS_MAX)
+}
+
+/** Returns the members by which receivers filter. */
+export const ownership = (
+  { handleOf }: Scene,
+  team: EntityRecord['developerId'],
+  records: readonly EntityRecord[],
+): Pick<AlertEvent, 'team' | 'handle' | 'labels'> => {
+  const all = records.flatMap(({ profile }) => Object.entries(profile.labels ?? {}))
+  let chars = 0
+  const labels = [...new Map(all.map((label) => [JSON.stringify(label), label]))].flatMap(([text, label]) => {
+    chars += text.length
+    return chars <= LABEL_CHARS_MAX ? [label] : []
+  })
+  const handle = team && handleOf(team)
+  return { ...(team && { team }), ...(handle && { handle }), ...(labels.length > 0 && { labels }) }
+}
+
+export const describeEntity = (scene: Scene, record: EntityRecord): Description => ({
+  name: record.name,
+  ...(record.service && { serviceId: record.service.id }),
+  ...ownership(scene, record.developerId, [record]),
+})
+
+/** Returns a finding that ends an alert whose subject is gone. */
+export const closing = (open: AlertEvent, holdMs: number, lastBeatMs = open.lastBeatMs): Finding => ({
+  type: 'closed',
+  holdMs,
+  evidence: [open.id],
+  describe: () => ({ name: open.name, ...(lastBeatMs !== undefined && { lastBeatMs }) }),
+})

@@ -1,0 +1,30 @@
+/** Decides when a member is down. One that announced its stop is not (W1). */
+import { nodeName } from '@rollcall/core'
+import type { NodeId } from '@rollcall/protocol'
+import { unnoticedMs } from './entities.ts'
+import { closing, type Scene, type Verdict } from './finding.ts'
+
+export const judgeNode = (scene: Scene, id: NodeId): Verdict => {
+  const { state, ledger, clock, settings } = scene
+  const [member, latest] = [state.members.get(id), ledger.latest(id)]
+  const isAway = latest !== undefined && latest.type !== 'closed'
+  const describe = () => ({ name: latest?.name ?? nodeName(id, member) })
+  // An operator made this node forget it. Other nodes may still list it.
+  if (member === undefined)
+    return latest?.type === 'node.down' ? { type: 'left', holdMs: 0, evidence: [latest.id], describe } : undefined
+  const silentMs = clock.monotonicMs() - member.heardMs
+  const heardMs = Math.round(clock.wallMs() - silentMs)
+  if (silentMs < state.settings.suspectMs) {
+    if (!isAway || member.status === undefined || heardMs <= latest.atMs) return 'unclear'
+    return closing(latest, latest.type === 'left' ? 0 : settings.upAfterMs)
+  }
+  if (isAway || heardMs + state.settings.thresholdMs < scene.floorMs) return 'unclear'
+  const evidence = [latest?.id ?? '', member.status?.run ?? 0]
+  if (member.isLeaving === true) return { type: 'left', holdMs: 0, evidence, describe }
+  return {
+    type: 'node.down',
+    holdMs: scene.isWarm ? settings.downAfterMs - unnoticedMs(scene) : Infinity,
+    evidence,
+    describe: () => ({ name: nodeName(id, member), sinceMs: Math.max(0, heardMs) }),
+  }
+}

@@ -1,0 +1,105 @@
+/** Derives the state of a service from the events of its instances, so that nodes agree on it (W1). */
+import type { EntityRecord, ServiceId, ServiceRecord } from '@rollcall/protocol'
+import { type AlertEvent, isOpen } from '../ledger/rows.ts'
+import { hasReturned, isNews } from './entities.ts'
+import { closing, type Description, type Finding, ownership, recoveryMs, type Scene, type Verdict } from './finding.ts'
+
+/** The end of an instance. */
+export interface Loss {
+  readonly id: string
+  readonly atMs: number
+  readonly reason: string
+  /** Labels of an instance that the registry no longer has. */
+  readonly labels?: AlertEvent['labels']
+}
+
+interface Census {
+  readonly records: EntityRecord[]
+  healthy: number
+  readonly failed: Loss[]
+  readonly stopped: Loss[]
+  /** Instances that fail and have no event yet. */
+  unclear: number
+}
+
+const PLANNED: ReadonlySet<string> = new Set(['stopped', 'revoked'])
+const SEVERITY: Readonly<Record<string, number>> = { 'service.degraded': 1, 'service.down': 2 }
+
+/** @param removed an instance that has just left the registry */
+export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefined): Verdict => {
+  const { state, ledger, settings, floorMs } = scene
+  const [service, latest] = [state.services.get(id), ledger.latest(id)]
+  if (service === undefined)
+    return latest !== undefined && isOpen(latest) ? closing(latest, settings.upAfterMs) : undefined
+  const census = censusOf(scene, id)
+  const before = SEVERITY[latest?.type ?? ''] ?? 0
+  const type = stateOf(census, before)
+  if (type === undefined) return 'unclear'
+  const severity = SEVERITY[type] ?? 0
+  if (severity === before) return census.unclear > 0 ? 'unclear' : undefined
+  const losses =
+    type === 'service.down' ? [...census.failed, ...census.stopped, ...(removed ? [removed] : [])] : census.failed
+  const cause = severity > before ? losses.sort((a, b) => a.atMs - b.atMs).at(-1) : undefined
+  const finding = (holdMs: number): Finding => ({
+    type,
+    holdMs,
+    evidence: [latest?.id ?? '', cause?.id ?? ''],
+    describe: () => ({
+      ...(cause?.labels && { labels: cause.labels }),
+      ...describeService(scene, service, census.records),
+      healthy: census.healthy,
+      failed: census.failed.length,
+      ...(cause && { reason: cause.reason, sinceMs: cause.atMs }),
+    }),
+  })
+  if (severity < before) return finding(recoveryMs(scene, id))
+  const isFailure = cause !== undefined && !PLANNED.has(cause.reason)
+  // A service that never ran, or that ended before there were alerts.
+  if (before === 0 && !isFailure && (cause?.atMs ?? 0) < floorMs) return undefined
+  // A deployment may stop the last instance before it starts the next.
+  return finding(isFailure ? 0 : settings.downAfterMs)
+}
+
+export const describeService = (
+  scene: Scene,
+  service: ServiceRecord,
+  records: readonly EntityRecord[],
+): Description => ({
+  name: service.name,
+  serviceId: service.id,
+  ...ownership(scene, service.developerId, records),
+})
+
+const stateOf = ({ healthy, records, failed, unclear }: Census, before: number): string | undefined => {
+  if (healthy === 0) return unclear > 0 ? undefined : 'service.down'
+  return (unclear > 0 && before > 0) || !areReplaced(failed, records) ? 'service.degraded' : 'service.up'
+}
+
+/** A restarted instance has a new key, so the failed one stays listed until it expires. A failed replacement needs its own. */
+const areReplaced = (failed: readonly Loss[], records: readonly EntityRecord[]): boolean => {
+  const starts = records.map(({ registeredAtMs }) => registeredAtMs).sort((a, b) => b - a)
+  const ends = failed.map(({ atMs }) => atMs).sort((a, b) => b - a)
+  return ends.every((atMs, at) => (starts[at] ?? 0) > atMs)
+}
+
+const censusOf = (scene: Scene, id: ServiceId): Census => {
+  const census: Census = { records: [], healthy: 0, failed: [], stopped: [], unclear: 0 }
+  for (const instance of scene.state.services.instances(id)) {
+    const [condition, latest] = [scene.conditions.of(instance), scene.ledger.latest(instance)]
+    if (condition.is === 'gone') continue
+    census.records.push(condition.record)
+    if (condition.is === 'stopped') census.stopped.push({ id: instance, atMs: condition.lastBeatMs, reason: 'stopped' })
+    else if (latest !== undefined && isOpen(latest) && !hasReturned(condition, latest))
+      census.failed.push(lossOf(latest))
+    else if (condition.is === 'healthy') census.healthy++
+    else if (isNews(scene, condition, latest)) census.unclear++
+  }
+  return census
+}
+
+export const lossOf = ({ subject, sinceMs, atMs, reason, labels }: AlertEvent): Loss => ({
+  id: subject,
+  atMs: sinceMs ?? atMs,
+  reason: reason ?? 'silence',
+  labels,
+})

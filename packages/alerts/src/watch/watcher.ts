@@ -1,0 +1,149 @@
+/**
+ * Adds an event to the ledger when a difference to the registry has lasted and it is this node's turn (W4). It compares
+ * states and does not translate transitions, so it also finds what happened while no node was running.
+ */
+import { type EntityState, isSuspect, type RegistryEvent } from '@rollcall/core'
+import { type EntityId, isServiceId, type NodeId, parseEntryId, recordIn } from '@rollcall/protocol'
+import { idOf } from '../ids.ts'
+import type { AlertsInit } from '../init.ts'
+import type { Ledger } from '../ledger/ledger.ts'
+import type { AlertEvent } from '../ledger/rows.ts'
+import { Conditions } from './conditions.ts'
+import { judgeEntity } from './entities.ts'
+import type { Finding, Scene, Verdict } from './finding.ts'
+import { judgeNode } from './nodes.ts'
+import { judgeService, type Loss, lossOf } from './services.ts'
+import { judgeTools } from './tools.ts'
+
+/** Time that each node leaves to the one before it. */
+const TURN_MS = 1_500
+/** Work per tick, so that heartbeats never wait long. */
+const SCANNED_MAX = 20_000
+const JUDGED_MAX = 5_000
+
+interface Watched {
+  readonly subject: string
+  readonly about: 'entity' | 'service' | 'node' | 'tools'
+  /** The finding, the event that it follows, and the monotonic times since which it exists and is due. */
+  open?: { finding: Finding; readonly after: string | undefined; readonly seenMs: number; dueMs?: number } | undefined
+  /** Of a service: its last instance that left the registry. */
+  removed?: Loss
+  /** Of an instance: it was removed because it stayed inactive. */
+  hasExpired?: boolean
+}
+
+export interface Moment extends Pick<Scene, 'floorMs' | 'isWarm'> {
+  /** Nodes before this one; undefined while its registry or its ledger may be outdated. */
+  readonly turn: number | undefined
+}
+
+export class Watcher {
+  readonly #init: AlertsInit
+  readonly #ledger: Ledger
+  readonly #conditions: Conditions
+  /** In the order in which they are judged next. */
+  readonly #watched = new Map<string, Watched>()
+  #scan: Iterator<EntityState> | undefined
+
+  constructor(init: AlertsInit, ledger: Ledger) {
+    this.#init = init
+    this.#ledger = ledger
+    this.#conditions = new Conditions(init)
+    this.#scan = init.state.entities.values()
+    ledger.subscribe((_, row) => row?.kind === 'event' && this.#onLedger(row))
+  }
+
+  /** Runs within a step of the engine, so it only notes what to judge. */
+  onRegistry({ type, entityId, serviceId, reason, from, atMs }: RegistryEvent): void {
+    if (type === 'tools_changed') return void this.#watch(entityId ?? serviceId ?? '', 'tools')
+    const service = serviceId && this.#watch(serviceId, 'service')
+    if (entityId === undefined || from === undefined) return
+    const entity = this.#watch(entityId, 'entity')
+    entity.hasExpired = reason === 'expired'
+    if (type !== 'updated' && !entity.hasExpired) this.#conditions.forget(entityId)
+    if (service && type === 'deregistered' && from === 'active')
+      service.removed = { id: entityId, atMs, reason: reason === 'revoked' ? reason : 'stopped' }
+  }
+
+  tick({ turn, ...moment }: Moment): void {
+    const { state } = this.#init
+    const scene = { ...this.#init, ...moment, ledger: this.#ledger, conditions: this.#conditions }
+    this.#continueScan()
+    for (const { id } of state.members.all()) this.#watch(id, 'node')
+    let left = Math.min(JUDGED_MAX, this.#watched.size)
+    for (const [key, watched] of this.#watched) {
+      if (left-- === 0) break
+      this.#watched.delete(key)
+      const verdict = this.#judge(scene, watched)
+      // Without a turn, rows that change the verdict may still arrive.
+      if (verdict !== undefined || turn === undefined) this.#watched.set(key, watched)
+      if (typeof verdict === 'object') this.#follow(watched, verdict, turn)
+      else watched.open = undefined
+    }
+    if (turn !== undefined) void this.#conditions.ask()
+  }
+
+  #onLedger(event: AlertEvent): void {
+    const { subject, serviceId, type } = event
+    const id = parseEntryId(subject)
+    if (type === 'tools.changed') this.#watch(subject, 'tools')
+    else if (id !== undefined) this.#watch(subject, isServiceId(id) ? 'service' : 'entity')
+    if (serviceId === undefined || type !== 'entity.down') return
+    const service = this.#watch(serviceId, 'service')
+    if (this.#watched.get(`entity ${subject}`)?.hasExpired === true) service.removed = lossOf(event)
+  }
+
+  #watch(subject: string, about: Watched['about']): Watched {
+    const key = `${about} ${subject}`
+    const watched = this.#watched.get(key) ?? { subject, about }
+    this.#watched.set(key, watched)
+    return watched
+  }
+
+  #continueScan(): void {
+    for (let count = 0; count < SCANNED_MAX && this.#scan !== undefined; count++) {
+      const { done, value } = this.#scan.next()
+      if (done === true) this.#scan = undefined
+      else {
+        const { entry, live } = value
+        if (entry.kind === 'service') this.#watch(entry.id, 'service')
+        else if (recordIn(entry) !== undefined && (!live.active || isSuspect(live))) this.#watch(entry.id, 'entity')
+        if (this.#init.registry.tools.versions(entry.id).length > 1) this.#watch(entry.id, 'tools')
+      }
+    }
+  }
+
+  #judge(scene: Scene, { subject, about, open, removed, hasExpired }: Watched): Verdict {
+    const id = subject as EntityId
+    if (about === 'node') return judgeNode(scene, subject as NodeId)
+    if (about === 'tools') return judgeTools(scene, id)
+    if (isServiceId(id)) return judgeService(scene, id, removed)
+    // After a long outage of all nodes, a dead instance expires before it may be reported.
+    const isOwed =
+      hasExpired === true && open?.finding.type === 'entity.down' && open.after === scene.ledger.latest(id)?.id
+    const isConfirmed = isOwed && this.#conditions.confirm(id)
+    if (isOwed && isConfirmed !== false) return { ...open.finding, holdMs: isConfirmed && scene.isWarm ? 0 : Infinity }
+    if (hasExpired === true) this.#conditions.forget(id)
+    return judgeEntity(scene, id)
+  }
+
+  #follow(watched: Watched, finding: Finding, turn: number | undefined): void {
+    const { clock } = this.#init
+    const nowMs = clock.monotonicMs()
+    const latest = this.#ledger.chain(watched.subject, watched.about === 'tools' ? 'tools' : 'state').at(-1)
+    const isSame = watched.open?.finding.type === finding.type && watched.open.after === latest?.id
+    const open = isSame && watched.open ? watched.open : { finding, after: latest?.id, seenMs: nowMs }
+    watched.open = open
+    open.finding = finding
+    if (turn === undefined || nowMs - open.seenMs < finding.holdMs) return
+    open.dueMs ??= nowMs
+    if (nowMs - open.dueMs < turn * TURN_MS) return
+    const { subject } = watched
+    const parts = [finding.type, subject, ...finding.evidence]
+    // A second failure can have the evidence of the first, if its later beats were not gossiped.
+    const id = idOf('evt', this.#ledger.event(idOf('evt', parts)) === undefined ? parts : [...parts, latest?.id ?? ''])
+    const atMs = Math.max(Math.floor(clock.wallMs()), (latest?.atMs ?? 0) + 1)
+    const description = finding.describe(clock.wallMs() - (nowMs - open.seenMs))
+    this.#ledger.merge({ kind: 'event', id, type: finding.type, subject, atMs, ...description })
+  }
+}

@@ -1,0 +1,30 @@
+import type { Command } from 'commander'
+import { durationMs } from '../agent/duration-option.ts'
+import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { span } from '../output/time.ts'
+import type { Context } from '../program/context.ts'
+
+interface MuteOptions extends TokenOptions {
+  readonly for: number
+  readonly reason?: string
+}
+
+/** `rollcall alerts mute`: holds back the alerts of a service on all nodes. */
+export const alertsMute = (command: Command) => {
+  withTokenOption(command.description('mute the alerts of a service and its instances for some time'))
+    .argument('<service>', 'name, handle/name or id of the service')
+    .requiredOption('--for <time>', 'duration, such as 30m or 2h; at most 30d', durationMs)
+    .option('--reason <text>', 'shown with the mute')
+  return async (context: Context, service: string, options: MuteOptions): Promise<undefined> => {
+    const token = adminToken(context, options, 'Muting')
+    const [client, seconds] = [context.client(), Math.ceil(options.for / 1_000)]
+    const { service_id } = await client.service(service, { limit: 1 })
+    const mute = { seconds, reason: options.reason ?? '' }
+    const answer = await context.progress('muting', client.muteAlerts(service_id, mute, token))
+    context.result({
+      json: answer,
+      quiet: [String(answer.until)],
+      human: [`${answer.name} is muted for ${span(seconds)}, until ${answer.until}`],
+    })
+  }
+}

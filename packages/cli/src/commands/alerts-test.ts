@@ -1,0 +1,26 @@
+import type { Command } from 'commander'
+import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { objectsIn, outcomeOf } from '../output/alerts.ts'
+import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+
+/** `rollcall alerts test`: makes a node send a message to its receivers. Fails if one does not accept it. */
+export const alertsTest = (command: Command) => {
+  withTokenOption(command.description('send a test message from a node to its receivers')).argument(
+    '[receiver]',
+    'name of one receiver (default: all)',
+  )
+  return async (context: Context, receiver: string | undefined, options: TokenOptions): Promise<number> => {
+    const token = adminToken(context, options, 'Testing alerts')
+    const answer = await context.progress('sending', context.client().testAlerts(receiver, token))
+    const deliveries = objectsIn(answer.deliveries)
+    const rows = deliveries.map((one) => [String(one.receiver), String(one.node), outcomeOf(one)])
+    context.result({
+      json: answer,
+      quiet: deliveries.map(({ state }) => String(state)),
+      human: table(['RECEIVER', 'NODE', 'OUTCOME'], rows),
+    })
+    return deliveries.every(({ state }) => state === 'delivered') ? EXIT.ok : EXIT.failed
+  }
+}

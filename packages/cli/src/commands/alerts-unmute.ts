@@ -1,0 +1,24 @@
+import { parseServiceId } from '@rollcall/protocol'
+import type { Command } from 'commander'
+import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import type { Context } from '../program/context.ts'
+
+/** `rollcall alerts unmute`: ends a mute early. */
+export const alertsUnmute = (command: Command) => {
+  withTokenOption(command.description('end the mute of a service; what is still down is then reported')).argument(
+    '<service>',
+    'name, handle/name or id of the service',
+  )
+  return async (context: Context, service: string, options: TokenOptions): Promise<undefined> => {
+    const token = adminToken(context, options, 'Unmuting')
+    const client = context.client()
+    // A removed service can still have a mute.
+    const id = parseServiceId(service) ?? (await client.service(service, { limit: 1 })).service_id
+    const answer = await context.progress('unmuting', client.unmuteAlerts(id, token))
+    context.result({
+      json: answer,
+      quiet: [id],
+      human: [answer.was_muted === true ? `${service} is no longer muted` : `${service} was not muted`],
+    })
+  }
+}
