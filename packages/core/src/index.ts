@@ -1,6 +1,7 @@
 export * from './admission/capacity.ts'
 export * from './admission/decisions.ts'
 export * from './admission/removal.ts'
+export * from './admission/tokens.ts'
 export * from './admission/unused.ts'
 export * from './cluster/features.ts'
 export * from './cluster/members.ts'

@@ -1,4 +1,4 @@
-import type { Extension, SharedContext } from '@rollcall/gateway'
+import { type Extension, inView, type SharedContext } from '@rollcall/gateway'
 import { ardRoutes } from './ard/routes.ts'
 import { consulAgentRoutes } from './consul/agent.ts'
 import { BlockingQueries } from './consul/blocking-queries.ts'
@@ -18,13 +18,12 @@ export const discoveryRoutes =
     const servers = new ServerIndexes()
     return {
       routes: [
-        ...prometheusRoutes,
-        ...traefikRoutes(indexes),
-        ...consulRoutes(indexes, queries),
-        ...consulAgentRoutes,
-        ...mcpRegistryRoutes(servers),
-        ...ardRoutes,
-        ...(shared.settings.hasMcp ? mcpRoutes() : []),
+        ...inView('prometheus', prometheusRoutes),
+        ...inView('traefik', traefikRoutes(indexes)),
+        ...inView('consul', [...consulRoutes(indexes, queries), ...consulAgentRoutes]),
+        ...inView('mcp_registry', mcpRegistryRoutes(servers)),
+        ...inView('ard', ardRoutes),
+        ...(shared.settings.hasMcp ? inView('mcp', mcpRoutes()) : []),
       ],
       stop: () => {
         queries.end()

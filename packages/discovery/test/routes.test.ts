@@ -40,6 +40,7 @@ test('routes for operators need their token, and edge nodes answer them themselv
     'endDrain',
     'forgetNode',
     'getMetrics',
+    'listTokens',
   ])
   for (const { endpoint, access, served } of guarded) {
     const [method = '', path = ''] = endpoint.split(' ')
@@ -61,7 +62,7 @@ test('the server accepts no route that was not declared', () => {
   const app = makeApp(
     makeTransport(
       makeSharedContext(init, () => false),
-      {},
+      { cluster: { isMember: () => false } },
     ),
   )
   assert.throws(() => app.get('/secret', async () => ''), /GET \/secret is not declared/)

@@ -4,6 +4,7 @@ import type { Clock, GuardedRegistry, Log, Metrics, Principal, Random, Registry 
 import type { Verifier } from '@rollcall/protocol'
 import { TokenBuckets } from '@rollcall/utils'
 import { Authenticator } from './access/authenticator.ts'
+import { ReadAccess } from './access/read-access.ts'
 import { ActivityBus } from './activity/activity-bus.ts'
 import { Lookup } from './api/lookup.ts'
 import { Cards } from './cards/cards.ts'
@@ -20,6 +21,8 @@ export interface SharedContext {
   readonly metrics: Metrics
   readonly info: GatewayInfo
   readonly authenticator: Authenticator
+  readonly readAccess: ReadAccess
+  readonly verifier: Verifier
   readonly cards: Cards
   readonly limits: RequestLimits
   readonly hourly: { readonly searches: HourlyCount; readonly transitions: HourlyCount }
@@ -77,6 +80,8 @@ export const makeSharedContext = (init: ContextInit, isStopping: () => boolean):
     log: init.log,
     metrics,
     info: init.info,
+    readAccess: new ReadAccess(settings),
+    verifier: init.verifier,
     authenticator: init.authenticator ?? new Authenticator({ sources: [], clock }),
     cards: new Cards({ settings, clock, log: init.log, metrics, verifier: init.verifier }),
     limits: {

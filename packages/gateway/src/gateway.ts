@@ -35,8 +35,11 @@ export const createGateway = (init: GatewayInit): Gateway => {
   const shared = makeSharedContext(init, () => isStopping)
   const { settings, clock, metrics } = shared
   const contextOf = makeContexts(shared, init.registry)
-  const transport = makeTransport(shared, init)
-  const forwarder = init.fullNodeUrls && new Forwarder({ ...init, fullNodeUrls: init.fullNodeUrls })
+  // Only for the statistics, the members and their URLs.
+  const { registry } = contextOf(ANONYMOUS)
+  const transport = makeTransport(shared, { ...init, cluster: registry.cluster })
+  const forwarder =
+    init.fullNodeUrls && new Forwarder({ ...shared, signer: init.signer, fullNodeUrls: init.fullNodeUrls })
   const table = new SocketTable(metrics, settings.socketsPerAddressMax)
   const sweeper = new Sweeper(clock, table, settings)
   const feeds = new EventFeeds(shared)
@@ -48,20 +51,18 @@ export const createGateway = (init: GatewayInit): Gateway => {
   app.register(async (scope) => {
     await describeRoutes(scope, shared)
     scope.register(async (described) => {
-      const { corsOrigins } = settings
       for (const declared of routes)
-        mountRoute(described, declared, { contextOf, forwarder, corsOrigins, isNative: native.includes(declared) })
+        mountRoute(described, declared, { shared, contextOf, forwarder, isNative: native.includes(declared) })
     })
   })
   const upgrades = new UpgradeHandler({ ...transport, contextOf, routes, feeds, table, sweeper }, app.server)
-  // The statistics and the URLs of other nodes are public.
-  const { registry } = contextOf(ANONYMOUS)
 
   let endCounting: (() => void) | undefined
   let endRenewals: (() => void) | undefined
   let stopped: Promise<void> | undefined
   return {
     routes,
+    readAccess: shared.readAccess,
 
     async start({ host, port }) {
       await app.listen({ host, port, backlog: BACKLOG })

@@ -8,7 +8,8 @@
  * const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })
  * await gateway.stop()
  */
-export { Authenticator, type TokenSource, tokenOf } from './access/authenticator.ts'
+export { Authenticator, type TokenSource, tokenOf, UNKNOWN_TOKEN } from './access/authenticator.ts'
+export { ReadAccess, scopeDenial } from './access/read-access.ts'
 export { AddressCounts } from './address-counts.ts'
 export { entityInPath, FILTER_CHARS_MAX, LIST_FILTERS, listFilterOf } from './api/request-parts.ts'
 export { SELECTOR_FIELDS, selectorOf } from './api/selector.ts'
@@ -26,7 +27,7 @@ export { jsonText, nextIteration, PAGE, pagesOf } from './paging/pages.ts'
 export { payForList } from './request-cost.ts'
 export { type Field, field, type Values, withoutEmpty } from './routing/fields.ts'
 export { filtersInQuery, type Input, inBody, inPath, inQuery } from './routing/input.ts'
-export { type Call, jsonAnswer, mapResult, type Route, type RouteDocs, route } from './routing/route.ts'
+export { type Call, inView, jsonAnswer, mapResult, type Route, type RouteDocs, route } from './routing/route.ts'
 export { warn } from './routing/warnings.ts'
 export { GATEWAY_DEFAULTS, type GatewaySettings, gatewaySettings, REGISTRATION_POLICIES } from './settings.ts'
 export { isoTime } from './views/entity-view.ts'

@@ -4,6 +4,7 @@ import type { Alerts, Clock, GuardedRegistry, Log, Metrics, Random } from '@roll
 import type { NodeId, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { InjectOptions, LightMyRequestResponse } from 'fastify'
 import type { Authenticator } from './access/authenticator.ts'
+import type { ReadAccess } from './access/read-access.ts'
 import type { GatewayInfo, SharedContext } from './context.ts'
 import type { Login } from './login/login.ts'
 import type { Route } from './routing/route.ts'
@@ -73,6 +74,7 @@ export interface TlsCredentials {
 export interface Gateway {
   /** All routes that it serves. */
   readonly routes: readonly Route[]
+  readonly readAccess: ReadAccess
   /**
    * Starts listening and resolves with the bound address. Port 0 selects a free port. Rejects if the address is
    * unavailable.

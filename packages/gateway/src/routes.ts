@@ -17,6 +17,7 @@ import { namesRoutes } from './api/names.ts'
 import { searchRoutes } from './api/search.ts'
 import { serviceRoutes } from './api/services.ts'
 import { socketRoutes } from './api/sockets.ts'
+import { tokenRoutes } from './api/tokens.ts'
 import { tombstoneRoutes } from './api/tombstones.ts'
 import { toolRoutes } from './api/tools.ts'
 import type { SharedContext } from './context.ts'
@@ -26,7 +27,7 @@ import type { GatewayInit } from './init.ts'
 import { loginRoutes } from './login/routes.ts'
 import { dashboardRoutes } from './pages/dashboard.ts'
 import { openapiRoutes } from './pages/openapi.ts'
-import type { Route } from './routing/route.ts'
+import { inView, type Route } from './routing/route.ts'
 import { approveRoutes } from './zynd/approve.ts'
 import { identityProofRoutes } from './zynd/identity-proof-route.ts'
 import { networkRoutes } from './zynd/network.ts'
@@ -53,17 +54,16 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...networkRoutes,
   ...peersRoutes(init),
   ...decisionsRoutes,
+  ...tokenRoutes,
   ...identityProofRoutes(init),
   ...onboardingRoutes(),
   ...approveRoutes,
-  ...auditRoutes(shared),
+  ...inView('audit', auditRoutes(shared)),
   ...developersRoutes,
   ...handlesRoutes,
   ...namesRoutes,
   ...serviceRoutes,
-  ...eventsRoutes(feeds, unread),
-  ...historyRoutes,
-  ...tombstoneRoutes,
+  ...inView('events', [...eventsRoutes(feeds, unread), ...historyRoutes, ...tombstoneRoutes]),
   ...toolRoutes,
   ...alertRoutes(init),
   ...drainRoutes(init),

@@ -4,9 +4,9 @@
  * The defaults are high on purpose. All clients may share one address behind a NAT or a Docker bridge, and the existing
  * SDKs never retry a 429 (zynd-wire.md §4).
  */
-import { LIMITS, parseHttpUrl } from '@rollcall/protocol'
+import { LIMITS, parseHttpUrl, type View } from '@rollcall/protocol'
 
-/** Access control for registrations: everyone, holders of an admin token, or entities of listed developers. */
+/** Access control for registrations: everyone, holders of a token, or entities of listed developers. */
 export const REGISTRATION_POLICIES = ['open', 'token', 'developers'] as const
 export type RegistrationPolicy = (typeof REGISTRATION_POLICIES)[number]
 
@@ -59,6 +59,10 @@ export interface GatewaySettings {
   readonly registryHost: string
   /** Serves search to language models at `/mcp`. */
   readonly hasMcp: boolean
+  readonly readPolicy: 'everyone' | 'token'
+  /** Networks in CIDR notation that read `openViews` without a token. */
+  readonly openNetworks: readonly string[]
+  readonly openViews: readonly View[]
   readonly registrationPolicy: RegistrationPolicy
   /** Developer ids accepted by the policy `developers`. */
   readonly registrationDevelopers: readonly string[]
@@ -131,6 +135,9 @@ export const GATEWAY_DEFAULTS: GatewaySettings = {
   registrationsPerAddressPerDay: 100_000,
   registryHost: 'rollcall',
   hasMcp: true,
+  readPolicy: 'everyone',
+  openNetworks: [],
+  openViews: ['dns'],
   registrationPolicy: 'open',
   registrationDevelopers: [],
   socketsPerAddressMax: 20_000,

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import type { AlertService } from '@rollcall/alerts'
 import { ANONYMOUS, type Log, type Registry, type Store } from '@rollcall/core'
 import { type DnsInit, discoveryRoutes, domainOf, InstanceIndexes, startDns } from '@rollcall/discovery'
-import { Authenticator, createGateway } from '@rollcall/gateway'
+import { Authenticator, createGateway, type Route } from '@rollcall/gateway'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import type { Verifier } from '@rollcall/protocol'
 import { type HostPort, parseHostPort } from '@rollcall/protocol'
@@ -21,6 +21,7 @@ import { addPeer } from './add-peer.ts'
 import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { backupHeader, encodeBackup } from './backup/index.ts'
 import { ClosingStack } from './closing-stack.ts'
+import { clusterTokens } from './cluster-tokens.ts'
 import type { Config } from './config/index.ts'
 import { markLargeHeapInBackground } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
@@ -55,6 +56,7 @@ export interface RunningNode {
   readonly http: HostPort
   /** Multiaddrs of the mesh, `/p2p/<id>` included. */
   readonly meshAddresses: readonly string[]
+  readonly routes: readonly Route[]
   readonly log: Log
   /** Drains and stops the node in the order above. Resolves with false if any part failed to close. Safe to repeat. */
   stop(): Promise<boolean>
@@ -155,7 +157,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   at('http.listen')
   const tokens = new AdminTokens({ file: adminTokenFile(config), log })
   const login = openLogin(config, { registry: runtime.registry, clock, log, stack })
-  const authenticator = new Authenticator({ sources: [tokens, ...(login ? [login.tokens] : [])], clock })
+  const sources = [clusterTokens(runtime.registry.cluster, clock), tokens, ...(login ? [login.tokens] : [])]
+  const authenticator = new Authenticator({ sources, clock })
   const registry = guardRegistry(runtime.registry, EVERYONE)
   const indexes = new InstanceIndexes(clock)
   const gateway = createGateway({
@@ -184,13 +187,14 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const about = { version: VERSION, node_id: key.nodeId }
   metrics.gauge('build_info', 1, { ...about, nodejs_version: process.version, node: name, mode: config.node.mode })
   await openMetrics(config, { log, stack, metrics, at })
-  await openDns(config, { ...common, registry, principal: ANONYMOUS, indexes, stack, at })
+  const mayAsk = (address: string): boolean => gateway.readAccess.denial(ANONYMOUS, address, 'dns') === undefined
+  await openDns(config, { ...common, registry, mayAsk, principal: ANONYMOUS, indexes, stack, at })
   log.info(`node ${name} started: API ${url}, mesh ${mesh.addresses().join(' ')}`, about)
   const stop = once(() => {
     runtime.drain()
     return stack.closeAll()
   })
-  return { registry: runtime.registry, url, http, meshAddresses: mesh.addresses(), log, stop }
+  return { registry: runtime.registry, url, http, meshAddresses: mesh.addresses(), routes: gateway.routes, log, stop }
 }
 
 /** Returns the files that searches need. An edge node does not search (F3). */
@@ -272,6 +276,9 @@ const openDns = async (
   const server = await startDns({ ...init, host, port, domain })
   stack.push('DNS', () => server.stop())
   init.log.info(`DNS server started: ${host}:${server.port}, zone ${domain}`)
+  const { read, openNetworks, openViews } = config.access
+  if (read === 'token' && (openNetworks.length === 0 || !openViews.includes('dns')))
+    init.log.warn('DNS refuses every query, because it has no tokens; set access.open_networks and access.open_views')
 }
 
 /** Parses an address that `loadConfig` has already validated. */

@@ -5,10 +5,12 @@
  * - `remove` invalidates everything that the subjects signed so far: the certificate of a node, the entries of an
  *   entity or developer. They can return with a new certificate or registration. `UNUSED` is a subject of its own.
  * - `ban` also rejects everything they sign later, until `unban`.
+ * - `grant` creates a token of the cluster, and `revoke` ends it (P4). They have no subjects.
  */
 import { decodeWith, encode, type Reader } from './codec.ts'
 import { WALL_MS_MAX } from './compare.ts'
 import type { SignatureCheck, Signer } from './crypto.ts'
+import { type Grant, grantLayout, readGrant, TOKEN_ID_CHARS } from './grant.ts'
 import { type EntityId, type NodeId, parseEntryId, parseNodeId } from './ids.ts'
 import { SIGNATURE_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
@@ -17,7 +19,7 @@ import { sha256 } from './sha256.ts'
 import { DOMAINS, signedBytes } from './signed-bytes.ts'
 import { base16 } from './text.ts'
 
-export const DECISION_KINDS = ['remove', 'ban', 'unban'] as const
+export const DECISION_KINDS = ['remove', 'ban', 'unban', 'grant', 'revoke'] as const
 export type DecisionKind = (typeof DECISION_KINDS)[number]
 
 /** Subject of a `remove` that concerns all registrations whose entity never sent a heartbeat (C3b). */
@@ -30,7 +32,14 @@ export interface Decision {
   readonly issuedAtMs: number
   /** At most `LIMITS.decisionSubjectsMax`. */
   readonly subjects: readonly Subject[]
+  /** Token of a `grant`. */
+  readonly grant?: Grant
+  /** Token of a `revoke`. */
+  readonly tokenId?: string
 }
+
+/** Maximum decisions of all kinds. */
+export const ALL_DECISIONS_MAX: number = LIMITS.decisionsMax + 2 * LIMITS.tokensMax
 
 export interface SignedDecision extends Decision {
   /** Hexadecimal, derived from a hash of `bytes`. */
@@ -42,8 +51,9 @@ export interface SignedDecision extends Decision {
 
 export const parseSubject = (text: string): NodeId | EntityId | undefined => parseNodeId(text) ?? parseEntryId(text)
 
-export const signDecision = (cluster: Signer, { kind, issuedAtMs, subjects }: Decision): Uint8Array => {
-  const payload = encode([kind, issuedAtMs, subjects])
+export const signDecision = (cluster: Signer, { kind, issuedAtMs, subjects, grant, tokenId }: Decision): Uint8Array => {
+  const token = grant === undefined ? tokenId : grantLayout(grant)
+  const payload = encode([kind, issuedAtMs, subjects, ...(token === undefined ? [] : [token])])
   return encode([payload, cluster.sign(signedBytes(DOMAINS.decision, payload))])
 }
 
@@ -54,11 +64,7 @@ export const decodeDecision = (bytes: Uint8Array): Result<SignedDecision> => {
   }))
   if (!sealed.ok) return sealed
   const { payload, signature } = sealed.value
-  const content = decodeWith('decision payload', payload, LIMITS.decisionBytesMax, (reader) => ({
-    kind: reader.kind('kind', DECISION_KINDS),
-    issuedAtMs: reader.uint('issued at', WALL_MS_MAX),
-    subjects: reader.list('subjects', LIMITS.decisionSubjectsMax, readSubject),
-  }))
+  const content = decodeWith('decision payload', payload, LIMITS.decisionBytesMax, readDecision)
   if (!content.ok) return content
   const { kind, subjects } = content.value
   if (kind !== 'remove' && subjects.includes(UNUSED))
@@ -71,6 +77,16 @@ export const decisionCheck = (clusterKey: Uint8Array, decision: SignedDecision):
   messages: [signedBytes(DOMAINS.decision, decision.payload)],
   signature: decision.signature,
 })
+
+const readDecision = (reader: Reader): Decision => {
+  const kind = reader.kind('kind', DECISION_KINDS)
+  const issuedAtMs = reader.uint('issued at', WALL_MS_MAX)
+  const isAboutToken = kind === 'grant' || kind === 'revoke'
+  const subjects = reader.list('subjects', isAboutToken ? 0 : LIMITS.decisionSubjectsMax, readSubject)
+  if (kind === 'grant') return { kind, issuedAtMs, subjects, grant: reader.nested('grant', readGrant) }
+  if (kind === 'revoke') return { kind, issuedAtMs, subjects, tokenId: reader.text('token', TOKEN_ID_CHARS) }
+  return { kind, issuedAtMs, subjects }
+}
 
 const readSubject = (items: Reader): Subject =>
   items.parsed('subject', 64, (text) => (text === UNUSED ? UNUSED : parseSubject(text)))

@@ -25,8 +25,8 @@ export const ERRORS = {
     http: 401,
     exit: 4,
     retryable: false,
-    meaning: 'The request has no signature and no token.',
-    remedy: 'Sign the request or send a token.',
+    meaning: 'The request has no signature and no valid token.',
+    remedy: 'Sign the request, or send a valid token: commands read --token and ROLLCALL_TOKEN.',
   },
   forbidden: {
     http: 403,
@@ -286,6 +286,7 @@ export const CLOSE_CODES = {
   superseded: { code: 4409, final: true, meaning: 'A newer session of the same entity took over.' },
   deregistered: { code: 4410, final: true, meaning: 'The entity was deregistered by its owner.' },
   revoked: { code: 4411, final: true, meaning: 'The secret of the service was replaced, or the service was removed.' },
+  token_ended: { code: 4412, final: true, meaning: 'The token of the reader was revoked or has expired.' },
   frame_too_large: { code: 4413, final: false, meaning: 'A frame was larger than the limit.' },
   protocol_incompatible: { code: 4426, final: true, meaning: 'Client and node have no protocol version in common.' },
   rate_limited: { code: 4429, final: false, meaning: 'A limit was reached.' },

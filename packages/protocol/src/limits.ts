@@ -59,6 +59,10 @@ export const LIMITS = {
   // Fits 1,000 node ids into `decisionBytesMax`.
   decisionSubjectsMax: 1_000,
   decisionsMax: 10_000,
+  // Tokens ever minted. Their grants and revocations, with all other decisions, fit into one request.
+  tokensMax: 5_000,
+  tokenNoteCharsMax: 200,
+  teamsMax: 200,
   decisionBytesMax: 64 * 1024,
   nodeNameCharsMax: 100,
   // Messages requested from their origin after a gap. Wider gaps are repaired by sync.

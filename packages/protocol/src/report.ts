@@ -14,6 +14,7 @@ export const FEATURES = {
   services: 'services with an owner',
   suspects: 'reports of suspect entities',
   contents: 'tools, summaries above 200 characters and more than 20 tags',
+  tokens: 'tokens of the cluster',
 } as const
 export type Feature = keyof typeof FEATURES
 export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]
@@ -47,6 +48,10 @@ export interface Report {
   readonly missing: readonly NodeId[]
   /** Members whose key two processes use. */
   readonly duplicates: readonly NodeId[]
+  /** The node requires a token for reads (P5). */
+  readonly isPrivate: boolean
+  /** The node accepts registrations of anyone. Earlier versions do not report it. */
+  readonly isOpenToAll: boolean
 }
 
 export const REPORT_BYTES_MAX: number = 128 * 1024
@@ -97,6 +102,8 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
   missing: nodes,
   duplicates: nodes,
   isLeaving: flag,
+  isPrivate: flag,
+  isOpenToAll: flag,
 }
 const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
 

@@ -22,6 +22,8 @@ export const DOMAINS = {
   update_service: 'rollcall/update-service/1',
   remove_service: 'rollcall/remove-service/1',
   instance: 'rollcall/instance/1',
+  key_proof: 'rollcall/key-proof/1',
+  caller: 'rollcall/caller/1',
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 

@@ -87,6 +87,8 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     ready: true,
     isFounding: false,
     isLeaving: true,
+    isPrivate: true,
+    isOpenToAll: false,
     supported: ['purge', 'later'],
     used: ['purge'],
     settings: [['heartbeat.interval_seconds', 30_000]],

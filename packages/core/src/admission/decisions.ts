@@ -1,4 +1,5 @@
 import { type Decision, type SignedDecision, type Subject, sha256, utf8 } from '@rollcall/protocol'
+import { ClusterTokens } from './tokens.ts'
 
 /** Combined effect of all decisions about one subject, independent of their order of arrival. */
 interface SubjectState {
@@ -16,9 +17,12 @@ export interface Ban {
 
 /** All known decisions of the operator and their effects (C3). */
 export class Decisions {
+  readonly tokens: ClusterTokens = new ClusterTokens()
   readonly #known = new Map<string, SignedDecision>()
   readonly #subjects = new Map<Subject, SubjectState>()
-  #digest: Uint8Array = digestOf([])
+  #aboutSubjects = 0
+  /** Computed when first requested after a decision, because a start adds thousands. */
+  #digest: Uint8Array | undefined
   /** Sorted when first requested after a decision, because every client may ask for them. */
   #bans: readonly Ban[] | undefined
 
@@ -27,7 +31,9 @@ export class Decisions {
     if (this.#known.has(decision.id)) return false
     this.#known.set(decision.id, decision)
     for (const subject of decision.subjects) this.#apply(subject, decision)
-    this.#digest = digestOf([...this.#known.keys()].sort())
+    if (decision.grant === undefined && decision.tokenId === undefined) this.#aboutSubjects++
+    this.tokens.apply(decision)
+    this.#digest = undefined
     this.#bans = undefined
     return true
   }
@@ -52,11 +58,21 @@ export class Decisions {
 
   /** 16-byte digest of all known decisions. */
   get digest(): Uint8Array {
+    this.#digest ??= digestOf([...this.#known.keys()].sort())
     return this.#digest
   }
 
   all(): IterableIterator<SignedDecision> {
     return this.#known.values()
+  }
+
+  has(id: string): boolean {
+    return this.#known.has(id)
+  }
+
+  /** Number of removals, bans and unbans. */
+  get aboutSubjects(): number {
+    return this.#aboutSubjects
   }
 
   get size(): number {

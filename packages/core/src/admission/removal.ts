@@ -22,7 +22,7 @@ import { isUnused, type Used } from './unused.ts'
 const invalidatingSubject = (state: RegistryState, used: Used): Subject | undefined => {
   const { decisions } = state
   const { entry } = used
-  if (decisions.size === 0) return undefined
+  if (decisions.aboutSubjects === 0) return undefined
   const developer = developerOf(entry)
   const subjects: readonly Subject[] = developer === undefined ? [entry.id] : [entry.id, developer]
   const { timeMs } = standing(entry)
@@ -76,7 +76,7 @@ export const forgetNode = ({ state, store }: StepContext, node: NodeId): void =>
 
 /** Queues all invalid entries after a start, because the process may have ended during a removal. */
 export const queueVoid = (state: RegistryState): void => {
-  if (state.decisions.size === 0) return
+  if (state.decisions.aboutSubjects === 0) return
   for (const { entry } of state.entities.values()) if (isVoid(state, { entry })) state.removals.push(entry.id)
 }
 

@@ -136,6 +136,7 @@ const changeMember = (context: StepContext, id: NodeId, change: () => void): voi
 const addDecision = (context: StepContext, decision: SignedDecision): void => {
   if (!context.state.decisions.add(decision)) return
   context.store.push(putDecision(decision))
+  if (decision.grant !== undefined) useFeature(context, 'tokens')
   context.durable = true
   context.notices.push({ type: 'decision', decision })
   queueRemovals(context, decision)

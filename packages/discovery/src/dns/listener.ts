@@ -7,7 +7,7 @@ import type { Query } from './message.ts'
  * Answers a packet. The response has the records that fit into the size that `bytesMax` returns. Returns undefined if the packet must
  * not be answered. Never throws.
  */
-export type Respond = (packet: Buffer, bytesMax: (query: Query) => number) => Buffer | undefined
+export type Respond = (packet: Buffer, address: string, bytesMax: (query: Query) => number) => Buffer | undefined
 
 export interface ListenerInit {
   readonly host: string

@@ -15,6 +15,8 @@ export interface DnsInit {
   readonly registry: { as(principal: Principal): DnsRegistry }
   /** Queries do not identify their sender, so all of them see what this principal sees. */
   readonly principal: Principal
+  /** Queries of other addresses are refused. Default: all may ask. */
+  readonly mayAsk?: (address: string) => boolean
   readonly indexes: InstanceIndexes
   readonly clock: Clock
   readonly random: Random
@@ -51,8 +53,8 @@ export const startDns = async (init: DnsInit): Promise<DnsServer> => {
 
 /** Returns a function that never throws, because one packet could otherwise end the process. */
 const responder =
-  (zone: Zone, { log, metrics }: Pick<DnsInit, 'log' | 'metrics'>): Respond =>
-  (packet, bytesMax) => {
+  (zone: Zone, { log, metrics, mayAsk }: DnsInit): Respond =>
+  (packet, address, bytesMax) => {
     const query = readQuery(packet)
     if (query === undefined) return undefined
     const { question } = query
@@ -62,6 +64,7 @@ const responder =
       return response
     }
     try {
+      if (mayAsk?.(address) === false) return write({ code: 'REFUSED' })
       return write(typeof question === 'string' ? { code: question } : zone.answer(question, bytesMax(query)))
     } catch (error) {
       log.error('failed to answer a DNS query; returning SERVFAIL', { error })

@@ -35,7 +35,7 @@ export const listenTcp = async ({ host, port, respond, clock, log, metrics }: Li
       cancel()
       cancel = clock.schedule(IDLE_MS, close)
       connections.get(socket)
-      const response = respond(query, () => RESPONSE_BYTES_MAX)
+      const response = respond(query, socket.remoteAddress ?? '', () => RESPONSE_BYTES_MAX)
       if (response === undefined) return
       const length = Buffer.alloc(LENGTH_BYTES)
       length.writeUInt16BE(response.length)

@@ -25,7 +25,7 @@ export const listenUdp = async ({ host, port, respond, clock, log, metrics }: Li
     if (isLimited) drop('rate_limited')
     if (isLimited && truncated.take(network) > 0) return
     // A truncated response asks the client to use TCP. It is not larger than the query, so it amplifies no attack.
-    const response = respond(packet, isLimited ? () => 0 : udpBytesMax)
+    const response = respond(packet, from.address, isLimited ? () => 0 : udpBytesMax)
     if (response !== undefined) socket.send(response, from.port, from.address)
   })
   socket.on('error', (error) => log.debug('DNS response not sent', { error }))

@@ -3,7 +3,7 @@
  * §4.3).
  */
 
-import { developerOf, ok } from '@rollcall/protocol'
+import { developerIdOf, developerOf, ok } from '@rollcall/protocol'
 import { bodyText } from '../http/body.ts'
 import { readListPage } from '../paging/list-page.ts'
 import { field } from '../routing/fields.ts'
@@ -95,6 +95,8 @@ export const developersRoutes: readonly Route[] = [
     served: 'forwarded',
     params,
     docs: { summary: 'Get a developer', tag, responses: { 200: DeveloperRef } },
+    absentCode: 'developer_not_found',
+    isOwner: ({ params }, key) => params.id === developerIdOf(key),
     handler: async ({ context: { registry }, params: { id } }) =>
       mapResult(await registry.developers.get(id), (view) => developerJson(view, registry.cluster.nodeId)),
   }),

@@ -1,7 +1,7 @@
 /** `GET`, `PUT` and `DELETE /v1/entities/{id}`: reads, updates and deregisters one entity. */
 
 import type { EntityView } from '@rollcall/core'
-import { type EntityId, type Operation, ok, type Result } from '@rollcall/protocol'
+import { type EntityId, equalBytes, followsFromKey, type Operation, ok, ownerOf, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { payForEntity } from '../request-cost.ts'
@@ -46,6 +46,13 @@ export const entityRoutes: readonly Route[] = [
         'Requests the latest heartbeat from the home node. ?consistency=local reads the state of this node only.',
       tag: 'entities',
       responses: { 200: EntityRef },
+    },
+    absentCode: 'entity_not_found',
+    isOwner: async ({ context, params: { id } }, key) => {
+      if (followsFromKey(id, key)) return true
+      const held = await context.registry.entities.get(id, 'local')
+      const owner = held.ok ? ownerOf(held.value.record.profile) : undefined
+      return owner !== undefined && equalBytes(owner.publicKey, key)
     },
     handler: async ({ context, params: { id }, query: { consistency } }) => {
       const found =

@@ -5,6 +5,7 @@
 import type { DeveloperView } from '@rollcall/core'
 import {
   cutText,
+  developerIdOf,
   fail,
   foldHandle,
   handleProblem,
@@ -41,6 +42,9 @@ export const holderOf = (context: GatewayContext, handle: string): Result<Develo
   const holder = context.registry.names.holderOf(handle)
   return holder === undefined ? fail('not_found', `handle ${cutText(handle, 80)} is not claimed`) : ok(holder)
 }
+
+export const holdsHandle = ({ registry }: GatewayContext, handle: string, publicKey: Uint8Array): boolean =>
+  registry.names.holderOf(handle)?.id === developerIdOf(publicKey)
 
 const namesRoute = (id: string, what: 'entities' | 'agents'): Route =>
   route({
@@ -92,6 +96,9 @@ export const handlesRoutes: readonly Route[] = [
     served: 'forwarded',
     params,
     docs: { summary: 'Get the developer that holds a handle', tag, responses: { 200: HandleSchema } },
+    // `rollcall token mint --handle` has the cluster key, and may have no token yet.
+    isOwner: ({ context, params }, key) =>
+      context.registry.cluster.isClusterKey(key) || holdsHandle(context, params.handle, key),
     handler: ({ context, params: { handle } }) =>
       mapResult(holderOf(context, handle), (holder) => handleJson(handle, holder)),
   }),

@@ -31,7 +31,7 @@ import {
 } from '../views/naming-schemas.ts'
 import { bindingJson, serviceBindingJson, serviceVersionsJson, versionsJson } from '../views/naming-view.ts'
 import { type ParsedOperation, signedInBody, signedInHeader } from './developer-operations.ts'
-import { holderOf } from './handles.ts'
+import { holderOf, holdsHandle } from './handles.ts'
 import { anyInstance, firstInstance, noInstance } from './instances.ts'
 import { holderInPath } from './name-holder.ts'
 import { HANDLE_SEGMENT, requestContext } from './request-parts.ts'
@@ -105,6 +105,8 @@ export const namesRoutes: readonly Route[] = [
     served: 'forwarded',
     params: holderInPath,
     docs: { summary: 'Get the binding of a name', tag, responses: { 200: BindingRef } },
+    isOwner: ({ context, params: { entity, service } }, key) =>
+      holdsHandle(context, (service ?? entity).developerHandle ?? '', key),
     handler: ({ context, params: { entity, service } }) =>
       ok(service === undefined ? bindingJson(entity) : serviceBindingJson(service, firstInstance(context, service))),
   }),

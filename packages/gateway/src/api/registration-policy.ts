@@ -1,4 +1,4 @@
-import type { Principal } from '@rollcall/core'
+import { allows, type Principal } from '@rollcall/core'
 import {
   type DeveloperId,
   developerIdOf,
@@ -10,22 +10,25 @@ import {
   parseProfile,
   type Result,
 } from '@rollcall/protocol'
+import { UNKNOWN_TOKEN } from '../access/authenticator.ts'
+import { scopeDenial } from '../access/read-access.ts'
 import type { GatewayContext } from '../context.ts'
-import { denialOf } from '../routing/access.ts'
+
+const SETTING = { setting: 'registration.policy' }
 
 /** Applies the registration policy to an entity. The registry verifies the developer proof. */
 export const mayRegister = (context: GatewayContext, principal: Principal, operation: Operation): Result<undefined> => {
-  const { registrationPolicy, registrationDevelopers } = context.settings
-  if (registrationPolicy === 'open') return ok(undefined)
-  if (registrationPolicy === 'token') return withToken(principal)
+  if (context.settings.registrationPolicy !== 'developers' && !isBoundToTeams(principal))
+    return admit(context, principal, { what: 'entities of listed developers' })
   const content = operationContent(operation)
   if (!content.ok) return content
   const profile = parseProfile(content.value.body)
   if (!profile.ok) return profile
   const proof = ownerOf(profile.value)
-  return proof !== undefined && registrationDevelopers.includes(developerIdOf(proof.publicKey))
-    ? ok(undefined)
-    : fail('forbidden', 'this node accepts only entities of listed developers', { setting: 'registration.policy' })
+  return admit(context, principal, {
+    what: 'entities of listed developers',
+    owner: proof && developerIdOf(proof.publicKey),
+  })
 }
 
 /**
@@ -37,14 +40,8 @@ export const mayRegisterDeveloper = async (
   principal: Principal,
   id: DeveloperId,
 ): Promise<Result<undefined>> => {
-  const { registrationPolicy, registrationDevelopers } = context.settings
-  if (registrationPolicy === 'open') return ok(undefined)
-  if (registrationPolicy === 'developers' && registrationDevelopers.includes(id)) return ok(undefined)
-  const known = await context.registry.developers.get(id)
-  if (known.ok) return ok(undefined)
-  return registrationPolicy === 'token'
-    ? withToken(principal)
-    : fail('forbidden', 'this node accepts only listed developers', { setting: 'registration.policy' })
+  const admitted = admit(context, principal, { what: 'listed developers', owner: id })
+  return admitted.ok || !(await context.registry.developers.get(id)).ok ? admitted : ok(undefined)
 }
 
 /** Applies the registration policy to a new service of this developer. */
@@ -52,19 +49,29 @@ export const mayCreateService = (
   context: GatewayContext,
   principal: Principal,
   owner: DeveloperId,
-): Result<undefined> => {
-  const { registrationPolicy, registrationDevelopers } = context.settings
-  if (registrationPolicy === 'token') return withToken(principal)
-  return registrationPolicy === 'open' || registrationDevelopers.includes(owner)
-    ? ok(undefined)
-    : fail('forbidden', 'this node accepts only services of listed developers', { setting: 'registration.policy' })
-}
+): Result<undefined> => admit(context, principal, { what: 'services of listed developers', owner })
 
-/** Names the setting in the failure, because the sender signed the request and may not expect that it needs a token. */
-const withToken = (principal: Principal): Result<undefined> => {
-  const denial = denialOf('admin', principal)
-  if (denial === undefined) return ok(undefined)
-  return fail(denial.code, `${denial.message}; this node requires one for registrations`, {
-    setting: 'registration.policy',
-  })
+const isBoundToTeams = (principal: Principal): boolean =>
+  principal.teams.length > 0 && allows(principal, 'register') && !allows(principal, 'admin')
+
+/** Failures name the setting, because the sender signed the request and may not expect that it needs more. */
+const admit = (
+  { settings }: GatewayContext,
+  principal: Principal,
+  { what, owner }: { readonly what: string; readonly owner?: DeveloperId | undefined },
+): Result<undefined> => {
+  const { registrationPolicy: policy, registrationDevelopers: listed } = settings
+  if (isBoundToTeams(principal) && !principal.teams.some((team) => team === owner)) {
+    const received = owner === undefined ? 'has no developer; pass the key of the team' : `belongs to ${owner}`
+    return fail(
+      'forbidden',
+      `the token registers only for the team ${principal.teams.join(' or ')}, and this ${received}`,
+    )
+  }
+  if (policy === 'developers' && !listed.some((developer) => developer === owner))
+    return fail('forbidden', `this node accepts only ${what}`, SETTING)
+  if (policy !== 'token' || allows(principal, 'register')) return ok(undefined)
+  const { code, message } = scopeDenial(principal, 'register', 'this node requires one for registrations')
+  // Clients of earlier releases expect 403 for a wrong token.
+  return fail(principal.rejection === UNKNOWN_TOKEN ? 'forbidden' : code, message, SETTING)
 }

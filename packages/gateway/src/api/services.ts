@@ -30,6 +30,7 @@ import {
   serviceJson,
   stateOf,
 } from '../views/service-view.ts'
+import { holdsHandle } from './handles.ts'
 import { mayCreateService } from './registration-policy.ts'
 import { requestContext } from './request-parts.ts'
 import { SELECTOR_FIELDS, selectorOf } from './selector.ts'
@@ -66,7 +67,7 @@ export const serviceRoutes: readonly Route[] = [
   route({
     id: 'createService',
     endpoint: 'POST /v1/services',
-    access: 'signed_body',
+    access: 'registrant',
     cost: 'write',
     served: 'forwarded',
     body: signedByOwner('create_service'),
@@ -101,6 +102,11 @@ export const serviceRoutes: readonly Route[] = [
     params: inPath({ id: field.segment({ description: 'Id of the service, or a name without a handle.' }) }),
     query: filtersInQuery(DETAIL_FIELDS),
     docs: { summary: 'Get a service and its instances', ...DETAIL_DOCS },
+    absentCode: 'service_not_found',
+    isOwner: async (call, key) => {
+      const view = await byIdOrName(call)
+      return view.ok && view.value.record.developerId === developerIdOf(key)
+    },
     handler: async (call) => mapResult(await byIdOrName(call), (view) => detail(call, view)),
   }),
   route({
@@ -113,6 +119,7 @@ export const serviceRoutes: readonly Route[] = [
     params: inPath({ handle: field.segment(), name: field.segment() }),
     query: filtersInQuery(DETAIL_FIELDS),
     docs: { summary: 'Get the service of a developer and its instances', ...DETAIL_DOCS },
+    isOwner: ({ context, params }, key) => holdsHandle(context, params.handle, key),
     handler: (call) => {
       const view = call.context.registry.services.find(call.params)
       return view === undefined ? unknown(`${call.params.handle}/${call.params.name}`) : ok(detail(call, view))

@@ -40,6 +40,7 @@ const SOCKETS = [
     id: 'openActivitySocket',
     endpoint: 'GET /v1/ws/activity',
     access: 'everyone',
+    view: 'events',
     summary: 'Registry events in the format of Zynd',
     description: 'The node sends {type, timestamp, data}. The first frame has the type connected.',
     tag: 'events',

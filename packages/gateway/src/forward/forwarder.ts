@@ -6,8 +6,11 @@
  * not need: owners sign their writes.
  */
 
-import { type Failure, fail, ok, type Result } from '@rollcall/protocol'
+import { type Failure, fail, ok, type Result, type Signer } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import { type Caller, ownAddress } from '../access/caller.ts'
+import { statementWriter } from '../access/forwarded-caller.ts'
+import { readDenial } from '../access/gate.ts'
 import { AddressCounts } from '../address-counts.ts'
 import type { SharedContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
@@ -25,7 +28,8 @@ const RUNNING_MAX = 2_048
 /** Keeps a client with many streams from excluding the others. */
 const RUNNING_PER_ADDRESS_MAX = 512
 
-type ForwarderInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics'> & {
+type ForwarderInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'readAccess'> & {
+  readonly signer: Signer
   /** Returns the URLs of the full nodes that serve requests. */
   readonly fullNodeUrls: () => readonly string[]
 }
@@ -33,6 +37,7 @@ type ForwarderInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics'>
 export class Forwarder {
   readonly #init: ForwarderInit
   readonly #connections = new Connections()
+  readonly #statementOf: (caller: Caller) => string
   /** Node to ask first: the one that answered last. Cursors and indexes are those of one node. */
   #current = ''
   readonly #running = new AddressCounts()
@@ -40,15 +45,21 @@ export class Forwarder {
 
   constructor(init: ForwarderInit) {
     this.#init = init
+    this.#statementOf = statementWriter(init.signer, init.clock)
   }
 
   async forward(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const rejection = this.#rejectionOf(request)
     if (rejection !== undefined) return sendFailure(reply, rejection)
+    const statement = this.#statementOf({
+      principal: request.principal,
+      address: ownAddress(request.raw, this.#init.settings),
+      isDenied: readDenial(this.#init, request, request.declared?.view) !== undefined,
+    })
     const relay = new Relay({
       connections: this.#connections,
       urls: this.#urls(),
-      forwarded: forwardedRequest(request),
+      forwarded: forwardedRequest(request, statement),
       log: this.#init.log,
     })
     this.#running.add(request.callerAddress, 1)
@@ -107,8 +118,11 @@ export class Forwarder {
     }
   }
 
-  #rejectionOf({ headers, callerAddress }: FastifyRequest): Failure | undefined {
-    if (headers.via?.includes(VIA) === true)
+  #rejectionOf({ headers, callerAddress, forwarded, declared, principal }: FastifyRequest): Failure | undefined {
+    // The full node would report a missing token. Only this node knows what is wrong with the one that was sent.
+    const needsToken = declared?.access === 'registrant' && this.#init.settings.registrationPolicy === 'token'
+    if (needsToken && principal.rejection !== undefined) return principal.rejection
+    if (headers.via?.includes(VIA) === true || forwarded !== undefined)
       return fail('node_not_ready', 'passed on twice: http.public_url of a full node leads to an edge node')
     if (this.#running.total < RUNNING_MAX && this.#running.of(callerAddress) < RUNNING_PER_ADDRESS_MAX) return undefined
     return fail('overloaded', 'too many requests wait for full nodes; the request was not executed')
@@ -136,10 +150,10 @@ const isRead = ({ declared }: FastifyRequest): boolean => declared?.cost !== 'wr
 /** Removes the host of a full URL (RFC 9112 §3.2.2). A proxy of the full node would prefer it to the Host header. */
 const pathOf = (url: string): string => url.replace(/^https?:\/\/.*?(?=\/)/i, '')
 
-const forwardedRequest = (request: FastifyRequest): ForwardedRequest => ({
+const forwardedRequest = (request: FastifyRequest, statement: string): ForwardedRequest => ({
   method: request.method,
   path: pathOf(request.raw.url ?? '/'),
-  headers: requestHeaders(request.headers, { requestId: request.id, address: request.callerAddress }),
+  headers: requestHeaders(request.headers, { requestId: request.id, address: request.callerAddress, statement }),
   body: bodyText(request),
   isRepeatable: isRead(request),
   idleMs: isEndless(request) ? ENDLESS_IDLE_MS : IDLE_MS,

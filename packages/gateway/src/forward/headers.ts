@@ -1,10 +1,12 @@
 /** Selects the headers that an edge node passes on. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
+import { KEY_PROOF_HEADER } from '@rollcall/protocol'
+import { CALLER_HEADER } from '../access/forwarded-caller.ts'
 
 /** Marks passed requests (RFC 9110 §7.6.3), so that two edge nodes cannot pass one in circles. */
 export const VIA = '1.1 rollcall-edge'
 
-const REQUEST = ['accept', 'content-type', 'if-none-match', 'last-event-id', 'user-agent']
+const REQUEST = ['accept', 'content-type', 'if-none-match', 'last-event-id', 'user-agent', KEY_PROOF_HEADER]
 /** Signatures of Zynd's clients (zynd-wire.md S2b, S3). Tokens of operators must not reach another machine. */
 const SIGNATURE = /^bearer(-dev)?[ \t]+ed25519:/i
 /** Headers for one connection, and those that this node sets itself. */
@@ -15,9 +17,10 @@ const NO_SCRIPTS = { 'content-security-policy': "default-src 'none'; sandbox" }
 
 export const requestHeaders = (
   headers: IncomingHttpHeaders,
-  caller: { readonly requestId: string; readonly address: string },
+  caller: { readonly requestId: string; readonly address: string; readonly statement: string },
 ): OutgoingHttpHeaders => {
   const passed: OutgoingHttpHeaders = { 'x-request-id': caller.requestId, 'x-forwarded-for': caller.address, via: VIA }
+  passed[CALLER_HEADER] = caller.statement
   for (const [name, value] of Object.entries(headers))
     if (value !== undefined && (REQUEST.includes(name) || name.startsWith('mcp-'))) passed[name] = value
   if (SIGNATURE.test(headers.authorization ?? '')) passed.authorization = headers.authorization

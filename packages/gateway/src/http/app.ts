@@ -8,6 +8,7 @@
 import { allows } from '@rollcall/core'
 import { CONTENTS_MEDIA_TYPE, cutText, type Failure, fail } from '@rollcall/protocol'
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
+import { CALLER_HEADER } from '../access/forwarded-caller.ts'
 import { addressOf, limitKeyOf } from '../address.ts'
 import { requestIdOf } from '../request-id.ts'
 import { pathOfRoute } from '../routing/route.ts'
@@ -53,6 +54,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
   app.decorateRequest('callerAddress', '')
   app.decorateRequest('arrivedMs', 0)
   app.decorateRequest('principal')
+  app.decorateRequest('forwarded')
   app.decorateRequest('declared')
   app.addHook('onRoute', ({ method, url, config }) => {
     if (config?.declared === undefined) throw new Error(`${method} ${url} is not declared; use route()`)
@@ -108,7 +110,9 @@ const admit = async (context: Transport, request: FastifyRequest): Promise<Failu
     context.metrics.count('dropped_total', { queue: 'http', reason: kind })
     return rateLimited(`too many ${kind} from your address`, waitSeconds)
   }
-  request.principal = await context.authenticator.principalOf(request.raw)
+  const statement = request.headers[CALLER_HEADER]
+  request.forwarded = typeof statement === 'string' && cost !== 'probe' ? await context.callerIn(statement) : undefined
+  request.principal = request.forwarded?.principal ?? (await context.authenticator.principalOf(request.raw))
   if (cost === 'probe') return undefined
   // Operators need the dashboard and their requests most while a node is overloaded. A page without one of its files is empty.
   if (!context.queue.rejects(kind) || cost === 'page' || allows(request.principal, 'read')) {

@@ -1,4 +1,7 @@
 /** Parts that handle connections and requests before they reach a route or socket. */
+import type { Cluster } from '@rollcall/core'
+import type { Caller } from '../access/caller.ts'
+import { statementReader } from '../access/forwarded-caller.ts'
 import type { SharedContext } from '../context.ts'
 import type { GatewayInit, TlsSource } from '../init.ts'
 import { RequestQueue } from './request-queue.ts'
@@ -10,12 +13,22 @@ export interface Transport extends SharedContext {
   readonly order: ResponseOrder
   readonly unread: UnreadBytes
   readonly tls: TlsSource | undefined
+  /** Reads the statement of an edge node. */
+  readonly callerIn: (header: string) => Promise<Caller>
 }
 
-export const makeTransport = (shared: SharedContext, { tls }: Pick<GatewayInit, 'tls'>): Transport => ({
+export const makeTransport = (
+  shared: SharedContext,
+  { tls, cluster }: Pick<GatewayInit, 'tls'> & { readonly cluster: Pick<Cluster, 'isMember'> },
+): Transport => ({
   ...shared,
   queue: new RequestQueue(shared.clock),
   order: new ResponseOrder(),
   unread: new UnreadBytes(shared),
   tls,
+  callerIn: statementReader({
+    ...shared,
+    cluster,
+    skewMs: shared.settings.maxClockSkewSeconds * 1_000,
+  }),
 })

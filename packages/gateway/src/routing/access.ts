@@ -1,21 +1,22 @@
 import { ANONYMOUS, allows, type Principal } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
 import { UNKNOWN_TOKEN } from '../access/authenticator.ts'
+import { scopeDenial } from '../access/read-access.ts'
 
 /** Each kind of access, with its security requirements in OpenAPI. The registry verifies signatures. */
 export const ACCESS = {
   /** Open at every node. Reveals no entity. */
   public: [],
   /** Everyone who may read. */
-  everyone: [],
+  everyone: [{}, { adminToken: [] }],
   /** The body is signed. */
   signed_body: [],
   /** The body is signed, or the Authorization header has the signature of a Zynd client. */
   signed: [{}, { zyndSignature: [] }],
   zynd_signed: [{ zyndSignature: [] }],
-  /** The body is signed. The registration policy can also require an admin token. */
+  /** The body is signed. The registration policy can also require a token. */
   registrant: [{}, { adminToken: [] }],
-  /** A token of any scope, also from this machine (see `isLoopbackAddress`). */
+  /** A token with the scope `read`, also from this machine (see `isLoopbackAddress`). */
   token: [{ adminToken: [] }],
   admin: [{ adminToken: [] }],
 } as const
@@ -23,7 +24,11 @@ export const ACCESS = {
 export type Access = keyof typeof ACCESS
 
 export const SECURITY_SCHEMES = {
-  adminToken: { type: 'http', scheme: 'bearer', description: 'A token from `rollcall token mint`.' },
+  adminToken: {
+    type: 'http',
+    scheme: 'bearer',
+    description: 'A token from `rollcall token mint`, or one of a configured OpenID Connect issuer.',
+  },
   zyndSignature: {
     type: 'http',
     scheme: 'bearer',
@@ -37,6 +42,8 @@ export const denialOf = (access: Access, principal: Principal): Failure | undefi
   if (allows(principal, access === 'token' ? 'read' : 'admin')) return undefined
   const { rejection } = principal
   if (rejection !== undefined && rejection !== UNKNOWN_TOKEN) return rejection
+  if (principal.scopes.some((scope) => scope !== 'read'))
+    return scopeDenial(principal, access === 'token' ? 'read' : 'admin', '')
   if (access === 'token') {
     if (principal !== ANONYMOUS) return fail('forbidden', 'invalid token')
     return fail(

@@ -2,27 +2,30 @@
 
 import { fail, ok, type Result } from '@rollcall/protocol'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { ContextOf, GatewayContext } from '../context.ts'
+import { endWithToken, sendDenial, shownToCaller } from '../access/answers.ts'
+import { routeDenial } from '../access/gate.ts'
+import { isOwner, mayBeOwner } from '../access/owner.ts'
+import type { ContextOf, GatewayContext, SharedContext } from '../context.ts'
 import type { Forwarder } from '../forward/forwarder.ts'
 import { originFailure } from '../http/cors.ts'
 import { sendFailure } from '../http/errors.ts'
-import { denialOf } from './access.ts'
 import { queryOf } from './input.ts'
 import { readyOr503 } from './readiness.ts'
-import { pathOfRoute, type Route } from './route.ts'
+import { type Call, pathOfRoute, type Route } from './route.ts'
 import { unknownNames, warn, withWarnings } from './warnings.ts'
 
 export interface MountInit {
+  readonly shared: SharedContext
   readonly contextOf: ContextOf
   /** Present on edge nodes. */
   readonly forwarder: Forwarder | undefined
-  readonly corsOrigins: readonly string[]
   /** False for routes in the format of another tool, which has no place for warnings. */
   readonly isNative: boolean
 }
 
 export const mountRoute = (app: FastifyInstance, declared: Route, init: MountInit): void => {
-  const { endpoint, docs, headers, disabled, access, served } = declared
+  const { endpoint, docs, headers, disabled, served } = declared
+  const { shared } = init
   const [success = '200'] = docs === 'unlisted' ? [] : Object.keys(docs.responses)
   const status = Number(success)
   const forwarder = served === 'forwarded' ? init.forwarder : undefined
@@ -37,13 +40,21 @@ export const mountRoute = (app: FastifyInstance, declared: Route, init: MountIni
     config: { declared },
     handler: async (request, reply) => {
       if (headers !== undefined) reply.headers(headers)
-      const rejection = disabled === undefined ? denialOf(access, request.principal) : fail('not_found', disabled)
-      if (rejection !== undefined) return sendFailure(reply, rejection)
-      const foreign = declared.checksOrigin && originFailure(request, init.corsOrigins)
+      if (disabled !== undefined) return sendFailure(reply, fail('not_found', disabled))
+      const denial = routeDenial(shared, request, declared)
+      if (denial !== undefined && !mayBeOwner(declared, request)) return sendDenial(reply, declared, denial)
+      const foreign = declared.checksOrigin && originFailure(request, shared.settings.corsOrigins)
       if (foreign !== undefined) return send(reply, foreign)
+      if (declared.endless !== undefined) endWithToken(shared, reply)
       if (forwarder !== undefined) return forwarder.forward(request, reply)
       if (warningsFor !== undefined) warn(reply, warningsFor(request))
-      const result = await answer(declared, init.contextOf(request.principal), request, reply.code(status))
+      const call = callOf(declared, init.contextOf(request.principal), request, reply.code(status))
+      if (denial !== undefined) {
+        const owns = await isOwner(declared, call)
+        if (!owns.ok) return sendFailure(reply, owns)
+        if (!owns.value) return sendDenial(reply, declared, denial)
+      }
+      const result = shownToCaller(shared, reply, call.ok ? await answer(declared, call.value) : call)
       if (!result.ok) return send(reply, result)
       return reply.sent ? reply : reply.send(isExtensible ? withWarnings(reply, result.value) : result.value)
     },
@@ -63,12 +74,12 @@ const unreadParts = ({ query, body }: Route): ((request: FastifyRequest) => read
 
 const NO_INPUT = ok(undefined)
 
-const answer = (
+const callOf = (
   declared: Route,
   context: GatewayContext,
   request: FastifyRequest,
   reply: FastifyReply,
-): Result<unknown> | Promise<Result<unknown>> => {
+): Result<Call> => {
   const params = declared.params?.read(request, context) ?? NO_INPUT
   if (!params.ok) return params
   const query = declared.query?.read(request, context) ?? NO_INPUT
@@ -77,7 +88,10 @@ const answer = (
   if (!body.ok) return body
   const ready = declared.needsReady ? readyOr503(context) : NO_INPUT
   if (!ready.ok) return ready
-  const call = { context, request, reply, params: params.value, query: query.value, body: body.value }
+  return ok({ context, request, reply, params: params.value, query: query.value, body: body.value })
+}
+
+const answer = (declared: Route, call: Call): Result<unknown> | Promise<Result<unknown>> => {
   if (declared.policy === undefined) return declared.handler(call)
   return Promise.resolve(declared.policy(call)).then((allowed) => (allowed.ok ? declared.handler(call) : allowed))
 }

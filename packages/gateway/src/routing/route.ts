@@ -1,9 +1,10 @@
 /** The declaration of a route. Access checks, validation, rate limits, forwarding and OpenAPI all follow from it. */
 
 import type { Principal } from '@rollcall/core'
-import { type Failure, ok, type Result } from '@rollcall/protocol'
+import { type Failure, ok, type Result, type View } from '@rollcall/protocol'
 import type { TSchema } from '@sinclair/typebox'
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import type { Caller } from '../access/caller.ts'
 import type { GatewayContext } from '../context.ts'
 import type { Access } from './access.ts'
 import type { Input } from './input.ts'
@@ -15,6 +16,8 @@ declare module 'fastify' {
     /** Monotonic time of arrival, milliseconds. */
     arrivedMs: number
     principal: Principal
+    /** The caller as an edge node has described it. */
+    forwarded: Caller | undefined
     /** Undefined if no route matches. Saves reading `routeOptions`, which builds an object each time. */
     declared: Route | undefined
   }
@@ -28,6 +31,10 @@ export interface RouteRules {
   readonly id: string
   readonly endpoint: `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
   readonly access: Access
+  /** Name under which `access.open_views` opens the route. Default: `api`. */
+  readonly view?: View
+  /** Answers a caller that may not read as if nothing had this id. Zynd's SDKs then register, but stop at a 401. */
+  readonly absentCode?: 'entity_not_found' | 'developer_not_found' | 'service_not_found'
   /**
    * Rate limit that counts the request. A `probe` has none and never waits. A `page` counts as a read, and an overloaded
    * node still serves it. An edge node may send a `read` to two full nodes, and never does so with a `write`.
@@ -85,6 +92,8 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   readonly params?: Input<Params>
   readonly query?: Input<Query>
   readonly body?: Input<Body>
+  /** Lets the holder of a key use the route without a token, for what that key owns. */
+  isOwner?(call: Call<Params, Query, Body>, publicKey: Uint8Array): boolean | Promise<boolean>
   /** Decides on access where that depends on the input. */
   policy?(call: Call<Params, Query, Body>): Outcome
   /** Returns the body of the response, or a failure. */
@@ -95,6 +104,9 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
 export const route = <Params = undefined, Query = undefined, Body = undefined>(
   declared: Route<Params, Query, Body>,
 ): Route => declared
+
+export const inView = (view: View, routes: readonly Route[]): readonly Route[] =>
+  routes.map((one) => ({ ...one, view }))
 
 /** Converts the value of a result. */
 export const mapResult = <A, B>(result: Result<A>, convert: (value: A) => B): Result<B> =>

@@ -10,6 +10,7 @@ import type { Duplex } from 'node:stream'
 import type { Principal } from '@rollcall/core'
 import { type EntityId, ERRORS, type Failure, fail, ok, type Result } from '@rollcall/protocol'
 import { type Server as SocketServer, WebSocketServer } from 'ws'
+import { routeDenial } from '../access/gate.ts'
 import { addressOf, limitKeyOf } from '../address.ts'
 import { zyndSignaturesDisabled } from '../api/entity-operations.ts'
 import { idOfPath } from '../api/request-parts.ts'
@@ -20,7 +21,6 @@ import { writeFailure } from '../http/raw-response.ts'
 import { listenForErrors } from '../http/socket-errors.ts'
 import type { Transport } from '../http/transport.ts'
 import { requestIdOf } from '../request-id.ts'
-import { denialOf } from '../routing/access.ts'
 import { readyOr503 } from '../routing/readiness.ts'
 import { mapResult, pathOfRoute, type Route } from '../routing/route.ts'
 import { ActivitySocket } from './activity-socket.ts'
@@ -45,6 +45,8 @@ interface Admitted {
   readonly context: SocketContext
   /** Entity id, for paths that contain one. */
   readonly id?: EntityId
+  /** The socket closes when the token of this principal ends. */
+  readonly reader?: Principal
 }
 
 interface UpgradeRequest {
@@ -128,12 +130,12 @@ export class UpgradeHandler {
     const declared = routes.find((one) => pathOfRoute(one) === route?.pattern)
     if (route === undefined || declared === undefined) return fail('not_found', 'no WebSocket endpoint at this path')
     const principal = await authenticator.principalOf(request)
-    const denial = denialOf(declared.access, principal)
+    const denial = routeDenial(this.#context, { raw: request, principal, forwarded: undefined }, declared)
     if (denial !== undefined) return denial
     const context = this.#contextOf(principal)
     if (route.kind === 'activity') {
       const rejection = feeds.limitFailure(caller.address)
-      return rejection === undefined ? ok({ context }) : this.#countRejected(rejection)
+      return rejection === undefined ? ok({ context, reader: principal }) : this.#countRejected(rejection)
     }
     const isZynd = route.kind === 'zynd' || route.kind === 'documented'
     if (isZynd && !settings.zyndSignatures) return zyndSignaturesDisabled('this form of heartbeat')
@@ -161,6 +163,11 @@ export class UpgradeHandler {
     this.#websockets.handleUpgrade(request, socket, head, (ws) => {
       this.#observe(upgrade, 101)
       if (route !== undefined) this.#createSocket(ws, caller, route, admitted)
+      if (admitted.reader === undefined) return
+      ws.once(
+        'close',
+        this.#context.authenticator.watch(admitted.reader, () => ws.closeAs('token_ended')),
+      )
     })
   }
 

@@ -32,6 +32,7 @@ import type {
   SessionInit,
   Transition,
 } from '@rollcall/core'
+import { ClusterTokens } from '@rollcall/core'
 import {
   type Beat,
   type DeveloperId,
@@ -184,6 +185,9 @@ export class ScriptedRegistry implements Registry {
 
   differences: readonly Difference[] = []
   readonly cluster: Cluster = {
+    tokens: new ClusterTokens(),
+    isClusterKey: () => false,
+    isMember: () => true,
     nodeId: NODE,
     self: () => SELF,
     view: () => {

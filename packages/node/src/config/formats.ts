@@ -4,6 +4,7 @@ import {
   parseDeveloperId,
   parseHostPort,
   parseHttpUrl,
+  parseIp,
   parseNodeId,
   type Result,
   withoutCredentials,
@@ -79,6 +80,17 @@ const readOrigin = (text: string): Reading<string> => {
   return formerUrl(text)?.origin === text ? { value: text, warning: `may never match: ${reading.cause}` } : reading
 }
 
+const readNetwork = (text: string): Reading<string> => {
+  const [, host = '', written] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(text) ?? []
+  const address = parseIp(host)?.address
+  if (address === undefined) return { cause: '' }
+  const bitsMax = address.includes(':') ? 128 : 32
+  const bits = Number(written ?? bitsMax)
+  if (bits > bitsMax) return { cause: `the address has only ${bitsMax} bits` }
+  const value = `${address}/${bits}`
+  return bits === 0 ? { value, warning: `has ${value}, which matches every address` } : { value }
+}
+
 export const FORMATS: Readonly<Record<Format, FormatRule>> = {
   ...ALERT_FORMAT_RULES,
   name_host: {
@@ -94,5 +106,6 @@ export const FORMATS: Readonly<Record<Format, FormatRule>> = {
   optional_url: { words: 'empty or an http:// or https:// URL without a query', read: optional(readPublishedUrl) },
   developer_id: { words: 'a developer id (zns:dev:…)', read: (text) => valid(parseDeveloperId(text.toLowerCase())) },
   peer_id: { words: 'a node id (12D3KooW…)', read: (text) => valid(parseNodeId(text)) },
+  network: { words: 'an IP address or a network such as 10.0.0.0/8', read: readNetwork },
   origin: { words: '* or an origin such as https://example.org', read: readOrigin },
 }

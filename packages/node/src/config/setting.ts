@@ -36,6 +36,7 @@ export type Format =
   | 'multiaddr'
   | 'optional_url'
   | 'origin'
+  | 'network'
   | 'developer_id'
   | 'receiver_url'
   | 'receiver_name'

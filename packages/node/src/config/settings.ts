@@ -1,6 +1,7 @@
 /** All settings of a node, in the order of deploy/config/default.toml. A test finds settings that no code reads. */
 import type { REGISTRATION_POLICIES } from '@rollcall/gateway'
 import { LIMITS, NODE_MODES } from '@rollcall/protocol'
+import { ACCESS_SETTINGS } from './access-settings.ts'
 import { ALERT_SETTINGS } from './alert-settings.ts'
 import { CARD_SETTINGS } from './card-settings.ts'
 import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
@@ -122,6 +123,8 @@ export const SETTINGS = [
       'Private key that certifies the nodes of the cluster. Created if missing. Nodes that use the same file form one cluster. Empty: cluster.key in node.data_dir.',
   },
 
+  ...ACCESS_SETTINGS,
+
   {
     key: 'registration.policy',
     kind: 'choice',
@@ -129,7 +132,7 @@ export const SETTINGS = [
     choices: ['open', 'token', 'developers'] as const satisfies typeof REGISTRATION_POLICIES,
     default: 'open',
     reason:
-      'Registrations that this node accepts: all, only those with an admin token, or only those with the proof of a listed developer.',
+      'Registrations that this node accepts: all, only those whose token has the scope register, or only those with the proof of a listed developer.',
   },
   {
     key: 'registration.developers',

@@ -10,7 +10,19 @@ export const PREFIX = 'ROLLCALL_'
 export const environmentName = (key: string): string => PREFIX + key.replace('.', '_').toUpperCase()
 
 /** Variables that are no settings: those that commands read, and those that `rollcall run` sets for its command. */
-const OTHERS = ['CONFIG', 'JOIN', 'REGISTRY_URL', 'KEY', 'ADMIN_TOKEN', 'SERVICE', 'ENTITY_ID', 'NAME', 'RUN_ID']
+const OTHERS = [
+  'CONFIG',
+  'JOIN',
+  'REGISTRY_URL',
+  'KEY',
+  'ADMIN_TOKEN',
+  'TOKEN',
+  'TOKEN_FILE',
+  'SERVICE',
+  'ENTITY_ID',
+  'NAME',
+  'RUN_ID',
+]
 const nameOf = ({ key }: { readonly key: string }): string => environmentName(key).slice(PREFIX.length)
 const SUGGESTED = [...OTHERS, ...SETTINGS.filter((setting) => !('deprecated' in setting)).map(nameOf)]
 

@@ -1,4 +1,4 @@
-import { type DecisionKind, type Signer, type Subject, signDecision } from '@rollcall/protocol'
+import { type Decision, type Signer, signDecision } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
 import { ClusterKeyError, clusterKeyFile, readConfiguredKey } from './cluster-key.ts'
 
@@ -15,8 +15,8 @@ export const requireClusterKey = async (config: Config): Promise<Signer> => {
 /** Signs an operator decision for `POST /v1/cluster/decisions`. */
 export const decide = async (
   config: Config,
-  decision: { readonly kind: DecisionKind; readonly subjects: readonly Subject[]; readonly nowMs: number },
+  decision: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
 ): Promise<Uint8Array> => {
-  const { kind, subjects, nowMs } = decision
-  return signDecision(await requireClusterKey(config), { kind, subjects, issuedAtMs: nowMs })
+  const { nowMs, ...content } = decision
+  return signDecision(await requireClusterKey(config), { ...content, issuedAtMs: nowMs })
 }

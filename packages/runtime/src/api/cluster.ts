@@ -12,11 +12,12 @@ import type {
   RegistryState,
 } from '@rollcall/core'
 import { isRefused } from '@rollcall/core'
-import { decodeDecision, fail, type NodeId, ok, type Result, type SignedDecision } from '@rollcall/protocol'
+import { decodeDecision, equalBytes, fail, type NodeId, ok, type Result, type SignedDecision } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
 import type { ClusterHealth } from '../replication/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Projection } from '../search/projection.ts'
+import { problemOfDecision } from './decision-problem.ts'
 import { HomeCounts } from './home-counts.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
 import type { Views } from './views.ts'
@@ -27,6 +28,7 @@ export interface ClusterServiceInit {
   readonly loop: Pick<Loop, 'submit' | 'settled'>
   readonly clock: Clock
   readonly url: string
+  readonly clusterKey: Uint8Array
   readonly peers: Pick<Peers, 'decisions' | 'comparer' | 'roundTrips'>
   readonly health: ClusterHealth
   readonly history: History
@@ -100,10 +102,20 @@ export class ClusterService implements Cluster {
   async decide(bytes: Uint8Array): Promise<Result<SignedDecision>> {
     const { peers, clock, state } = this.#init
     const decision = decodeDecision(bytes)
-    // It would also void what its subjects sign later, and it cannot be taken back. Peers only pass on accepted ones.
-    if (decision.ok && decision.value.issuedAtMs > clock.wallMs() + state.settings.skewMs)
-      return fail('clock_skew', 'the decision is dated in the future: correct the clock of the machine that signed it')
-    return peers.decisions.take(bytes)
+    const problem = decision.ok ? problemOfDecision(state, decision.value, clock.wallMs()) : undefined
+    return peers.decisions.take(bytes, problem)
+  }
+
+  get tokens(): Cluster['tokens'] {
+    return this.#init.state.decisions.tokens
+  }
+
+  isClusterKey(publicKey: Uint8Array): boolean {
+    return equalBytes(publicKey, this.#init.clusterKey)
+  }
+
+  isMember(node: NodeId): boolean {
+    return this.#init.state.members.get(node) !== undefined
   }
 
   bans(): readonly Ban[] {

@@ -237,6 +237,9 @@ const clusterOf = ({ all: { cluster }, isHidden }: Restriction): Registry['clust
   readiness: (use) => cluster.readiness(use),
   urls: () => cluster.urls(),
   decide: (decision) => cluster.decide(decision),
+  tokens: cluster.tokens,
+  isClusterKey: (publicKey) => cluster.isClusterKey(publicKey),
+  isMember: (node) => cluster.isMember(node),
   forget: (node) => cluster.forget(node),
   bans: () => cluster.bans().filter(({ subject }) => !isHidden(subject)),
   compare: async () => {

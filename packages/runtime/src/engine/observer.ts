@@ -12,7 +12,7 @@ import type {
   TransitionKind,
   TransitionNote,
 } from '@rollcall/core'
-import { type EntityId, isDeveloperId, isServiceId, type SignedDecision } from '@rollcall/protocol'
+import { type EntityId, isDeveloperId, isServiceId, type SignedDecision, tokenIdOf } from '@rollcall/protocol'
 import { documentTerms } from '@rollcall/search'
 import type { Directory } from '../api/directory.ts'
 import type { EventFeed } from '../api/event-feed.ts'
@@ -138,7 +138,10 @@ export class Observer {
     log[type === 'ready' || type === 'feature_used' ? 'info' : 'warn'](NOTICES[type], fields)
   }
 
-  #decision({ kind, subjects, issuedAtMs, id }: SignedDecision): void {
+  #decision({ kind, subjects, issuedAtMs, id, grant, tokenId }: SignedDecision): void {
+    const token = grant === undefined ? tokenId : tokenIdOf(grant.sha256)
+    if (token !== undefined)
+      return this.#init.log.info(`operator decision: ${kind}`, { token, scopes: grant?.scopes, id })
     const [subject] = subjects
     this.#init.log.warn(`operator decision: ${kind}`, { subject, subjects: subjects.length, issuedAtMs, id })
   }

@@ -4,12 +4,14 @@
  */
 import type { Log, Mesh, RegistryInput, RegistryState } from '@rollcall/core'
 import {
+  ALL_DECISIONS_MAX,
   base16,
   decisionCheck,
   decodeDecision,
   decodeWith,
   encode,
   equalBytes,
+  type Failure,
   fail,
   fromBase16,
   isUnknownKind,
@@ -33,7 +35,7 @@ export interface DecisionExchangeInit {
 
 const TIMEOUT_MS = 5_000
 const ID_BYTES = 16
-const REQUEST_BYTES_MAX: number = 64 + LIMITS.decisionsMax * (ID_BYTES + 1)
+const REQUEST_BYTES_MAX: number = 64 + ALL_DECISIONS_MAX * (ID_BYTES + 1)
 const ANSWER_BYTES = 256 * 1024
 const ANSWER_BYTES_MAX: number = ANSWER_BYTES + LIMITS.decisionBytesMax + 1024
 
@@ -45,16 +47,21 @@ export class DecisionExchange {
     this.#init = init
   }
 
-  /** Verifies and applies a decision. It is durable when this resolves. */
-  async take(bytes: Uint8Array): Promise<Result<SignedDecision>> {
+  /**
+   * Verifies and applies a decision. It is durable when this resolves.
+   *
+   * @param problem rejects the decision. Only the holder of the cluster key learns of it.
+   */
+  async take(bytes: Uint8Array, problem?: Failure): Promise<Result<SignedDecision>> {
     const { state, clusterKey, signatures, submit, settled } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
     if (!(await signatures.verify(decisionCheck(clusterKey, decision.value)))) {
       return fail('signature_invalid', 'the decision is not signed with the key of this cluster')
     }
-    if (state.decisions.size >= LIMITS.decisionsMax) {
-      return fail('rate_limited', `this cluster has ${LIMITS.decisionsMax} decisions, the maximum`)
+    if (problem !== undefined) return problem
+    if (state.decisions.size >= ALL_DECISIONS_MAX) {
+      return fail('rate_limited', `this cluster has ${ALL_DECISIONS_MAX} decisions, the maximum`)
     }
     if (!submit({ type: 'decision', decision: decision.value })) {
       return fail('storage_unavailable', 'queue full; the decision was not applied, retry later')
@@ -79,7 +86,7 @@ export class DecisionExchange {
   /** Answers with as many decisions as fit that the request does not list. */
   answer(body: Uint8Array): Uint8Array {
     const request = decodeWith('decisions request', body, REQUEST_BYTES_MAX, (reader) =>
-      reader.list('ids', LIMITS.decisionsMax, (items) => base16(items.bytesExactly('id', ID_BYTES))),
+      reader.list('ids', ALL_DECISIONS_MAX, (items) => base16(items.bytesExactly('id', ID_BYTES))),
     )
     if (!request.ok) throw new Error(request.message)
     const known = new Set(request.value)
@@ -101,7 +108,7 @@ export class DecisionExchange {
     const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: ANSWER_BYTES_MAX }
     const answer = await mesh.request(peer, '/rollcall/decisions/1', encode([ids]), options)
     const found = decodeWith('decisions', answer, ANSWER_BYTES_MAX, (reader) =>
-      reader.list('decisions', LIMITS.decisionsMax, (items) => items.bytes('decision', LIMITS.decisionBytesMax)),
+      reader.list('decisions', ALL_DECISIONS_MAX, (items) => items.bytes('decision', LIMITS.decisionBytesMax)),
     )
     if (!found.ok) throw new Error(found.message)
     const before = state.decisions.size

@@ -117,6 +117,8 @@ export class ReportExchange {
       ready: state.ready,
       isFounding: state.isNew && connected > 0 && mesh.problems.length === 0,
       isLeaving: this.isLeaving,
+      isPrivate: settings.isPrivate === true,
+      isOpenToAll: settings.isOpenToAll === true,
       supported: FEATURE_NAMES,
       used: [...state.usedFeatures],
       settings: sharedSettings(settings),

@@ -3,6 +3,7 @@ import {
   type ClockReadings,
   type ClusterWarning,
   clockOffsetMs,
+  isBeforeReports,
   nodeName,
   nodesWithout,
   type RegistryState,
@@ -19,7 +20,9 @@ interface Node {
 }
 
 export const warningsOf = (node: Node): readonly ClusterWarning[] =>
-  [duplicateNodes, otherSettings, otherClocks, refusedNodes, waitingFeatures, localData].flatMap((find) => find(node))
+  [duplicateNodes, otherSettings, otherClocks, weakerAccess, refusedNodes, waitingFeatures, localData].flatMap((find) =>
+    find(node),
+  )
 
 const named = ({ state, settings }: Node, id: NodeId): string =>
   id === state.self ? settings.name : nodeName(id, state.members.get(id))
@@ -63,6 +66,25 @@ const otherClocks = (node: Node): ClusterWarning[] => {
     const offset = `${Math.round(Math.abs(offsetMs) / 1_000)} s ${offsetMs > 0 ? 'ahead of' : 'behind'}`
     const text = `the clock of ${named(node, member.id)} is ${offset} that of ${node.settings.name}; synchronize the clocks, for example with NTP`
     return [{ kind: 'clock_differs', nodes: [member.id], text }]
+  })
+}
+
+/** Every node has all entities or passes requests to one that has, so the weakest one decides who can read (P5). */
+const weakerAccess = (node: Node): ClusterWarning[] => {
+  const { state, settings } = node
+  const policies = [...state.members.all()].flatMap(({ id, report, status }) => {
+    if (report !== undefined) return [{ id, isPrivate: report.isPrivate, isOpenToAll: report.isOpenToAll }]
+    return status !== undefined && isBeforeReports(status) ? [{ id, isPrivate: false, isOpenToAll: false }] : []
+  })
+  policies.push({ id: state.self, isPrivate: settings.isPrivate === true, isOpenToAll: settings.isOpenToAll === true })
+  const strict = policies.find(({ isPrivate }) => isPrivate)
+  if (strict === undefined) return []
+  const closed = policies.find(({ isPrivate, isOpenToAll }) => isPrivate && !isOpenToAll)
+  return policies.flatMap(({ id, isPrivate, isOpenToAll }): ClusterWarning[] => {
+    const gap = isPrivate
+      ? isOpenToAll && closed && `register, unlike ${named(node, closed.id)}; set registration.policy there`
+      : `read, unlike ${named(node, strict.id)}; set access.read = "token" there`
+    return gap ? [{ kind: 'weaker_access', nodes: [id], text: `${named(node, id)} lets anyone ${gap}` }] : []
   })
 }
 

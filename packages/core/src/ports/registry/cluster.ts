@@ -9,6 +9,7 @@ import type {
   SignedDecision,
 } from '@rollcall/protocol'
 import type { Ban } from '../../admission/decisions.ts'
+import type { ClusterTokens } from '../../admission/tokens.ts'
 import type { AuditHead } from '../../state/audit.ts'
 
 /**
@@ -32,6 +33,10 @@ export interface Cluster {
    * seconds. Fails with `signature_invalid` for any other key.
    */
   decide(decision: Uint8Array): Promise<Result<SignedDecision>>
+  readonly tokens: Pick<ClusterTokens, 'find' | 'isRevoked' | 'list'>
+  isClusterKey(publicKey: Uint8Array): boolean
+  /** Returns true for another node of the cluster. */
+  isMember(node: NodeId): boolean
   /** Returns the current bans, newest first. */
   bans(): readonly Ban[]
   /**
@@ -105,6 +110,8 @@ export const WARNING_KINDS = {
   inherited_data: false,
   /** The oldest purged tombstones were deleted at the disk limit. */
   dormant_limit: false,
+  /** A member lets strangers read or register, although another one is private. */
+  weaker_access: false,
 } as const
 
 export interface ClusterWarning {

@@ -1,0 +1,38 @@
+import { type Grant, type SignedDecision, tokenIdOf } from '@rollcall/protocol'
+
+export interface ClusterToken extends Grant {
+  readonly id: string
+  readonly createdAtMs: number
+}
+
+/** The tokens of the cluster (P4). A revocation holds even if it arrives before its token. */
+export class ClusterTokens {
+  readonly #granted = new Map<string, ClusterToken>()
+  readonly #revoked = new Set<string>()
+
+  apply({ grant, tokenId, issuedAtMs }: SignedDecision): void {
+    if (tokenId !== undefined) this.#revoked.add(tokenId)
+    if (grant === undefined) return
+    this.#granted.set(grant.sha256, { ...grant, id: tokenIdOf(grant.sha256), createdAtMs: issuedAtMs })
+  }
+
+  /** Returns the token with this hash, also after it has ended. */
+  find(sha256: string): ClusterToken | undefined {
+    return this.#granted.get(sha256)
+  }
+
+  isRevoked(id: string): boolean {
+    return this.#revoked.has(id)
+  }
+
+  /** Returns the tokens that are not revoked, oldest first. */
+  list(): readonly ClusterToken[] {
+    const kept = [...this.#granted.values()].filter(({ id }) => !this.isRevoked(id))
+    return kept.sort((one, other) => one.createdAtMs - other.createdAtMs || (one.id < other.id ? -1 : 1))
+  }
+
+  /** Number of tokens ever granted. */
+  get size(): number {
+    return this.#granted.size
+  }
+}

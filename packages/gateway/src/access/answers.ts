@@ -1,0 +1,41 @@
+/** Fits the answer of a route to what its caller may read. */
+import { type Failure, fail, type Result } from '@rollcall/protocol'
+import type { FastifyReply } from 'fastify'
+import type { SharedContext } from '../context.ts'
+import { bodyText } from '../http/body.ts'
+import { sendFailure } from '../http/errors.ts'
+import type { RouteRules } from '../routing/route.ts'
+import { challengeOf } from './challenge.ts'
+import { concealed } from './conceal.ts'
+import { readDenial } from './gate.ts'
+
+export const sendDenial = (reply: FastifyReply, { absentCode }: RouteRules, denial: Failure): FastifyReply => {
+  const { principal } = reply.request
+  if (absentCode !== undefined && principal.rejection === undefined)
+    return sendFailure(
+      reply,
+      fail(absentCode, `not registered, or hidden from this caller: ${denial.message}`, denial.details),
+    )
+  const challenge = challengeOf(denial, principal)
+  if (challenge !== undefined) reply.header('www-authenticate', challenge)
+  return sendFailure(reply, denial)
+}
+
+/** Closes a stream when the token of its reader is revoked or expires. */
+export const endWithToken = ({ authenticator }: SharedContext, { raw, request }: FastifyReply): void => {
+  raw.once(
+    'close',
+    authenticator.watch(request.principal, () => raw.destroy()),
+  )
+}
+
+export const shownToCaller = (shared: SharedContext, reply: FastifyReply, result: Result<unknown>): Result<unknown> => {
+  const { request } = reply
+  if (shared.readAccess.isPrivate && !reply.sent) {
+    const rule = reply.getHeader('cache-control')
+    // A proxy would give its copy to strangers: the request may have had no Authorization header.
+    if (rule !== 'no-store') reply.header('cache-control', `private, ${rule}`)
+  }
+  const mayRead = readDenial(shared, request, request.declared?.view) === undefined
+  return mayRead ? result : concealed(result, request.url + bodyText(request))
+}

@@ -1,0 +1,109 @@
+/**
+ * The statement by which an edge node tells a full node who its caller is (P3). The token itself never leaves the edge node.
+ * Both sides keep statements for a while, so that a request costs no signature.
+ */
+import { ANONYMOUS, type Clock, type Cluster, holder } from '@rollcall/core'
+import {
+  base64,
+  DOMAINS,
+  decodeWith,
+  encode,
+  fail,
+  fromBase64,
+  type NodeId,
+  nodeIdOf,
+  nodePublicKey,
+  ok,
+  type Result,
+  readScopes,
+  readTeams,
+  SIGNATURE_BYTES,
+  type Signer,
+  signedBytes,
+  type Verifier,
+} from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
+import type { Caller } from './caller.ts'
+
+export const CALLER_HEADER = 'x-rollcall-caller'
+
+/** A statement is reused for this long, and accepted for this long plus the skew. */
+const REUSE_MS = 10_000
+const KEPT_MAX = 2_000
+const BYTES_MAX = 12 * 1024
+const SUBJECT_CHARS_MAX = 1_024
+
+/** Returns a function that writes the header for a caller. */
+export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller) => string) => {
+  const node = nodeIdOf(signer.publicKey)
+  const kept = new LruMap<string, string>(KEPT_MAX)
+  return ({ principal: { subject, scopes, teams }, address, isDenied }) => {
+    const issuedAtMs = Math.floor(clock.wallMs() / REUSE_MS) * REUSE_MS
+    const items = [node, issuedAtMs, address, Number(isDenied), subject.slice(0, SUBJECT_CHARS_MAX), scopes, teams]
+    return kept.getOrCompute(JSON.stringify(items), () => {
+      const payload = encode(items)
+      return base64(encode([payload, signer.sign(signedBytes(DOMAINS.caller, payload))]))
+    })
+  }
+}
+
+interface Statement {
+  readonly node: NodeId
+  readonly issuedAtMs: number
+  readonly caller: Caller
+}
+
+interface ReaderInit {
+  readonly cluster: Pick<Cluster, 'isMember'>
+  readonly verifier: Verifier
+  readonly clock: Clock
+  readonly skewMs: number
+}
+
+/** Returns a function that reads the header. A caller with an invalid one is a stranger from nowhere. */
+export const statementReader = ({ cluster, verifier, clock, skewMs }: ReaderInit) => {
+  const verified = new LruMap<string, Statement>(KEPT_MAX)
+  const verify = async (text: string): Promise<Result<Statement>> => {
+    const sealed = decodeWith('caller', fromBase64(text) ?? new Uint8Array(), BYTES_MAX, (reader) => ({
+      payload: reader.bytes('payload', BYTES_MAX),
+      signature: reader.bytesExactly('signature', SIGNATURE_BYTES),
+    }))
+    const statement = sealed.ok ? decodeStatement(sealed.value.payload) : sealed
+    if (!sealed.ok || !statement.ok) return FORGED
+    const { payload, signature } = sealed.value
+    const { node } = statement.value
+    if (!cluster.isMember(node)) return UNKNOWN_NODE
+    if (!(await verifier.verify(nodePublicKey(node), signedBytes(DOMAINS.caller, payload), signature))) return FORGED
+    verified.set(text, statement.value)
+    return statement
+  }
+  return async (text: string): Promise<Caller> => {
+    const known = verified.get(text)
+    const statement = known === undefined ? await verify(text) : ok(known)
+    if (!statement.ok) return stranger(statement)
+    const { node, issuedAtMs, caller } = statement.value
+    if (!cluster.isMember(node)) return stranger(UNKNOWN_NODE)
+    return Math.abs(clock.wallMs() - issuedAtMs) <= REUSE_MS + skewMs ? caller : stranger(OUTDATED)
+  }
+}
+
+const FORGED = fail('unauthenticated', `invalid ${CALLER_HEADER}: expected the signature of an edge node`)
+const UNKNOWN_NODE = fail('node_not_ready', 'the full node does not know this edge node as a member')
+const OUTDATED = fail('clock_skew', 'the clocks of the edge node and the full node differ')
+
+const stranger = (rejection: typeof FORGED): Caller => ({
+  principal: { ...ANONYMOUS, rejection },
+  address: '',
+  isDenied: true,
+})
+
+const decodeStatement = (payload: Uint8Array): Result<Statement> =>
+  decodeWith('caller', payload, BYTES_MAX, (reader) => {
+    const [node, issuedAtMs] = [reader.nodeId('node'), reader.uint('issued at')]
+    const [address, isDenied] = [reader.text('address', 64), reader.uint('denied', 1) === 1]
+    const subject = reader.text('subject', SUBJECT_CHARS_MAX)
+    const rights = { subject, scopes: readScopes(reader), teams: readTeams(reader) }
+    reader.skipRest()
+    const principal = subject === ANONYMOUS.subject ? ANONYMOUS : holder(rights)
+    return { node, issuedAtMs, caller: { principal, address, isDenied } }
+  })

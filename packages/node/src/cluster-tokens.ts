@@ -1,0 +1,33 @@
+import { createHash } from 'node:crypto'
+import { type Clock, type Cluster, type ClusterToken, holder, type Principal } from '@rollcall/core'
+import { type TokenSource, UNKNOWN_TOKEN } from '@rollcall/gateway'
+import { CLUSTER_TOKEN_PREFIX, fail, ok, type Result } from '@rollcall/protocol'
+
+/** Accepts the tokens of `rollcall token mint --cluster`. */
+export const clusterTokens = (cluster: Pick<Cluster, 'tokens' | 'readiness'>, clock: Clock): TokenSource => {
+  const holders = new WeakMap<ClusterToken, Result<Principal>>()
+  const holderOf = (token: ClusterToken): Result<Principal> => {
+    const { id, scopes, teams, expiresAtMs } = token
+    const known =
+      holders.get(token) ?? ok(holder({ subject: `token:${id}`, scopes, teams, ...(expiresAtMs && { expiresAtMs }) }))
+    holders.set(token, known)
+    return known
+  }
+  return {
+    check(text) {
+      if (!text.startsWith(CLUSTER_TOKEN_PREFIX)) return undefined
+      // Several times faster than `hashOfToken`, which also runs in browsers.
+      const token = cluster.tokens.find(createHash('sha256').update(text).digest('hex'))
+      if (token === undefined) {
+        // A node that is catching up may not have the token yet. Its clients should try another node.
+        const readiness = cluster.readiness('reads')
+        return readiness.ready ? UNKNOWN_TOKEN : fail('node_not_ready', `cannot check the token: ${readiness.reason}`)
+      }
+      const { id, expiresAtMs } = token
+      if (cluster.tokens.isRevoked(id)) return fail('unauthenticated', `the token ${id} was revoked`)
+      if (expiresAtMs !== undefined && expiresAtMs <= clock.wallMs())
+        return fail('unauthenticated', `the token ${id} expired at ${new Date(expiresAtMs).toISOString()}`)
+      return holderOf(token)
+    },
+  }
+}

@@ -1,0 +1,31 @@
+import { featureProblem, type RegistryState } from '@rollcall/core'
+import { type Failure, fail, LIMITS, type SignedDecision } from '@rollcall/protocol'
+
+/**
+ * Returns the reason why the operator cannot submit a decision now. Peers pass on only accepted ones. Each kind has its own
+ * limit, so that there is always room to revoke a token.
+ */
+export const problemOfDecision = (
+  state: RegistryState,
+  decision: SignedDecision,
+  nowMs: number,
+): Failure | undefined => {
+  const { decisions } = state
+  const { tokens } = decisions
+  if (decisions.has(decision.id)) return undefined
+  // It would also void what its subjects sign later, and it cannot be taken back.
+  if (decision.issuedAtMs > nowMs + state.settings.skewMs)
+    return fail('clock_skew', 'the decision is dated in the future: correct the clock of the machine that signed it')
+  if (decision.tokenId !== undefined) {
+    if (tokens.list().some(({ id }) => id === decision.tokenId)) return undefined
+    const cause = tokens.isRevoked(decision.tokenId) ? 'it is revoked already' : 'see `rollcall token list --cluster`'
+    return fail('not_found', `the cluster has no token ${decision.tokenId}; ${cause}`)
+  }
+  if (decision.grant === undefined)
+    return decisions.aboutSubjects < LIMITS.decisionsMax
+      ? undefined
+      : fail('rate_limited', `this cluster has ${LIMITS.decisionsMax} decisions, the maximum`)
+  return tokens.size < LIMITS.tokensMax
+    ? featureProblem(state, 'tokens')
+    : fail('forbidden', `this cluster has minted ${LIMITS.tokensMax} tokens, the maximum; use access.issuers for more`)
+}
