@@ -18,6 +18,7 @@ import {
   type OperationKind,
   type OperationSigner,
   type Signer,
+  signKeyProof,
 } from '@rollcall/protocol'
 import {
   type Cluster,
@@ -36,9 +37,11 @@ import {
 import { type Clock, type Random, systemClock, systemRandom } from './clock.ts'
 import { ignoredFieldsWarning, splitBody } from './contents.ts'
 import { RollcallError } from './errors.ts'
+import { isDenial } from './http/denial.ts'
 import type { Answer, Fetch, Request } from './http/exchange.ts'
 import { Failover, type Outcome } from './http/failover.ts'
 import { proxiedFetch } from './http/proxied-fetch.ts'
+import { type Token, withToken } from './http/with-token.ts'
 import { namePath } from './names.ts'
 import type { SearchQuery } from './search.ts'
 import { searchPages, searchPath } from './search.ts'
@@ -58,8 +61,10 @@ import { type WatchOptions, watchEvents } from './watch.ts'
 export interface ClientOptions {
   /** URLs of nodes, in order of preference. An entry may list several, separated by commas. */
   readonly registries: readonly string[]
-  /** Key of the entity or developer that signs writes. Optional for reads. */
+  /** Key of the entity or developer that signs writes. At a private registry, it reads what it owns without a token. */
   readonly signer?: Signer
+  /** Token that goes with every request, for private registries and for those that limit registrations. */
+  readonly token?: Token
   /**
    * Timeout per node in milliseconds. Default 5 000. Lower values fail over sooner, higher values tolerate slow nodes.
    */
@@ -79,7 +84,7 @@ export interface CallOptions {
 }
 
 export interface TokenOptions extends CallOptions {
-  /** Admin token, for nodes whose `registration.policy` is `token`. */
+  /** Token for this call instead of the client's, for nodes whose `registration.policy` is `token`. */
   readonly adminToken?: string
 }
 
@@ -124,7 +129,8 @@ export class RollcallClient {
     this.#signer = options.signer
     this.#clock = options.clock ?? systemClock
     this.#random = options.random ?? systemRandom
-    this.#fetch = options.fetch ?? proxiedFetch
+    const { fetch = proxiedFetch, token } = options
+    this.#fetch = token === undefined ? fetch : withToken(fetch, token)
     this.#onWarning = options.onWarning
     this.#failover = new Failover({
       registries: options.registries,
@@ -382,7 +388,11 @@ export class RollcallClient {
   }
 
   async #read(path: string, options: CallOptions): Promise<Answer> {
-    const outcome = await this.#failover.request({ method: 'GET', path, signal: options.signal })
+    const request = { method: 'GET', path, signal: options.signal } as const
+    let outcome = await this.#failover.request(request)
+    // Only after a denial: earlier releases do not allow the header from web pages.
+    if (!outcome.ok && this.#signer !== undefined && isDenial(outcome.error))
+      outcome = await this.#failover.request({ ...request, keyProof: signKeyProof(this.#signer, this.#clock.wallMs()) })
     if (outcome.ok) return outcome.answer
     throw outcome.error
   }

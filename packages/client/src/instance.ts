@@ -10,7 +10,9 @@ import {
 } from '@rollcall/protocol'
 import type { EntityFields } from './answers.ts'
 import { type ClientOptions, RollcallClient, type TokenOptions } from './client.ts'
+import { environmentToken } from './environment-token.ts'
 import { RollcallError } from './errors.ts'
+import type { Token } from './http/with-token.ts'
 import { nodeWebSocket } from './node-web-socket.ts'
 import { type HeartbeatOptions, HeartbeatSession, type StopOptions } from './session/heartbeat-session.ts'
 
@@ -35,6 +37,8 @@ export interface InstanceOptions
   extends TokenOptions,
     Pick<HeartbeatOptions, 'health' | 'log'>,
     Pick<ClientOptions, 'onWarning'> {
+  /** Default: the variable ROLLCALL_TOKEN, or the file that ROLLCALL_TOKEN_FILE names. */
+  readonly token?: Token
   /** Default: the variable ROLLCALL_SERVICE. */
   readonly secret?: string
   /** Default: the variable ROLLCALL_REGISTRY_URL, or a node on this machine. */
@@ -67,7 +71,7 @@ export const startInstance = async (fields: EntityFields, options: InstanceOptio
   } = options
   if (!secret) throw new RangeError('an instance needs the option `secret` or the variable ROLLCALL_SERVICE')
   const { signer, name, serviceProof } = instanceKey(secret)
-  const client = new RollcallClient({ ...rest, registries, signer })
+  const client = new RollcallClient({ ...environmentToken(), ...rest, registries, signer })
   const register = (until: AbortSignal | undefined) =>
     client.ensure({ name, ...fields }, { ...rest, serviceProof, ...(until && { signal: until }) })
   await register(signal)

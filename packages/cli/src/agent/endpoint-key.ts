@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { RollcallError } from '@rollcall/client'
-import type { KeyPair } from '@rollcall/identity/node'
+import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
 import { type DeveloperProof, entityIdOf } from '@rollcall/protocol'
 import { createKey } from '../credentials/entity-key.ts'
 import { proofFor } from '../credentials/identity.ts'
@@ -38,11 +38,10 @@ export const endpointKey = async (
 }
 
 const mayBeRegistered = async (context: Context, { type = 'agent' }: ProfileOptions): Promise<boolean> => {
-  const id = entityIdOf(type, (await context.key()).publicKey)
+  const signer = nativeSigner((await context.key()).seed)
+  const id = entityIdOf(type, signer.publicKey)
   try {
-    await context
-      .clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS })
-      .get(id, { consistency: 'local' })
+    await context.clientOf(context.registries.urls, signer, { timeoutMs: TIMEOUT_MS }).get(id, { consistency: 'local' })
     return true
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error

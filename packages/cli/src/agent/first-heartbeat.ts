@@ -1,6 +1,6 @@
 /** Reports which entity became active, on which node and when. */
 import { type HeartbeatSession, RollcallError } from '@rollcall/client'
-import type { EntityId } from '@rollcall/protocol'
+import type { EntityId, Signer } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
 
 /** Names only make the output readable, so a slow registry must not delay anything. */
@@ -9,7 +9,7 @@ const TIMEOUT_MS = 2_000
 /** Calls `say` once, after the first accepted heartbeat. */
 export const reportFirstHeartbeat = (
   context: Context,
-  session: HeartbeatSession,
+  { session, signer }: { readonly session: HeartbeatSession; readonly signer: Signer },
   say: (line: string) => void,
 ): void => {
   let url = ''
@@ -19,7 +19,7 @@ export const reportFirstHeartbeat = (
   const release = session.on('acked', ({ entityId, beatMs }) => {
     release()
     const time = new Date(beatMs).toLocaleTimeString('en-GB')
-    void Promise.all([nameOf(context, [url], entityId), nodeName(context, url)]).then(([name, node]) =>
+    void Promise.all([nameOf(context, [url], { id: entityId, signer }), nodeName(context, url)]).then(([name, node]) =>
       say(`${name ?? 'entity'} is active: ${entityId} on ${node ?? 'the node'} at ${url}, first heartbeat ${time}`),
     )
   })
@@ -29,10 +29,10 @@ export const reportFirstHeartbeat = (
 export const nameOf = async (
   context: Context,
   registries: readonly string[],
-  id: EntityId,
+  { id, signer }: { readonly id: EntityId; readonly signer: Signer },
 ): Promise<string | undefined> =>
   optional(async () => {
-    const client = context.clientOf(registries, undefined, { timeoutMs: TIMEOUT_MS })
+    const client = context.clientOf(registries, signer, { timeoutMs: TIMEOUT_MS })
     return (await client.get(id, { consistency: 'local' })).name
   })
 

@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
-import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { span } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
 
-interface MuteOptions extends TokenOptions {
+interface MuteOptions {
   readonly for: number
   readonly reason?: string
 }
@@ -16,7 +16,7 @@ export const alertsMute = (command: Command) => {
     .requiredOption('--for <time>', 'duration, such as 30m or 2h; at most 30d', durationMs)
     .option('--reason <text>', 'shown with the mute')
   return async (context: Context, service: string, options: MuteOptions): Promise<undefined> => {
-    const token = adminToken(context, options, 'Muting')
+    const token = adminToken(context, 'Muting')
     const [client, seconds] = [context.client(), Math.ceil(options.for / 1_000)]
     const { service_id } = await client.service(service, { limit: 1 })
     const mute = { seconds, reason: options.reason ?? '' }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { objectsIn, outcomeOf } from '../output/alerts.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
@@ -11,8 +11,8 @@ export const alertsTest = (command: Command) => {
     '[receiver]',
     'name of one receiver (default: all)',
   )
-  return async (context: Context, receiver: string | undefined, options: TokenOptions): Promise<number> => {
-    const token = adminToken(context, options, 'Testing alerts')
+  return async (context: Context, receiver: string | undefined): Promise<number> => {
+    const token = adminToken(context, 'Testing alerts')
     const answer = await context.progress('sending', context.client().testAlerts(receiver, token))
     const deliveries = objectsIn(answer.deliveries)
     const rows = deliveries.map((one) => [String(one.receiver), String(one.node), outcomeOf(one)])

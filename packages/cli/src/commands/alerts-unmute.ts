@@ -1,6 +1,6 @@
 import { parseServiceId } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import type { Context } from '../program/context.ts'
 
 /** `rollcall alerts unmute`: ends a mute early. */
@@ -9,8 +9,8 @@ export const alertsUnmute = (command: Command) => {
     '<service>',
     'name, handle/name or id of the service',
   )
-  return async (context: Context, service: string, options: TokenOptions): Promise<undefined> => {
-    const token = adminToken(context, options, 'Unmuting')
+  return async (context: Context, service: string): Promise<undefined> => {
+    const token = adminToken(context, 'Unmuting')
     const client = context.client()
     // A removed service can still have a mute.
     const id = parseServiceId(service) ?? (await client.service(service, { limit: 1 })).service_id

@@ -1,12 +1,12 @@
 import { errorOfAnswer, proxiedFetch, RollcallError } from '@rollcall/client'
 import type { BackupSummary } from '@rollcall/node'
 import type { Command } from 'commander'
-import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { withBackups } from '../local/backup-failure.ts'
 import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 
-interface Options extends DataOptions, TokenOptions {
+interface Options extends DataOptions {
   readonly online?: boolean
   readonly force?: boolean
 }
@@ -28,7 +28,7 @@ export const backup = (command: Command) => {
         const folder = await dataFolder(context, options)
         return context.progress(`backing up ${folder}`, makeBackup(folder, file, overwrite))
       }
-      const token = adminToken(context, options, 'A backup of a running node')
+      const token = adminToken(context, 'A backup of a running node')
       const [registry = ''] = context.registries.urls
       return context.progress(`backing up ${registry}`, saveBackup(bytesFrom(registry, token), file, overwrite))
     })

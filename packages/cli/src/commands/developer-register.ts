@@ -1,10 +1,10 @@
 import { foldHandle } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
 import { answerFacts, developerInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
 
-interface Options extends TokenOptions {
+interface Options {
   readonly name: string
   readonly handle?: string
   readonly github?: string
@@ -23,10 +23,7 @@ export const developerRegister = (command: Command) => {
   )
   return async (context: Context, options: Options): Promise<undefined> => {
     const developer = await developerInUse(context)
-    const answer = await context.progress(
-      'registering',
-      developer.register(options, registrationToken(context, options)),
-    )
+    const answer = await context.progress('registering', developer.register(options, registrationToken(context)))
     context.result({ json: answer, quiet: [String(answer.developer_id)], human: answerFacts(answer) })
   }
 }

@@ -1,9 +1,9 @@
 import type { Command } from 'commander'
-import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 
-interface DrainOptions extends TokenOptions {
+interface DrainOptions {
   readonly undo?: true
 }
 
@@ -13,7 +13,7 @@ export const nodeDrain = (command: Command) => {
     command.description('move the sessions of a node to other nodes and reject new writes, before a shutdown'),
   ).option('--undo', 'accept sessions and writes again')
   return async (context: Context, options: DrainOptions): Promise<number> => {
-    const token = adminToken(context, options, 'Draining')
+    const token = adminToken(context, 'Draining')
     // No fallbacks: they would drain another node.
     const registry = context.registries.urls.slice(0, 1)
     const client = context.clientOf(registry)

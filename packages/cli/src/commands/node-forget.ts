@@ -1,7 +1,7 @@
 import { type ClusterNode, errorSpec, RollcallError } from '@rollcall/client'
 import { fail } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { adminToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, LocalError } from '../program/failure.ts'
 import { type ClusterView, clusterViews } from '../remote/cluster-views.ts'
@@ -15,8 +15,8 @@ export const nodeForget = (command: Command) => {
   withTokenOption(
     command.description('remove a dead node from the lists of the nodes at --registry, which is repeatable'),
   ).argument('<node>', 'name or id of the node, as shown by `node peers`')
-  return async (context: Context, text: string, options: TokenOptions): Promise<number> => {
-    const token = adminToken(context, options, 'Forgetting a node')
+  return async (context: Context, text: string): Promise<number> => {
+    const token = adminToken(context, 'Forgetting a node')
     const { urls } = context.registries
     const views = await context.progress('fetching the list of nodes', clusterViews(context, urls))
     const nodes = [...new Map(views.flatMap((view) => view.nodes).map((node) => [node.node_id, node])).values()]

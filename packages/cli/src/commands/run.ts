@@ -7,7 +7,7 @@ import { type EndpointOptions, endpointPlan, withEndpointOptions } from '../agen
 import { nameOf, reportFirstHeartbeat } from '../agent/first-heartbeat.ts'
 import { type ProfileOptions, profileFields, withProfileOptions } from '../agent/profile-options.ts'
 import { runIdentity } from '../agent/run-identity.ts'
-import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
 import { type FleetOptions, isFleet, withFleetOptions } from '../fleet/options.ts'
 import { fetchWith } from '../probe/requests.ts'
 import type { Context } from '../program/context.ts'
@@ -44,7 +44,7 @@ export const run = (command: Command) => {
     const publishes = options.detect !== false
     const hasChild = words.length > 0 && !options.stdio
     const { urls } = context.registries
-    const token = registrationToken(context, options)
+    const token = registrationToken(context)
     const { signer, fields, proof, isNamed } = await runIdentity(
       context,
       { ...command.parent?.opts(), ...options },
@@ -85,13 +85,13 @@ export const run = (command: Command) => {
         health: () => (check === undefined ? listing?.health : { check: check.detail }),
       })
       if (context.json) printAsJson(session, context)
-      else reportFirstHeartbeat(context, session, log)
+      else reportFirstHeartbeat(context, { session, signer }, log)
       return session
     }
     const variables = async () => ({
       ROLLCALL_SERVICE: undefined,
       ROLLCALL_ENTITY_ID: id,
-      ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, id)),
+      ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, { id, signer })),
     })
     return new Agent({
       registration,
@@ -113,7 +113,7 @@ export const run = (command: Command) => {
   }
 }
 
-interface RunOptions extends ProfileOptions, EndpointOptions, TokenOptions, FleetOptions {
+interface RunOptions extends ProfileOptions, EndpointOptions, FleetOptions {
   /** In milliseconds. */
   readonly drain?: number
   readonly foreground?: boolean

@@ -4,7 +4,7 @@ import { generateSeed, keyPairOf, readKeyFile, writeKeyFile } from '@rollcall/id
 import { foldText, nameProblem, quoteText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
-import { registrationToken, type TokenOptions, withTokenOption } from '../credentials/admin-token.ts'
+import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
 import { developerInUse } from '../credentials/developer.ts'
 import { fullNameOf, rivalLine, secretViews } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
@@ -21,14 +21,10 @@ export const serviceCreate = (command: Command) => {
       .argument('<name>', 'name of a-z, 0-9 and -')
       .option('--expire <time>', 'time after which inactive instances disappear (default: 10m)', durationMs),
   )
-  return async (
-    context: Context,
-    name: string,
-    options: TokenOptions & { readonly expire?: number },
-  ): Promise<undefined> => {
+  return async (context: Context, name: string, options: { readonly expire?: number }): Promise<undefined> => {
     const problem = nameProblem(foldText(name))
     if (problem !== undefined) throw new UsageError(`invalid name ${quoteText(name)}: ${problem}.`)
-    const token = registrationToken(context, options)
+    const token = registrationToken(context)
     await createMissingKey(context)
     const developer = await developerInUse(context)
     const expiry = options.expire === undefined ? {} : { expireMs: options.expire }

@@ -1,38 +1,28 @@
-/** Admin token for commands that only an operator may run, and for registrations at closed nodes. */
-import { withoutQuotes } from '@rollcall/identity/node'
+/** Token for commands that only an operator may run, and for registrations at closed nodes. */
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import { tokenIn } from './token-text.ts'
 
-export interface TokenOptions {
-  readonly token?: string
-}
-
+/** Tells in the help that the command also takes the admin token. The program reads the option itself. */
 export const withTokenOption = (command: Command): Command =>
-  command.option('--token <token>', 'admin token (default: $ROLLCALL_ADMIN_TOKEN)')
+  command.option('--token <token>', 'token (default: $ROLLCALL_ADMIN_TOKEN, then $ROLLCALL_TOKEN)')
 
 /** @param what operation that needs the token, as the start of a sentence. @throws UsageError if no valid token is given. */
-export const adminToken = (context: Context, { token }: TokenOptions, what: string): string => {
-  const given = givenToken(context, token)
+export const adminToken = (context: Context, what: string): string => {
+  const given = ownToken(context) ?? context.token
   if (given !== undefined) return given
   throw new UsageError(
     `${what} needs an admin token: pass --token or set ROLLCALL_ADMIN_TOKEN. \`rollcall token mint\` creates one.`,
   )
 }
 
-/** Returns the token for a registration, which nodes need if their registration.policy is token. */
-export const registrationToken = (context: Context, { token }: TokenOptions): { readonly adminToken?: string } => {
-  const given = givenToken(context, token)
+/** Returns the token for a registration, if it is not the one that goes with every request. */
+export const registrationToken = (context: Context): { readonly adminToken?: string } => {
+  const given = ownToken(context)
   return given === undefined ? {} : { adminToken: given }
 }
 
-/** @throws UsageError if the token is invalid. */
-const givenToken = (context: Context, token: string | undefined): string | undefined => {
-  const given = withoutQuotes((token ?? context.environment.ROLLCALL_ADMIN_TOKEN ?? '').trim()).replace(
-    /^Bearer +/i,
-    '',
-  )
-  if (given === '') return undefined
-  if (/^[\w-]+$/.test(given)) return given
-  throw new UsageError('invalid admin token: expected letters, digits, _ and - without quotes.')
-}
+/** Reads never carry this variable: they may go to the registry of someone else. */
+const ownToken = (context: Context): string | undefined =>
+  context.hasTokenOption ? undefined : tokenIn(context.environment.ROLLCALL_ADMIN_TOKEN, 'admin token')

@@ -1,6 +1,6 @@
 /** Signs operator decisions with the cluster key and sends them to a node. */
 import { RollcallError } from '@rollcall/client'
-import { type DecisionKind, LIMITS, parseSubject, type Subject } from '@rollcall/protocol'
+import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
@@ -24,20 +24,28 @@ export const decideAll = async (
   what: { readonly kind: DecisionKind; readonly subjects: readonly Subject[]; readonly issuedAtMs?: number },
 ): Promise<void> => {
   const { kind, subjects, issuedAtMs: nowMs = context.nowMs() } = what
-  const client = context.client()
-  await withClusterKey(context, options, async (config, { decide }) => {
-    for (let at = 0; at < subjects.length; at += LIMITS.decisionSubjectsMax) {
-      const part = subjects.slice(at, at + LIMITS.decisionSubjectsMax)
-      try {
-        await client.decide(await decide(config, { kind, subjects: part, nowMs }))
-      } catch (error) {
-        throw error instanceof RollcallError && error.code === 'signature_invalid' ? foreignKey(error) : error
-      }
-    }
-  })
+  for (let at = 0; at < subjects.length; at += LIMITS.decisionSubjectsMax)
+    await submitDecision(context, options, {
+      kind,
+      subjects: subjects.slice(at, at + LIMITS.decisionSubjectsMax),
+      nowMs,
+    })
 }
 
-const foreignKey = ({ code }: RollcallError): CommandError =>
+export const submitDecision = (
+  context: Context,
+  options: DataOptions,
+  decision: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
+): Promise<void> =>
+  withClusterKey(context, options, async (config, { decide }) => {
+    try {
+      await context.client().decide(await decide(config, decision))
+    } catch (error) {
+      throw error instanceof RollcallError && error.code === 'signature_invalid' ? foreignKey(error) : error
+    }
+  })
+
+export const foreignKey = ({ code }: RollcallError): CommandError =>
   new CommandError({
     code,
     exit: EXIT.rejected,

@@ -9,11 +9,7 @@ import type { Context } from '../program/context.ts'
 /** @throws LocalError if the key cannot be read. */
 export const developerInUse = async (context: Context): Promise<DeveloperClient> => {
   const { seed } = await context.key()
-  return new DeveloperClient({
-    registries: context.registries.urls,
-    signer: nativeSigner(seed),
-    onWarning: (text) => context.warn(text),
-  })
+  return new DeveloperClient({ ...context.clientOptions(context.registries.urls), signer: nativeSigner(seed) })
 }
 
 /** Parses a full name such as `registry/handle/name` or `handle/name`. */

@@ -165,14 +165,16 @@ export class Doctor {
 
   async #secondNode(): Promise<Finding> {
     const nodes = await this.#nodes()
-    if (nodes instanceof RollcallError) return ofError(nodes)
+    if (nodes instanceof RollcallError) return unlessPrivate(nodes)
     const others = nodes.filter(({ self }) => self !== true)
+    if (others.length === 0 && this.#context.token !== undefined)
+      return skipped('the token goes only to registries that you name: add a second node with --registry')
     return checkSecondNode(this.#known().entity_id as EntityId, others, (url) => this.#context.clientOf([url]))
   }
 
   async #instances(): Promise<Finding> {
     const nodes = await this.#nodes()
-    if (nodes instanceof RollcallError) return ofError(nodes)
+    if (nodes instanceof RollcallError) return unlessPrivate(nodes)
     return checkInstances(this.#known().entity_id as EntityId, nodes, (url) => this.#context.clientOf([url]))
   }
 
@@ -188,7 +190,7 @@ export class Doctor {
     const untilMs = performance.now() + CONVERGENCE_TIMEOUT_MS
     for (;;) {
       const cluster = await this.#cluster()
-      if (cluster instanceof RollcallError) return ofError(cluster)
+      if (cluster instanceof RollcallError) return unlessPrivate(cluster)
       if (cluster.converged || !cluster.whole || performance.now() > untilMs) return checkCluster(cluster)
       await new Promise((resolve) => setTimeout(resolve, POLL_MS))
     }
@@ -204,9 +206,11 @@ export class Doctor {
   async #nodes(): Promise<readonly ClusterNode[] | RollcallError> {
     const cluster = await this.#cluster()
     if (cluster instanceof RollcallError) return cluster
+    const { token, registries } = this.#context
     return cluster.nodes
       .map((node) => (node.self === true ? { ...node, url: this.#target.registry } : node))
       .filter(({ url, state }) => url !== '' && state !== 'dead')
+      .filter(({ url }) => token === undefined || registries.urls.includes(url))
   }
 
   async #cluster(): Promise<ClusterStatus | RollcallError> {
@@ -225,7 +229,8 @@ export class Doctor {
 
   async #fetched(id: EntityId): Promise<Entity | RollcallError> {
     try {
-      return await this.#context.clientOf([this.#target.registry]).get(id)
+      const { registry, key } = this.#target
+      return await this.#context.clientOf([registry], key && nativeSigner(key.seed)).get(id)
     } catch (error) {
       if (error instanceof RollcallError) return error
       throw error
@@ -237,3 +242,9 @@ export class Doctor {
     return this.#entity
   }
 }
+
+/** An agent at a private registry needs no right to read. */
+const unlessPrivate = (error: RollcallError): Finding =>
+  error.details?.scope === undefined
+    ? ofError(error)
+    : skipped('the registry is private: this check needs a token with the scope search')

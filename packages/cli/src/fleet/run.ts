@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { developerProof } from '@rollcall/identity'
 import { nativeSigner } from '@rollcall/identity/node'
 import { FIELDS } from '@rollcall/protocol'
-import { registrationToken, type TokenOptions } from '../credentials/admin-token.ts'
+import { registrationToken } from '../credentials/admin-token.ts'
 import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
@@ -20,7 +20,7 @@ import { Sessions } from './sessions.ts'
 import { keepHeapSmall } from './small-heap.ts'
 import type { FleetEvent } from './watched.ts'
 
-interface Options extends FleetOptions, TokenOptions {
+interface Options extends FleetOptions {
   readonly developerKey?: string
   /** In milliseconds. */
   readonly refresh?: number
@@ -109,7 +109,7 @@ const watcherName = async (
 
 const sharedParts = async (context: Context, options: Options, watcher: string): Promise<Omit<FleetInit, 'source'>> => {
   const { urls } = context.registries
-  const token = registrationToken(context, options)
+  const token = registrationToken(context)
   const developer =
     options.developerKey === undefined ? undefined : nativeSigner((await context.key(options.developerKey)).seed)
   const { pair } = await entityKey(context, { name: watcher })

@@ -1,8 +1,9 @@
 /** Context of a command: streams, global options, registry and key. */
 import { join } from 'node:path'
-import { RollcallClient } from '@rollcall/client'
-import { type KeyPair, parsePath, readKeyFile } from '@rollcall/identity/node'
+import { type ClientOptions, RollcallClient } from '@rollcall/client'
+import { type KeyPair, parsePath, readKeyFile, readTextFile } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
+import { tokenIn } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
 import { drawScreen } from '../output/screen.ts'
@@ -14,6 +15,7 @@ import { LocalError, UsageError } from './failure.ts'
 /** Global options. */
 export interface CommonOptions extends RegistryOptions {
   readonly key?: string
+  readonly token?: string
   readonly json?: boolean
   readonly quiet?: boolean
 }
@@ -77,8 +79,34 @@ export class Context {
     { timeoutMs }: { readonly timeoutMs?: number } = {},
   ): RollcallClient {
     const timeouts = timeoutMs === undefined ? {} : { attemptTimeoutMs: timeoutMs, deadlineMs: timeoutMs }
-    const onWarning = (text: string): void => this.warn(text)
-    return new RollcallClient({ registries, onWarning, ...timeouts, ...(signer === undefined ? {} : { signer }) })
+    return new RollcallClient({ ...this.clientOptions(registries), ...timeouts, ...(signer && { signer }) })
+  }
+
+  /** The token goes only to registries that the user has chosen. Each node chooses the URL that the cluster lists for it. */
+  clientOptions(registries: readonly string[]): ClientOptions {
+    const hasToken = this.token !== undefined && registries.every((url) => this.registries.urls.includes(url))
+    return { registries, onWarning: (text) => this.warn(text), ...(hasToken && { token: () => this.token ?? '' }) }
+  }
+
+  get hasTokenOption(): boolean {
+    return this.#options.token !== undefined
+  }
+
+  /**
+   * Token of --token, ROLLCALL_TOKEN or ROLLCALL_TOKEN_FILE. Kubernetes replaces such files, so each use reads it again.
+   * @throws UsageError if it is invalid.
+   */
+  get token(): string | undefined {
+    const { ROLLCALL_TOKEN: variable, ROLLCALL_TOKEN_FILE: file = '' } = this.environment
+    const given = this.hasTokenOption ? tokenIn(this.#options.token, 'token') : tokenIn(variable, 'ROLLCALL_TOKEN')
+    if (given !== undefined || file.trim() === '') return given
+    const path = this.path(file.trim(), 'ROLLCALL_TOKEN_FILE')
+    try {
+      return tokenIn(readTextFile(path), `token in ${path}`)
+    } catch (error) {
+      if (error instanceof UsageError || !(error instanceof Error)) throw error
+      throw new UsageError(`cannot read ROLLCALL_TOKEN_FILE: ${error.message}`)
+    }
   }
 
   /** Path of the key file: --key, ROLLCALL_KEY, or the default in the home directory. */

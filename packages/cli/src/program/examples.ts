@@ -9,6 +9,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   'cluster invite': ['rollcall cluster invite --data ./data --address node-a.example.org'],
   'token mint': [
+    'rollcall token mint --cluster --data ./data --scope search --expires 30d --note portal',
+    'rollcall token mint --cluster --data ./data --scope register --handle payments',
     'rollcall token mint --file ./tokens --note "for the pager"',
     'rollcall token mint --file ./tokens --scope read --note prometheus',
   ],

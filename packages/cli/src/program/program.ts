@@ -88,7 +88,7 @@ const GROUPS: Readonly<Record<string, { readonly about: string; readonly verbs: 
     verbs: { invite: clusterInvite, remove: clusterRemove },
   },
   token: {
-    about: 'manage the admin tokens of a node',
+    about: 'manage the tokens of the cluster and of single nodes',
     verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
   },
   service: {
@@ -161,6 +161,7 @@ export const makeProgram = (
     .option('--registry <url>', 'registry URL; repeatable, later ones are fallbacks', collect)
     .option('--context <name>', 'saved context whose registries to use')
     .option('--key <file>', 'key file (default: $ROLLCALL_KEY or ~/.rollcall/key.json)')
+    .option('--token <token>', 'token for the registry (default: $ROLLCALL_TOKEN, or the file $ROLLCALL_TOKEN_FILE)')
     .option('--json', 'print JSON')
     .option('-q, --quiet', 'print only essential values, for scripts')
     .helpOption('-h, --help', 'print help')

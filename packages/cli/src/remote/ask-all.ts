@@ -41,7 +41,10 @@ const askOne = async <T>(
     return { ...found, answer: await ask(context.clientOf([url])), error: undefined }
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
-    return { ...found, answer: undefined, error }
+    if (context.token === undefined || context.registries.urls.includes(url) || error.details?.scope === undefined)
+      return { ...found, answer: undefined, error }
+    const message = `${node} is private, and the token goes only to registries that you name: add --registry ${url}`
+    return { ...found, answer: undefined, error: new RollcallError('unauthenticated', message) }
   }
 }
 

@@ -1,5 +1,6 @@
 /** Finds the entity that an argument names: by id, by the start of an id, by name, or the entity of the current key. */
 import { type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
+import { nativeSigner } from '@rollcall/identity/node'
 import {
   type EntityId,
   entityIdOf,
@@ -55,10 +56,10 @@ export const findSubjects = (context: Context, texts: readonly string[]): Promis
 
 /** Returns the agent or service of the current key, whichever is registered; the agent if neither is. */
 const ownEntity = async (context: Context): Promise<EntityId> => {
-  const { publicKey } = await context.key()
+  const { publicKey, seed } = await context.key()
   const agent = entityIdOf('agent', publicKey)
   const service = entityIdOf('service', publicKey)
-  const client = context.client()
+  const client = context.client(nativeSigner(seed))
   if (await isRegistered(client, agent)) return agent
   return (await isRegistered(client, service)) ? service : agent
 }

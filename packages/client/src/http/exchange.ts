@@ -1,5 +1,5 @@
 /** Sends one request to one registry, with a timeout. */
-import { CONTENTS_MEDIA_TYPE, type JsonObject, parseJsonObject } from '@rollcall/protocol'
+import { CONTENTS_MEDIA_TYPE, type JsonObject, KEY_PROOF_HEADER, parseJsonObject } from '@rollcall/protocol'
 import type { Clock } from '../clock.ts'
 import { errorOfAnswer, RollcallError } from '../errors.ts'
 import { type ProxyChoice, proxyFor } from '../proxy.ts'
@@ -15,6 +15,8 @@ export interface Request {
   readonly hasContents?: boolean
   /** Admin token for operator requests. */
   readonly adminToken?: string
+  /** Shows that the client holds the key of what it reads. */
+  readonly keyProof?: string
   readonly signal?: AbortSignal | undefined
 }
 
@@ -67,10 +69,11 @@ export const exchange = async (
   }
 }
 
-const headersOf = ({ body, hasContents, adminToken }: Request): Record<string, string> => ({
+const headersOf = ({ body, hasContents, adminToken, keyProof }: Request): Record<string, string> => ({
   accept: 'application/json',
   ...(body === undefined ? {} : { 'content-type': hasContents ? CONTENTS_MEDIA_TYPE : 'application/json' }),
   ...(adminToken === undefined ? {} : { authorization: `Bearer ${adminToken}` }),
+  ...(keyProof === undefined ? {} : { [KEY_PROOF_HEADER]: keyProof }),
 })
 
 const read = (response: Response, text: string, registry: string): Answer => {

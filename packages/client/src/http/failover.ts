@@ -12,6 +12,7 @@
 import type { Clock } from '../clock.ts'
 import { mayHaveRun, RollcallError } from '../errors.ts'
 import { Roster } from '../roster.ts'
+import { isDenial } from './denial.ts'
 import { type Answer, exchange, type Fetch, type Request } from './exchange.ts'
 
 export interface FailoverInit {
@@ -88,8 +89,14 @@ export class Failover {
 
   /** A node of version 0.1 would store the hash and drop the content, and no later node could accept that record. */
   async #keepsContents(registry: string, { signal }: Request, timeoutMs: number): Promise<boolean> {
-    const { body } = await exchange(this.#init, registry, { method: 'GET', path: '/v1/info', signal }, timeoutMs)
-    return !String(body.version).startsWith('0.1.')
+    try {
+      const { body } = await exchange(this.#init, registry, { method: 'GET', path: '/v1/info', signal }, timeoutMs)
+      return !String(body.version).startsWith('0.1.')
+    } catch (error) {
+      // Only later versions can be private.
+      if (error instanceof RollcallError && isDenial(error)) return true
+      throw error
+    }
   }
 }
 

@@ -24,6 +24,8 @@ from .registry_urls import registry_urls
 Entity = dict[str, Any]
 """An entity as the API returns it: `entity_id`, `name`, `entity_url`, `status`, … (docs/api.md)."""
 
+Token = str | Callable[[], str]
+
 log = logging.getLogger("rollcall")
 
 TIMEOUT_SECONDS = 5.0
@@ -66,9 +68,13 @@ class Client:
     """Client of a registry. Requests go to the first node that answers.
 
     `registries` are URLs of nodes, for example `["http://127.0.0.1:8081"]`. Only searches work without a key.
+
+    `token` goes with every request, for private registries and for those that limit registrations. A function is called
+    for each request, for tokens that rotate. Without a token, a key still reads what it owns.
     """
 
-    def __init__(self, registries: str | Iterable[str], key: Key | None = None) -> None:
+    def __init__(self, registries: str | Iterable[str], key: Key | None = None, *, token: Token | None = None) -> None:
+        self._token = token
         self._registries = registry_urls(registries)
         self._nodes = Nodes(self._registries)
         self._key = key
@@ -201,14 +207,20 @@ class Client:
     ) -> Entity:
         """Tries each node once, until one answers or rejects the request for good."""
         failures: list[RollcallError] = []
+        token = admin_token or (self._token() if callable(self._token) else self._token)
+        # A token from a file often ends with a line break, which headers must not contain.
+        headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
+        if method == "GET" and self._key is not None:
+            now = str(time.time_ns() // 1_000_000)
+            headers["X-Rollcall-Key-Proof"] = f"{self._key.public_key} {now} {self._key.sign('rollcall/key-proof/1', now)}"
         for url in self._nodes.in_order():
             try:
                 # Such a node would store the hash and drop the content, and no later node could accept that record.
-                if has_contents and str(_exchange("GET", url + "/v1/info", b"", None).get("version")).startswith("0.1."):
+                if has_contents and _is_first_release(url):
                     message = f"{url} runs version 0.1, which keeps no tools or long texts; upgrade the node"
                     failures.append(RollcallError("protocol_incompatible", message))
                     continue
-                answer = _exchange(method, url + path, body(), admin_token, has_contents)
+                answer = _exchange(method, url + path, body(), headers, has_contents)
                 self._nodes.current = url
                 for warning in answer.get("warnings", ()):
                     log.warning("%s", warning)
@@ -231,11 +243,19 @@ class Client:
         return self._key
 
 
-def _exchange(method: str, url: str, body: bytes, admin_token: str | None, has_contents: bool = False) -> Entity:
+def _is_first_release(url: str) -> bool:
+    try:
+        return str(_exchange("GET", url + "/v1/info", b"", {}).get("version")).startswith("0.1.")
+    except RollcallError as error:
+        # Only later releases can be private.
+        if error.code == "unauthenticated":
+            return False
+        raise
+
+
+def _exchange(method: str, url: str, body: bytes, credentials: Mapping[str, str], has_contents: bool = False) -> Entity:
     headers = {"Accept": "application/json", "Content-Type": CONTENTS_MEDIA_TYPE if has_contents else "application/json"}
-    if admin_token is not None:
-        # A token from a file often ends with a line break, which headers must not contain.
-        headers["Authorization"] = f"Bearer {admin_token.strip()}"
+    headers.update(credentials)
     request = Request(url, data=body or None, headers=headers, method=method)
     proxy = None
     try:

@@ -6,10 +6,11 @@ import os
 import time
 from collections.abc import Iterable, Mapping
 from datetime import datetime
+from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from .client import Client, query_string
+from .client import Client, Token, query_string
 from .errors import RollcallError
 from .heartbeats import Health, Heartbeats
 from .key import SEED_BYTES, Key
@@ -26,6 +27,7 @@ def instance(
     *,
     secret: str | None = None,
     registries: str | Iterable[str] | None = None,
+    token: Token | None = None,
     health: Health | None = None,
     check: str | None = None,
     check_kind: str = "http",
@@ -33,8 +35,9 @@ def instance(
 ) -> Heartbeats:
     """Registers a new instance of a service and returns its heartbeats. Use them in a `with` statement.
 
-    `secret` and `registries` default to the variables ROLLCALL_SERVICE and ROLLCALL_REGISTRY_URL. Fields are those of
-    `Client.ensure`. The key exists only in memory. An instance that has expired registers again.
+    `secret`, `registries` and `token` default to the variables ROLLCALL_SERVICE, ROLLCALL_REGISTRY_URL and ROLLCALL_TOKEN
+    or ROLLCALL_TOKEN_FILE. Fields are those of `Client.ensure`.
+    The key exists only in memory. An instance that has expired registers again.
 
     Raises ValueError for an invalid secret, and RollcallError, such as `secret_revoked` or `service_not_found`.
     """
@@ -43,7 +46,9 @@ def instance(
         raise ValueError("an instance needs the argument `secret` or the variable ROLLCALL_SERVICE")
     service = ServiceSecret.parse(secret)
     key = Key.generate()
-    client = Client(registries or os.environ.get("ROLLCALL_REGISTRY_URL") or "http://127.0.0.1:8081", key)
+    file = os.environ.get("ROLLCALL_TOKEN_FILE")
+    token = token or os.environ.get("ROLLCALL_TOKEN") or (Path(file).read_text if file else None)
+    client = Client(registries or os.environ.get("ROLLCALL_REGISTRY_URL") or "http://127.0.0.1:8081", key, token=token)
     name, proof = service.name, service.proof(key)
 
     def register() -> None:
@@ -59,8 +64,8 @@ def instance(
 class Services:
     """The services of a registry. Changes need the key of the developer who owns the service."""
 
-    def __init__(self, registries: str | Iterable[str], key: Key | None = None) -> None:
-        self._client = Client(registries, key)
+    def __init__(self, registries: str | Iterable[str], key: Key | None = None, *, token: Token | None = None) -> None:
+        self._client = Client(registries, key, token=token)
 
     def get(self, service: str, **filters: Any) -> Service:
         """Returns a service, given as name, `handle/name` or id, with its `instances`.
