@@ -65,8 +65,26 @@ export interface Entity extends EntityFields, JsonObject {
   readonly health?: JsonObject | null
   /** Last heartbeat that the answering node rejected, while the entity is inactive. */
   readonly last_rejection?: BeatRejection
+  /** Present for an entity of a linked registry. */
+  readonly registry?: LinkedRegistry
   /** Parts of the request that the node ignored. */
   readonly warnings?: readonly string[]
+}
+
+export interface LinkedRegistry extends JsonObject {
+  readonly name: string
+  readonly url: string
+  /** Members of the entity that are the word of that registry, because no signature covers them. */
+  readonly unverified: readonly string[]
+}
+
+/** Names of the links of a search. Those that were late or failed are among the asked ones. */
+export interface LinksReport extends JsonObject {
+  readonly asked: readonly string[]
+  /** Their bloom filters exclude a match. */
+  readonly skipped: readonly string[]
+  readonly late: readonly string[]
+  readonly failed: readonly { readonly name: string; readonly reason: string }[]
 }
 
 export interface BeatRejection extends JsonObject {
@@ -85,6 +103,8 @@ export interface SearchHit extends Entity {
   readonly matched_tools?: readonly { readonly name: string; readonly description?: string }[]
   /** In a search with `group`: the service for which this instance stands. */
   readonly service?: Service
+  /** Other linked registries that returned the entity. */
+  readonly also_in?: readonly string[]
 }
 
 export interface SearchPage {
@@ -99,8 +119,10 @@ export interface SearchPage {
   readonly next_cursor?: string
   readonly node_id?: string
   readonly as_of?: string
-  /** False if a node that may have results did not answer. */
+  /** False if a linked registry that may have results was late or failed. */
   readonly complete: boolean
+  /** Present in a federated search if the caller may use any link. */
+  readonly links?: LinksReport
   /** Parts of the request that the node ignored. */
   readonly warnings?: readonly string[]
 }
@@ -170,6 +192,7 @@ export const searchPageOf = ({ body, registry }: Answer): SearchPage => {
     total_found: typeof total === 'number' ? total : results.length,
     complete: body.complete !== false,
     ...(typeof inactive === 'number' ? { inactive_found: inactive } : {}),
+    ...(isJsonObject(body.links) ? { links: body.links as LinksReport } : {}),
     ...(body.weak === true ? { weak: true } : {}),
     ...(typeof next === 'string' && next !== '' ? { next_cursor: next } : {}),
     ...(typeof node === 'string' ? { node_id: node } : {}),

@@ -44,7 +44,7 @@ import { proxiedFetch } from './http/proxied-fetch.ts'
 import { type Token, withToken } from './http/with-token.ts'
 import { namePath } from './names.ts'
 import type { SearchQuery } from './search.ts'
-import { searchPages, searchPath } from './search.ts'
+import { type LookupOptions, lookupQuery, searchPages, searchPath } from './search.ts'
 import {
   type InstancesQuery,
   type ServiceDetail,
@@ -237,10 +237,11 @@ export class RollcallClient {
 
   /**
    * Fetches an entity. By default the node asks the home node for the newest heartbeat; `local` returns its own view.
+   * `federated` also looks in the linked registries, and `registry` only in the link of this name.
    * @throws RollcallError `entity_not_found`, or `entity_deregistered` with the time in its details.
    */
-  async get(id: string, options: CallOptions & { readonly consistency?: 'local' | 'fresh' } = {}): Promise<Entity> {
-    const query = options.consistency === undefined ? '' : `?consistency=${options.consistency}`
+  async get(id: string, options: CallOptions & LookupOptions = {}): Promise<Entity> {
+    const query = lookupQuery(options)
     return entityOf(await this.#read(entityPath(id) + query, options))
   }
 

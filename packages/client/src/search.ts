@@ -37,6 +37,10 @@ export interface SearchQuery extends Selection {
   readonly type?: EntityType
   /** Matches entities with this name, ignoring case. */
   readonly name?: string
+  /** Matches entities with a tool or skill of this name, ignoring case. */
+  readonly tool?: string
+  /** Also searches the linked registries of the node. */
+  readonly federated?: boolean
   /** Matches the instances of this service: its name, `handle/name` or id. */
   readonly service?: string
   /** With `service`, all instances of a service are one hit. */
@@ -47,14 +51,28 @@ export interface SearchQuery extends Selection {
   readonly cursor?: string
 }
 
+export interface LookupOptions {
+  readonly consistency?: 'local' | 'fresh'
+  readonly federated?: boolean
+  readonly registry?: string
+}
+
+export const lookupQuery = (options: LookupOptions): string => {
+  const params = new URLSearchParams()
+  for (const name of ['consistency', 'federated', 'registry'] as const)
+    if (options[name] !== undefined) params.set(name, String(options[name]))
+  return String(params) === '' ? '' : `?${params}`
+}
+
 export const searchPath = (query: SearchQuery): string => {
   const { query: text, limit, ...rest } = query
   const params = new URLSearchParams()
   if (text !== undefined) params.set('q', text)
-  for (const name of ['status', 'category', 'type', 'name', 'service', 'group', 'cursor'] as const) {
+  for (const name of ['status', 'category', 'type', 'name', 'tool', 'service', 'group', 'cursor'] as const) {
     const value = rest[name]
     if (value !== undefined) params.set(name, value)
   }
+  if (query.federated === true) params.set('federated', 'true')
   selectionParams(query, params)
   if (limit !== undefined) params.set('limit', String(limit))
   const search = params.toString()

@@ -9,6 +9,7 @@ import { ActivityBus } from './activity/activity-bus.ts'
 import { Lookup } from './api/lookup.ts'
 import { Cards } from './cards/cards.ts'
 import { HourlyCount } from './hourly-count.ts'
+import { Links } from './links/links.ts'
 import { perRegistry } from './per-registry.ts'
 import { type GatewaySettings, gatewaySettings } from './settings.ts'
 
@@ -24,6 +25,7 @@ export interface SharedContext {
   readonly readAccess: ReadAccess
   readonly verifier: Verifier
   readonly cards: Cards
+  readonly links: Links
   readonly limits: RequestLimits
   readonly hourly: { readonly searches: HourlyCount; readonly transitions: HourlyCount }
   /** Returns true once `stop` was called. */
@@ -84,6 +86,7 @@ export const makeSharedContext = (init: ContextInit, isStopping: () => boolean):
     verifier: init.verifier,
     authenticator: init.authenticator ?? new Authenticator({ sources: [], clock }),
     cards: new Cards({ settings, clock, log: init.log, metrics, verifier: init.verifier }),
+    links: new Links(settings.links, { ...init, refreshMs: settings.linkRefreshMs, timeoutMs: settings.linkTimeoutMs }),
     limits: {
       reads: buckets(settings.readsPerAddressPerMinute),
       writes: buckets(settings.writesPerAddressPerMinute),

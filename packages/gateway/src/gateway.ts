@@ -67,6 +67,8 @@ export const createGateway = (init: GatewayInit): Gateway => {
     async start({ host, port }) {
       await app.listen({ host, port, backlog: BACKLOG })
       sweeper.start()
+      // An edge node passes searches to a full node, which asks its own links.
+      if (forwarder === undefined) shared.links.start()
       transport.unread.start()
       endRenewals = init.tls && followRenewals(app.server, init.tls)
       endCounting = registry.events.subscribe({ listener: () => shared.hourly.transitions.add() })
@@ -120,6 +122,7 @@ const stopGateway = async (app: FastifyInstance, context: Running, begin: () => 
   } finally {
     cancel()
     sweeper.stop()
+    context.links.stop()
     context.unread.stop()
     context.forwarder?.stop()
   }

@@ -24,6 +24,7 @@ import type { SharedContext } from './context.ts'
 import type { EventFeeds } from './feeds/event-feeds.ts'
 import type { UnreadBytes } from './http/unread-bytes.ts'
 import type { GatewayInit } from './init.ts'
+import { linkRoutes } from './links/routes.ts'
 import { loginRoutes } from './login/routes.ts'
 import { dashboardRoutes } from './pages/dashboard.ts'
 import { openapiRoutes } from './pages/openapi.ts'
@@ -49,6 +50,7 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...cardRoutes,
   ...jwksRoutes,
   ...searchRoutes,
+  ...linkRoutes,
   ...taxonomyRoutes(shared),
   ...clusterRoutes,
   ...networkRoutes,

@@ -5,6 +5,7 @@
  * SDKs never retry a 429 (zynd-wire.md §4).
  */
 import { LIMITS, parseHttpUrl, type View } from '@rollcall/protocol'
+import type { LinkSettings } from './links/link.ts'
 
 /** Access control for registrations: everyone, holders of a token, or entities of listed developers. */
 export const REGISTRATION_POLICIES = ['open', 'token', 'developers'] as const
@@ -44,6 +45,11 @@ export interface GatewaySettings {
   readonly searchMaxLimit: number
   /** Time limit of a search, milliseconds. Beyond it, the response is 504. */
   readonly searchTimeoutMs: number
+  readonly links: readonly LinkSettings[]
+  /** Time that a search waits for links, milliseconds. */
+  readonly linkTimeoutMs: number
+  /** Interval at which the filter of each link is fetched, milliseconds. */
+  readonly linkRefreshMs: number
 
   /**
    * Reads, searches and socket upgrades per address and minute; 0 means no limit. A low value affects clients behind a
@@ -129,6 +135,9 @@ export const GATEWAY_DEFAULTS: GatewaySettings = {
   searchDefaultLimit: 20,
   searchMaxLimit: 100,
   searchTimeoutMs: 1_500,
+  links: [],
+  linkTimeoutMs: 1_000,
+  linkRefreshMs: 3_000,
   readsPerAddressPerMinute: 60_000,
   writesPerAddressPerMinute: 30_000,
   writesPerKeyPerMinute: 60,

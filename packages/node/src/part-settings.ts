@@ -4,6 +4,7 @@ import type { GatewaySettings } from '@rollcall/gateway'
 import type { MeshInit } from '@rollcall/mesh-libp2p'
 import type { RuntimeSettings } from '@rollcall/runtime'
 import type { Config } from './config/index.ts'
+import { linkNameOf } from './config/link-settings.ts'
 import { VERSION } from './version.ts'
 
 const MS = 1000
@@ -79,6 +80,13 @@ export const gatewaySettings = (config: Config): Partial<GatewaySettings> => {
     searchDefaultLimit: search.defaultLimit,
     searchMaxLimit: search.maxLimit,
     searchTimeoutMs: search.timeoutMs,
+    links: config.links.registries.map(({ allow, ...link }) => ({
+      ...link,
+      name: linkNameOf(link),
+      isOpen: allow === 'anyone' || (allow === 'auto' && link.token === ''),
+    })),
+    linkTimeoutMs: config.links.timeoutMs,
+    linkRefreshMs: config.links.refreshSeconds * MS,
     onboardingMode: onboarding.mode,
     onboardingUrl: onboarding.authUrl,
     cardsFromPrivateAddresses: cards.allowPrivateAddresses,

@@ -96,13 +96,17 @@ const FEED_MAX = 10_000
 /** Last characters of a node id that are part of its event cursors. */
 const NODE_CHARS = 6
 
+/** Names one start of one node. Nodes that started in the same millisecond have the same number. */
+const runOf = ({ run, self }: RegistryState): string => `${run}.${self.slice(-NODE_CHARS)}`
+
 /** Restores the state from the store and creates the runtime of a node. It is idle until `start`. */
 export const createRuntime = async ({ wordVectors, ...init }: RuntimeInit): Promise<Runtime> => {
   const { settings, store, clock, log, mesh, metrics } = init
   const state = await restoreState({ self: mesh.nodeId, settings, joins: settings.joins, store, clock, log })
   // The index makes its own table of the file, whose 4 MB are not needed again.
-  const projection = new Projection(state, wordVectors)
-  const filters = new Filters({ projection, clock, log, metrics, falsePositiveRate: settings.filterFalsePositiveRate })
+  const projection: Projection = new Projection(state, wordVectors, (term) => filters.add(term))
+  const falsePositiveRate = settings.filterFalsePositiveRate
+  const filters = new Filters({ projection, clock, log, metrics, falsePositiveRate, run: runOf(state) })
   return new NodeRuntime(init, { state, projection, filters })
 }
 
@@ -166,9 +170,7 @@ class NodeRuntime implements Runtime {
         return { number, hash }
       },
     })
-    // Nodes that started in the same millisecond have the same number.
-    const run = `${state.run}.${state.self.slice(-NODE_CHARS)}`
-    const feed = new EventFeed({ clock, max: FEED_MAX, run })
+    const feed = new EventFeed({ clock, max: FEED_MAX, run: runOf(state) })
     const directory = new Directory(state, settings.registryHost)
     this.#tools = new ToolRecorder({ ...init, state, feed, directory })
     this.#observer = new Observer({ ...init, ...internals, feed, directory })
@@ -312,7 +314,6 @@ class NodeRuntime implements Runtime {
     this.#peers.gossip.announce(effects.publish, { more: this.#hasMoreWork })
     this.#internals.projection.refresh(effects.reindex)
     this.#peers.earlyBeats.release(effects.reindex)
-    for (const id of effects.arrivals) this.#observer.arrival(id)
     for (const note of effects.transitions) {
       this.#observer.transition(note)
       this.#history.add(note)

@@ -16,9 +16,13 @@
  * index.search({ text: 'weather', status: 'active', nowMs: Date.now(), limit: 20, offset: 0 }).hits[0]?.id // id
  * ```
  */
-export { BloomFilter } from './bloom/bloom-filter.ts'
+export { BloomFilter, readerOf } from './bloom/bloom-filter.ts'
 export type { SearchDocument, SearchStatus } from './document.ts'
 export { PAGE_DEPTH_MAX, QUERY_WORDS_MAX } from './limits.ts'
+export { type Merged, mergeRankings, type Ranked } from './linked/merge.ts'
+export { SCALE_HITS } from './linked/shared-scale.ts'
+export { type WantedTerms, wantedTerms } from './linked/wanted-terms.ts'
+export { EQUAL as SIMILARITY_UNIT } from './meaning/word-vectors.ts'
 export type { SearchHit, SearchProblem, SearchQuery, SearchResult } from './query/query.ts'
 export { SearchIndex } from './search-index.ts'
 export type { SavedDocuments, SavedPart, SavedTerms } from './storage/saved.ts'

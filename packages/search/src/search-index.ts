@@ -1,6 +1,7 @@
 import type { EntityId, ServiceId } from '@rollcall/protocol'
 import type { SearchDocument, SearchStatus } from './document.ts'
 import { PAGE_DEPTH_MAX } from './limits.ts'
+import { Comparison } from './linked/comparison.ts'
 import { DIMENSIONS, EQUAL, WordVectors } from './meaning/word-vectors.ts'
 import { type Cursor, decodeCursor, encodeCursor, markOf } from './query/cursor.ts'
 import { Evaluator } from './query/evaluator.ts'
@@ -30,6 +31,7 @@ import { SHARD_SLOTS, slotOf } from './storage/posting-lists.ts'
 import { EXAMPLES } from './storage/sample.ts'
 import type { SavedDocuments, SavedPart, SavedTerms } from './storage/saved.ts'
 import type { Shard } from './storage/shard.ts'
+import type { OnTerm } from './storage/term-table.ts'
 import { type CharBudget, matchedWords, newCharBudget } from './text/highlight.ts'
 import { fqanTerm, nameTerm } from './text/terms.ts'
 import type { MatchedTool } from './tools/reading.ts'
@@ -49,6 +51,7 @@ interface Found {
   readonly groups: ServiceGroups | undefined
   /** Returns the id that has the place of a document: that of its service if services are grouped. */
   readonly idOf: NameDocument
+  readonly comparison: Comparison | undefined
 }
 
 /** Data of a page from which its hits are rendered. */
@@ -61,6 +64,7 @@ interface Shown {
   readonly tools: Map<IndexedList, readonly MatchedTool[]>
   /** For the matched words of all hits. */
   readonly budget: CharBudget
+  readonly comparison: Comparison | undefined
 }
 
 /**
@@ -69,14 +73,16 @@ interface Shown {
  */
 export class SearchIndex {
   readonly #wordVectors: WordVectors | undefined
+  readonly #onTerm: OnTerm | undefined
   #collection: Collection
   /** One for each shard. */
   #evaluators: Evaluator[] = []
 
   /** `wordVectors`: table for the search by meaning. All nodes of a cluster need the same one. */
-  constructor(wordVectors?: Uint8Array) {
+  constructor(wordVectors?: Uint8Array, onTerm?: OnTerm) {
+    this.#onTerm = onTerm
     this.#wordVectors = wordVectors && new WordVectors(wordVectors)
-    this.#collection = new Collection(this.#wordVectors)
+    this.#collection = new Collection(this.#wordVectors, onTerm)
   }
 
   /** Number of documents, active or not. */
@@ -110,7 +116,7 @@ export class SearchIndex {
 
   /** Removes all documents at once. */
   clear(): void {
-    this.#collection = new Collection(this.#wordVectors)
+    this.#collection = new Collection(this.#wordVectors, this.#onTerm)
     this.#evaluators = []
   }
 
@@ -119,17 +125,17 @@ export class SearchIndex {
     this.#collection.setStatus(id, status, lastActiveMs, isSuspect)
   }
 
-  /** Maximum number of terms and ids that `termsOf` yields. */
+  /** Number of the items that `terms` yields. */
   get termCount(): number {
-    return this.#collection.shards.reduce((count, { terms }) => count + terms.size, this.size)
+    return this.#collection.termCount
   }
 
   /**
-   * Yields the ids and terms of the documents for which `isWanted` returns true, each at least once. Parts are small, and may be
-   * empty, so that the caller can pause between them. Changes meanwhile may be missed.
+   * Yields the ids and terms of all documents and their tools, each at least once. The caller may pause between them. Those that
+   * enter meanwhile may be missed, but `onTerm` receives them.
    */
-  *termsOf(isWanted: (id: EntityId) => boolean): Generator<readonly string[]> {
-    for (const shard of this.#collection.shards) yield* shard.termsOf(isWanted)
+  terms(): Iterable<string> {
+    return this.#collection.terms()
   }
 
   /** Yields the index in parts. It must not change before the last one was read. */
@@ -212,9 +218,11 @@ export class SearchIndex {
       ...read,
       yardstick,
     }
-    const page = this.#page(query, { ranking, front, cursor, plan, groups, idOf }, (next) =>
+    const comparison = query.isComparable ? new Comparison(this.#collection, { plan, terms, weights }) : undefined
+    const found = this.#page(query, { ranking, front, cursor, plan, groups, idOf, comparison }, (next) =>
       encodeCursor(next, terms.words),
     )
+    const page = comparison === undefined ? found : { statistics: comparison.statistics(best?.similarity), ...found }
     return isWeak ? { weak: true, ...page } : page
   }
 
@@ -295,12 +303,13 @@ export class SearchIndex {
     return numbers.length === 0 ? undefined : numbers
   }
 
-  #rankExact(numbers: readonly number[], { flags, clauses }: Filter, ranking: Ranking): void {
+  #rankExact(numbers: readonly number[], { flags, clauses, tool }: Filter, ranking: Ranking): void {
     for (const number of numbers) {
       const { shard, slot } = this.#collection.location(number)
       if (
         passes(shard.flags[slot] ?? 0, flags) &&
-        clauses.every((clause) => clause.some((term) => shard.terms.has(term, slot)))
+        clauses.every((clause) => clause.some((term) => shard.terms.has(term, slot))) &&
+        (tool === undefined || shard.toolsHold(slot, tool))
       ) {
         ranking.found += 1
         ranking.offer(EXACT_SCORE, 0, shard.idOrder[slot] ?? 0, number, 0)
@@ -309,7 +318,7 @@ export class SearchIndex {
   }
 
   #page({ offset, limit }: SearchQuery, found: Found, encode: (next: Cursor) => string): SearchResult {
-    const { ranking, cursor, plan, groups } = found
+    const { ranking, cursor, plan, groups, comparison } = found
     const idOf = ({ document }: Candidate): EntityId => found.idOf(document)
     const shown = new Set(cursor.shown)
     const isShown = (candidate: Candidate): boolean => shown.size > 0 && shown.has(markOf(idOf(candidate)))
@@ -329,7 +338,7 @@ export class SearchIndex {
         after: places.slice(front.length, count).at(-1) ?? cursor.after,
         shown: [...shown, ...places.slice(0, Math.min(count, front.length)).map(({ id }) => markOf(id))],
       })
-    const page = { groups, newestMs, terms, plan, tools: new Map(), budget: newCharBudget() }
+    const page = { groups, newestMs, terms, plan, tools: new Map(), budget: newCharBudget(), comparison }
     // With the spread first, V8 would create a hidden class for each hit (decision 014).
     const hits = places.slice(offset).map(({ document, score }, i) => ({
       cursor: () => cursorAfter(offset + i + 1),
@@ -342,7 +351,7 @@ export class SearchIndex {
   #hit(
     number: number,
     score: number,
-    { groups, newestMs, terms, plan, tools, budget }: Shown,
+    { groups, newestMs, terms, plan, tools, budget, comparison }: Shown,
   ): Omit<SearchHit, 'cursor'> {
     const { shard, slot } = this.#collection.location(number)
     const document = this.#collection.document(number)
@@ -361,6 +370,7 @@ export class SearchIndex {
         tools.set(list, matched)
         return matched
       },
+      evidence: comparison && { impacts: comparison.impactsOf(number), similarity },
       score: shown,
       breakdown: {
         text_relevance: shown,

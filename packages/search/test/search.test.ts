@@ -231,14 +231,19 @@ test('F1: more than one shard answers as one', () => {
   assert.deepEqual(found(index, { text: 'even', limit: 1 }), [idOf(0)], 'a freed number is used again')
 })
 
-test('F2: the terms of some documents are their ids and the terms by which they are found', () => {
-  const index = new SearchIndex()
-  const wanted = documentOf(1, { name: 'Weather Bots', tags: ['forecast'] })
-  const other = documentOf(2, { name: 'Weather Service', tags: ['storm'] })
-  for (const document of [wanted, other]) index.put(document)
-  const terms = new Set([...index.termsOf((id) => id === wanted.id)].flat())
-  assert.deepEqual(terms, new Set([wanted.id, ...documentTerms(wanted)]))
-  assert.ok(index.termCount >= terms.size)
+test('F2: the index lists the ids and terms of all documents and their tools, and reports them as they enter', () => {
+  const entered = new Set<string>()
+  const index = new SearchIndex(undefined, (term) => entered.add(term))
+  const tools = { text: '[{"name":"get_rain"}]', count: 1, hash: 'rain' }
+  const active = documentOf(1, { name: 'Weather Bots', tags: ['forecast'] })
+  const inactive = { ...documentOf(2, { name: 'Weather Service', tags: ['storm'], status: 'inactive' }), tools }
+  for (const document of [active, inactive]) index.put(document)
+  while (index.readTools());
+  const own = [active, inactive].flatMap((document) => [document.id, ...documentTerms(document)])
+  const expected = new Set([...own, 'get', 'rain', 'o:get rain'])
+  assert.deepEqual(new Set(index.terms()), expected)
+  assert.deepEqual(entered, expected)
+  assert.equal(index.termCount, [...index.terms()].length)
 })
 
 test('a name selects the entities that have it, also behind many that match its words better', () => {

@@ -18,6 +18,10 @@ interface Options extends WatchOptions {
   readonly version?: string
   readonly label?: readonly string[]
   readonly service?: string
+  readonly name?: string
+  readonly tool?: string
+  readonly links?: boolean
+  readonly federated?: boolean
   readonly instances?: boolean
   readonly group?: boolean
   readonly type?: EntityType
@@ -47,7 +51,11 @@ export const search = (command: Command) => {
     .option('--version <text>', 'filter by version')
     .option('--label <key:value>', 'filter by label, or by its key; repeatable, all must match', collect)
     .option('--service <name>', 'only instances of the service with this name, handle/name or id')
+    .option('--name <text>', 'filter by the whole name')
+    .option('--tool <name>', 'filter by the name of a tool or skill')
     .addOption(typeOption())
+    .addOption(new Option('--links', 'also search the linked registries').conflicts('allNodes'))
+    .addOption(new Option('--federated', 'the same as --links').conflicts('allNodes'))
     .option('--instances', 'show single instances instead of services')
     .addOption(new Option('--group', 'show a service once also with --json and --quiet').conflicts('instances'))
     .option('--limit <n>', 'maximum number of results', count, LIMIT)
@@ -62,6 +70,8 @@ export const search = (command: Command) => {
       label: labels = [],
       version,
       service,
+      name,
+      tool,
       type,
       limit,
     } = options
@@ -77,6 +87,9 @@ export const search = (command: Command) => {
       ...(category === undefined ? {} : { category }),
       ...(version === undefined ? {} : { version }),
       ...(service === undefined ? {} : { service }),
+      ...(name === undefined ? {} : { name }),
+      ...(tool === undefined ? {} : { tool }),
+      ...((options.links ?? options.federated) ? { federated: true } : {}),
       ...(isGrouped ? { group: 'service' } : {}),
       ...(type === undefined ? {} : { type }),
     }
@@ -101,26 +114,30 @@ const here = async (
   signal: AbortSignal,
 ): Promise<Answer> => {
   let last: SearchPage | undefined
+  let incomplete: SearchPage | undefined
   const hits: SearchHit[] = []
   // A page can have fewer hits than requested, or none, if entities left while the node answered.
   for (let cursor: string | undefined; hits.length < limit; cursor = last.next_cursor) {
     const page = { ...query, limit: limit - hits.length, ...(cursor === undefined ? {} : { cursor }) }
     last = await context.progress('searching', client.search(page, { signal }))
+    if (!last.complete) incomplete ??= last
     hits.push(...last.results.slice(0, limit - hits.length))
     if (last.next_cursor === undefined || last.next_cursor === cursor) break
   }
   const total = last?.total_found ?? 0
+  const { complete = true, links } = incomplete ?? last ?? {}
   return {
     exit: EXIT.ok,
     json: {
       results: hits,
       total_found: total,
-      complete: last?.complete ?? true,
+      complete,
+      ...(links === undefined ? {} : { links }),
       ...(last?.weak ? { weak: true } : {}),
     },
     quiet: hits.map(({ entity_id }) => entity_id),
     human: hits.length === 0 ? ['no results'] : hitTable(context, hits),
-    notes: hitNotes(hits.length, last),
+    notes: [...hitNotes(hits.length, last), ...(query.federated ? linkNotes(links, hits) : [])],
   }
 }
 
@@ -131,16 +148,38 @@ const hitNotes = (shown: number, page: SearchPage | undefined): readonly string[
     ...(page?.weak && shown > 0 ? ['nothing fits well; these are only the nearest'] : []),
     ...(inactive === 0 ? [] : [`${inactive} inactive ${match}; --status any shows ${them}`]),
     ...(total > shown ? [`showing ${shown} of ${total}; use --limit to see more`] : []),
-    ...(complete ? [] : ['some nodes did not answer; results may be incomplete']),
+    ...(complete || page?.links !== undefined ? [] : ['some nodes did not answer; results may be incomplete']),
+  ]
+}
+
+const linkNotes = (links: SearchPage['links'], hits: readonly SearchHit[]): readonly string[] => {
+  if (links === undefined) return ['this registry has no links, or none that you may use']
+  const { asked, skipped, late, failed } = links
+  return [
+    `links: ${asked.length} asked, ${skipped.length} skipped by their filters`,
+    ...(hits.some(({ registry }) => registry) ? ['the status of a linked result is the word of its registry'] : []),
+    ...late.map((name) => `incomplete: ${name} did not answer in time`),
+    ...failed.map(({ name, reason }) => `incomplete: ${name} failed: ${reason}`),
   ]
 }
 
 const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string[] => {
   const hasTools = hits.some((hit) => hit.matched_tools !== undefined)
+  const hasLinks = hits.some((hit) => hit.registry !== undefined)
   return table(
-    ['NAME', ...(hasTools ? ['TOOLS'] : []), 'STATUS', 'CATEGORY', 'TAGS', 'URL', 'ID'],
+    [
+      'NAME',
+      ...(hasLinks ? ['REGISTRY'] : []),
+      ...(hasTools ? ['TOOLS'] : []),
+      'STATUS',
+      'CATEGORY',
+      'TAGS',
+      'URL',
+      'ID',
+    ],
     hits.map((hit) => [
       marked(context, hit.service === undefined ? (hit.name ?? '') : fullNameOf(hit.service), hit.matched),
+      ...(hasLinks ? [hit.registry?.name ?? '(this)'] : []),
       ...(hasTools ? [hit.matched_tools?.map(({ name }) => cutText(name, TOOL_CHARS_MAX)).join(',') ?? ''] : []),
       statusText(context, hit),
       hit.category ?? '',

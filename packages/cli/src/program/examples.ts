@@ -37,7 +37,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'rollcall run --docker',
   ],
   import: ['rollcall import .vscode/mcp.json server.json', 'rollcall import ~/.cursor/mcp.json --start --out -'],
-  search: ['rollcall search forecast by city', 'rollcall search --tag weather --status any'],
+  search: [
+    'rollcall search forecast by city',
+    'rollcall search --tag weather --status any',
+    'rollcall search --tool get_forecast --links',
+  ],
+  links: ['rollcall links'],
   info: ['rollcall info', 'rollcall info weather --all-nodes', 'rollcall info e97f14'],
   tools: ['rollcall tools weather', 'rollcall tools shop/checkout --diff'],
   history: ['rollcall history', 'rollcall history weather --json'],

@@ -29,6 +29,7 @@ import { info } from '../commands/info.ts'
 import { keysDerive } from '../commands/keys-derive.ts'
 import { keysNew } from '../commands/keys-new.ts'
 import { keysShow } from '../commands/keys-show.ts'
+import { links } from '../commands/links.ts'
 import { nameBind } from '../commands/name-bind.ts'
 import { nameRelease } from '../commands/name-release.ts'
 import { nodeCheck } from '../commands/node-check.ts'
@@ -130,6 +131,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   run,
   import: importFiles,
   search,
+  links,
   info,
   tools,
   history,

@@ -43,8 +43,6 @@ export interface Effects {
   readonly notices: readonly Notice[]
   /** Sessions on this node that no longer serve an entity. */
   readonly revoke: readonly Revocation[]
-  /** Entities whose home became this node, or that became active here. Its bloom filter must include them (F2). */
-  readonly arrivals: readonly EntityId[]
   readonly answers: readonly Answer[]
   /** True if the tick has more work to do. The next one should follow immediately. */
   readonly isUnfinished: boolean

@@ -73,8 +73,6 @@ export class StepContext {
   readonly notices: Notice[] = []
   readonly revoke: Revocation[] = []
   readonly store: StoreOp[] = []
-  /** Entities whose home became this node. */
-  readonly arrivals: EntityId[] = []
   /** Dormant tombstones that were read for this step, with the changes of this step. */
   readonly dormant: Map<EntityId, Tombstone | undefined>
   durable = false
@@ -234,7 +232,6 @@ export class StepContext {
       claims: this.#claimChanges(),
       notices: this.notices,
       revoke: this.revoke,
-      arrivals: this.arrivals,
       answers: this.answers,
       isUnfinished: this.isUnfinished,
     }

@@ -100,11 +100,8 @@ export const receiveBeat = (context: StepContext, { id, beat }: BeatDelta, { fro
     reviewOrphan(context, entity, true)
     return updateState(context, entity, { reason, isAcceptedHere: false })
   }
-  const { home: homeBefore } = live
   const gossipedBeforeMs = live.gossiped?.timeMs
   const effect = applyGossipedBeat(live, beat, from, now)
-  // A native beat names the node that accepted it. Here a beat accepted by this node returns by gossip.
-  if (live.home === state.self && homeBefore !== state.self) context.arrivals.push(id)
   if (effect === 'answer') gossipBeat(context, entity)
   if (live.gossiped?.timeMs !== gossipedBeforeMs) context.keepBeat(id)
   // A restarted node may first be asked for a beat, and then gossip it.

@@ -113,6 +113,12 @@ export const METRICS = {
   audit_length: { kind: 'gauge', labels: [], help: 'Links in the audit chain of this node.' },
   http_request_seconds: { kind: 'histogram', labels: ['route', 'code'], help: 'Duration of HTTP requests.' },
   card_fetches_total: { kind: 'counter', labels: ['outcome'], help: 'Agent cards fetched, by outcome.' },
+  link_up: { kind: 'gauge', labels: ['link'], help: '1 if the last request for the filter of a link succeeded.' },
+  link_searches_total: {
+    kind: 'counter',
+    labels: ['link', 'outcome'],
+    help: 'Searches and look-ups by link and outcome: answered, skipped, late or failed.',
+  },
   cards_cached: { kind: 'gauge', labels: [], help: 'Agent cards in the cache.' },
   queue_length: { kind: 'gauge', labels: ['queue'], help: 'Items waiting in a bounded queue.' },
   dropped_total: {

@@ -48,6 +48,13 @@ export const mcpRoutes = (): readonly Route[] => {
         const serve = servers.get(context) ?? mcp.createMcp(context)
         servers.set(context, serve)
         const headers = new Headers({ 'content-type': 'application/json', [mcp.CALLER_HEADER]: request.callerAddress })
+        headers.set(
+          mcp.LINKS_HEADER,
+          context.links
+            .callerOf(request)
+            .links.map(({ name }) => name)
+            .join(' '),
+        )
         for (const [name, value] of Object.entries(request.headers))
           if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
         const response = await serve(new Request(ENDPOINT, { method: 'POST', headers, body }))

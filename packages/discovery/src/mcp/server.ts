@@ -8,9 +8,12 @@
 import { createMcpHandler, type McpRequestContext, McpServer } from '@modelcontextprotocol/server'
 import { type EntityView, routable } from '@rollcall/core'
 import {
+  findAnywhere,
   type GatewayContext,
   type HeldCards,
   isoTime,
+  type LinkCaller,
+  type Located,
   protocolOf,
   protocolsSpokenBy,
   withoutEmpty,
@@ -33,6 +36,7 @@ import {
 import { z } from 'zod'
 import { find } from '../find.ts'
 import { publicUrl } from '../instances/address.ts'
+import { findWithLinks, originJson } from './links.ts'
 
 const SUMMARY_CHARS_MAX = 500
 const TAGS_MAX = 20
@@ -54,6 +58,9 @@ const SearchInput = z.strictObject({
   labels: texts('Returns only instances with all of these labels, such as env:prod.'),
   all_tags: texts('Returns only agents with all of these tags.'),
   tags: texts('Returns only agents with any of these tags.'),
+  name: z.string().max(LIMITS.nameCharsMax).optional().describe('Returns only agents with this name.'),
+  tool: z.string().max(LIMITS.toolNameCharsMax).optional().describe('Returns only agents with a tool of this name.'),
+  federated: z.boolean().describe('Also searches linked registries, such as those of partners.').default(false),
 })
 const GetInput = z.strictObject({ id: z.string().max(200).describe('An id from search_agents, or handle/name.') })
 
@@ -66,10 +73,16 @@ type ToolResult = {
 /** Header with the address of the caller, set by the route. */
 export const CALLER_HEADER = 'x-rollcall-caller'
 
+/** Header with the names of the links that the caller may use, set by the route. */
+export const LINKS_HEADER = 'x-rollcall-links'
+
 /** Returns a function that answers one request. Requests are independent of each other, so any node can answer. */
 export const createMcp = (context: GatewayContext): ((request: Request) => Promise<Response>) => {
   const serve = ({ requestInfo }: McpRequestContext): McpServer =>
-    serverFor(context, requestInfo?.headers.get(CALLER_HEADER) ?? '')
+    serverFor(context, {
+      address: requestInfo?.headers.get(CALLER_HEADER) ?? '',
+      links: context.links.named(requestInfo?.headers.get(LINKS_HEADER)?.split(' ') ?? []),
+    })
   const handler = createMcpHandler(serve, {
     responseMode: 'json',
     // The list of tools never changes.
@@ -80,7 +93,7 @@ export const createMcp = (context: GatewayContext): ((request: Request) => Promi
   return (request) => handler.fetch(request)
 }
 
-const serverFor = (context: GatewayContext, caller: string): McpServer => {
+const serverFor = (context: GatewayContext, caller: LinkCaller): McpServer => {
   const server = new McpServer({ name: 'rollcall', version: context.info.version })
   server.registerTool(
     'search_agents',
@@ -108,10 +121,10 @@ const serverFor = (context: GatewayContext, caller: string): McpServer => {
 
 const search = async (
   context: GatewayContext,
-  caller: string,
+  caller: LinkCaller,
   input: z.infer<typeof SearchInput>,
 ): Promise<Result<object>> => {
-  const { query: text, limit, include_inactive: isAny, protocol } = input
+  const { query: text, limit, include_inactive: isAny, protocol, name, tool } = input
   const selector = selectorOf(input)
   if (!selector.ok) return selector
   const accepts = (entity: EntityView): boolean =>
@@ -119,21 +132,32 @@ const search = async (
     (protocol === undefined || protocolsSpokenBy(entity, context.cards).includes(protocol))
   const { anyTags: tags, ...selected } = selector.value
   const request = { text, status: isAny ? 'any' : 'active', limit, group: 'service' } as const
-  const found = await find(context, caller, { ...request, ...withoutEmpty({ ...selected, tags }) }, accepts)
+  const filtered = { ...request, ...withoutEmpty({ ...selected, tags, name, tool }) }
+  const isLinked = input.federated && caller.links.length > 0
+  const found: Awaited<ReturnType<typeof findWithLinks>> = await (isLinked
+    ? findWithLinks(context, caller, filtered, { accepts, isSelective: protocol !== undefined })
+    : find(context, caller.address, filtered, accepts))
   if (!found.ok) return found
-  const { hits, total, weak } = found.value
-  const agents = hits.map(({ entity, matchedTools }) => {
-    const instances = instancesWith(context, entity, accepts)
+  const { hits, total, weak, report } = found.value
+  const agents = hits.map(({ entity, origin, matchedTools }) => {
+    const instances = origin === undefined ? instancesWith(context, entity, accepts) : []
     // The best match may be inactive while the service runs.
     const shown = instances.some(({ id }) => id === entity.id) ? entity : (instances[0] ?? entity)
     const tools = matchedTools?.() ?? []
     return {
       ...agentJson(shown, context.cards),
       ...(tools.length === 0 ? {} : { matched_tools: tools }),
-      ...serviceJson(entity, instances),
+      ...(origin === undefined ? serviceJson(entity, instances) : originJson(origin)),
     }
   })
-  return ok({ ...(weak ? { weak, note: WEAK_NOTE } : {}), agents, ...(protocol === undefined ? { total } : {}) })
+  const mayTryLinks = !isLinked && caller.links.length > 0 && (weak || agents.length === 0)
+  return ok({
+    ...(weak ? { weak, note: WEAK_NOTE } : {}),
+    ...(mayTryLinks ? { hint: 'federated: true also searches the linked registries.' } : {}),
+    agents,
+    ...(protocol === undefined ? { total } : {}),
+    ...report,
+  })
 }
 
 const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof SearchInput>): Result<Selector> => {
@@ -154,32 +178,33 @@ const instancesWith = (
 ): readonly EntityView[] =>
   service === undefined ? [] : routable(registry.services.instances(service.id).filter(accepts))
 
-const get = async (context: GatewayContext, text: string, caller: string): Promise<Result<object>> => {
-  const found = await entityNamed(context, text.trim())
+const get = async (context: GatewayContext, text: string, caller: LinkCaller): Promise<Result<object>> => {
+  const found = await entityNamed(context, caller, text.trim())
   if (!found.ok) return found
-  const entity = found.value
-  const fetched = await context.cards.get(entity, caller)
+  const { entity, origin } = found.value
+  const fetched = await context.cards.get(entity, caller.address)
   const isTooLarge = fetched.ok && fetched.value.text.length > CARD_CHARS_MAX
   const card = fetched.ok && !isTooLarge ? parseJsonObject(fetched.value.text) : undefined
   return ok({
     ...agentJson(entity, context.cards),
-    ...serviceJson(entity, instancesWith(context, entity)),
+    ...(origin === undefined ? serviceJson(entity, instancesWith(context, entity)) : originJson(origin)),
     // Strict readers reject the whole answer for half a character.
     card: card !== undefined && isWellFormedJson(card) ? card : null,
     ...(isTooLarge ? { note: `The card is too large to show. GET /v1/entities/${entity.id}/card returns it.` } : {}),
   })
 }
 
-const entityNamed = async ({ registry, lookup }: GatewayContext, text: string): Promise<Result<EntityView>> => {
+const entityNamed = async (context: GatewayContext, caller: LinkCaller, text: string): Promise<Result<Located>> => {
+  const { registry } = context
   const id = parseEntityId(text)
-  if (id !== undefined) return lookup.find(id, 'fresh')
+  if (id !== undefined) return findAnywhere(context, caller, id, { consistency: 'fresh' })
   const name = parseFqan(text)
   const service = registry.services.find(name ?? { name: text })
   const all = service === undefined ? [name && registry.names.resolve(name)] : registry.services.instances(service.id)
   const version = service === undefined ? undefined : name?.version
   const selected = all.flatMap((one) => (one !== undefined && isSelected(one.record.profile, { version }) ? one : []))
   const entity = routable(selected)[0] ?? selected[0]
-  if (entity !== undefined) return ok(entity)
+  if (entity !== undefined) return ok({ entity })
   return fail(
     'entity_not_found',
     service === undefined ? 'no agent has this id or name' : 'the service has no such instance',

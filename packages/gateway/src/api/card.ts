@@ -11,6 +11,8 @@ import type { EntityView } from '@rollcall/core'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { protocolsSpokenBy } from '../cards/protocols.ts'
+import { findAnywhere, REGISTRY_FIELD } from '../links/look-up.ts'
+import { inQuery } from '../routing/input.ts'
 import { type Call, jsonAnswer, notModified, type Route, type RouteDocs, route } from '../routing/route.ts'
 import { namedEntityInPath } from './names.ts'
 import { entityInPath } from './request-parts.ts'
@@ -33,9 +35,13 @@ const docsOf = (summary: string): RouteDocs => ({
   responses: { 200: CardSchema },
 })
 
-const sendCardOfId = async (call: Call<{ readonly id: EntityId }>): Promise<Result<unknown>> => {
-  const entity = await call.context.lookup.find(call.params.id, 'local')
-  return entity.ok ? sendCard(call, entity.value) : entity
+const inRegistry = inQuery({ registry: REGISTRY_FIELD })
+
+const sendCardOfId = async (
+  call: Call<{ readonly id: EntityId }, { readonly registry: string }>,
+): Promise<Result<unknown>> => {
+  const found = await findAnywhere(call.context, call.context.links.callerOf(call.request), call.params.id, call.query)
+  return found.ok ? sendCard(call, found.value.entity) : found
 }
 
 export const cardRoutes: readonly Route[] = [
@@ -46,6 +52,7 @@ export const cardRoutes: readonly Route[] = [
     cost: 'read',
     served: 'forwarded',
     params: entityInPath,
+    query: inRegistry,
     docs: docsOf('Get the card of an entity, as its agent serves it'),
     handler: sendCardOfId,
   }),
@@ -56,6 +63,7 @@ export const cardRoutes: readonly Route[] = [
     cost: 'read',
     served: 'forwarded',
     params: entityInPath,
+    query: inRegistry,
     docs: docsOf('Get the card of an entity, for clients that are given /v1/entities/{id}/'),
     handler: sendCardOfId,
   }),
@@ -67,18 +75,21 @@ export const cardRoutes: readonly Route[] = [
     cost: 'read',
     served: 'forwarded',
     params: entityInPath,
+    query: inRegistry,
     docs: {
       summary: 'Check the card of an entity',
       description: 'Also answers with 200 if there is no valid card. `error` then has the code.',
       tag: 'entities',
       responses: { 200: CheckSchema },
     },
-    handler: async ({ context: { lookup, cards }, request, params }) => {
-      const entity = await lookup.find(params.id, 'local')
-      if (!entity.ok) return entity
-      const found = await cards.get(entity.value, request.callerAddress)
+    handler: async ({ context, request, params, query }) => {
+      const { cards } = context
+      const located = await findAnywhere(context, context.links.callerOf(request), params.id, query)
+      if (!located.ok) return located
+      const { entity } = located.value
+      const found = await cards.get(entity, request.callerAddress)
       // A card that was fetched just now counts.
-      const protocols = protocolsSpokenBy(entity.value, cards)
+      const protocols = protocolsSpokenBy(entity, cards)
       if (!found.ok) return ok({ protocols, error: found.code, message: found.message, reason: found.details?.reason })
       return ok({ protocols, signature: found.value.signature, stale: found.value.isStale })
     },

@@ -3,13 +3,16 @@
 import type { EntityView } from '@rollcall/core'
 import { type EntityId, equalBytes, followsFromKey, type Operation, ok, ownerOf, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import { readDenial } from '../access/gate.ts'
 import type { GatewayContext } from '../context.ts'
+import { findAnywhere, REGISTRY_FIELD } from '../links/look-up.ts'
+import { ForeignSchema, foreignJson } from '../links/report.ts'
 import { payForEntity } from '../request-cost.ts'
-import type { Field } from '../routing/fields.ts'
+import { type Field, field } from '../routing/fields.ts'
 import { inQuery } from '../routing/input.ts'
 import { type Call, mapResult, type Route, route } from '../routing/route.ts'
 import { stampOf, stampSchema } from '../views/deprecated.ts'
-import { entityJson, isoTime } from '../views/entity-view.ts'
+import { entityJson, isoTime, withFields } from '../views/entity-view.ts'
 import { type EntityJson, EntityRef } from '../views/schemas.ts'
 import { entityOperations, tryOperations } from './entity-operations.ts'
 import { entityInPath, requestContext } from './request-parts.ts'
@@ -28,6 +31,15 @@ const CONSISTENCY: Field<'local' | 'fresh'> = {
   read: (value) => ok(value === 'local' ? 'local' : 'fresh'),
 }
 
+const FLAG = field.flag({
+  description:
+    'Also looks in linked registries. Default: only if a search of this node returned the entity to your address within ten minutes.',
+})
+const FEDERATED: Field<boolean | undefined> = {
+  ...FLAG,
+  read: (value, name) => (value === undefined ? ok(undefined) : FLAG.read(value, name)),
+}
+
 export const shownEntity = ({ settings, registry }: GatewayContext, view: EntityView): EntityJson =>
   entityJson(view, { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId })
 
@@ -39,13 +51,13 @@ export const entityRoutes: readonly Route[] = [
     cost: 'read',
     served: 'forwarded',
     params: entityInPath,
-    query: inQuery({ consistency: CONSISTENCY }),
+    query: inQuery({ consistency: CONSISTENCY, federated: FEDERATED, registry: REGISTRY_FIELD }),
     docs: {
       summary: 'Get an entity',
       description:
         'Requests the latest heartbeat from the home node. ?consistency=local reads the state of this node only.',
       tag: 'entities',
-      responses: { 200: EntityRef },
+      responses: { 200: Type.Intersect([EntityRef, ForeignSchema]) },
     },
     absentCode: 'entity_not_found',
     isOwner: async ({ context, params: { id } }, key) => {
@@ -54,7 +66,18 @@ export const entityRoutes: readonly Route[] = [
       const owner = held.ok ? ownerOf(held.value.record.profile) : undefined
       return owner !== undefined && equalBytes(owner.publicKey, key)
     },
-    handler: async ({ context, params: { id }, query: { consistency } }) => {
+    handler: async ({ context, request, params: { id }, query: { consistency, federated, registry } }) => {
+      // Clients register only if they get 404, so an entity that moves here must not be found in its old registry (X9).
+      const isLinked = federated ?? (consistency === 'fresh' && context.links.wasShown(request.callerAddress, id))
+      // In a private registry, an owner gets here without the right to read.
+      if ((isLinked || registry !== '') && readDenial(context, request) === undefined) {
+        const located = await findAnywhere(context, context.links.callerOf(request), id, { registry, consistency })
+        return mapResult(located, ({ entity, origin }) =>
+          origin === undefined
+            ? shownEntity(context, entity)
+            : withFields(entityJson(entity, origin), foreignJson(entity, origin)),
+        )
+      }
       const found =
         consistency === 'local' ? context.registry.entities.get(id, 'local') : context.lookup.find(id, 'fresh')
       return mapResult(await found, (view) => shownEntity(context, view))

@@ -75,6 +75,7 @@ const TARGET = {
   limit: field.alias(field.count(), 'max_results'),
   offset: PAGE_OFFSET,
   enrich: field.flag({ description: 'Includes the cards that are cached or arrive within the time limit.' }),
+  federated: field.flag({ description: 'Also searches the linked registries that the caller may use.' }),
 }
 
 /** A lookup by id or name ignores these fields, also if they are invalid. */
@@ -89,6 +90,9 @@ const FILTERS = {
     ),
   },
   name: field.text(LIMITS.queryCharsMax, { description: 'Matches entities with this name, ignoring case.' }),
+  tool: field.text(LIMITS.toolNameCharsMax, {
+    description: 'Matches entities with a tool or skill of this name, ignoring case.',
+  }),
   developer_id: field.text(LIMITS.categoryCharsMax),
   developer_handle: developerHandle(LIMITS.nameCharsMax),
   cursor: field.text(CURSOR_CHARS_MAX, { description: 'next_cursor of the previous response.' }),
@@ -148,6 +152,7 @@ const filtersOf = (filters: Values<typeof FILTERS>): Omit<SearchRequest, 'text' 
     skills: filters.skills,
     type: filters.entity_type,
     name: filters.name,
+    tool: filters.tool,
     developerId: filters.developer_id,
     developerHandle: filters.developer_handle,
     cursor: filters.cursor,
@@ -157,6 +162,7 @@ const filtersOf = (filters: Values<typeof FILTERS>): Omit<SearchRequest, 'text' 
 export interface ParsedSearch {
   readonly input: SearchInput
   readonly hasCards: boolean
+  readonly isFederated: boolean
   readonly ignored: readonly string[]
 }
 
@@ -167,7 +173,13 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
     const fields = fieldsOf(request)
     if (fields === undefined) return noJsonObject(bodyText(request))
     const enrich = TARGET.enrich.read(fields.enrich, 'enrich')
+    const federated = TARGET.federated.read(fields.federated, 'federated')
     const input = parseSearch(fields, { defaultLimit: settings.searchDefaultLimit, maxLimit: settings.searchMaxLimit })
-    return mapResult(input, (input) => ({ input, hasCards: enrich.ok && enrich.value, ignored: ignoredFields(fields) }))
+    return mapResult(input, (input) => ({
+      input,
+      hasCards: enrich.ok && enrich.value,
+      isFederated: federated.ok && federated.value,
+      ignored: ignoredFields(fields),
+    }))
   },
 })

@@ -1,21 +1,22 @@
 /** `POST /v1/search` and `GET /v1/search`. */
 
-import { type EntityView, routable, type SearchAnswer, type SearchAnswerHit } from '@rollcall/core'
+import { routable, type SearchAnswer, type SearchAnswerHit } from '@rollcall/core'
 import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
 import type { FastifyRequest } from 'fastify'
 import type { CardResult } from '../cards/cards.ts'
 import type { GatewayContext } from '../context.ts'
-import { withDeadline } from '../deadline.ts'
 import { bodyText } from '../http/body.ts'
+import type { FoundHit } from '../links/foreign-hit.ts'
+import { type LinkedAnswer, searchWithLinks } from '../links/linked-search.ts'
+import { foreignJson, unansweredIn } from '../links/report.ts'
 import { queryOf } from '../routing/input.ts'
-import { readyOr503 } from '../routing/readiness.ts'
 import { type Route, type RouteDocs, route } from '../routing/route.ts'
 import { unknownNames } from '../routing/warnings.ts'
 import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
 import { routesJson } from '../views/instance-view.ts'
 import { GroupedAnswerSchema, HIT_INSTANCES_MAX, type SearchAnswerJson } from '../views/search-schemas.ts'
 import { serviceJson } from '../views/service-view.ts'
-import { anyInstance } from './instances.ts'
+import { findLocally } from './find.ts'
 import { type ParsedSearch, SEARCH_FIELDS, type SearchInput, searchIn } from './parse-search.ts'
 
 /** Maximum total length of the cards in one response, characters. */
@@ -40,7 +41,7 @@ export const searchRoutes: readonly Route[] = [
       warnings: (request) => unknownNames('member', bodyFields(request) ?? {}, [...SEARCH_FIELDS]),
     },
     docs,
-    handler: ({ context, request, body }) => search(context, body, request.callerAddress),
+    handler: ({ context, request, body }) => search(context, body, request),
   }),
   route({
     id: 'searchByQuery',
@@ -50,7 +51,7 @@ export const searchRoutes: readonly Route[] = [
     served: 'forwarded',
     query: searchIn(queryOf),
     docs,
-    handler: ({ context, request, query }) => search(context, query, request.callerAddress),
+    handler: ({ context, request, query }) => search(context, query, request),
   }),
 ]
 
@@ -74,17 +75,25 @@ const formFields = (body: string): JsonObject | undefined => {
 
 const search = async (
   context: GatewayContext,
-  { input, hasCards, ignored }: ParsedSearch,
-  caller: string,
+  { input, hasCards, isFederated, ignored }: ParsedSearch,
+  request: FastifyRequest,
 ): Promise<Result<SearchAnswerJson>> => {
-  const { clock, settings, hourly } = context
+  const { clock, hourly } = context
   const startedMs = clock.monotonicMs()
   hourly.searches.add()
-  const found = await withDeadline(clock, settings.searchTimeoutMs, find(context, input))
+  const caller = isFederated ? context.links.callerOf(request) : undefined
+  const found: Result<LinkedAnswer> = await (caller === undefined || caller.links.length === 0
+    ? findLocally(context, input)
+    : searchWithLinks(context, caller, input))
   if (!found.ok) return found
   const latencyMs = clock.monotonicMs() - startedMs
-  context.activity.searched({ query: textOf(input), found: found.value.totalFound, latencyMs })
-  const cards = hasCards ? await cardsOf(context, found.value, caller) : undefined
+  // Those who read the feed may not be allowed to use the links.
+  context.activity.searched({
+    query: textOf(input),
+    found: found.value.localFound ?? found.value.totalFound,
+    latencyMs,
+  })
+  const cards = hasCards ? await cardsOf(context, found.value, request.callerAddress) : undefined
   return ok({
     ...answerJson(context, input, { cards, latencyMs: clock.monotonicMs() - startedMs, ...found.value }),
     ...(ignored.length === 0 ? {} : { ignored_fields: [...ignored] }),
@@ -116,48 +125,6 @@ const cardsOf = async (
   return fitting
 }
 
-const find = async (context: GatewayContext, input: SearchInput): Promise<Result<SearchAnswer>> => {
-  if (input.kind === 'search') return context.registry.search.query(input.request)
-  if (input.kind === 'name' && input.offset === 0) return findByName(context, input)
-  if (input.kind === 'id' && input.offset === 0) return findById(context, input.id)
-  const ready = readyOr503(context)
-  return ready.ok ? ok(nothing(context)) : ready
-}
-
-const findByName = (
-  context: GatewayContext,
-  of: { readonly handle: string; readonly name: string },
-): Result<SearchAnswer> => {
-  const ready = readyOr503(context)
-  if (!ready.ok) return ready
-  const service = context.registry.services.find(of)
-  const found = service === undefined ? context.registry.names.resolve(of) : anyInstance(context, service)
-  if (found === undefined) return ok(nothing(context))
-  context.activity.nameResolved(found)
-  return ok(only(context, found))
-}
-
-const only = (context: GatewayContext, entity: EntityView): SearchAnswer => ({
-  ...nothing(context),
-  hits: [{ entity, score: 1, breakdown: { text_relevance: 1 } }],
-  totalFound: 1,
-  asOfMs: entity.asOfMs,
-})
-
-const findById = async (context: GatewayContext, id: EntityId): Promise<Result<SearchAnswer>> => {
-  const found = await context.lookup.find(id, 'local')
-  if (found.ok) return ok(only(context, found.value))
-  const isUnknown = found.code === 'entity_not_found' || found.code === 'entity_deregistered'
-  return isUnknown ? ok(nothing(context)) : found
-}
-
-const nothing = (context: GatewayContext): SearchAnswer => ({
-  hits: [],
-  totalFound: 0,
-  nextCursor: undefined,
-  asOfMs: context.clock.wallMs(),
-})
-
 const cardJson = (shown: CardResult | undefined) => {
   const card = shown === undefined ? undefined : parseJsonObject(shown.text)
   // Half a character in one card would make strict parsers reject all results.
@@ -184,25 +151,32 @@ const groupJson = ({ registry: { services, history } }: GatewayContext, { entity
   return { service: { ...serviceJson(view, all, history.summary(view.id)), ...routesJson(routes, HIT_INSTANCES_MAX) } }
 }
 
+const originJson = ({ entity, origin, alsoIn }: FoundHit) => ({
+  ...(origin === undefined ? {} : foreignJson(entity, origin)),
+  ...(alsoIn === undefined || alsoIn.length === 0 ? {} : { also_in: [...alsoIn] }),
+})
+
 /** Zynd's clients require a number in each of these fields (zynd-wire.md §4.2). */
 const NO_BREAKDOWN = { text_relevance: 0, semantic_similarity: 0, trust_score: 0, freshness: 0, availability: 0 }
 
 const answerJson = (
   context: GatewayContext,
   input: SearchInput,
-  found: SearchAnswer & { readonly cards: ReadonlyMap<EntityId, CardResult> | undefined; readonly latencyMs: number },
+  found: LinkedAnswer & { readonly cards: ReadonlyMap<EntityId, CardResult> | undefined; readonly latencyMs: number },
 ): SearchAnswerJson => {
   const ttlSeconds = context.settings.inactiveThresholdSeconds
   const { nodeId } = context.registry.cluster
   const offset = input.kind === 'search' ? input.request.offset : input.offset
-  const isPaged = input.kind === 'search' && input.request.cursor === undefined
+  const isPaged = input.kind === 'search' && input.request.cursor === undefined && found.links === undefined
+  const foreignCount = found.links === undefined ? 0 : found.hits.filter(({ origin }) => origin !== undefined).length
   return {
     results: found.hits.map((hit) =>
-      withFields(listedEntityJson(hit.entity, { ttlSeconds, nodeId }), {
+      withFields(listedEntityJson(hit.entity, hit.origin ?? { ttlSeconds, nodeId }), {
         score: hit.score,
         score_breakdown: { ...NO_BREAKDOWN, ...hit.breakdown },
         ...matchedJson(hit),
         ...groupJson(context, hit),
+        ...originJson(hit),
         ...cardJson(found.cards?.get(hit.entity.id)),
       }),
     ),
@@ -213,14 +187,15 @@ const answerJson = (
     has_more: found.nextCursor !== undefined || (isPaged && offset + found.hits.length < found.totalFound),
     ...(found.nextCursor === undefined ? {} : { next_cursor: found.nextCursor }),
     search_stats: {
-      local_results: found.hits.length,
+      local_results: found.hits.length - foreignCount,
       gossip_results: 0,
-      federated_results: 0,
-      peers_queried: 0,
+      federated_results: foreignCount,
+      peers_queried: found.links?.asked.length ?? 0,
       latency_ms: found.latencyMs,
     },
     node_id: context.registry.cluster.nodeId,
     as_of: isoTime(found.asOfMs),
-    complete: true,
+    complete: unansweredIn(found.links).length === 0,
+    ...(found.links === undefined ? {} : { links: found.links }),
   }
 }

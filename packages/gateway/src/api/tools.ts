@@ -15,6 +15,8 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
+import type { LinkCaller } from '../links/links.ts'
+import { findAnywhere, REGISTRY_FIELD } from '../links/look-up.ts'
 import { payForList } from '../request-cost.ts'
 import { field } from '../routing/fields.ts'
 import { filtersInQuery, inPath } from '../routing/input.ts'
@@ -70,14 +72,17 @@ export const toolRoutes: readonly Route[] = [
     id: 'getTools',
     endpoint: 'GET /v1/tools/:id',
     ...RULES,
-    query: filtersInQuery({ hash: hashField('Start of the hash of a version. Default: the latest.') }),
+    query: filtersInQuery({
+      hash: hashField('Start of the hash of a version. Default: the latest.'),
+      registry: REGISTRY_FIELD,
+    }),
     docs: {
       summary: 'Get the tools of an entity or a service, and their versions',
       tag: 'entities',
       responses: { 200: ToolsSchema },
     },
     handler: async ({ context, request, params: { id }, query }) => {
-      const subject = await subjectOf(context, id, request.callerAddress)
+      const subject = await subjectOf(context, id, context.links.callerOf(request), query.registry)
       if (!subject.ok) return subject
       const { name, versions, variants } = subject.value
       const shown = await open(context, subject.value, query.hash)
@@ -104,6 +109,7 @@ export const toolRoutes: readonly Route[] = [
     query: filtersInQuery({
       from: hashField('Start of the hash of a version. Default: the one before `to`.'),
       to: hashField('Default: the latest.'),
+      registry: REGISTRY_FIELD,
     }),
     docs: {
       summary: 'Compare two versions of the tools of an entity or a service',
@@ -111,7 +117,7 @@ export const toolRoutes: readonly Route[] = [
       responses: { 200: DiffSchema },
     },
     handler: async ({ context, request, params: { id }, query }) => {
-      const subject = await subjectOf(context, id, request.callerAddress)
+      const subject = await subjectOf(context, id, context.links.callerOf(request), query.registry)
       if (!subject.ok) return subject
       const to = await open(context, subject.value, query.to)
       if (!to.ok) return to
@@ -149,20 +155,26 @@ interface Subject {
   readonly held: readonly Variant[]
 }
 
-const subjectOf = async (context: GatewayContext, id: EntityId, caller: string): Promise<Result<Subject>> => {
-  const { registry, lookup } = context
+const subjectOf = async (
+  context: GatewayContext,
+  id: EntityId,
+  asker: LinkCaller,
+  link: string,
+): Promise<Result<Subject>> => {
+  const { registry } = context
   const serviceId = parseServiceId(id)
   if (serviceId === undefined) {
-    const entity = await lookup.find(id, 'local')
-    if (!entity.ok) return entity
-    const [held, kept] = [variantsOf([entity.value]), registry.tools.versions(id)]
+    const found = await findAnywhere(context, asker, id, { registry: link })
+    if (!found.ok) return found
+    const { entity, origin } = found.value
+    const [held, kept] = [variantsOf([entity]), origin === undefined ? registry.tools.versions(id) : []]
     const versions = kept.at(-1)?.hash === held[0]?.hash ? kept : [...kept, ...held]
-    return ok({ id, name: entity.value.record.name, versions, variants: [], held })
+    return ok({ id, name: entity.record.name, versions, variants: [], held })
   }
   const service = registry.services.get(serviceId)
   if (service === undefined) return fail('service_not_found', `the service ${id} does not exist`)
   const instances = registry.services.instances(serviceId)
-  const paid = payForList(context, caller, instances.length)
+  const paid = payForList(context, asker.address, instances.length)
   if (!paid.ok) return paid
   // An instance without tools may not have read them yet.
   const equipped = instances.filter(({ record: { profile } }) => (profile.tools ?? profile.instructions) !== undefined)

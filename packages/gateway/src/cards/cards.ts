@@ -291,8 +291,8 @@ export class Cards {
 const hostOf = ({ record }: EntityView): string =>
   URL.canParse(record.profile.url) ? new URL(record.profile.url).host : ''
 
-/** A fetch or a failure from before an update does not stand for one after it. */
-const fetchKeyOf = ({ id, record }: EntityView): string => `${id} ${record.updatedAtMs}`
+/** A fetch or a failure from before an update does not stand for one after it, nor for a copy in a linked registry. */
+const fetchKeyOf = ({ id, record }: EntityView): string => `${id} ${record.updatedAtMs} ${record.profile.url}`
 
 /** Counts the commas, lists and objects of valid JSON. It has at most twice as many values. */
 const separatorsIn = (text: string): number => {

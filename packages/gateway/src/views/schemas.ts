@@ -185,7 +185,7 @@ export const SearchAnswerSchema = Type.Object({
   }),
   node_id: Type.String(),
   as_of: Time,
-  complete: Type.Boolean({ description: 'Always true, because every node that answers searches has all entities.' }),
+  complete: Type.Boolean({ description: 'False if a linked registry was late or failed.' }),
   unanswered: Type.Optional(deprecated(Type.Array(Type.String()), 'complete')),
 })
 

@@ -1,5 +1,6 @@
 /** Response schema of a search whose results may stand for services. */
 import { type Static, Type } from '@sinclair/typebox'
+import { ForeignSchema, LinksReportSchema } from '../links/report.ts'
 import { routesSchema } from './instance-view.ts'
 import { HitSchema, SearchAnswerSchema } from './schemas.ts'
 import { ServiceSchema } from './service-view.ts'
@@ -18,8 +19,13 @@ const GroupSchema = Type.Object({
   ),
 })
 
+const CopiesSchema = Type.Object({
+  also_in: Type.Optional(Type.Array(Type.String(), { description: 'Other linked registries that returned it.' })),
+})
+
 export const GroupedAnswerSchema = Type.Object({
   ...SearchAnswerSchema.properties,
-  results: Type.Array(Type.Intersect([...HitSchema.allOf, GroupSchema])),
+  results: Type.Array(Type.Intersect([...HitSchema.allOf, GroupSchema, ForeignSchema, CopiesSchema])),
+  links: Type.Optional(LinksReportSchema),
 })
 export type SearchAnswerJson = Static<typeof GroupedAnswerSchema>

@@ -104,6 +104,7 @@ export const FORMATS: Readonly<Record<Format, FormatRule>> = {
     read: (text) => readingOf(parseMultiaddr(text)),
   },
   optional_url: { words: 'empty or an http:// or https:// URL without a query', read: optional(readPublishedUrl) },
+  base_url: { words: 'an http:// or https:// URL without a query', read: readUrl },
   developer_id: { words: 'a developer id (zns:dev:…)', read: (text) => valid(parseDeveloperId(text.toLowerCase())) },
   peer_id: { words: 'a node id (12D3KooW…)', read: (text) => valid(parseNodeId(text)) },
   network: { words: 'an IP address or a network such as 10.0.0.0/8', read: readNetwork },

@@ -1,5 +1,6 @@
 /** Constraints between settings (L11). Each error names both settings and the bound. */
 import type { Config } from './config.ts'
+import { linkProblems } from './link-settings.ts'
 import { loginContradictions } from './login-relations.ts'
 import type { SettingKey } from './settings.ts'
 
@@ -65,6 +66,7 @@ export const contradictions = (config: Config): readonly string[] => [
     ({ key, must, value, bound, words, why }) =>
       `invalid ${key} = ${value(config)}: must be ${must} ${round(bound(config))} (${words}), ${why}.`,
   ),
+  ...linkProblems(config.links.registries),
   ...(config.node.mode === 'edge' && config.dns.listen !== ''
     ? [`invalid dns.listen = ${config.dns.listen}: must be empty on an edge node, which does not hold all entities.`]
     : []),

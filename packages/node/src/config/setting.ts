@@ -35,6 +35,7 @@ export type Format =
   | 'optional_host_port'
   | 'multiaddr'
   | 'optional_url'
+  | 'base_url'
   | 'origin'
   | 'network'
   | 'developer_id'

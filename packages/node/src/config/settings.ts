@@ -6,6 +6,7 @@ import { ALERT_SETTINGS } from './alert-settings.ts'
 import { CARD_SETTINGS } from './card-settings.ts'
 import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
 import { LIMIT_SETTINGS } from './limit-settings.ts'
+import { LINK_SETTINGS } from './link-settings.ts'
 import { LOGIN_SETTINGS } from './login-settings.ts'
 import type { Setting } from './setting.ts'
 
@@ -245,7 +246,7 @@ export const SETTINGS = [
     min: 0.1,
     max: DAY,
     default: 300,
-    reason: 'Interval at which the bloom filter of the entities at this node is rebuilt, to drop those that left.',
+    reason: 'Interval at which the bloom filter of all entities is rebuilt, to drop those that left.',
   },
   {
     key: 'bloom.false_positive_rate',
@@ -303,6 +304,7 @@ export const SETTINGS = [
   },
 
   ...LOGIN_SETTINGS,
+  ...LINK_SETTINGS,
   ...CARD_SETTINGS,
   ...ALERT_SETTINGS,
 

@@ -144,9 +144,12 @@ class Client:
             if error.code != "entity_deregistered":
                 raise
 
-    def get(self, entity_id: str) -> Entity:
-        """Returns one entity. Raises RollcallError `entity_not_found` or `entity_deregistered`."""
-        return self._request("GET", _path(entity_id))
+    def get(self, entity_id: str, *, federated: bool = False) -> Entity:
+        """Returns one entity. With `federated`, it may be in a linked registry.
+
+        Raises RollcallError `entity_not_found` or `entity_deregistered`.
+        """
+        return self._request("GET", _path(entity_id) + ("?federated=true" if federated else ""))
 
     def search(
         self, query: str = "", *, limit: int = 20, **filters: str | int | Sequence[str] | Mapping[str, str]
@@ -155,6 +158,8 @@ class Client:
 
         Filters: `status="any"`, `category`, `tag`, `all_tags`, `version`, `labels={"env": "prod"}` and others of
         docs/api.md. Raises TypeError for unknown ones.
+
+        `federated=True` also searches the linked registries, and logs a warning if one of them did not answer.
         """
         found: dict[str, Entity] = {}
         while True:
@@ -163,6 +168,9 @@ class Client:
             # Without this, a misspelled filter would return all agents.
             if page.get("ignored_fields"):
                 raise TypeError(f"unknown filters: {', '.join(page['ignored_fields'])}")
+            links = page.get("links", {})
+            if missing := [*links.get("late", ()), *(link["name"] for link in links.get("failed", ()))]:
+                log.warning("incomplete results: no valid answer from %s", ", ".join(missing))
             # An agent that changes meanwhile can be on two pages.
             found.update({agent["entity_id"]: agent for agent in page["results"]})
             cursor = page.get("next_cursor")
@@ -172,11 +180,13 @@ class Client:
 
     def _find(self, entity_id: str) -> Entity | None:
         try:
-            return self.get(entity_id)
+            entity = self.get(entity_id)
         except RollcallError as error:
             if error.code in ("entity_not_found", "entity_deregistered"):
                 return None
             raise
+        # An entity of a linked registry is not registered here.
+        return None if "registry" in entity else entity
 
     def _write(
         self, method: str, path: str, operation: str, body: Mapping[str, Any], admin_token: str | None = None

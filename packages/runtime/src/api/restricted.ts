@@ -208,6 +208,7 @@ const searchOf = ({ all: { search }, isHidden }: Restriction): Registry['search'
     }
   }
   return {
+    filter: () => fail('forbidden', 'the bloom filter covers entities that you may not see'),
     async query(request) {
       const { cursor, ...fromStart } = request
       const rest = await matches(request)

@@ -1,5 +1,13 @@
 /** Answers searches from the index of this node. */
-import type { Clock, Metrics, RegistryState, Search, SearchAnswer, SearchAnswerHit } from '@rollcall/core'
+import type {
+  Clock,
+  FilterVersion,
+  Metrics,
+  RegistryState,
+  Search,
+  SearchAnswer,
+  SearchAnswerHit,
+} from '@rollcall/core'
 import {
   fail,
   foldText,
@@ -11,6 +19,7 @@ import {
   type ServiceId,
 } from '@rollcall/protocol'
 import type { SearchQuery, SearchResult } from '@rollcall/search'
+import type { Filters } from '../search/filters.ts'
 import type { Projection } from '../search/projection.ts'
 import type { Directory } from './directory.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
@@ -21,6 +30,7 @@ export interface SearchServiceInit {
   readonly clock: Clock
   readonly metrics: Metrics
   readonly projection: Projection
+  readonly filters: Filters
   readonly readiness: Readiness
   readonly directory: Directory
   readonly views: Views
@@ -53,25 +63,34 @@ export class SearchService implements Search {
     if (result.problem !== undefined) return fail('validation_failed', PROBLEMS[result.problem])
     const hits: SearchAnswerHit[] = []
     let resumedMs = clock.monotonicMs()
-    for (const { id, instances, score, breakdown, matched, matchedTools, cursor } of result.hits) {
+    for (const { id, instances, score, evidence, breakdown, matched, matchedTools, cursor } of result.hits) {
       const view = views.find(id)
       if (view.ok) {
-        const hit = { entity: view.value, instances, score, breakdown, matched, matchedTools, cursor }
+        const hit = { entity: view.value, instances, score, evidence, breakdown, matched, matchedTools, cursor }
         hits.push(isLookup ? { ...hit, score: 1, breakdown: { ...breakdown, text_relevance: 1 } } : hit)
       }
       if (clock.monotonicMs() - resumedMs < SLICE_MS) continue
       await new Promise<void>((resolve) => clock.schedule(0, resolve))
       resumedMs = clock.monotonicMs()
     }
-    const { totalFound, nextCursor, weak } = result
+    const { totalFound, nextCursor, weak, statistics } = result
     return ok({
       hits,
       totalFound,
       ...(inactiveFound === undefined ? {} : { inactiveFound }),
       ...(weak ? { weak } : {}),
       nextCursor,
+      ...(statistics === undefined ? {} : { statistics: { isNamed: isLookup, ...statistics } }),
       asOfMs: Math.round(nowMs),
     })
+  }
+
+  filter(known: readonly string[]): Result<FilterVersion> {
+    const { readiness, filters } = this.#init
+    const rejected = readiness.rejectsReads()
+    if (rejected !== undefined) return rejected
+    const version = filters.read(known)
+    return version === undefined ? fail('node_not_ready', INDEX_INCOMPLETE) : ok(version)
   }
 
   /** Replaces names by ids, and a text that names a service by a filter. Returns undefined if nothing can match. */

@@ -1,4 +1,4 @@
-/** Reports the outcome of a step to metrics, event feed, search filter and log. */
+/** Reports the outcome of a step to metrics, event feed and log. */
 import type {
   Claim,
   ClaimChange,
@@ -13,18 +13,14 @@ import type {
   TransitionNote,
 } from '@rollcall/core'
 import { type EntityId, isDeveloperId, isServiceId, type SignedDecision, tokenIdOf } from '@rollcall/protocol'
-import { documentTerms } from '@rollcall/search'
 import type { Directory } from '../api/directory.ts'
 import type { EventFeed } from '../api/event-feed.ts'
-import { documentOf } from '../search/document.ts'
-import type { Filters } from '../search/filters.ts'
 
 export interface ObserverInit {
   readonly state: RegistryState
   readonly log: Log
   readonly metrics: Metrics
   readonly feed: EventFeed
-  readonly filters: Filters
   readonly directory: Directory
 }
 
@@ -38,19 +34,10 @@ export class Observer {
       init.metrics.count('transitions_total', { from: 'active', to: 'inactive', reason }, 0)
   }
 
-  /** Adds the id and the terms of an active entity to the filter of this node, before anyone can search for them (F2, F4). */
-  arrival(id: EntityId): void {
-    const { state, filters } = this.#init
-    const entity = state.entities.get(id)
-    const document = entity === undefined ? undefined : documentOf(entity)
-    if (document?.status === 'active') filters.add([id, ...documentTerms(document)])
-  }
-
   transition(note: TransitionNote): void {
-    const { state, metrics, log, feed } = this.#init
+    const { metrics, log, feed } = this.#init
     const { kind, id, labels, from, to, reason, homeNode, atMs, isOwn, serviceId, goodbyeReason } = note
     metrics.count('transitions_total', { from, to, reason })
-    if (homeNode === state.self) this.arrival(id)
     log.info(TRANSITIONS[kind], {
       entityName: labels.name,
       id,

@@ -1,70 +1,89 @@
 /**
- * Bloom filter of this node over the ids and terms of the active entities whose home it is (F2).
+ * Bloom filter over the ids and terms of all entities, which linked registries read (F2).
  *
- * From the first rebuild after a start on, it has no false negatives. Terms of newly active entities are added at once, also to a
- * filter that is being rebuilt. Terms of inactive entities remain until the next rebuild.
+ * It has no false negatives: new terms are added at once, also to a filter that is being rebuilt. Terms that left remain until the
+ * next rebuild.
  */
-import type { Clock, Log, Metrics } from '@rollcall/core'
+import type { Clock, FilterVersion, Log, Metrics } from '@rollcall/core'
 import { BloomFilter } from '@rollcall/search'
 import { inSlices } from '../engine/slices.ts'
+import { FilterVersions } from './filter-versions.ts'
 import type { Projection } from './projection.ts'
 
+/** Terms after which other work runs. They take about a millisecond. */
+const SLICE_TERMS = 1_000
+/** A filter keeps its size while the terms stay between these multiples of their number, so that readers need only its changes. */
+const [SHRINK_BELOW, GROW_ABOVE] = [0.5, 1.1]
+
 export interface FiltersInit {
-  readonly projection: Pick<Projection, 'isBuilt' | 'homeTerms' | 'termCount'>
+  readonly projection: Pick<Projection, 'isBuilt' | 'terms' | 'termCount'>
   readonly clock: Clock
   readonly log: Log
   readonly metrics: Metrics
   readonly falsePositiveRate: number
+  /** Differs for each start of each node. */
+  readonly run: string
 }
 
 export class Filters {
   readonly #init: FiltersInit
-  #own: BloomFilter
+  readonly #versions: FilterVersions
+  #own: BloomFilter | undefined
   /** The filter that is being built. */
   #next: BloomFilter | undefined
+  #expectedTerms = 0
+  #hasChanged = false
 
   constructor(init: FiltersInit) {
     this.#init = init
-    this.#own = this.#empty()
+    this.#versions = new FilterVersions(init.run)
   }
 
-  get own(): BloomFilter {
+  /** Undefined until the first rebuild. */
+  get own(): BloomFilter | undefined {
     return this.#own
   }
 
-  add(terms: Iterable<string>): void {
-    for (const term of terms) {
-      this.#own.add(term)
-      this.#next?.add(term)
-    }
-    // Beyond its capacity, a filter has more false positives than configured.
-    if (this.#own.size > this.#own.capacity) void this.rebuild()
+  add(term: string): void {
+    this.#next?.add(term)
+    const own = this.#own
+    if (own === undefined) return
+    const { size } = own
+    own.add(term)
+    if (own.size === size) return
+    this.#hasChanged = true
+    // Beyond its capacity, a filter has more false positives than configured. The index is in the middle of a change now.
+    if (size % own.capacity === 0 && size > 0) this.#init.clock.schedule(0, () => void this.rebuild())
+  }
+
+  /** Returns the current version, with its changes since one of `known`. Undefined until the first rebuild. */
+  read(known: readonly string[]): FilterVersion | undefined {
+    if (this.#hasChanged && this.#own !== undefined) this.#versions.update(this.#own.bits)
+    this.#hasChanged = false
+    return this.#versions.read(known)
   }
 
   /** Does nothing until the projection is built, or while another rebuild runs. */
   async rebuild(): Promise<void> {
-    const { projection, clock, log, metrics } = this.#init
+    const { projection, clock, log, metrics, falsePositiveRate } = this.#init
     if (!projection.isBuilt || this.#next !== undefined) return
     const startedMs = clock.monotonicMs()
-    const next = this.#empty()
+    const { termCount } = projection
+    if (termCount < SHRINK_BELOW * this.#expectedTerms || termCount > GROW_ABOVE * this.#expectedTerms)
+      this.#expectedTerms = termCount
+    const next = new BloomFilter(this.#expectedTerms, falsePositiveRate)
     this.#next = next
-    const addAll = (terms: readonly string[]): void => {
-      for (const term of terms) next.add(term)
-    }
     try {
-      await inSlices(clock, projection.homeTerms(), addAll, 1)
+      await inSlices(clock, projection.terms(), (term) => next.add(term), SLICE_TERMS)
       this.#own = next
+      this.#hasChanged = true
       metrics.observe('bloom_rebuild_seconds', (clock.monotonicMs() - startedMs) / 1000)
       metrics.gauge('bloom_fill_ratio', next.fillRatio)
+      if (next.size > next.capacity) clock.schedule(0, () => void this.rebuild())
     } catch (error) {
       log.error('filter rebuild failed; keeping the old filter', { error })
     } finally {
       this.#next = undefined
     }
-  }
-
-  #empty(): BloomFilter {
-    const { projection, falsePositiveRate } = this.#init
-    return new BloomFilter(projection.termCount, falsePositiveRate)
   }
 }

@@ -32,10 +32,13 @@ export class Projection {
   /** Entities that changed during `restore`. */
   #changed: Set<EntityId> | undefined
 
-  /** `wordVectors`: the table by which search finds entities by meaning; without it, by words only. */
-  constructor(state: RegistryState, wordVectors?: Uint8Array) {
+  /**
+   * `wordVectors`: the table by which search finds entities by meaning; without it, by words only. `onTerm`: receives the ids and
+   * terms that enter the index.
+   */
+  constructor(state: RegistryState, wordVectors?: Uint8Array, onTerm?: (term: string) => void) {
     this.#state = state
-    this.index = new SearchIndex(wordVectors)
+    this.index = new SearchIndex(wordVectors, onTerm)
     this.listing = new Listing(state)
   }
 
@@ -162,20 +165,13 @@ export class Projection {
     }
   }
 
-  /** Maximum number of terms that `homeTerms` yields. */
   get termCount(): number {
     return this.index.termCount
   }
 
-  /** Yields the ids and terms of the active entities whose home is this node (F2), in small parts. */
-  homeTerms(): Iterable<readonly string[]> {
-    const { entities, self } = this.#state
-    return this.#untilStopped(
-      this.index.termsOf((id) => {
-        const entity = entities.get(id)
-        return entity?.shown === 'active' && entity.live.home === self
-      }),
-    )
+  /** Yields the ids and terms of all entities (F2). */
+  terms(): Iterable<string> {
+    return this.#untilStopped(this.index.terms())
   }
 
   #refresh(id: EntityId, entity: EntityState | undefined): void {

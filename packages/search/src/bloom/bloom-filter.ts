@@ -1,3 +1,4 @@
+import type { FilterBits } from '@rollcall/protocol'
 import library from '#bloom-filters'
 import { hashing } from './hashing.ts'
 
@@ -38,9 +39,24 @@ export class BloomFilter {
     return this.#filter.has(term)
   }
 
+  /** The bits, not a copy. They change with the next `add`. */
+  get bits(): FilterBits {
+    const { _size: bitCount, _nbHashes: hashCount, _filter } = this.#filter
+    return { bitCount, hashCount, bytes: _filter.array }
+  }
+
   /** Expected share of set bits, about 0.5 at capacity. */
   get fillRatio(): number {
     const { _size: bits, _nbHashes: hashes } = this.#filter
     return 1 - Math.exp((-hashes * this.#size) / bits)
   }
+}
+
+/** Returns `mayContain` of the filter with these bits. It sees later changes of the bytes. */
+export const readerOf = ({ bitCount, hashCount, bytes }: FilterBits): ((term: string) => boolean) => {
+  const filter = new library.BloomFilter(1, hashCount)
+  filter._size = bitCount
+  filter._filter.array = bytes
+  filter._hashing = hashing
+  return (term) => filter.has(term)
 }

@@ -44,6 +44,7 @@ export class Evaluator {
     const { kernel, vectors, terms, slotsEnd } = this.#shard
     kernel.run.filter(slotsEnd, filter.flags.mask, filter.flags.wanted)
     this.#excludeOutside(filter)
+    if (filter.tool !== undefined) this.#excludeWithoutTool(filter.tool)
     // Before the words, so that their sums are still in the cache of the processor when the greatest is searched.
     if (meaning !== undefined) vectors.measure(meaning, slotsEnd)
     for (const { term, weight } of words ?? []) this.#addWord(terms.postings(term), weight, fields)
@@ -191,6 +192,15 @@ export class Evaluator {
       for (const term of clause) satisfy(satisfied, terms.postings(term), number)
     })
     for (let slot = 0; slot < slotsEnd; slot += 1) if (satisfied[slot] !== clauses.length) kernel.passes[slot] = 0
+  }
+
+  #excludeWithoutTool(term: string): void {
+    const shard = this.#shard
+    const { passes } = shard.kernel
+    const kept = [...shard.lists.keys()].filter((slot) => passes[slot] !== 0 && shard.toolsHold(slot, term))
+    const values = kept.map((slot) => passes[slot] as number)
+    passes.fill(0, 0, shard.slotsEnd)
+    for (const [i, slot] of kept.entries()) passes[slot] = values[i] as number
   }
 
   #addWord(postings: Uint32Array | undefined, weight: number, fields: number): void {

@@ -21,6 +21,8 @@ export interface WeightedTerm {
 export interface Filter {
   readonly flags: FlagTest
   readonly clauses: readonly (readonly string[])[]
+  /** Term of the name that one of the tools must have. */
+  readonly tool: string | undefined
 }
 
 /** A query by words or by none, ready to run over the shards. */
@@ -44,7 +46,7 @@ export interface Plan {
 const distinct = (terms: readonly string[]): string[] => [...new Set(terms.slice(0, TAGS_MAX))]
 
 /** `anyStatus`: ignores the status of the query, as lookups do. */
-export const filterOf = (query: SearchQuery, anyStatus: boolean): Filter => {
+export const filterOf = (query: Omit<SearchQuery, 'nowMs'>, anyStatus: boolean): Filter => {
   const clauses: string[][] = []
   const { categories = [], tags = [], allTags = [], labels = [], version = '' } = query
   if (categories.length > 0) clauses.push(distinct(categories.map(categoryTerm)))
@@ -55,6 +57,7 @@ export const filterOf = (query: SearchQuery, anyStatus: boolean): Filter => {
   if (version !== '') clauses.push([versionTerm(version)])
   if (query.serviceId !== undefined) clauses.push([serviceTerm(query.serviceId)])
   for (const term of new Set([...allTags.map(tagTerm), ...labels.map(labelTerm)])) clauses.push([term])
+  const tool = query.tool === undefined ? undefined : nameTerm(query.tool)
   const { mask, wanted } = flagTest(anyStatus || query.status === 'any' ? undefined : query.status, query.type)
-  return { flags: { mask: query.isStandalone === true ? mask | INSTANCE : mask, wanted }, clauses }
+  return { flags: { mask: query.isStandalone === true ? mask | INSTANCE : mask, wanted }, clauses, tool }
 }

@@ -21,7 +21,7 @@ export interface QueryTerms {
 }
 
 /** Returns the words of the text, then the skills. */
-export const wordsOf = (query: SearchQuery, text: QueryText): readonly string[] => {
+export const wordsOf = (query: Pick<SearchQuery, 'skills'>, text: QueryText): readonly string[] => {
   const { words, joined } = text.kind === 'words' ? text : { words: [], joined: [] }
   return [...words, ...joined, ...readSkills(query.skills ?? [])]
 }

@@ -1,4 +1,4 @@
-import type { EntityId, SearchRequest, ServiceId } from '@rollcall/protocol'
+import type { EntityId, SearchEvidence, SearchRequest, SearchStatistics, ServiceId } from '@rollcall/protocol'
 import type { CreatedMs } from '../ranking/services.ts'
 import type { MatchedTool } from '../tools/reading.ts'
 
@@ -21,6 +21,8 @@ export interface SearchHit {
   readonly matched: () => readonly string[]
   /** Finds the few tools that fit the text best, best first. */
   readonly matchedTools: () => readonly MatchedTool[]
+  /** Present if the query is comparable. */
+  readonly evidence: SearchEvidence | undefined
   /** 0 to 1, comparable within one query. 0 when browsing. */
   readonly score: number
   readonly breakdown: {
@@ -50,5 +52,7 @@ export interface SearchResult {
   readonly nextCursor?: string
   /** Present if no document that passes the filters fits the text well. */
   readonly weak?: true
+  /** Present if the query is comparable. */
+  readonly statistics?: SearchStatistics
   readonly problem?: SearchProblem
 }

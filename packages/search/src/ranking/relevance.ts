@@ -28,7 +28,7 @@ export const SIMILAR: number = Math.round(0.3 * EQUAL)
 /** The same for a text without a word that the table knows, such as a name. Its pieces have little meaning. */
 export const SIMILAR_BY_PARTS: number = Math.round(0.45 * EQUAL)
 /** Minimum similarity that counts fully. Otherwise the nearest document would, however unlike it is. */
-const ALIKE_MIN = 0.5 * EQUAL
+export const ALIKE_MIN: number = 0.5 * EQUAL
 
 const WORDS_SCORE = 2 ** 20
 /** Less than the words, so that an exact name or tag stands first. */

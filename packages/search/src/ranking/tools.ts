@@ -22,7 +22,11 @@ export const listImpactOf = (occurrences: number, tools: number): number =>
 
 /** Returns the score of a list from the sum of all its words, and that of its best tool. A task may need one tool or several. */
 export const listWords = (whole: number, best: number, tools: number): number =>
-  Math.ceil((whole + best) / 2 / (1 + WORDS_LOSS * Math.log(tools)))
+  Math.ceil(listImpact(whole, best, tools))
+
+/** The same without rounding, for a single word. */
+export const listImpact = (whole: number, best: number, tools: number): number =>
+  (whole + best) / 2 / (1 + WORDS_LOSS * Math.log(tools))
 
 export const listSimilarity = (nearest: number, tools: number): number =>
   Math.round(nearest - SIMILARITY_LOSS * Math.log(tools))

@@ -8,6 +8,7 @@ import { SHARD_SLOTS } from './posting-lists.ts'
 import type { SavedDocuments, SavedPart, SavedTerms } from './saved.ts'
 import { Shard, type Shared } from './shard.ts'
 import { TermSums } from './term-sums.ts'
+import type { OnTerm } from './term-table.ts'
 
 /** Location of a document. Its number is `shard number × SHARD_SLOTS + slot`. */
 export interface Location {
@@ -28,9 +29,9 @@ export class Collection {
   /** Undefined after a change of the newest document, until `newestMs` computes it. */
   #newestMs: number | undefined = 0
 
-  constructor(wordVectors: WordVectors | undefined) {
-    this.tools = new ToolIndex(this.vocabulary, wordVectors)
-    this.#shared = { sums: new TermSums(), vocabulary: this.vocabulary, tools: this.tools, wordVectors }
+  constructor(wordVectors: WordVectors | undefined, onTerm: OnTerm = () => undefined) {
+    this.tools = new ToolIndex(this.vocabulary, wordVectors, onTerm)
+    this.#shared = { sums: new TermSums(), vocabulary: this.vocabulary, tools: this.tools, wordVectors, onTerm }
   }
 
   get size(): number {
@@ -45,8 +46,19 @@ export class Collection {
   /** Returns true if the document with this number has the term, in its own texts or in its tools. */
   holds(number: number, term: string): boolean {
     const { shard, slot } = this.#at(number)
-    const list = shard.lists.get(slot)
-    return shard.terms.has(term, slot) || (list !== undefined && this.tools.holds(list, term))
+    return shard.terms.has(term, slot) || shard.toolsHold(slot, term)
+  }
+
+  /** Yields all ids and terms, some of them several times. May miss those that enter meanwhile. */
+  *terms(): Generator<string> {
+    yield* this.#numbers.keys()
+    for (const { terms } of this.shards) yield* terms.keys()
+    yield* this.tools.columns.terms()
+  }
+
+  /** Number of the items that `terms` yields. */
+  get termCount(): number {
+    return this.shards.reduce((count, { terms }) => count + terms.size, this.size + this.tools.columns.termCount)
   }
 
   put(document: SearchDocument): void {
@@ -60,6 +72,7 @@ export class Collection {
     // `put` throws for unreadable documents. They must not occupy a number.
     if (known === undefined) {
       this.#numbers.set(document.id, number)
+      this.#shared.onTerm(document.id)
       if (number === this.#end) this.#end += 1
       else this.#free.pop()
     }

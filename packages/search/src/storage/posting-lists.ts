@@ -47,9 +47,13 @@ export class PostingLists {
 
   /** Returns true if the slot has a posting. */
   has(list: number, slot: number): boolean {
+    return this.payload(list, slot) !== undefined
+  }
+
+  payload(list: number, slot: number): number | undefined {
     const postings = this.postings(list)
     const posting = postings[lowerBound(postings, 0, postings.length, slot)]
-    return posting !== undefined && slotOf(posting) === slot
+    return posting !== undefined && slotOf(posting) === slot ? payloadOf(posting) : undefined
   }
 
   /** Adds the slot, or changes its payload. */

@@ -1,4 +1,4 @@
-import type { EntityId, ServiceId, ToolList } from '@rollcall/protocol'
+import type { ServiceId, ToolList } from '@rollcall/protocol'
 import type { SearchDocument, SearchStatus } from '../document.ts'
 import { VectorColumn } from '../meaning/vector-column.ts'
 import { DIMENSIONS, type WordVectors } from '../meaning/word-vectors.ts'
@@ -11,10 +11,10 @@ import type { Vocabulary } from '../text/vocabulary.ts'
 import type { IndexedList, ToolIndex } from '../tools/tool-index.ts'
 import { ACTIVE, DEVELOPER, INSTANCE, PRESENT, SERVICE, SUSPECT } from './flags.ts'
 import { newKernel } from './kernel.ts'
-import { SHARD_SLOTS, slotOf } from './posting-lists.ts'
+import { SHARD_SLOTS } from './posting-lists.ts'
 import { PART_SLOTS, type SavedDocuments, type SavedPart, type SavedTerms } from './saved.ts'
 import type { TermSums } from './term-sums.ts'
-import { TermTable } from './term-table.ts'
+import { type OnTerm, TermTable } from './term-table.ts'
 
 /** Objects that all shards use. `sums` is scratch space. */
 export interface Shared {
@@ -22,12 +22,8 @@ export interface Shared {
   readonly vocabulary: Vocabulary
   readonly tools: ToolIndex
   readonly wordVectors: WordVectors | undefined
+  readonly onTerm: OnTerm
 }
-
-/** Documents or terms that `termsOf` reads for one part. Takes a few milliseconds. */
-const READ_AT_ONCE = 1_000
-/** Postings that take as long as a term. */
-const POSTINGS_PER_TERM = 1_000
 
 /**
  * Stores up to 65 536 documents, their inverted index, and columns with the values that every query reads. The columns have room for
@@ -54,9 +50,9 @@ export class Shard {
   readonly #sums: TermSums
   readonly #wordVectors: WordVectors | undefined
 
-  constructor({ sums, vocabulary, tools, wordVectors }: Shared) {
+  constructor({ sums, vocabulary, tools, wordVectors, onTerm }: Shared) {
     this.#tools = tools
-    this.terms = new TermTable(vocabulary)
+    this.terms = new TermTable(vocabulary, onTerm)
     this.#sums = sums
     this.#wordVectors = wordVectors
   }
@@ -77,6 +73,12 @@ export class Shard {
 
   isActive(slot: number): boolean {
     return ((this.flags[slot] ?? 0) & ACTIVE) !== 0
+  }
+
+  /** Returns true if the tools of the document have the term. */
+  toolsHold(slot: number, term: string): boolean {
+    const list = this.lists.get(slot)
+    return list !== undefined && this.#tools.holds(list, term)
   }
 
   isSuspect(slot: number): boolean {
@@ -142,33 +144,6 @@ export class Shard {
     this.suspects.delete(slot)
     this.#documents[slot] = undefined
     this.flags[slot] = 0
-  }
-
-  /** See `SearchIndex.termsOf`. */
-  *termsOf(isWanted: (id: EntityId) => boolean): Generator<readonly string[]> {
-    const wanted = new Uint8Array(SHARD_SLOTS)
-    for (let start = 0; start < this.slotsEnd; start += READ_AT_ONCE) {
-      const ids: string[] = []
-      for (let slot = start; slot < Math.min(start + READ_AT_ONCE, this.slotsEnd); slot += 1) {
-        const id = this.#documents[slot]?.id
-        if (id === undefined || !isWanted(id)) continue
-        wanted[slot] = 1
-        ids.push(id)
-      }
-      yield ids
-    }
-    if (!wanted.includes(1)) return
-    let terms: string[] = []
-    let read = 0
-    for (const [term, postings] of this.terms.entries()) {
-      if (postings.some((posting) => wanted[slotOf(posting)] === 1)) terms.push(term)
-      read += 1 + postings.length / POSTINGS_PER_TERM
-      if (read < READ_AT_ONCE) continue
-      yield terms
-      terms = []
-      read = 0
-    }
-    yield terms
   }
 
   *save(shard: number): Generator<SavedPart> {

@@ -12,18 +12,23 @@ const partOfTerm = (term: string): number =>
 
 export const isWord = (term: string): boolean => term.charCodeAt(1) !== COLON
 
+/** Receives each id and term when it enters the index. May receive it again. */
+export type OnTerm = (term: string) => void
+
 /** Terms of one shard, each with a number and its postings. Numbers of terms without documents are reused. */
 export class TermTable {
   readonly #numbers = new WideMap<string, number>(partOfTerm, PARTS)
   readonly #free: number[] = []
   readonly #lists = new PostingLists()
   readonly #vocabulary: Vocabulary | undefined
+  readonly #onTerm: OnTerm | undefined
   /** Numbers in the vocabulary, by number here; -1 for terms that are not words. */
   readonly #words: number[] = []
   #end = 0
 
   /** `vocabulary`: receives the words of this shard. */
-  constructor(vocabulary?: Vocabulary) {
+  constructor(vocabulary?: Vocabulary, onTerm?: OnTerm) {
+    this.#onTerm = onTerm
     this.#vocabulary = vocabulary
   }
 
@@ -34,6 +39,7 @@ export class TermTable {
     const number = this.#free.pop() ?? this.#end
     if (number === this.#end) this.#end += 1
     this.#numbers.set(term, number)
+    this.#onTerm?.(term)
     this.#words[number] = this.#vocabulary !== undefined && isWord(term) ? this.#vocabulary.enter(term) : -1
     return number
   }
@@ -59,6 +65,10 @@ export class TermTable {
 
   get size(): number {
     return this.#numbers.size
+  }
+
+  keys(): Iterable<string> {
+    return this.#numbers.keys()
   }
 
   /** Yields the terms with their postings, which are valid until the next change. */
@@ -115,6 +125,12 @@ export class TermTable {
   has(term: string, slot: number): boolean {
     const number = this.#numbers.get(term)
     return number !== undefined && this.#lists.has(number, slot)
+  }
+
+  /** Returns the payload of the term in the slot, or 0. */
+  payload(term: string, slot: number): number {
+    const number = this.#numbers.get(term)
+    return number === undefined ? 0 : (this.#lists.payload(number, slot) ?? 0)
   }
 
   #countWord(number: number, documents: number): void {

@@ -27,6 +27,8 @@ export const labelTerm = ({ key, value }: Label): string =>
 export const fqanTerm = (fqan: string): string => `q:${fqanKey(fqan)}`
 /** Names are equal if their words are: `Weather-Bot` and `weather bot`. */
 export const nameTerm = (name: string): string => `n:${queryTokens(name).join(' ')}`
+/** Distinguishes the name of a tool from that of an entity outside the index, which keeps the two in different tables. */
+export const toolTerm = (term: string): string => (term.startsWith('n:') ? `o:${term.slice(2)}` : term)
 
 /** An FQAN in the form in which FQANs are compared. */
 export const fqanKey = (fqan: string): string => foldLabel(fqan).replace(/^(zns|agdns):\/\//, '')

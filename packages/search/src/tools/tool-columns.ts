@@ -2,8 +2,8 @@ import { DIMENSIONS } from '../meaning/word-vectors.ts'
 import type { WeightedTerm } from '../query/plan.ts'
 import { type Kernel, newKernel } from '../storage/kernel.ts'
 import { SHARD_SLOTS } from '../storage/posting-lists.ts'
-import { TermTable } from '../storage/term-table.ts'
-import { packPayload } from '../text/terms.ts'
+import { type OnTerm, TermTable } from '../storage/term-table.ts'
+import { impactOfPayload, packPayload, toolTerm } from '../text/terms.ts'
 
 /** The kernel asks for a set of fields. Impacts of tools already include theirs. */
 const ANY_FIELD = 1
@@ -24,11 +24,29 @@ export class ToolColumns {
   sums = new Uint32Array()
   similarities = new Int32Array()
 
+  readonly #onTerm: OnTerm
+
+  constructor(onTerm: OnTerm) {
+    this.#onTerm = (term) => onTerm(toolTerm(term))
+  }
+
+  *terms(): Generator<string> {
+    for (const { terms } of this.#parts) for (const term of terms.keys()) yield toolTerm(term)
+  }
+
+  get termCount(): number {
+    return this.#parts.reduce((count, { terms }) => count + terms.size, 0)
+  }
+
   /** Returns an unused number. */
   add(vector?: Int8Array): number {
     const number = this.#free.pop() ?? this.#end++
     if (number === this.#parts.length * SHARD_SLOTS)
-      this.#parts.push({ kernel: newKernel(SHARD_SLOTS, DIMENSIONS), terms: new TermTable(), end: 0 })
+      this.#parts.push({
+        kernel: newKernel(SHARD_SLOTS, DIMENSIONS),
+        terms: new TermTable(undefined, this.#onTerm),
+        end: 0,
+      })
     const part = this.#partOf(number)
     const slot = number % SHARD_SLOTS
     part.end = Math.max(part.end, slot + 1)
@@ -48,6 +66,10 @@ export class ToolColumns {
 
   has(term: string, number: number): boolean {
     return this.#partOf(number).terms.has(term, number % SHARD_SLOTS)
+  }
+
+  impact(term: string, number: number): number {
+    return impactOfPayload(this.#partOf(number).terms.payload(term, number % SHARD_SLOTS))
   }
 
   delete(term: string, number: number): void {

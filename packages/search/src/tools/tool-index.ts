@@ -7,8 +7,8 @@ import { EQUAL, type WordVectors } from '../meaning/word-vectors.ts'
 import type { Plan, WeightedTerm } from '../query/plan.ts'
 import { ALL_FIELDS } from '../ranking/fields.ts'
 import { relevance } from '../ranking/relevance.ts'
-import { listSimilarity, listWords } from '../ranking/tools.ts'
-import { isWord } from '../storage/term-table.ts'
+import { listImpact, listSimilarity, listWords } from '../ranking/tools.ts'
+import { isWord, type OnTerm } from '../storage/term-table.ts'
 import type { Vocabulary } from '../text/vocabulary.ts'
 import {
   IMPACT_BITS,
@@ -59,14 +59,15 @@ export class ToolIndex {
   readonly #vocabulary: Vocabulary
   readonly #wordVectors: WordVectors | undefined
   readonly #lists = new Map<string, IndexedList>()
-  readonly #columns = new ToolColumns()
+  readonly columns: ToolColumns
   /** The plan whose scores the columns have. */
   #scored: Plan | undefined
   readonly #work = new Map<IndexedList, Iterator<void>>()
   #steps = 0
 
   /** `vocabulary`: counts each list as one document. */
-  constructor(vocabulary: Vocabulary, wordVectors: WordVectors | undefined) {
+  constructor(vocabulary: Vocabulary, wordVectors: WordVectors | undefined, onTerm: OnTerm) {
+    this.columns = new ToolColumns(onTerm)
     this.#vocabulary = vocabulary
     this.#wordVectors = wordVectors
   }
@@ -80,7 +81,7 @@ export class ToolIndex {
   take(tools: ToolList): IndexedList {
     let list = this.#lists.get(tools.hash)
     if (list === undefined) {
-      list = new IndexedList(tools.hash, this.#columns.add())
+      list = new IndexedList(tools.hash, this.columns.add())
       this.#lists.set(list.hash, list)
       this.#work.set(list, this.#read(list, tools))
     }
@@ -97,7 +98,7 @@ export class ToolIndex {
   }
 
   holds(list: IndexedList, term: string): boolean {
-    return list.isSearched && this.#columns.has(term, list.whole)
+    return list.isSearched && this.columns.has(term, list.whole)
   }
 
   /** Runs one step. Returns false if there was none. */
@@ -118,7 +119,7 @@ export class ToolIndex {
     if (this.size === 0) return
     const hasSkills = plan.skills.length > 0
     if (hasSkills) {
-      this.#columns.score(plan.skills)
+      this.columns.score(plan.skills)
       for (const list of this.#lists.values()) list.skills = this.#wordsOf(list)
     }
     this.#scoreTools(plan)
@@ -135,8 +136,8 @@ export class ToolIndex {
     if (this.#scored !== plan) this.#scoreTools(plan)
     const by = { words: this.#bestSum(list), distance: 0, unlike: 0, alike: EQUAL }
     const scores = list.numbers.map((number) => {
-      const sum = this.#columns.sums[number] as number
-      const similarity = plan.meaning === undefined ? 0 : (this.#columns.similarities[number] as number)
+      const sum = this.columns.sums[number] as number
+      const similarity = plan.meaning === undefined ? 0 : (this.columns.similarities[number] as number)
       return sum > 0 || similarity >= plan.similarEnough ? relevance(sum, similarity, by) : 0
     })
     const least = Math.max(1, SIMILAR_SCORE * Math.max(...scores))
@@ -149,18 +150,27 @@ export class ToolIndex {
     return best.map(({ tool }) => tool)
   }
 
+  /** Returns what a term adds to the score of the list for each unit of its weight. Valid until the next search. */
+  impactsIn(list: IndexedList): (term: string) => number {
+    const { columns } = this
+    const sum = this.#bestSum(list)
+    const best = list.numbers.find((number) => columns.sums[number] === sum)
+    if (!list.isSearched || best === undefined) return () => 0
+    return (term) => listImpact(columns.impact(term, list.whole), columns.impact(term, best), list.numbers.length)
+  }
+
   #scoreTools(plan: Plan): void {
-    this.#columns.score(termsOf(plan), plan.meaning)
+    this.columns.score(termsOf(plan), plan.meaning)
     this.#scored = plan
   }
 
   #wordsOf(list: IndexedList): number {
-    const whole = list.isSearched ? (this.#columns.sums[list.whole] as number) : 0
+    const whole = list.isSearched ? (this.columns.sums[list.whole] as number) : 0
     return whole === 0 ? 0 : listWords(whole, this.#bestSum(list), list.numbers.length)
   }
 
   #bestSum({ numbers }: IndexedList): number {
-    const { sums } = this.#columns
+    const { sums } = this.columns
     let best = 0
     for (let i = 0; i < numbers.length; i += 1) best = Math.max(best, sums[numbers[i] as number] as number)
     return best
@@ -168,7 +178,7 @@ export class ToolIndex {
 
   #similarityOf({ isSearched, numbers }: IndexedList): number {
     if (!isSearched) return 0
-    const { similarities } = this.#columns
+    const { similarities } = this.columns
     let nearest = 0
     for (let i = 0; i < numbers.length; i += 1)
       nearest = Math.max(nearest, similarities[numbers[i] as number] as number)
@@ -180,13 +190,13 @@ export class ToolIndex {
     for (const tool of tools) {
       yield
       list.shown.push(shownOf(tool))
-      list.numbers.push(this.#columns.add(this.#wordVectors?.embed(meaningOf(tool))))
+      list.numbers.push(this.columns.add(this.#wordVectors?.embed(meaningOf(tool))))
     }
     const inverted = yield* readTerms(tools)
     list.inverted = inverted
     let work = 0
     for (const term of inverted.terms) {
-      work += eachPosting(list, list.posted++, (number, impact) => this.#columns.set(term, number, impact))
+      work += eachPosting(list, list.posted++, (number, impact) => this.columns.set(term, number, impact))
       if (isWord(term)) this.#vocabulary.add(this.#vocabulary.enter(term), 1)
       if (work < STEP_TERMS) continue
       work = 0
@@ -200,14 +210,14 @@ export class ToolIndex {
     let work = 0
     while (list.posted > 0) {
       const term = list.inverted?.terms[--list.posted] as string
-      work += eachPosting(list, list.posted, (number) => this.#columns.delete(term, number))
+      work += eachPosting(list, list.posted, (number) => this.columns.delete(term, number))
       if (isWord(term)) this.#vocabulary.leave(term)
       if (work < STEP_TERMS) continue
       work = 0
       yield
     }
     // Backwards, so that the next list gets ascending numbers, which postings take fastest.
-    for (const number of [list.whole, ...list.numbers].reverse()) this.#columns.remove(number)
+    for (const number of [list.whole, ...list.numbers].reverse()) this.columns.remove(number)
   }
 }
 

@@ -3,11 +3,10 @@ import { documentTerms } from '@rollcall/search'
 import type { SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
-import { isHomeHere } from './search-consistency.ts'
 
 const MOMENT_MS = 10
 
-/** Checks that the Bloom filter of a node contains the id and every term of the active entities whose home node it is (F2). */
+/** Checks that the Bloom filter of a node contains the id and every term of all its entities (F2). */
 class FilterCompleteness implements Checker {
   readonly name = filterCompleteness.name
   readonly #world: World
@@ -40,12 +39,12 @@ class FilterCompleteness implements Checker {
 const missingTerms = ({ runtime, diskDelayMaxMs, isHealthy }: SimNode): readonly string[] => {
   if (runtime === undefined || !isHealthy || diskDelayMaxMs > 0) return []
   const { own } = runtime.inside.filters
-  return termsToHold(runtime).filter((term) => !own.mayContain(term))
+  return own === undefined ? [] : termsToHold(runtime).filter((term) => !own.mayContain(term))
 }
 
 const termsToHold = ({ inside: { state, projection } }: Runtime): string[] =>
   [...state.entities.values()].flatMap((entity) => {
-    const document = isHomeHere(state, entity) ? projection.index.document(entity.entry.id) : undefined
+    const document = projection.index.document(entity.entry.id)
     return document === undefined ? [] : [document.id, ...documentTerms(document)]
   })
 

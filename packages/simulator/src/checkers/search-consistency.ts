@@ -1,4 +1,4 @@
-import type { EntityState, RegistryState } from '@rollcall/core'
+import type { RegistryState } from '@rollcall/core'
 import { type EntityId, type EntityRecord, recordIn } from '@rollcall/protocol'
 import type { SimNode } from '../node/sim-node.ts'
 import { WORDS } from '../workload/words.ts'
@@ -81,10 +81,6 @@ const cutWords = ({ profile }: EntityRecord): ReadonlySet<string> =>
       (text) => text.toLowerCase().match(/[a-z0-9]+/g) ?? [],
     ),
   )
-
-/** Returns true if the entity is active and this node is its home node. */
-export const isHomeHere = (state: RegistryState, { live, shown }: EntityState): boolean =>
-  shown === 'active' && live.home === state.self
 
 export const searchConsistency: CheckerKind = {
   name: 'search-consistency',

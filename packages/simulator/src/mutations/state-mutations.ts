@@ -117,7 +117,7 @@ export const tombstonesInIndex: Mutation = {
 
 export const staleFilter: Mutation = {
   name: 'stale filter',
-  breaks: 'New activations are not added to the Bloom filter.',
+  breaks: 'New entities are not added to the Bloom filter.',
   caughtBy: 'filter-completeness',
   seed: '1',
   inside: ({ filters }) => {

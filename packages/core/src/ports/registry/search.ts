@@ -1,9 +1,18 @@
 /** Full-text search over the entities of the cluster. */
-import type { EntityId, Result, SearchRequest } from '@rollcall/protocol'
+import type { EntityId, FilterBits, Result, SearchEvidence, SearchRequest, SearchStatistics } from '@rollcall/protocol'
 import type { EntityView } from './entities.ts'
 
 export interface Search {
   query(request: SearchRequest): Promise<Result<SearchAnswer>>
+  /** Returns the bloom filter of all entities (F2). `known`: versions that the caller has. */
+  filter(known: readonly string[]): Result<FilterVersion>
+}
+
+/** The bytes are valid until the next call. */
+export interface FilterVersion extends FilterBits {
+  readonly version: string
+  /** Present if the changes since a known version were kept: the positions of the bytes that may differ. */
+  readonly changes?: { readonly since: string; readonly positions: readonly number[] }
 }
 
 export interface SearchAnswer {
@@ -14,6 +23,8 @@ export interface SearchAnswer {
   /** Present if no entity that passes the filters fits the text well. The hits are only the nearest ones. */
   readonly weak?: true
   readonly nextCursor: string | undefined
+  /** Present if the request is comparable. */
+  readonly statistics?: SearchStatistics | undefined
   readonly asOfMs: number
 }
 
@@ -22,6 +33,8 @@ export interface SearchAnswerHit {
   /** If the hit stands for a service: all its matching instances, in no order. `entity` is the best of them. */
   readonly instances?: readonly EntityId[] | undefined
   readonly score: number
+  /** Present if the request is comparable. */
+  readonly evidence?: SearchEvidence | undefined
   /** Returns the cursor of the page that begins after this hit. Present in results of `query`. */
   readonly cursor?: () => string
   /** Finds the words of the entity, as written, that match the text. */

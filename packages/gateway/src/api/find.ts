@@ -1,0 +1,53 @@
+/** Runs a parsed search in this registry. */
+import type { EntityView, SearchAnswer } from '@rollcall/core'
+import { type EntityId, ok, type Result } from '@rollcall/protocol'
+import type { GatewayContext } from '../context.ts'
+import { withDeadline } from '../deadline.ts'
+import { readyOr503 } from '../routing/readiness.ts'
+import { anyInstance } from './instances.ts'
+import type { SearchInput } from './parse-search.ts'
+
+export const findLocally = (context: GatewayContext, input: SearchInput): Promise<Result<SearchAnswer>> =>
+  withDeadline(context.clock, context.settings.searchTimeoutMs, find(context, input))
+
+const find = async (context: GatewayContext, input: SearchInput): Promise<Result<SearchAnswer>> => {
+  if (input.kind === 'search') return context.registry.search.query(input.request)
+  if (input.kind === 'name' && input.offset === 0) return findByName(context, input)
+  if (input.kind === 'id' && input.offset === 0) return findById(context, input.id)
+  const ready = readyOr503(context)
+  return ready.ok ? ok(nothing(context)) : ready
+}
+
+const findByName = (
+  context: GatewayContext,
+  of: { readonly handle: string; readonly name: string },
+): Result<SearchAnswer> => {
+  const ready = readyOr503(context)
+  if (!ready.ok) return ready
+  const service = context.registry.services.find(of)
+  const found = service === undefined ? context.registry.names.resolve(of) : anyInstance(context, service)
+  if (found === undefined) return ok(nothing(context))
+  context.activity.nameResolved(found)
+  return ok(only(context, found))
+}
+
+const only = (context: GatewayContext, entity: EntityView): SearchAnswer => ({
+  ...nothing(context),
+  hits: [{ entity, score: 1, breakdown: { text_relevance: 1 } }],
+  totalFound: 1,
+  asOfMs: entity.asOfMs,
+})
+
+const findById = async (context: GatewayContext, id: EntityId): Promise<Result<SearchAnswer>> => {
+  const found = await context.lookup.find(id, 'local')
+  if (found.ok) return ok(only(context, found.value))
+  const isUnknown = found.code === 'entity_not_found' || found.code === 'entity_deregistered'
+  return isUnknown ? ok(nothing(context)) : found
+}
+
+const nothing = (context: GatewayContext): SearchAnswer => ({
+  hits: [],
+  totalFound: 0,
+  nextCursor: undefined,
+  asOfMs: context.clock.wallMs(),
+})
