@@ -219,3 +219,12 @@ test('W3, W5: a thousand deaths are one message that lists all ids, and a node t
   assert.equal(chat.text, 'rollcall: 1000 × entity.down')
   assert.equal(world.alerts(0).deliveries(1)[0]?.eventCount, 1_000)
 })
+
+test('W4: the next node takes over from one that is connected but does nothing', async () => {
+  const world = await World.start(2)
+  world.kill(await world.agent('a', world.node(1)))
+  await world.pass(32)
+  await world.cluster.until(world.alerts(0).stop())
+  await world.pass(7)
+  assert.deepEqual(world.take(), ['entity.down a'])
+})

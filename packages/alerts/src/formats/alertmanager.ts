@@ -18,7 +18,7 @@ const NAMES: Readonly<Record<string, string>> = {
 /** Returns the events whose alerts fire, or have just ended. */
 export const firingIn = (ledger: Ledger, nowMs: number): AlertEvent[] =>
   [...ledger.chains()].flatMap((chain) =>
-    chain.filter((event, at) => isOpen(event) && (chain[at + 1]?.atMs ?? nowMs) > nowMs - FIRING_MS),
+    chain.filter((event) => isOpen(event) && (ledger.endOf(event)?.atMs ?? nowMs) > nowMs - FIRING_MS),
   )
 
 export const alertmanagerBody = (
@@ -36,8 +36,7 @@ export const alertmanagerBody = (
   const alerts = [...new Set(withEnded)]
     .filter((event) => event.type in NAMES && isWanted(event))
     .map((event) => {
-      const chain = isOpen(event) ? ledger.chainOf(event) : []
-      const end = chain.slice(chain.indexOf(event) + 1).find(({ type }) => type !== event.type)
+      const end = ledger.endOf(event)
       return {
         // No label names the sender or a reason, because different labels would be different alerts.
         labels: {

@@ -15,6 +15,8 @@ const TIMEOUT_MS = 5_000
 export const SILENT_MS = 3_000
 /** A node that gets receivers calls the others itself, so asking again only covers a lost call. */
 const ASK_AGAIN_MS = 60_000
+/** Longest wait for the rest of a peer's ledger. Duplicates are better than silence. */
+const BEHIND_MS = 30_000
 /** With one more row, a request stays below the limit of the mesh. */
 const PAGE_BYTES = 128 * 1024
 
@@ -33,7 +35,8 @@ interface Peer {
   receivers: readonly string[]
   /** Number of the last change that this process of the peer has confirmed. */
   sent: number
-  hasMore: boolean
+  /** Monotonic time since which it has been sending a ledger of several pages. */
+  moreSinceMs?: number | undefined
   /** Monotonic times of its last push, of our next one, and before which a failed one is not repeated. */
   heardMs: number
   dueMs: number
@@ -65,7 +68,8 @@ export class Exchange {
 
   /** True while a peer is in the middle of sending its ledger. */
   get isBehind(): boolean {
-    return this.#heard().some(([, peer]) => peer.hasMore)
+    const sinceMs = this.#init.clock.monotonicMs() - BEHIND_MS
+    return this.#heard().some(([, { moreSinceMs = sinceMs }]) => moreSinceMs > sinceMs)
   }
 
   /** Sends what is due. Resolves when the peers that take turns have answered or failed. */
@@ -91,7 +95,8 @@ export class Exchange {
     const { clock, metrics, state } = this.#init
     const peer = this.#peer(from)
     if (peer.run !== push.run) Object.assign(peer, { run: push.run, sent: 0 })
-    Object.assign(peer, { receivers: push.receivers, hasMore: push.hasMore, heardMs: clock.monotonicMs(), pausedMs: 0 })
+    Object.assign(peer, { receivers: push.receivers, heardMs: clock.monotonicMs(), pausedMs: 0 })
+    peer.moreSinceMs = push.hasMore ? (peer.moreSinceMs ?? peer.heardMs) : undefined
     // An event from the future would stay the latest of its subject, and such a horizon would silence all.
     const latestMs = clock.wallMs() + 2 * state.settings.skewMs
     for (const row of push.rows) {
@@ -109,7 +114,7 @@ export class Exchange {
 
   #peer(id: NodeId): Peer {
     const never = Number.NEGATIVE_INFINITY
-    const fresh = { receivers: [], sent: 0, hasMore: false, heardMs: never, dueMs: never, pausedMs: never }
+    const fresh = { receivers: [], sent: 0, heardMs: never, dueMs: never, pausedMs: never }
     const peer = this.#peers.get(id) ?? fresh
     this.#peers.set(id, peer)
     return peer

@@ -4,7 +4,9 @@ import { compareText } from '@rollcall/protocol'
 import { type AlertEvent, type Delivery, isOpen, keyOf, type MutePeriod, type Row, supersedes } from './rows.ts'
 
 /** Time for which an event is retried and its delivery remembered. */
-export const RETENTION_MS: number = 3 * 86_400_000
+const RETENTION_MS = 3 * 86_400_000
+/** Further time for which a node that left is excused. By then its peers have forgotten it. */
+const LEFT_MS = 30 * 86_400_000
 /** Events and deliveries within the retention. Beyond it, the older half is forgotten. */
 const RECENT_ROWS_MAX = 200_000
 
@@ -87,6 +89,12 @@ export class Ledger {
     return this.#chains.get(chainKeyOf(event)) ?? []
   }
 
+  /** Returns the event that ends an open one. One of the same type does not: two nodes can report one change. */
+  endOf(event: AlertEvent): AlertEvent | undefined {
+    const chain = isOpen(event) ? this.chainOf(event) : []
+    return chain.slice(chain.indexOf(event) + 1).find(({ type }) => type !== event.type)
+  }
+
   chains(): Iterable<readonly AlertEvent[]> {
     return this.#chains.values()
   }
@@ -112,8 +120,10 @@ export class Ledger {
   prune(): void {
     this.#limit()
     const { horizonMs } = this
-    const isOver = (event: AlertEvent, next: AlertEvent | undefined): boolean =>
-      next === undefined ? !isOpen(event) && event.type !== 'left' && event.atMs < horizonMs : next.atMs < horizonMs
+    const isOver = (event: AlertEvent, next: AlertEvent | undefined): boolean => {
+      if (next !== undefined) return next.atMs < horizonMs
+      return !isOpen(event) && event.atMs < horizonMs - (event.type === 'left' ? LEFT_MS : 0)
+    }
     const old: Row[] = [
       ...[...this.#chains.values()].flatMap((chain) => chain.filter((event, at) => isOver(event, chain[at + 1]))),
       ...[...this.#deliveries.values()].filter(({ atMs }) => atMs < horizonMs),

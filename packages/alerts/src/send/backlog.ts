@@ -18,7 +18,9 @@ export class Backlog {
   readonly #clock: Clock
   /** Ids of events, with the monotonic time since which each may be sent. */
   readonly #waiting = new Map<string, number | undefined>()
-  /** Ids of the events that need no further attempt, by the key of their delivery. */
+  /** Waiting events that no filter has seen yet. */
+  readonly #fresh = new Set<AlertEvent>()
+  /** Ids of the events that need no further attempt, each with the key of its delivery. */
   readonly #settled = new Map<string, string>()
   readonly #deliveries = new Map<string, Delivery>()
   readonly #unsettled = new Map<string, Delivery>()
@@ -32,6 +34,15 @@ export class Backlog {
 
   get size(): number {
     return this.#waiting.size
+  }
+
+  /** Drops the new events that are not for this receiver, so that they do not pile up behind a retry. */
+  sift(): void {
+    for (const { id } of this.#fresh) {
+      const event = this.#ledger.event(id)
+      if (event === undefined || this.#fateOf(event) === 'skip') this.#waiting.delete(id)
+    }
+    this.#fresh.clear()
   }
 
   /** Returns the oldest message that needs another attempt. Later events wait behind it, so that they arrive in order. */
@@ -73,10 +84,11 @@ export class Backlog {
     const at = chain.indexOf(event)
     const outage = chain.slice(chain.findLastIndex((one, place) => place < at && !isOpen(one)) + 1, at)
     const told = outage.filter((one) => this.hasSent(one))
-    // Alertmanager needs the end of each alert that it has, whatever the filter says.
-    if (receiver.format === 'alertmanager' && told.some((one) => wants(receiver, one.type, one))) return 'send'
-    if (!SENT_TYPES.has(event.type)) return 'skip'
     const isMuted = ledger.isMuted(event, this.#clock.wallMs())
+    // Alertmanager needs the end of each alert that it has, whatever the filter says.
+    const isEnd = receiver.format === 'alertmanager' && told.some((one) => wants(receiver, one.type, one))
+    if (isEnd && !(isOpen(event) && (isMuted || !this.#isNews(event)))) return 'send'
+    if (!SENT_TYPES.has(event.type)) return 'skip'
     if (event.type.endsWith('.up')) {
       const isKnown = (one: AlertEvent): boolean => told.includes(one) || this.#isNews(one)
       if (!outage.some((one) => isKnown(one) && wants(receiver, event.type, one))) return 'skip'
@@ -90,13 +102,15 @@ export class Backlog {
 
   /** Returns false for an event from before the receiver, and for a state that ended during a mute. */
   #isNews(event: AlertEvent): boolean {
-    const chain = this.#ledger.chainOf(event)
-    const next = isOpen(event) ? chain.slice(chain.indexOf(event)).find(({ type }) => type !== event.type) : undefined
+    const next = this.#ledger.endOf(event)
     return event.atMs >= this.#ledger.sinceMs(this.#receiver.id) && !(next && this.#ledger.isMuted(event, next.atMs))
   }
 
   #onRow(key: string, row: Row): void {
-    if (row.kind === 'event' && !this.#settled.has(row.id)) this.#waiting.set(row.id, this.#waiting.get(row.id))
+    if (row.kind === 'event' && !this.#settled.has(row.id)) {
+      this.#waiting.set(row.id, this.#waiting.get(row.id))
+      this.#fresh.add(row)
+    }
     // Another node had the receiver earlier, and may have left events undelivered.
     if (row.kind === 'receiver' && row.id === this.#receiver.id)
       for (const chain of this.#ledger.chains()) for (const event of chain) this.#onRow(key, event)
@@ -111,6 +125,7 @@ export class Backlog {
   }
 
   #onRemoved(key: string): void {
+    this.#waiting.delete(key.replace('event/', ''))
     for (const id of this.#deliveries.get(key)?.eventIds ?? [])
       if (this.#settled.get(id) === key) this.#settled.delete(id)
     this.#deliveries.delete(key)

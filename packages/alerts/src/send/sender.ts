@@ -48,6 +48,7 @@ export class Sender {
 
   /** @param turns the nodes that can send to this receiver */
   tick(turns: readonly NodeId[]): void {
+    this.backlog.sift()
     if (this.isDisabled) return
     this.#refresh()
     const next = this.sending === undefined ? this.#next(turns) : undefined

@@ -14,9 +14,8 @@ export const judgeTools = (scene: Scene, id: EntityId): Verdict => {
   const reported = versions.findLastIndex(
     ({ hash }, at) => hash === latest?.toolsHash && (versions[at - 1]?.atMs ?? 0) <= (latest.sinceMs ?? 0),
   )
-  const at = versions.findIndex(
-    ({ atMs }, at) => at > Math.max(0, reported) && atMs >= floorMs && (reported >= 0 || atMs > (latest?.sinceMs ?? 0)),
-  )
+  const afterMs = reported >= 0 && isServiceId(id) ? 0 : (latest?.sinceMs ?? 0)
+  const at = versions.findIndex(({ atMs }, at) => at > Math.max(0, reported) && atMs >= floorMs && atMs > afterMs)
   const [previous, version] = [versions[at - 1], versions[at]]
   if (previous === undefined || version === undefined || version.hash === latest?.toolsHash) return undefined
   const described = describe(scene, id)

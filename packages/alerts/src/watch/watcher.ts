@@ -61,7 +61,7 @@ export class Watcher {
     const entity = this.#watch(entityId, 'entity')
     entity.hasExpired = reason === 'expired'
     if (type !== 'updated' && !entity.hasExpired) this.#conditions.forget(entityId)
-    if (service && type === 'deregistered' && from === 'active')
+    if (service && type === 'deregistered' && (from === 'active' || (service.open && !entity.hasExpired)))
       service.removed = { id: entityId, atMs, reason: reason === 'revoked' ? reason : 'stopped' }
   }
 

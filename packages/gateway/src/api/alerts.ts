@@ -38,6 +38,7 @@ export const alertRoutes = ({ alerts, fullNodeUrls }: GatewayInit): readonly Rou
       id: 'getAlerts',
       endpoint: 'GET /v1/alerts',
       access: 'everyone',
+      view: 'events',
       cost: 'read',
       served: 'forwarded',
       query: inQuery({ limit: field.limit(50, 200) }),
