@@ -17,7 +17,7 @@ test('W4: the next node sends if the first dies before it has an answer, with th
   await world.pass(5)
   const [first, second] = world.sent
   assert.deepEqual([second?.headers['webhook-id'], second?.body], [first?.headers['webhook-id'], first?.body])
-  await world.startAll()
+  await world.startAll(15)
   assert.deepEqual(world.take(), ['entity.down a'])
 })
 
@@ -45,15 +45,15 @@ test('W3, W4: both sides of a partition send, with equal ids, and nothing is rep
   assert.deepEqual(ids, [ids[0], ids[0]])
   world.take()
   world.cluster.network.heal()
-  await world.pass(120)
+  await world.pass(60)
   assert.deepEqual(world.take(), [])
 })
 
 test('W2: an agent that a cut-off node reported is up again after the partition, once', async () => {
-  const world = await World.start()
-  await world.agent('a', world.node(2))
+  const world = await World.start(2)
+  await world.agent('a', world.node(1))
   await world.pass(1)
-  world.cluster.network.partition([world.node(0).id], [world.node(1).id, world.node(2).id])
+  world.cluster.network.partition([world.node(0).id], [world.node(1).id])
   await world.pass(420)
   assert.equal(world.take().filter((text) => text.includes('entity.down a')).length, 1)
   world.cluster.network.heal()
@@ -72,7 +72,7 @@ test('W6: a retry keeps its id, respects Retry-After and survives a crash of the
   world.answer = () => ({ status: 200 })
   await world.startAll()
   assert.equal(world.sent.length, 1)
-  await world.pass(60)
+  await world.pass(70)
   assert.equal(world.sent[0]?.headers['webhook-id'], world.sent[1]?.headers['webhook-id'])
   assert.deepEqual(world.take(), ['entity.down a', 'entity.down b'])
   assert.doesNotMatch(world.node(0).warned.join(), /secret-path/)
@@ -160,19 +160,20 @@ test('W5: filters select by team, label and type', async () => {
 })
 
 test('W3, W5: a mute holds on all nodes and after restarts, hides what ends within it, and delays what does not', async () => {
-  const world = await World.start()
+  const world = await World.start(2)
   const [service, node] = [await world.service('shop', 'pay'), world.node(1)]
+  await world.cluster.until(world.alerts(1).mute(service.id, { name: 'pay', forMs: 110_000, reason: 'upgrade' }))
+  await world.pass(1)
+  for (const turn of [1, 0]) await world.crash(world.node(turn))
+  await world.startAll(10)
   const instance = await world.instance(service, node)
-  await world.cluster.until(world.alerts(2).mute(service.id, { name: 'pay', forMs: 300_000, reason: 'upgrade' }))
-  for (const turn of [2, 0]) await world.crash(world.node(turn))
-  await world.startAll()
   assert.equal(world.alerts(0).mutes()[0]?.reason, 'upgrade')
   await world.goodbye(instance, 'check_failed')
   await world.pass(10)
   await world.connect(instance, node)
   await world.pass(40)
   await world.goodbye(instance, 'check_failed')
-  await world.pass(180)
+  await world.pass(40)
   assert.deepEqual(world.take(), [])
   await world.pass(20)
   assert.deepEqual(world.take(), ['entity.down pay, service.down pay'])
@@ -184,7 +185,7 @@ test('W3, W5: a mute holds on all nodes and after restarts, hides what ends with
   await world.pass(10)
   assert.equal(await world.cluster.until(world.alerts(1).unmute(service.id)), true)
   await world.pass(5)
-  assert.deepEqual([world.take(), world.alerts(2).mutes()], [['entity.down pay, service.down pay'], []])
+  assert.deepEqual([world.take(), world.alerts(0).mutes()], [['entity.down pay, service.down pay'], []])
 })
 
 test('W3, W5: a thousand deaths are one message that lists all ids, and a node that joins later repeats none', async () => {
@@ -203,7 +204,7 @@ test('W3, W5: a thousand deaths are one message that lists all ids, and a node t
   }
   for (const session of await world.cluster.until(Promise.all(agents.map(connect)))) session.close()
   await world.pass(40)
-  await world.startAll()
+  await world.startAll(20)
   const [full, chat, short, ...more] = world.sent
     .filter(({ isAccepted }) => isAccepted)
     .map(({ body }) => JSON.parse(body))

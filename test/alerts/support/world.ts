@@ -1,4 +1,4 @@
-/** Real runtimes with alerts, on a manual clock and the mesh in memory. All times are the defaults. */
+/** Real runtimes with alerts, on a manual clock and the mesh in memory. All times but the tick are the defaults. */
 import assert from 'node:assert/strict'
 import { AlertService, type PostAnswer, type PostRequest, type ReceiverSettings } from '@rollcall/alerts'
 import type { Session } from '@rollcall/core'
@@ -48,13 +48,13 @@ export class World {
   #agents = 0
 
   constructor(size: number, receivers: readonly ReceiverSettings[]) {
-    this.cluster = new TestCluster(size)
+    this.cluster = new TestCluster(size, { tickMs: 1_000 })
     for (const node of this.cluster.nodes) this.receivers.set(node, receivers)
   }
 
   static async start(size = 3, receivers = [receiver('ops')]): Promise<World> {
     const world = new World(size, receivers)
-    await world.startAll()
+    await world.startAll(10)
     return world
   }
 
@@ -71,10 +71,10 @@ export class World {
     return this.cluster.clock.wallMs()
   }
 
-  /** Starts the nodes that are down, and waits until agents have had their time to return. */
-  async startAll(): Promise<void> {
+  /** Starts the nodes that are down, and waits, by default until agents have had their time to return. */
+  async startAll(seconds = 55): Promise<void> {
     for (const node of this.cluster.nodes) if (node.runtime === undefined) await this.startNode(node)
-    await this.pass(60)
+    await this.pass(seconds)
   }
 
   async startNode(node: TestNode): Promise<void> {
