@@ -10,6 +10,7 @@ import { Lookup } from './api/lookup.ts'
 import { Cards } from './cards/cards.ts'
 import { HourlyCount } from './hourly-count.ts'
 import { Links } from './links/links.ts'
+import type { Login } from './login/login.ts'
 import { perRegistry } from './per-registry.ts'
 import { type GatewaySettings, gatewaySettings } from './settings.ts'
 
@@ -22,6 +23,7 @@ export interface SharedContext {
   readonly metrics: Metrics
   readonly info: GatewayInfo
   readonly authenticator: Authenticator
+  readonly login?: Login | undefined
   readonly readAccess: ReadAccess
   readonly verifier: Verifier
   readonly cards: Cards
@@ -49,7 +51,7 @@ export interface GatewayInfo {
   readonly url: string
 }
 
-type ContextInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics' | 'info'> & {
+type ContextInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics' | 'info' | 'login'> & {
   readonly settings?: Partial<GatewaySettings>
   readonly verifier: Verifier
   readonly authenticator?: Authenticator
@@ -82,6 +84,7 @@ export const makeSharedContext = (init: ContextInit, isStopping: () => boolean):
     log: init.log,
     metrics,
     info: init.info,
+    login: init.login,
     readAccess: new ReadAccess(settings),
     verifier: init.verifier,
     authenticator: init.authenticator ?? new Authenticator({ sources: [], clock }),

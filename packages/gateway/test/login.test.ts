@@ -14,7 +14,7 @@ import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import { selfSigned } from '../../../test/e2e/support/self-signed.ts'
 import { rightsOf } from '../src/login/grants.ts'
 import { startLogin } from '../src/login/login.ts'
-import { challengeOf, resourceOf } from '../src/login/resource.ts'
+import { loginParameters, resourceOf } from '../src/login/resource.ts'
 import type { Grant, IssuerSettings, LoginSettings } from '../src/login/settings.ts'
 import { LinesLog } from './support/harness.ts'
 
@@ -229,7 +229,7 @@ test('the announced resource is the URL that the client dialed', () => {
     const settings = { ...settingsOf([{ audiences }]), loginScopes: ['registry', 'offline_access'] }
     const dialed = { headers: { host }, nodeUrl, path: '/mcp' } as const
     assert.equal(resourceOf(settings, dialed), resource)
-    assert.deepEqual(challengeOf(settings, dialed), {
+    assert.deepEqual(loginParameters(settings, dialed), {
       resource_metadata: `${base}/.well-known/oauth-protected-resource/mcp`,
       scope: 'registry',
     })

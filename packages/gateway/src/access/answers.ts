@@ -4,19 +4,26 @@ import type { FastifyReply } from 'fastify'
 import type { SharedContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { sendFailure } from '../http/errors.ts'
+import { loginParameters } from '../login/resource.ts'
 import type { RouteRules } from '../routing/route.ts'
 import { challengeOf } from './challenge.ts'
 import { concealed } from './conceal.ts'
 import { readDenial } from './gate.ts'
 
-export const sendDenial = (reply: FastifyReply, { absentCode }: RouteRules, denial: Failure): FastifyReply => {
-  const { principal } = reply.request
+export const sendDenial = (
+  { login, info }: SharedContext,
+  reply: FastifyReply,
+  { absentCode, endpoint }: RouteRules,
+  denial: Failure,
+): FastifyReply => {
+  const { principal, headers } = reply.request
   if (absentCode !== undefined && principal.rejection === undefined)
     return sendFailure(
       reply,
       fail(absentCode, `not registered, or hidden from this caller: ${denial.message}`, denial.details),
     )
-  const challenge = challengeOf(denial, principal)
+  const dialed = { headers, nodeUrl: info.url, path: endpoint === 'POST /mcp' ? '/mcp' : '' } as const
+  const challenge = challengeOf(denial, principal, login && loginParameters(login.settings, dialed))
   if (challenge !== undefined) reply.header('www-authenticate', challenge)
   return sendFailure(reply, denial)
 }

@@ -32,7 +32,7 @@ export const resourceScopes = ({ loginScopes }: LoginSettings): readonly string[
   loginScopes.filter((scope) => scope !== 'offline_access')
 
 /** Returns the parameters for `WWW-Authenticate`. A proxy may serve only a prefix, so the metadata lies below it. */
-export const challengeOf = (settings: LoginSettings, dialed: Dialed): Readonly<Record<string, string>> => {
+export const loginParameters = (settings: LoginSettings, dialed: Dialed): Readonly<Record<string, string>> => {
   const base = resourceOf(settings, dialed).replace(/(?<!\/)(?:\/mcp)?\/?$/, '')
   const scope = resourceScopes(settings).join(' ')
   return { resource_metadata: base + METADATA_PATH + dialed.path, ...(scope !== '' && { scope }) }

@@ -2,7 +2,7 @@
 import type { Principal } from '@rollcall/core'
 import { ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { denialOf } from '../routing/access.ts'
+import { readDenial } from '../access/gate.ts'
 import { type Route, route } from '../routing/route.ts'
 import { isoTime } from '../views/entity-view.ts'
 import type { Login } from './login.ts'
@@ -48,9 +48,9 @@ export const loginRoutes = (login: Login | undefined): readonly Route[] => [
     cost: 'page',
     served: 'local',
     docs: { summary: 'Show what a token allows, and where to log in', tag: 'node', responses: { 200: LoginSchema } },
-    handler: ({ request: { principal } }) =>
+    handler: ({ context, request, request: { principal } }) =>
       ok({
-        may_read: denialOf('everyone', principal) === undefined,
+        may_read: readDenial(context, request) === undefined,
         caller: principal.id === 'holder' ? callerJson(principal) : undefined,
         rejection: principal.rejection?.message,
         provider: login && providerJson(login),

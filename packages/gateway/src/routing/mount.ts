@@ -42,7 +42,7 @@ export const mountRoute = (app: FastifyInstance, declared: Route, init: MountIni
       if (headers !== undefined) reply.headers(headers)
       if (disabled !== undefined) return sendFailure(reply, fail('not_found', disabled))
       const denial = routeDenial(shared, request, declared)
-      if (denial !== undefined && !mayBeOwner(declared, request)) return sendDenial(reply, declared, denial)
+      if (denial !== undefined && !mayBeOwner(declared, request)) return sendDenial(shared, reply, declared, denial)
       const foreign = declared.checksOrigin && originFailure(request, shared.settings.corsOrigins)
       if (foreign !== undefined) return send(reply, foreign)
       if (declared.endless !== undefined) endWithToken(shared, reply)
@@ -52,7 +52,7 @@ export const mountRoute = (app: FastifyInstance, declared: Route, init: MountIni
       if (denial !== undefined) {
         const owns = await isOwner(declared, call)
         if (!owns.ok) return sendFailure(reply, owns)
-        if (!owns.value) return sendDenial(reply, declared, denial)
+        if (!owns.value) return sendDenial(shared, reply, declared, denial)
       }
       const result = shownToCaller(shared, reply, call.ok ? await answer(declared, call.value) : call)
       if (!result.ok) return send(reply, result)
