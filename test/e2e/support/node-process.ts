@@ -53,6 +53,7 @@ export class NodeProcess {
   readonly #join: readonly string[]
   readonly #environment: NodeJS.ProcessEnv
   readonly #program: string
+  readonly #http: string | undefined
   #addresses: readonly [http: string, mesh: string] | undefined
   #started: Started | undefined
   #log: string[] = []
@@ -65,6 +66,8 @@ export class NodeProcess {
     readonly environment?: NodeJS.ProcessEnv
     /** Path of the command. Default: the one in this checkout. */
     readonly program?: string
+    /** Listen address of the API. Default: a free port. */
+    readonly http?: string | undefined
   }) {
     this.name = init.name
     this.dataDir = init.dataDir
@@ -72,6 +75,7 @@ export class NodeProcess {
     this.#join = init.join
     this.#environment = init.environment ?? {}
     this.#program = init.program ?? ROLLCALL
+    this.#http = init.http
   }
 
   get url(): string {
@@ -102,7 +106,7 @@ export class NodeProcess {
 
   /** Starts the process. A restart uses the same ports. */
   async start(): Promise<this> {
-    this.#addresses ??= [`127.0.0.1:${await freePort()}`, `/ip4/127.0.0.1/tcp/${await freePort()}/ws`]
+    this.#addresses ??= [this.#http ?? `127.0.0.1:${await freePort()}`, `/ip4/127.0.0.1/tcp/${await freePort()}/ws`]
     const [http, mesh] = this.#addresses
     const options = ['--name', this.name, '--data', this.dataDir, '--http', http, '--mesh', mesh]
     const settings = [READABLE_METRICS, ...this.#settings].flatMap((setting) => ['--set', setting])
@@ -192,7 +196,11 @@ export class Cluster {
 
   /** Starts another node. By default it joins all others. `settings` override those of the cluster. */
   async add(
-    options: { readonly join?: readonly string[]; readonly settings?: readonly string[] } = {},
+    options: {
+      readonly join?: readonly string[]
+      readonly settings?: readonly string[]
+      readonly http?: string | undefined
+    } = {},
   ): Promise<NodeProcess> {
     const number = this.nodes.length
     const node = new NodeProcess({
@@ -205,6 +213,7 @@ export class Cluster {
       ],
       join: options.join ?? this.nodes.map((other) => other.mesh),
       environment: this.#environment,
+      http: options.http,
     })
     this.nodes.push(node)
     return node.start()
