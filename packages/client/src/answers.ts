@@ -31,6 +31,8 @@ export interface EntityFields {
   readonly transport?: string | null
   /** Name of the watcher that sends the heartbeats in the place of the entity. */
   readonly observed_by?: string | null
+  /** Who may call through the relay. `Tunnel` of @rollcall/client/node provides it. */
+  readonly relay_allow?: readonly string[] | null
 }
 
 /** Entity as one node returns it. Times are ISO 8601 strings. */
@@ -38,6 +40,8 @@ export interface Entity extends EntityFields, JsonObject {
   readonly entity_id: string
   readonly status: Status
   readonly entity_type?: string
+  /** Address of an exposed entity at the relay of the answering node. */
+  readonly relay_url?: string
   readonly public_key?: string
   readonly last_heartbeat?: string | null
   /** Time at which `last_heartbeat` was the newest heartbeat. */

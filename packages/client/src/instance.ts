@@ -13,6 +13,7 @@ import { type ClientOptions, RollcallClient, type TokenOptions } from './client.
 import { environmentToken } from './environment-token.ts'
 import { RollcallError } from './errors.ts'
 import type { Token } from './http/with-token.ts'
+import { type ExposeOptions, Tunnel } from './expose/tunnel.ts'
 import { nodeWebSocket } from './node-web-socket.ts'
 import { type HeartbeatOptions, HeartbeatSession, type StopOptions } from './session/heartbeat-session.ts'
 
@@ -35,6 +36,7 @@ export const instanceKey = (secret: string): InstanceKey => {
 
 export interface InstanceOptions
   extends TokenOptions,
+    Partial<ExposeOptions>,
     Pick<HeartbeatOptions, 'health' | 'log'>,
     Pick<ClientOptions, 'onWarning'> {
   /** Default: the variable ROLLCALL_TOKEN, or the file that ROLLCALL_TOKEN_FILE names. */
@@ -67,13 +69,19 @@ export const startInstance = async (fields: EntityFields, options: InstanceOptio
     secret = ROLLCALL_SERVICE,
     registries = [ROLLCALL_REGISTRY_URL || 'http://127.0.0.1:8081'],
     signal,
+    expose,
     ...rest
   } = options
   if (!secret) throw new RangeError('an instance needs the option `secret` or the variable ROLLCALL_SERVICE')
   const { signer, name, serviceProof } = instanceKey(secret)
   const client = new RollcallClient({ ...environmentToken(), ...rest, registries, signer })
+  const client = new RollcallClient({ ...rest, registries, signer })
+  const tunnel =
+    expose === undefined
+      ? undefined
+      : await Tunnel.prepare({ ...rest, registries, signer, expose, ...(signal && { signal }) })
   const register = (until: AbortSignal | undefined) =>
-    client.ensure({ name, ...fields }, { ...rest, serviceProof, ...(until && { signal: until }) })
+    client.ensure({ name, ...fields, ...tunnel?.fields }, { ...rest, serviceProof, ...(until && { signal: until }) })
   await register(signal)
   const session = new HeartbeatSession({
     ...rest,
@@ -104,13 +112,19 @@ export const startInstance = async (fields: EntityFields, options: InstanceOptio
     if (code === 'entity_not_found' && !isRegistering) void registerAgain()
   })
   session.start()
-  const ended = session.stopped.then((reason) => {
+  tunnel?.start()
+  const ended = session.stopped.then(async (reason) => {
     stopped.abort()
+    await tunnel?.stop()
     return reason === undefined
       ? failure
       : new RollcallError(ERROR_OF_CLOSE[reason.code] ?? 'forbidden', reason.message)
   })
-  return { id: entityIdOf('agent', signer.publicKey), session, ended, stop: (how) => session.stop(how) }
+  const stop = async (how?: StopOptions): Promise<void> => {
+    await session.stop(how)
+    await ended
+  }
+  return { id: entityIdOf('agent', signer.publicKey), session, ended, stop }
 }
 
 const ERROR_OF_CLOSE: Readonly<Record<string, RollcallError['code']>> = {

@@ -7,10 +7,9 @@ import { proxyOptions } from './tunnel.ts'
 /** Compression would cost 256 KiB of memory per connection, and heartbeats are small. */
 const options = { perMessageDeflate: false, handshakeTimeout: 10_000, maxPayload: 64 * 1024, followRedirects: false }
 
-/** WebSocket class of `ws`, for the `WebSocket` option of `HeartbeatSession`. */
-export const nodeWebSocket: WebSocketClass = class extends WebSocket {
-  constructor(url: string) {
-    super(url, { ...options, ...proxyOptions(url) })
+export class NodeSocket extends WebSocket {
+  constructor(url: string, maxPayload: number = options.maxPayload) {
+    super(url, { ...options, maxPayload, ...proxyOptions(url) })
     // By itself, `ws` reports only the status of a rejected upgrade.
     this.once('unexpected-response', async (_request, response) => {
       const reason = (await reasonIn(response)) ?? 'the server rejected the WebSocket'
@@ -20,6 +19,9 @@ export const nodeWebSocket: WebSocketClass = class extends WebSocket {
     })
   }
 }
+
+/** WebSocket class of `ws`, for the `WebSocket` option of `HeartbeatSession`. */
+export const nodeWebSocket: WebSocketClass = NodeSocket
 
 const REJECTION_CHARS_MAX = 2_048
 

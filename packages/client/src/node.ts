@@ -1,8 +1,10 @@
-/** Parts that need Node: key files, instances of services, and a WebSocket for Node before 22. */
+/** Parts that need Node: key files, instances of services, tunnels, and a WebSocket for Node before 22. */
 import { generateSeed } from '@rollcall/identity'
 import { keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
 
+export { parseExposed } from './expose/exposed-port.ts'
+export * from './expose/tunnel.ts'
 export * from './instance.ts'
 export { nodeWebSocket } from './node-web-socket.ts'
 export { proxyOptions } from './tunnel.ts'

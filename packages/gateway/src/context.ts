@@ -7,6 +7,7 @@ import { Authenticator } from './access/authenticator.ts'
 import { ReadAccess } from './access/read-access.ts'
 import { ActivityBus } from './activity/activity-bus.ts'
 import { Lookup } from './api/lookup.ts'
+import type { RelayPort } from './api/relay.ts'
 import { Cards } from './cards/cards.ts'
 import { HourlyCount } from './hourly-count.ts'
 import { Links } from './links/links.ts'
@@ -54,6 +55,7 @@ export interface GatewayInfo {
 type ContextInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics' | 'info' | 'login'> & {
   readonly settings?: Partial<GatewaySettings>
   readonly verifier: Verifier
+  readonly relay?: RelayPort | undefined
   readonly authenticator?: Authenticator
 }
 
@@ -90,6 +92,7 @@ export const makeSharedContext = (init: ContextInit, isStopping: () => boolean):
     authenticator: init.authenticator ?? new Authenticator({ sources: [], clock }),
     cards: new Cards({ settings, clock, log: init.log, metrics, verifier: init.verifier }),
     links: new Links(settings.links, { ...init, refreshMs: settings.linkRefreshMs, timeoutMs: settings.linkTimeoutMs }),
+    cards: new Cards({ settings, clock, log: init.log, metrics, verifier: init.verifier, relay: init.relay }),
     limits: {
       reads: buckets(settings.readsPerAddressPerMinute),
       writes: buckets(settings.writesPerAddressPerMinute),

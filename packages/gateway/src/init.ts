@@ -5,6 +5,7 @@ import type { NodeId, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { InjectOptions, LightMyRequestResponse } from 'fastify'
 import type { Authenticator } from './access/authenticator.ts'
 import type { ReadAccess } from './access/read-access.ts'
+import type { RelayPort } from './api/relay.ts'
 import type { GatewayInfo, SharedContext } from './context.ts'
 import type { Login } from './login/login.ts'
 import type { Route } from './routing/route.ts'
@@ -46,6 +47,8 @@ export interface GatewayInit {
   readonly backup?: () => AsyncIterable<Uint8Array>
   /** Absent on a node without receivers. */
   readonly alerts?: Alerts | undefined
+  /** If absent, the node accepts no tunnels. */
+  readonly relay?: RelayPort | undefined
   /** Creates further routes. */
   readonly extension?: (shared: SharedContext) => Extension
 }

@@ -14,6 +14,7 @@ import { healthRoutes } from './api/health.ts'
 import { historyRoutes } from './api/history.ts'
 import { jwksRoutes } from './api/jwks.ts'
 import { namesRoutes } from './api/names.ts'
+import { relayRoutes } from './api/relay.ts'
 import { searchRoutes } from './api/search.ts'
 import { serviceRoutes } from './api/services.ts'
 import { socketRoutes } from './api/sockets.ts'
@@ -71,6 +72,7 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...drainRoutes(init),
   ...adminRoutes(init),
   ...socketRoutes,
+  ...relayRoutes(init.relay),
   ...openapiRoutes(),
   ...loginRoutes(init.login),
   ...dashboardRoutes(init.login),

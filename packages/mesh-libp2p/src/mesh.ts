@@ -16,6 +16,7 @@ import type { NodeId } from '@rollcall/protocol'
 import { parseAddress } from './addresses.ts'
 import type { Admission } from './admission.ts'
 import { BroadcastMonitor } from './broadcast-monitor.ts'
+import { ByteStreams } from './byte-streams.ts'
 import { connectedPeersOf, connectionsTo, dropConnection } from './connections.ts'
 import type { Dialer } from './dialer.ts'
 import { Gossip } from './gossip.ts'
@@ -45,6 +46,7 @@ export interface MeshParts {
 /** Implements the mesh port on libp2p. Created by `createMesh`; can be started only once. */
 export class LibP2pMesh implements Mesh {
   readonly nodeId: NodeId
+  readonly streams: ByteStreams
   readonly #parts: MeshParts
   readonly #gossip: Gossip
   readonly #client: RequestClient
@@ -59,6 +61,7 @@ export class LibP2pMesh implements Mesh {
   constructor(parts: MeshParts) {
     this.nodeId = parts.nodeId
     this.#parts = parts
+    this.streams = new ByteStreams(parts.node)
     this.#gossip = new Gossip(parts.node.services.pubsub, parts)
     this.#client = new RequestClient({ ...parts, connectionTo: (peer) => connectionsTo(parts.node, peer).at(-1) })
   }

@@ -22,6 +22,7 @@ export type Stage =
   | 'http.listen'
   | 'metrics.listen'
   | 'dns.listen'
+  | 'relay.listen'
 
 /** Creates the error for a failed stage. */
 export const startError = (stage: Stage, error: unknown, config: Config): StartError => {
@@ -47,6 +48,8 @@ const sentence = (stage: Stage, error: unknown, reason: string, config: Config):
       return addressSentence(`metrics.listen ${config.metrics.listen}`, error, reason)
     case 'dns.listen':
       return addressSentence(`dns.listen ${config.dns.listen}`, error, reason)
+    case 'relay.listen':
+      return addressSentence(`relay.listen ${config.relay.listen}`, error, reason)
     case 'mesh.listen':
       return addressSentence(`mesh.listen ${config.mesh.listen}`, error, reason)
     default:

@@ -33,6 +33,7 @@ import { establishMembership, type Invitation } from './membership/index.ts'
 import { openAlerts } from './open-alerts.ts'
 import { publicUrl, withPort } from './own-address.ts'
 import { gatewaySettings, meshSettings, runtimeSettings } from './part-settings.ts'
+import { createRelay, relayPlace } from './relay.ts'
 import { ThreadVerifier } from './signatures/thread-verifier.ts'
 import { type Stage, startError } from './start-error.ts'
 import { createStore } from './store.ts'
@@ -100,7 +101,7 @@ export const startNode = async (
 
 interface Starting {
   readonly invitation: Invitation | undefined
-  readonly log: Log
+  readonly log: PinoLog
   readonly stack: ClosingStack
   /** Records the current stage for error messages. */
   readonly at: (stage: Stage) => void
@@ -133,11 +134,15 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const http = await withPort(requireHostPort(config.http.listen))
   const url = publicUrl(config.http.publicUrl, http, config.http.tlsKeyFile === '' ? 'http' : 'https')
 
+  at('relay.listen')
+  const place =
+    config.relay.listen === '' ? undefined : await relayPlace(config, requireHostPort(config.relay.listen), url)
+
   at('state')
   let alerts: AlertService | undefined
   const runtime = await createRuntime({
     ...common,
-    settings: runtimeSettings(config, { url, joins }),
+    settings: { ...runtimeSettings(config, { url, joins }), relay: place?.address },
     store,
     mesh,
     signer: { ...key.signer, certificate: membership.certificate },
@@ -161,8 +166,13 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const authenticator = new Authenticator({ sources, clock })
   const registry = guardRegistry(runtime.registry, EVERYONE)
   const indexes = new InstanceIndexes(clock)
+  const logCall = log.record.bind(log)
+  const relay =
+    place &&
+    (await createRelay(config, place, { ...common, registry, authenticator, mayRead: () => true, mesh, tls, logCall }))
   const gateway = createGateway({
     ...common,
+    relay,
     registry,
     extension: discoveryRoutes(indexes),
     signer: key.signer,
@@ -181,6 +191,9 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   })
   stack.push('API', () => gateway.stop())
   await gateway.start(http)
+  at('relay.listen')
+  stack.push('relay', async () => relay?.stop())
+  if (place !== undefined) await relay?.start(place.listen)
   // Agents can already send heartbeats, so that none is missed while a large index is built.
   await runtime.buildIndex()
 

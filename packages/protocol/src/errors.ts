@@ -259,6 +259,13 @@ export const ERRORS = {
     meaning: 'Deprecated: nodes answer a time that is too far ahead with clock_skew.',
     remedy: 'Correct the local clock.',
   },
+  call_interrupted: {
+    http: 502,
+    exit: 5,
+    retryable: false,
+    meaning: 'A relayed call broke after the request was sent. The agent may have run it.',
+    remedy: 'Repeat the call only if running it twice does no harm.',
+  },
 } as const satisfies Record<string, ErrorSpec>
 
 export interface ErrorSpec {

@@ -14,6 +14,7 @@ import {
 } from './field-types.ts'
 import { labelMap } from './labels.ts'
 import { LIMITS } from './limits.ts'
+import { allowList } from './relay.ts'
 import { toolList } from './tools.ts'
 
 export interface FieldDeclaration<T = unknown> {
@@ -82,6 +83,11 @@ const OPTIONAL = {
     key: 'observedBy',
     type: removable(limitedText(LIMITS.nameCharsMax)),
     about: 'Name of the watcher that checks the endpoint and sends the heartbeats for it.',
+  },
+  relay_allow: {
+    key: 'relayAllow',
+    type: removable(allowList),
+    about: 'Who may call an exposed entity through the relay: anyone, callers, or developer ids of teams.',
   },
 } as const satisfies Record<string, FieldDeclaration>
 

@@ -24,6 +24,7 @@ export const DOMAINS = {
   instance: 'rollcall/instance/1',
   key_proof: 'rollcall/key-proof/1',
   caller: 'rollcall/caller/1',
+  tunnel: 'rollcall/tunnel/1',
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 

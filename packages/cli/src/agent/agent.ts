@@ -16,6 +16,7 @@ import {
   type StopReason,
   systemClock,
 } from '@rollcall/client'
+import type { Tunnel } from '@rollcall/client/node'
 import { EXIT } from '../program/failure.ts'
 import { forwardableSignals, onSignals } from '../program/signals.ts'
 import { Child, type ChildInit } from './child.ts'
@@ -30,6 +31,8 @@ export interface AgentInit {
   readonly makeCheck?: (onChange: (isUp: boolean, detail: string) => void) => EndpointCheck
   /** Follows the endpoint, and registers the entity with what it says. Also decides about heartbeats, without `makeCheck`. */
   readonly listing: Listing | undefined
+  /** Stays open from the registration to the end of the drain. */
+  readonly tunnel?: Tunnel | undefined
   readonly child: ChildInit | undefined
   /** Time between the goodbye and the signal to the command. */
   readonly drainMs: number
@@ -94,7 +97,7 @@ export class Agent {
       return code === 'deregistered' ? EXIT.notFound : EXIT.rejected
     } finally {
       await this.#leave()
-      await Promise.all([this.#session?.stop(), this.#child?.stop(), this.#listingStopped])
+      await Promise.all([this.#session?.stop(), this.#child?.stop(), this.#listingStopped, this.#init.tunnel?.stop()])
       release()
     }
   }
@@ -136,6 +139,7 @@ export class Agent {
     const outcome = await this.#register()
     if (outcome === undefined || this.#stop.signal.aborted) return new Promise<End>(() => undefined)
     if (outcome !== 'unchanged') say(`${outcome} ${this.#name ?? ''} as ${registration.id}`)
+    this.#init.tunnel?.start()
     return new Promise<End>((resolve, reject) => {
       const start = (): void => this.#startSession(resolve, reject)
       if (makeCheck === undefined) {

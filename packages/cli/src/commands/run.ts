@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError } from 'commander'
 import { Agent } from '../agent/agent.ts'
 import { durationMs } from '../agent/duration-option.ts'
 import { type EndpointOptions, endpointPlan, withEndpointOptions } from '../agent/endpoint-options.ts'
+import { type ExposeFlags, exposedUrl, prepareTunnel, withExposeOptions } from '../agent/expose.ts'
 import { nameOf, reportFirstHeartbeat } from '../agent/first-heartbeat.ts'
 import { type ProfileOptions, profileFields, withProfileOptions } from '../agent/profile-options.ts'
 import { runIdentity } from '../agent/run-identity.ts'
@@ -31,13 +32,16 @@ export const run = (command: Command) => {
       ),
   )
   withEndpointOptions(command)
+  withExposeOptions(command)
   withTokenOption(command)
   withFleetOptions(command)
   return async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
     if (isFleet(options)) return (await import('../fleet/run.ts')).runFleet(context, words, options)
+    const localUrl = await exposedUrl(options)
+    const local = localUrl === undefined ? options : { ...options, url: localUrl }
     const { watch, checkUrl, headers, isChecked } = endpointPlan(
       options,
-      profileFields(options),
+      profileFields(local),
       words,
       context.environment,
     )
@@ -47,7 +51,7 @@ export const run = (command: Command) => {
     const token = registrationToken(context)
     const { signer, fields, proof, isNamed } = await runIdentity(
       context,
-      { ...command.parent?.opts(), ...options },
+      { ...command.parent?.opts(), ...local },
       publishes ? watch?.endpoint : undefined,
     )
     const type = options.type ?? 'agent'
@@ -56,12 +60,20 @@ export const run = (command: Command) => {
     // Other commands start faster without the library for WebSockets.
     const { nodeWebSocket } = await import('@rollcall/client/node')
     const log = logOf(context, hasChild)
+    const onRetry = (error: RollcallError, retryInMs: number) => context.printError(retryLine(error, retryInMs))
+    const { expose, allow } = options
+    const tunnel =
+      expose === undefined
+        ? undefined
+        : await prepareTunnel({ registries: urls, signer, type, expose, allow, log }, onRetry)
     const registration = {
       client,
       id,
-      fields,
+      get fields() {
+        return { ...fields, ...tunnel?.fields }
+      },
       options: { type, ...proof, ...token },
-      onRetry: (error: RollcallError, retryInMs: number) => context.printError(retryLine(error, retryInMs)),
+      onRetry,
     }
     const listing =
       watch &&
@@ -92,10 +104,13 @@ export const run = (command: Command) => {
       ROLLCALL_SERVICE: undefined,
       ROLLCALL_ENTITY_ID: id,
       ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, { id, signer })),
+      ...(tunnel && { ROLLCALL_RELAY_URL: tunnel.url }),
+      ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, id)),
     })
     return new Agent({
       registration,
       listing,
+      tunnel,
       makeSession,
       ...(checkUrl === undefined
         ? {}
@@ -114,6 +129,7 @@ export const run = (command: Command) => {
 }
 
 interface RunOptions extends ProfileOptions, EndpointOptions, FleetOptions {
+interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags, TokenOptions, FleetOptions {
   /** In milliseconds. */
   readonly drain?: number
   readonly foreground?: boolean

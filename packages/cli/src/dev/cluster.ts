@@ -14,7 +14,7 @@ import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { Child } from './child.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
-import { busyPorts, optionsBeside } from './ports.ts'
+import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
 import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './view.ts'
 
 export interface ClusterOptions {
@@ -69,7 +69,8 @@ export class Cluster {
     await this.#prepare()
     this.#handleSignals()
     try {
-      for (const plan of this.#plans) this.#nodes.push(this.#startNode(plan))
+      const relays = await relayPorts(this.#plans)
+      for (const [at, plan] of this.#plans.entries()) this.#nodes.push(this.#startNode(plan, relays[at] ?? 0))
       await this.#waitUntilReady()
       for (let number = 1; number <= this.#options.agents; number++) this.#agents.push(this.#startAgent(number))
       await this.#startInstances()
@@ -103,11 +104,12 @@ export class Cluster {
     }
   }
 
-  #startNode(plan: NodePlan): Child {
+  #startNode(plan: NodePlan, relayPort: number): Child {
     const peers = this.#plans.filter((other) => other !== plan)
     return this.#start(plan.name, [
       ...['node', 'start', '--name', plan.name, '--data', plan.dir],
       ...['--set', `mesh.cluster_key_file=${join(this.#dataDir, 'cluster.key')}`],
+      ...['--set', `relay.listen=127.0.0.1:${relayPort}`],
       ...['--http', `127.0.0.1:${plan.http}`, '--mesh', `/ip4/127.0.0.1/tcp/${plan.mesh}/ws`],
       ...peers.flatMap(({ mesh }) => ['--join', `/ip4/127.0.0.1/tcp/${mesh}/ws`]),
       // The demo agents listen on the loopback address. The fast profile allows it, too.

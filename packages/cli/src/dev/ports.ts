@@ -8,6 +8,16 @@ export async function busyPorts(ports: readonly number[]): Promise<number[]> {
 
 const PORT_MAX = 65_535
 
+const RELAY_OFFSET = 100
+
+/** Returns the relay port of each node: 100 above its API, or 0 for any free one if that is taken. */
+export async function relayPorts(nodes: readonly { http: number; mesh: number }[]): Promise<number[]> {
+  const own = nodes.flatMap(({ http, mesh }) => [http, mesh])
+  const wanted = nodes.map(({ http }) => http + RELAY_OFFSET)
+  const busy = await busyPorts(wanted.filter((port) => port <= PORT_MAX))
+  return wanted.map((port) => (port > PORT_MAX || own.includes(port) || busy.includes(port) ? 0 : port))
+}
+
 /** Returns options with which another cluster can run beside the one that uses these ports. */
 export async function optionsBeside(first: {
   nodes: number

@@ -137,6 +137,18 @@ export const METRICS = {
     labels: [],
     help: 'Delay of a timer that is due every 20 ms.',
   },
+  relay_calls_total: {
+    kind: 'counter',
+    labels: ['team', 'agent', 'outcome'],
+    help: 'Calls that entered the relay at this node, by team of the caller and name of the agent. After 1,000 pairs, further ones count as other.',
+  },
+  relay_bytes_total: {
+    kind: 'counter',
+    labels: ['direction'],
+    help: 'Bytes in the bodies of those calls, once they have ended.',
+  },
+  relay_open_calls: { kind: 'gauge', labels: [], help: 'Relayed calls that pass this node now.' },
+  relay_tunnels: { kind: 'gauge', labels: [], help: 'Agents whose tunnel ends at this node.' },
   dns_responses_total: { kind: 'counter', labels: ['code'], help: 'DNS responses, by response code.' },
   peers_diverged: {
     kind: 'gauge',

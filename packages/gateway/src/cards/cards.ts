@@ -14,6 +14,7 @@ import {
   cardPlaces,
   describesAgentAt,
   type EntityId,
+  exposedPathOf,
   type Failure,
   jsonObjectProblem,
   ok,
@@ -22,6 +23,7 @@ import {
   type Verifier,
 } from '@rollcall/protocol'
 import { limitKeyOf } from '../address.ts'
+import type { RelayPort } from '../api/relay.ts'
 import type { GatewaySettings } from '../settings.ts'
 import { isPublicAddress } from './addresses.ts'
 import { type CachedCard, type CardCache, createCardCache } from './card-cache.ts'
@@ -29,6 +31,7 @@ import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { invalid, unavailable } from './failures.ts'
 import { fetchText } from './fetch-text.ts'
 import { type Resolve, systemResolve } from './guarded-lookup.ts'
+import { fetchRelayed, relayedPlaces } from './relayed-card.ts'
 import { skillExamples } from './skill-examples.ts'
 import { type CardSignature, verifyCard } from './verify-card.ts'
 
@@ -51,6 +54,7 @@ export interface CardsInit {
   readonly log: Log
   readonly metrics: Metrics
   readonly verifier: Verifier
+  readonly relay?: RelayPort | undefined
   /** Defaults to the resolver of the operating system. */
   readonly resolve?: Resolve
 }
@@ -239,7 +243,9 @@ export class Cards {
    */
   async #fetch(entity: EntityView, signal: AbortSignal): Promise<Result<CachedCard>> {
     let worst: Failure = unavailable('no_url', 'the entity has no valid URL')
-    for (const [at, place] of cardPlaces(entity.record.profile.url).entries()) {
+    const exposedPath = this.#init.relay && exposedPathOf(entity.record)
+    const places = exposedPath === undefined ? cardPlaces(entity.record.profile.url) : relayedPlaces(exposedPath)
+    for (const [at, place] of places.entries()) {
       const card = await this.#fetchFrom(place, entity, signal)
       if (card.ok) return card
       const explainsMissing = worst.code === 'card_unavailable' && card.details?.reason === 'other_agent'
@@ -250,14 +256,16 @@ export class Cards {
   }
 
   async #fetchFrom(place: CardPlace, entity: EntityView, signal: AbortSignal): Promise<Result<CachedCard>> {
-    const { settings, clock, verifier, resolve } = this.#init
+    const { settings, clock, verifier, resolve, relay } = this.#init
     const url = new URL(place.url)
-    const fetched = await fetchText(url, {
+    const limits = {
       bytesMax: settings.cardBytesMax,
       isAllowed: settings.cardsFromPrivateAddresses ? () => true : isPublicAddress,
       resolve: resolve ?? systemResolve,
       signal,
-    })
+    }
+    const isRelayed = relay !== undefined && exposedPathOf(entity.record) !== undefined
+    const fetched = await (isRelayed ? fetchRelayed(url, { relay, id: entity.id }, limits) : fetchText(url, limits))
     if (!fetched.ok) return fetched
     const { text } = fetched.value
     const card = parseJsonObject(text)
@@ -288,8 +296,10 @@ export class Cards {
 }
 
 /** Returns the host that serves the card, for the limit per host. */
-const hostOf = ({ record }: EntityView): string =>
-  URL.canParse(record.profile.url) ? new URL(record.profile.url).host : ''
+const hostOf = ({ record }: EntityView): string => {
+  if (exposedPathOf(record) !== undefined) return record.id
+  return URL.canParse(record.profile.url) ? new URL(record.profile.url).host : ''
+}
 
 /** A fetch or a failure from before an update does not stand for one after it, nor for a copy in a linked registry. */
 const fetchKeyOf = ({ id, record }: EntityView): string => `${id} ${record.updatedAtMs} ${record.profile.url}`

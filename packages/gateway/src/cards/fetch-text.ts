@@ -4,6 +4,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { isIP } from 'node:net'
 import { cutText, ok, type Result } from '@rollcall/protocol'
+import type { RelayedAnswer } from '../api/relay.ts'
 import { decodeBody } from './decode.ts'
 import { type CardFailure, tooLarge, unavailable } from './failures.ts'
 import { guardedLookup, PrivateAddressError, type Resolve } from './guarded-lookup.ts'
@@ -99,9 +100,9 @@ const failureOf = (url: URL, error: Error, signal: AbortSignal): CardFailure => 
   return unavailable('unreachable', `${url.host} is unreachable: ${cutText(error.message, 200)}`)
 }
 
-const readResponse = (
+export const readResponse = (
   url: URL,
-  response: IncomingMessage,
+  response: RelayedAnswer,
   bytesMax: number,
   done: (result: Result<Hop>) => void,
 ): void => {

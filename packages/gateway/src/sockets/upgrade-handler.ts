@@ -13,6 +13,7 @@ import { type Server as SocketServer, WebSocketServer } from 'ws'
 import { routeDenial } from '../access/gate.ts'
 import { addressOf, limitKeyOf } from '../address.ts'
 import { zyndSignaturesDisabled } from '../api/entity-operations.ts'
+import { NO_RELAY, type RelayPort } from '../api/relay.ts'
 import { idOfPath } from '../api/request-parts.ts'
 import type { ContextOf, GatewayContext } from '../context.ts'
 import type { EventFeeds } from '../feeds/event-feeds.ts'
@@ -39,6 +40,7 @@ interface UpgradeContext extends Transport, Pick<SocketContext, 'table' | 'sweep
   readonly contextOf: ContextOf
   readonly routes: readonly Route[]
   readonly feeds: EventFeeds
+  readonly relay: RelayPort | undefined
 }
 
 interface Admitted {
@@ -157,6 +159,11 @@ export class UpgradeHandler {
     const { request, socket, head, caller, route } = upgrade
     const { table, isStopping } = this.#context
     if (isStopping()) return this.#reject(upgrade, fail('node_not_ready', 'the node is stopping'))
+    if (route?.kind === 'tunnel') {
+      const { relay } = this.#context
+      const failure = relay === undefined ? NO_RELAY : relay.acceptTunnel(request, socket, head, caller.address)
+      return failure === undefined ? this.#observe(upgrade, 101) : this.#reject(upgrade, failure)
+    }
     if (!table.hasRoomFor(caller.address)) {
       return this.#reject(upgrade, this.#countRejected(rateLimited('too many sockets from your address', 30)))
     }

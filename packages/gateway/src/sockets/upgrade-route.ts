@@ -1,7 +1,7 @@
 /** Parses the URL of a WebSocket upgrade. Accepts percent-encoded colons and duplicate slashes. */
 
 export interface UpgradeRoute {
-  readonly kind: 'native' | 'zynd' | 'documented' | 'activity'
+  readonly kind: 'native' | 'zynd' | 'documented' | 'activity' | 'tunnel'
   /** Route pattern for metrics. */
   readonly pattern: string
   /** Entity id of `/v1/entities/{id}/ws`, not validated. */
@@ -13,6 +13,7 @@ const FIXED: Readonly<Record<string, UpgradeRoute['kind']>> = {
   '/v1/session': 'native',
   '/v1/heartbeat': 'documented',
   '/v1/ws/activity': 'activity',
+  '/v1/tunnel': 'tunnel',
 }
 const ENTITY = /^\/v1\/entities\/([^/]+)\/ws$/
 

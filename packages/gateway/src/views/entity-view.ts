@@ -62,6 +62,7 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     owner: record.developerId ?? record.id,
     entity_type: profile.type,
     entity_url: fields.url,
+    relay_url: view.relayUrl && safeUrl(view.relayUrl),
     category: profile.category,
     tags: profile.tags as string[],
     summary: profile.summary,

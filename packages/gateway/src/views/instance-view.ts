@@ -2,11 +2,13 @@
 import type { EntityView } from '@rollcall/core'
 import { formatKey } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
+import { RelayUrl } from './relay-view.ts'
 import { safeUrl } from './safe-url.ts'
 
 const InstanceSchema = Type.Object({
   entity_id: Type.String(),
   entity_url: Type.String(),
+  relay_url: RelayUrl,
   public_key: Type.String(),
   version: Type.Optional(Type.String()),
   labels: Type.Optional(Type.Record(Type.String(), Type.String())),
@@ -20,9 +22,15 @@ export const routesSchema = (max: number) => ({
   instances_total: Type.Integer({ description: 'Number of these instances, also beyond the length of the list.' }),
 })
 
-const instanceJson = ({ id, suspect, record: { profile, publicKey } }: EntityView): Static<typeof InstanceSchema> => ({
+const instanceJson = ({
+  id,
+  suspect,
+  relayUrl,
+  record: { profile, publicKey },
+}: EntityView): Static<typeof InstanceSchema> => ({
   entity_id: id,
   entity_url: safeUrl(profile.url),
+  ...(relayUrl === undefined ? {} : { relay_url: safeUrl(relayUrl) }),
   public_key: formatKey(publicKey),
   ...(profile.version === undefined ? {} : { version: profile.version }),
   ...(profile.labels === undefined ? {} : { labels: profile.labels }),

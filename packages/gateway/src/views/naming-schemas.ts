@@ -1,7 +1,9 @@
 /** Response schemas for developers, handles and names (zynd-wire.md §4.3). */
+
 import { type Static, Type } from '@sinclair/typebox'
 import { stampSchema } from './deprecated.ts'
 import { routesSchema } from './instance-view.ts'
+import { RelayUrl } from './relay-view.ts'
 import { EntityRef } from './schemas.ts'
 
 const Time = Type.String({ format: 'date-time' })
@@ -143,6 +145,7 @@ export const ResolvedSchema = Type.Object({
   registry_host: Type.String(),
   version: Type.String(),
   entity_url: Type.String(),
+  relay_url: RelayUrl,
   public_key: Type.String(),
   protocols: Type.Array(Type.String()),
   trust_score: Type.Number({ description: 'Always 0. This registry does not compute trust scores.' }),

@@ -14,6 +14,7 @@ import { stampOf } from './deprecated.ts'
 import { isoTime, registryId } from './entity-view.ts'
 import { routesJson } from './instance-view.ts'
 import { type BindingJson, type DeveloperJson, RESOLVED_INSTANCES_MAX, type VersionJson } from './naming-schemas.ts'
+import { sharedRelayJson } from './relay-view.ts'
 import { safeUrl } from './safe-url.ts'
 
 /** Handles are proven only by the developer key. */
@@ -154,6 +155,7 @@ export const resolvedJson = (view: EntityView, routes: readonly EntityView[]) =>
     registry_host: held?.host ?? '',
     version: bindings.find(({ name }) => name === held?.name)?.version ?? profile.version ?? '',
     entity_url: safeUrl(view.record.profile.url),
+    ...sharedRelayJson(view),
     public_key: formatKey(view.record.publicKey),
     protocols: protocolsOf(view.record.profile.capabilitySummary),
     trust_score: 0,

@@ -2,6 +2,7 @@
  * Response schemas. Both the TypeScript types and the OpenAPI document derive from them. Fields of Zynd's API keep
  * their names (zynd-wire.md §4).
  */
+
 import {
   BEAT_OUTCOMES,
   ERRORS,
@@ -14,6 +15,7 @@ import {
 } from '@rollcall/protocol'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { deprecated, stampSchema } from './deprecated.ts'
+import { RelayUrl } from './relay-view.ts'
 
 const Time = Type.String({ format: 'date-time' })
 const Nullable = <T extends TSchema>(schema: T, options: { readonly description?: string } = {}) =>
@@ -68,6 +70,7 @@ export const EntitySchema = Type.Object(
     owner: Type.String({ description: 'Id of the developer, or of the entity if it has no developer.' }),
     entity_type: Type.Union([Type.Literal('agent'), Type.Literal('service')]),
     entity_url: Type.String(),
+    relay_url: RelayUrl,
     category: Type.String(),
     tags: Type.Array(Type.String()),
     summary: Type.String(),

@@ -3,6 +3,7 @@ import type { EntityView, NameClaim, ServiceSummary, ServiceView } from '@rollca
 import { formatKey, protocolsOf } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { isoTime } from './entity-view.ts'
+import { RelayUrl, sharedRelayJson } from './relay-view.ts'
 import { EntityRef } from './schemas.ts'
 import { percentOf, UptimePercent } from './uptime-view.ts'
 
@@ -17,6 +18,7 @@ export const ServiceSchema = Type.Object({
   developer_id: Type.String(),
   developer_handle: Type.Optional(Type.String()),
   fqan: Type.Optional(Type.String({ description: 'registry-host/handle/name. Absent if the owner has no handle.' })),
+  relay_url: RelayUrl,
   holds_name: Type.Boolean({ description: 'True if the name without a handle reaches this service.' }),
   name_rival: Type.Optional(
     Type.Object(
@@ -109,6 +111,7 @@ export const serviceJson = (
     developer_id: record.developerId,
     ...(developerHandle === undefined ? {} : { developer_handle: developerHandle }),
     ...(fqan === undefined ? {} : { fqan }),
+    ...sharedRelayJson((active.length > 0 ? active : instances).find(({ relayUrl }) => relayUrl !== undefined)),
     holds_name: view.holdsName,
     ...(rival === undefined ? {} : { name_rival: rivalJson(rival) }),
     status: statusOf(counts),

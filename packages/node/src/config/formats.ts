@@ -90,13 +90,16 @@ const readNetwork = (text: string): Reading<string> => {
   const value = `${address}/${bits}`
   return bits === 0 ? { value, warning: `has ${value}, which matches every address` } : { value }
 }
+const readHost = (text: string): Reading<string> =>
+  valid(/^([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)[./]?$/.exec(text.toLowerCase())?.[1])
 
 export const FORMATS: Readonly<Record<Format, FormatRule>> = {
   ...ALERT_FORMAT_RULES,
   name_host: {
     words: 'a host name: 1 to 253 of a-z, 0-9, hyphens and dots',
-    read: (text) => valid(/^([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)[./]?$/.exec(text.toLowerCase())?.[1]),
+    read: readHost,
   },
+  optional_name_host: { words: 'empty or a host name such as agents.example.org', read: optional(readHost) },
   host_port: { words: 'HOST:PORT with a port from 0 to 65535', read: readListen },
   optional_host_port: { words: 'empty or HOST:PORT with a port from 0 to 65535', read: optional(readListen) },
   multiaddr: {

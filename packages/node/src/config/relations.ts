@@ -71,7 +71,19 @@ export const contradictions = (config: Config): readonly string[] => [
     ? [`invalid dns.listen = ${config.dns.listen}: must be empty on an edge node, which does not hold all entities.`]
     : []),
   ...loginContradictions(config),
+  ...relayProblems(config),
 ]
+
+const relayProblems = ({ relay: { publicUrl }, http }: Config): readonly string[] => {
+  if (publicUrl === '') return []
+  const { origin } = new URL(publicUrl)
+  if (origin !== publicUrl) return [`invalid relay.public_url = ${publicUrl}: must be an origin, without a path.`]
+  return http.publicUrl !== '' && new URL(http.publicUrl).origin === origin
+    ? [
+        `invalid relay.public_url = ${publicUrl}: must differ from http.public_url, otherwise pages of agents run beside the dashboard.`,
+      ]
+    : []
+}
 
 /**
  * Returns a lower clock skew for a threshold that the first release accepted, and that is too short for the configured

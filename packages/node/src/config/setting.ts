@@ -31,6 +31,7 @@ interface Described {
 /** Format of a text setting, validated in `formats.ts`. */
 export type Format =
   | 'name_host'
+  | 'optional_name_host'
   | 'host_port'
   | 'optional_host_port'
   | 'multiaddr'

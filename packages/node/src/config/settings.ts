@@ -8,6 +8,7 @@ import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
 import { LIMIT_SETTINGS } from './limit-settings.ts'
 import { LINK_SETTINGS } from './link-settings.ts'
 import { LOGIN_SETTINGS } from './login-settings.ts'
+import { RELAY_SETTINGS } from './relay-settings.ts'
 import type { Setting } from './setting.ts'
 
 const DAY = 86_400
@@ -307,6 +308,7 @@ export const SETTINGS = [
   ...LINK_SETTINGS,
   ...CARD_SETTINGS,
   ...ALERT_SETTINGS,
+  ...RELAY_SETTINGS,
 
   {
     key: 'security.zynd_signatures',

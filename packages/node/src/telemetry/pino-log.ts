@@ -54,6 +54,11 @@ export class PinoLog implements Log {
     this.#limited('info', message, fields)
   }
 
+  /** Like `info`, for lines of which none may be omitted. The caller limits their rate. */
+  record(message: string, fields: LogFields): void {
+    this.#logger.info(fields, message)
+  }
+
   warn(message: string, fields: LogFields = {}): void {
     this.#limited('warn', message, fields)
   }

@@ -42,6 +42,7 @@ FIELDS = frozenset(
         "labels",
         "observed_by",
         "openapi_url",
+        "relay_allow",
         "server_json",
         "service_endpoint",
         "summary",

@@ -12,7 +12,7 @@ from .errors import RollcallError
 CONTENTS_MEDIA_TYPE = "application/vnd.rollcall.contents+json"
 LONG_FIELDS = ("tags", "summary", "tools", "instructions", "server_json")
 #: Fields that nodes of version 0.1 ignore without a word.
-LATER_FIELDS = ("instructions", "server_json", "transport", "observed_by")
+LATER_FIELDS = ("instructions", "server_json", "transport", "observed_by", "relay_allow")
 INLINE_BYTES_MAX = 2048
 CONTENT_BYTES_MAX = 1024 * 1024
 #: Every node accepts this many tags, and characters of a summary, in the signed text.

@@ -19,6 +19,7 @@ import {
   type EntityId,
   type EntityRecord,
   type Entry,
+  exposedPathOf,
   type Failure,
   fail,
   goodbyeReasonOf,
@@ -26,6 +27,7 @@ import {
   ok,
   type Result,
   recordIn,
+  relayRootOf,
   tombstoneIn,
 } from '@rollcall/protocol'
 import { dormantCount } from '../replication/cluster-health.ts'
@@ -90,6 +92,8 @@ export class Views {
     const lastBeat = beatOfUse(entity.live)
     const lastBeatMs = lastBeat?.timeMs
     const { developerHandle, fqan, nameProblem } = this.#directory.nameOf(record, name)
+    const { relay } = this.#settings
+    const exposedPath = relay && exposedPathOf(record)
     return {
       id: record.id,
       record,
@@ -104,6 +108,7 @@ export class Views {
       health: accepted?.health,
       // An active entity has a working key and clock, so a rejected heartbeat did not come from its process.
       lastRejection: isActive ? undefined : this.#rejectedBeats.lastSince(record.id, lastBeatMs ?? 0),
+      relayUrl: relay && exposedPath && relayRootOf(relay, record.id) + exposedPath,
       developerHandle,
       fqan,
       nameProblem,

@@ -64,6 +64,8 @@ export interface EntityView {
   readonly duplicateInstance: boolean
   /** The newest health report of the entity, on its home node only. */
   readonly health: JsonObject | undefined
+  /** Address at the relay of this node, if it has one and the entity is exposed (R1). */
+  readonly relayUrl?: string | undefined
   /** Handle held by the entity's developer. */
   readonly developerHandle: string | undefined
   /** `registry-host/handle/name`, if the entity holds its name and its developer a handle. */

@@ -1,0 +1,65 @@
+/** `rollcall run --expose`: makes a local port reachable through the relay. */
+import { backoffMs, pause, RollcallError, systemClock } from '@rollcall/client'
+import type { Tunnel, TunnelOptions } from '@rollcall/client/node'
+import type { Command } from 'commander'
+import { UsageError } from '../program/failure.ts'
+import { collect, words } from '../program/options.ts'
+
+export interface ExposeFlags {
+  readonly expose?: string
+  readonly allow?: readonly string[]
+}
+
+export const withExposeOptions = (command: Command): Command =>
+  command
+    .option(
+      '--expose <port>',
+      'let callers reach this local port through the relay of every node, as in 5000 or 5000/mcp',
+    )
+    .option(
+      '--allow <who>',
+      'who may call with --expose: callers (default: tokens with the scope call), a team, or anyone; repeatable',
+      collect,
+    )
+
+/** Returns the local URL that `--expose` names, which is read and checked in the place of `--url`. @throws UsageError */
+export const exposedUrl = async (
+  options: ExposeFlags & { readonly url?: string; readonly stdio?: boolean },
+): Promise<string | undefined> => {
+  if (options.expose === undefined) {
+    if (options.allow !== undefined) throw new UsageError('--allow needs --expose.')
+    return undefined
+  }
+  if (options.url !== undefined || options.stdio)
+    throw new UsageError('an exposed entity gets its URL from the relay: omit --url and --stdio, or --expose.')
+  if (options.allow?.flatMap(words).length === 0)
+    throw new UsageError('--allow is empty: name a team, callers or anyone.')
+  const { parseExposed } = await import('@rollcall/client/node')
+  try {
+    const { origin, path } = parseExposed(options.expose)
+    return origin + path
+  } catch (error) {
+    throw asUsageError(error)
+  }
+}
+
+/** Waits for a registry, because the wrapped command is told its relayed address. */
+export const prepareTunnel = async (
+  options: TunnelOptions,
+  onRetry: (error: RollcallError, retryInMs: number) => void,
+): Promise<Tunnel> => {
+  const { Tunnel } = await import('@rollcall/client/node')
+  for (let failures = 0; ; failures++) {
+    try {
+      return await Tunnel.prepare({ ...options, allow: options.allow?.flatMap(words) })
+    } catch (error) {
+      if (!(error instanceof RollcallError) || !error.retryable) throw asUsageError(error)
+      const retryInMs = backoffMs(failures, Math.random())
+      onRetry(error, retryInMs)
+      await pause(systemClock, retryInMs)
+    }
+  }
+}
+
+const asUsageError = (error: unknown): unknown =>
+  error instanceof RangeError ? new UsageError(`${error.message}.`) : error

@@ -1,0 +1,120 @@
+/** Passes the calls that arrive in a tunnel to the exposed port. */
+import { Agent, type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http'
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
+import type { Socket } from 'node:net'
+import { cardPlaces, fail, mayCall } from '@rollcall/protocol'
+import {
+  CARD_READER,
+  canRespond,
+  cut,
+  endToEnd,
+  HEADER,
+  ignoreError,
+  isOwnHeader,
+  pump,
+  refuse,
+  rightsIn,
+} from '@rollcall/tunnel'
+import type { ExposedPort } from './exposed-port.ts'
+
+/** Shorter than servers keep an idle connection. A request on one that is closing would fail, and is never repeated. */
+const KEEP_ALIVE_MS = 1_000
+
+export class LocalServer {
+  readonly #exposed: ExposedPort
+  readonly #allow: readonly string[]
+  readonly #cardPaths: readonly string[]
+  readonly #agent = new Agent({ keepAlive: true, timeout: KEEP_ALIVE_MS })
+
+  constructor(exposed: ExposedPort, allow: readonly string[]) {
+    this.#exposed = exposed
+    this.#allow = allow
+    this.#cardPaths = cardPlaces(exposed.origin + exposed.path).map(({ url }) => url.slice(exposed.origin.length))
+  }
+
+  serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+    const { ':method': method, ':path': path = '' } = headers
+    const readsCard = headers[HEADER.caller] === CARD_READER && method === 'GET' && this.#cardPaths.includes(path)
+    // The node has checked the record, but that may be older than this process.
+    if (!readsCard && !mayCall(this.#allow, rightsIn(headers)))
+      return refuse(stream, fail('forbidden', 'the agent does not allow this caller'))
+    if (!path.startsWith('/')) return refuse(stream, fail('malformed', 'the target of the request is not a path'))
+    const isUpgrade = headers[HEADER.upgrade] !== undefined
+    const hasBody = !isUpgrade && !stream.endAfterHeaders
+    const passed = endToEnd(headers, (name) => name === HEADER.upgrade || name === HEADER.scope)
+    if (isUpgrade) Object.assign(passed, { connection: 'Upgrade', upgrade: 'websocket' })
+    // Node.js would send the body of a GET or DELETE without any framing, and the server would read it as a request.
+    else if (hasBody && passed['content-length'] === undefined) passed['transfer-encoding'] = 'chunked'
+    const { host, port } = this.#exposed
+    const local = request({ host, port, method, path, headers: passed, agent: this.#agent })
+    this.#follow(local, stream, isUpgrade)
+    if (!hasBody) return void local.end()
+    if (passed['content-length'] === undefined) local.flushHeaders()
+    pump(stream, local, { onBroken: () => local.destroy() })
+  }
+
+  close(): void {
+    this.#agent.destroy()
+  }
+
+  #follow(local: ClientRequest, stream: ServerHttp2Stream, isUpgrade: boolean): void {
+    let wasConnected = false
+    let answer: IncomingMessage | undefined
+    local.once('socket', (socket) => {
+      wasConnected = !socket.connecting
+      if (socket.connecting) socket.once('connect', () => (wasConnected = true))
+    })
+    local.on('error', ignoreError).once('close', () => {
+      if (answer !== undefined) return
+      const { port } = this.#exposed
+      refuse(
+        stream,
+        wasConnected
+          ? fail('call_interrupted', 'the server of the agent gave no valid answer; the request may have run')
+          : fail('agent_offline', `nothing listens on port ${port} of the agent; the request was not sent`),
+      )
+    })
+    local.once('response', (response) => {
+      answer = response.on('error', ignoreError)
+      if (respond(stream, response.statusCode, this.#headersOf(response)))
+        pump(response, stream, { onBroken: () => cut(stream) })
+    })
+    if (isUpgrade) {
+      local.once('upgrade', (response, socket, head) => {
+        answer = response
+        socket.unshift(head)
+        splice(stream, socket, this.#headersOf(response))
+      })
+    }
+    // A complete exchange has already returned its connection to the pool, so this does not close it.
+    stream.once('close', () => (answer?.complete && local.writableEnded ? answer.resume() : local.destroy()))
+  }
+
+  #headersOf({ headers }: IncomingMessage): OutgoingHttpHeaders {
+    const passed = endToEnd(headers, isOwnHeader)
+    // Servers build redirects from the Host header, which names the local port.
+    const path = /^https?:\/\/([^/]+)(\/(?!\/).*)$/i.exec(headers.location ?? '')
+    if (path !== null && `http://${path[1]}` === this.#exposed.origin) passed.location = path[2]
+    return passed
+  }
+}
+
+const respond = (stream: ServerHttp2Stream, status: number | undefined, headers: OutgoingHttpHeaders): boolean => {
+  if (!canRespond(stream)) return false
+  try {
+    stream.respond(Object.assign(headers, { ':status': status }))
+    return true
+  } catch (error) {
+    const why = error instanceof Error && 'code' in error ? error.code : 'unknown'
+    refuse(stream, fail('call_interrupted', `the answer of the agent is invalid: ${why}`))
+    return false
+  }
+}
+
+const splice = (stream: ServerHttp2Stream, socket: Socket, headers: OutgoingHttpHeaders): void => {
+  socket.on('error', ignoreError).setTimeout(0)
+  if (!respond(stream, 200, { ...headers, [HEADER.upgrade]: 'websocket' })) return void socket.destroy()
+  pump(socket, stream, { onBroken: () => cut(stream) })
+  pump(stream, socket, { onBroken: () => socket.destroy() })
+  stream.once('close', () => socket.destroySoon())
+}

@@ -1,0 +1,86 @@
+/** One WebSocket of a tunnel: the handshake (R3), then HTTP/2 in which the node sends the requests. */
+import {
+  type EntityId,
+  formatKey,
+  formatSignature,
+  parseJsonObject,
+  parseNodeId,
+  type Signer,
+  textsIn,
+  tunnelProofBytes,
+} from '@rollcall/protocol'
+import { MESSAGE_BYTES_MAX, type OnRequest, Receiver, SILENCE_MS, socketStream } from '@rollcall/tunnel'
+import { NodeSocket } from '../node-web-socket.ts'
+
+export interface ConnectionInit {
+  readonly registry: string
+  readonly id: EntityId
+  readonly signer: Signer
+  readonly onRequest: OnRequest
+  /** `url` stands for the exposed port at the relay of this node. */
+  readonly onOpen: (url: string) => void
+  readonly onNodes: (urls: readonly string[]) => void
+}
+
+/** Time in which other nodes learn of the next tunnel, while this one still takes their calls. */
+const OVERLAP_MS = 500
+
+export class TunnelConnection {
+  /** Resolves with the reason when another connection is needed. After `moved`, this one still works. */
+  readonly left: Promise<string>
+  readonly closed: Promise<void>
+  readonly #socket: NodeSocket
+  #receiver: Receiver | undefined
+
+  constructor(init: ConnectionInit) {
+    const socket = new NodeSocket(`${init.registry.replace(/^http/i, 'ws')}/v1/tunnel`, MESSAGE_BYTES_MAX)
+    this.#socket = socket
+    this.closed = new Promise((resolve) => socket.once('close', () => resolve()))
+    this.left = new Promise((leave) => {
+      const silence = setTimeout(() => {
+        leave(`no answer for ${SILENCE_MS / 1000} s`)
+        socket.terminate()
+      }, SILENCE_MS)
+      socket.on('ping', () => silence.refresh()).on('error', (error) => leave(error.message || 'connection failed'))
+      socket.once('close', () => {
+        clearTimeout(silence)
+        leave('connection closed')
+      })
+      socket.on('message', (data, isBinary) => {
+        silence.refresh()
+        if (!isBinary) this.#onText(String(data), init, leave)
+      })
+    })
+  }
+
+  /** Closes after the running calls. */
+  retire(afterMs: number = OVERLAP_MS): void {
+    setTimeout(() => (this.#receiver === undefined ? this.terminate() : this.#receiver.close()), afterMs).unref()
+  }
+
+  terminate(): void {
+    this.#socket.terminate()
+  }
+
+  #onText(text: string, init: ConnectionInit, leave: (reason: string) => void): void {
+    const { id, signer } = init
+    const frame = parseJsonObject(text) ?? {}
+    const node = typeof frame.node_id === 'string' ? parseNodeId(frame.node_id) : undefined
+    init.onNodes(textsIn(frame.nodes))
+    if (frame.type === 'challenge' && node !== undefined && typeof frame.nonce === 'string') {
+      const signature = formatSignature(signer.sign(tunnelProofBytes(id, node, frame.nonce)))
+      this.#socket.send(
+        JSON.stringify({ type: 'hello', entity_id: id, public_key: formatKey(signer.publicKey), signature }),
+      )
+    } else if (frame.type === 'welcome' && typeof frame.url === 'string' && this.#receiver === undefined) {
+      this.#receiver = new Receiver(socketStream(this.#socket), init.onRequest)
+      init.onOpen(frame.url)
+    } else if (frame.type === 'moved') leave('the node asks its agents to move')
+    else if (frame.type === 'error')
+      leave(
+        textsIn([frame.message ?? ''])
+          .join('')
+          .replace(/\p{C}/gu, ' '),
+      )
+  }
+}

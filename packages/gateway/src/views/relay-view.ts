@@ -1,0 +1,26 @@
+import type { EntityView } from '@rollcall/core'
+import { Type } from '@sinclair/typebox'
+import { safeUrl } from './safe-url.ts'
+
+export const RelayUrl = Type.Optional(
+  Type.String({
+    description:
+      'Address at the relay of the answering node, if it has one and the agent is exposed. It takes its tokens.',
+  }),
+)
+
+/** Returns the relayed address of the service of this instance, or of the entity itself if it has no service. */
+export const sharedRelayJson = (view: EntityView | undefined): { relay_url?: string } => {
+  if (view?.relayUrl === undefined) return {}
+  const { id, developerHandle, record } = view
+  const relayUrl = safeUrl(view.relayUrl)
+  const { service } = record
+  if (service === undefined) return { relay_url: relayUrl }
+  const path = developerHandle === undefined ? service.id : `${developerHandle}/${service.name}`
+  const byHost = `//${id.slice(-32)}.`
+  return {
+    relay_url: relayUrl.includes(byHost)
+      ? relayUrl.replace(byHost, `//${service.id.slice(-32)}.`)
+      : relayUrl.replace(id, path),
+  }
+}

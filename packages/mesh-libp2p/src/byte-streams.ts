@@ -1,0 +1,65 @@
+/** Long-lived byte streams between two nodes, for the relay. They share the connection with gossip. */
+import { Duplex } from 'node:stream'
+import type { Stream } from '@libp2p/interface'
+import { type NodeId, parseNodeId } from '@rollcall/protocol'
+import { connectionsTo } from './connections.ts'
+import type { MeshNode } from './libp2p-node.ts'
+
+const PROTOCOL = '/rollcall/relay/1'
+const OPEN_TIMEOUT_MS = 5_000
+
+/** Its users bound the bytes under way. A peer that sends more than `readAheadBytes` unread loses the stream. */
+export class ByteStreams {
+  readonly #node: MeshNode
+
+  constructor(node: MeshNode) {
+    this.#node = node
+  }
+
+  /** Accepts the streams of peers from now on. Without it, peers learn that this node lacks the protocol. */
+  accept(readAheadBytes: number, onStream: (stream: Duplex, peer: NodeId) => void): Promise<void> {
+    return this.#node.handle(PROTOCOL, (stream, { remotePeer }) => {
+      const peer = parseNodeId(remotePeer.toString())
+      if (peer === undefined) stream.abort(new Error('the remote peer id is not a node id'))
+      else onStream(toDuplex(stream, readAheadBytes), peer)
+    })
+  }
+
+  /** Never dials. Resolves with undefined if the peer accepts no streams. Rejects if it is unreachable. */
+  async open(peer: NodeId, readAheadBytes: number): Promise<Duplex | undefined> {
+    const connection = connectionsTo(this.#node, peer).at(-1)
+    if (connection === undefined) throw new Error(`no connection to ${peer}`)
+    try {
+      const stream = await connection.newStream(PROTOCOL, { signal: AbortSignal.timeout(OPEN_TIMEOUT_MS) })
+      return toDuplex(stream, readAheadBytes)
+    } catch (error) {
+      if (error instanceof Error && error.name === 'UnsupportedProtocolError') return undefined
+      throw error
+    }
+  }
+}
+
+const toDuplex = (stream: Stream, readAheadBytes: number): Duplex => {
+  const duplex = new Duplex({
+    readableHighWaterMark: readAheadBytes,
+    read: () => undefined,
+    writev: (chunks, done) => {
+      try {
+        if (stream.send(Buffer.concat(chunks.map(({ chunk }) => chunk)))) return done()
+      } catch (error) {
+        return done(new Error('the stream is closed', { cause: error }))
+      }
+      // `onDrain` resolves at once from its second use on, and `drain` may come while bytes are left.
+      if (stream.writeBufferLength === 0) done()
+      else stream.addEventListener('idle', () => queueMicrotask(done), { once: true })
+    },
+    destroy: (error, done) => {
+      stream.abort(error ?? new Error('closed by this node'))
+      done(error)
+    },
+  })
+  stream.addEventListener('message', ({ data }) => duplex.push(data.subarray()) || duplex.destroy())
+  stream.addEventListener('remoteCloseWrite', () => duplex.destroy())
+  stream.addEventListener('close', () => duplex.destroy())
+  return duplex
+}

@@ -1,0 +1,44 @@
+import type { Clock, Metrics } from '@rollcall/core'
+import { AddressCounts, rateLimited } from '@rollcall/gateway'
+import { ok, type Result } from '@rollcall/protocol'
+import { TokenBuckets } from '@rollcall/utils'
+import type { QuotaSettings } from '../init.ts'
+
+/** The part of a quota that one call holds. */
+export interface Share {
+  /** Pays for bytes. Returns 0, or the seconds to wait before trying again. */
+  pay(bytes: number): number
+  release(): void
+}
+
+/** Limits of each caller, or of each agent. */
+export class Quota {
+  readonly #kind: 'caller' | 'agent'
+  readonly #openMax: number
+  readonly #open = new AddressCounts()
+  readonly #calls: TokenBuckets
+  readonly #bytes: TokenBuckets
+
+  constructor(
+    kind: 'caller' | 'agent',
+    settings: QuotaSettings,
+    { clock, metrics }: { clock: Clock; metrics: Metrics },
+  ) {
+    const onEvicted = (): void => metrics.count('dropped_total', { queue: 'rate_limits', reason: 'table_full' })
+    this.#kind = kind
+    this.#openMax = settings.openCallsMax
+    this.#calls = new TokenBuckets(clock, settings.callsPerMinute, onEvicted)
+    this.#bytes = new TokenBuckets(clock, settings.bytesPerMinute, onEvicted)
+  }
+
+  enter(key: string): Result<Share> {
+    const kind = this.#kind
+    if (this.#open.of(key) >= this.#openMax)
+      return rateLimited(`this ${kind} has ${this.#openMax} open calls (relay.${kind}_open_calls)`, 1)
+    const waitSeconds = this.#calls.take(key)
+    if (waitSeconds > 0)
+      return rateLimited(`too many calls of this ${kind} (relay.${kind}_calls_per_minute)`, waitSeconds)
+    this.#open.add(key, 1)
+    return ok({ pay: (bytes) => this.#bytes.take(key, bytes), release: () => this.#open.add(key, -1) })
+  }
+}

@@ -1,0 +1,39 @@
+/** An edge node holds few entities, so a full node chooses the destination. The bytes of the call do not pass that node. */
+import type { Clock } from '@rollcall/core'
+import { fail, type NodeId, type Result } from '@rollcall/protocol'
+import type { Sender } from '@rollcall/tunnel'
+import type { Destination, Locate, Question } from '../routing/locator.ts'
+import { fromHeader, JSON_HEADER, LOCATE_PATH, toHeader } from './messages.ts'
+
+const ANSWER_MS = 2_000
+
+export const remoteLocator = (senders: ReadonlyMap<NodeId, Sender>, clock: Clock): Locate => {
+  let preferred: NodeId | undefined
+  return async (question) => {
+    const peers = [...senders].sort(([a], [b]) => Number(b === preferred) - Number(a === preferred))
+    for (const [peer, sender] of peers) {
+      const answer = await ask(sender, question, clock)
+      if (answer === undefined) continue
+      const found = fromHeader(answer) as Result<Destination>
+      if (!found.ok && found.code === 'node_not_ready') continue
+      preferred = peer
+      return found
+    }
+    return fail('node_not_ready', 'this edge node reaches no full node with a relay; the request was not sent')
+  }
+}
+
+const ask = (sender: Sender, question: Question, clock: Clock): Promise<unknown> =>
+  new Promise((resolve) => {
+    const stream = sender.send({ ':path': LOCATE_PATH, [JSON_HEADER]: toHeader(question) }, false)
+    if (stream === undefined) return resolve(undefined)
+    const cancel = clock.schedule(ANSWER_MS, () => {
+      resolve(undefined)
+      sender.cancel(stream)
+    })
+    stream.resume().once('response', (headers) => resolve(headers[JSON_HEADER]))
+    stream.once('close', () => {
+      cancel()
+      resolve(undefined)
+    })
+  })

@@ -1,0 +1,152 @@
+/** The tunnels that end at this node. */
+import type { IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
+import { ANONYMOUS, type Cluster } from '@rollcall/core'
+import { AddressCounts, rateLimited } from '@rollcall/gateway'
+import { type EntityId, type Failure, relayRootOf } from '@rollcall/protocol'
+import { ignoreError, MESSAGE_BYTES_MAX, PING_MS, Sender, SILENCE_MS, socketStream } from '@rollcall/tunnel'
+import { type WebSocket, WebSocketServer } from 'ws'
+import type { RelayInit } from '../init.ts'
+import { handshake } from './handshake.ts'
+
+/** An agent that moves has two tunnels for a moment, and one that lost its network leaves dead ones behind. */
+const PER_ENTITY_MAX = 4
+
+interface Tunnel {
+  readonly socket: WebSocket
+  readonly sender: Sender
+  readonly openedMs: number
+}
+
+interface Connection {
+  id?: EntityId
+  heardMs: number
+  pingedMs: number
+  isMoved: boolean
+}
+
+export class Tunnels {
+  /** Time at which the newest tunnel of each entity opened. */
+  readonly times = new Map<EntityId, number>()
+  readonly #init: RelayInit
+  readonly #cluster: Cluster
+  readonly #onChange: (id: EntityId, openedMs: number) => void
+  readonly #server: WebSocketServer
+  /** All sockets, also those in the handshake and those that only complete their calls. */
+  readonly #connections = new Map<WebSocket, Connection>()
+  readonly #perAddress = new AddressCounts()
+  /** Tunnels that take calls, newest last. */
+  readonly #byEntity = new Map<EntityId, readonly Tunnel[]>()
+
+  /** `onChange` gets the time 0 when an entity has no tunnel anymore. */
+  constructor(init: RelayInit, onChange: (id: EntityId, openedMs: number) => void) {
+    this.#init = init
+    this.#cluster = init.registry.as(ANONYMOUS).cluster
+    this.#onChange = onChange
+    const options = { noServer: true, clientTracking: false, perMessageDeflate: false, closeTimeout: 1_000 }
+    this.#server = new WebSocketServer({ ...options, maxPayload: MESSAGE_BYTES_MAX })
+  }
+
+  senderOf(id: EntityId): Sender | undefined {
+    return this.#byEntity.get(id)?.at(-1)?.sender
+  }
+
+  /** Takes over the upgrade, unless it returns a failure. */
+  accept(request: IncomingMessage, raw: Duplex, head: Buffer, address: string): Failure | undefined {
+    const { settings, clock, log } = this.#init
+    if (this.#connections.size >= settings.tunnelsMax) return rateLimited('too many tunnels (relay.tunnels)', 30)
+    if (this.#perAddress.of(address) >= (settings.tunnelsPerAddressMax || Number.POSITIVE_INFINITY))
+      return rateLimited('too many tunnels from your address', 30)
+    this.#server.handleUpgrade(request, raw, head, (socket) => {
+      const connection = { heardMs: clock.monotonicMs(), pingedMs: clock.monotonicMs(), isMoved: false }
+      this.#connections.set(socket, connection)
+      this.#perAddress.add(address, 1)
+      // On a slow line, a pong waits behind the data.
+      raw.on('data', () => {
+        connection.heardMs = clock.monotonicMs()
+      })
+      socket.on('error', ignoreError).once('close', () => {
+        this.#connections.delete(socket)
+        this.#perAddress.add(address, -1)
+      })
+      this.#open(socket, connection).catch((error: unknown) => {
+        log.error('tunnel handshake failed', { address, error })
+        socket.terminate()
+      })
+    })
+    return undefined
+  }
+
+  /** Pings the agents, and drops those that stay silent. */
+  sweep(): void {
+    const nowMs = this.#init.clock.monotonicMs()
+    for (const [socket, connection] of this.#connections) {
+      if (connection.id === undefined || nowMs - connection.pingedMs < PING_MS) continue
+      // Compares with the last ping, so that a pause of this process drops nobody. Pongs can be queued by pings, too.
+      const isDead = connection.pingedMs - connection.heardMs > SILENCE_MS - PING_MS
+      if (isDead || socket.bufferedAmount > UNREAD_BYTES_MAX) socket.terminate()
+      else socket.ping()
+      connection.pingedMs = nowMs
+    }
+    this.#init.metrics.gauge('relay_tunnels', this.#byEntity.size)
+  }
+
+  /** Asks each agent, once, to open a tunnel elsewhere. Its present one works until then. */
+  move(): void {
+    const frame = JSON.stringify({ type: 'moved', nodes: this.#cluster.urls() })
+    for (const [socket, connection] of this.#connections) {
+      if (connection.id === undefined || connection.isMoved) continue
+      connection.isMoved = true
+      socket.send(frame)
+    }
+  }
+
+  /** Ends the tunnels and calls of one entity, or of all. */
+  terminate(only?: EntityId): void {
+    if (only !== undefined && !this.#byEntity.has(only)) return
+    for (const [socket, { id }] of this.#connections) if (only === undefined || id === only) socket.terminate()
+  }
+
+  async #open(socket: WebSocket, connection: Connection): Promise<void> {
+    const { settings, clock } = this.#init
+    const greeted = await handshake(socket, this.#init)
+    if (socket.readyState !== socket.OPEN) return
+    if (!greeted.ok) {
+      socket.send(JSON.stringify({ type: 'error', error: greeted.code, message: greeted.message }))
+      return socket.close(1008)
+    }
+    const id = greeted.value
+    connection.id = id
+    socket.send(
+      JSON.stringify({ type: 'welcome', url: relayRootOf(settings.address, id), nodes: this.#cluster.urls() }),
+    )
+    const sender = new Sender(socketStream(socket), () =>
+      this.#set(
+        id,
+        this.#of(id).filter((one) => one !== tunnel),
+      ),
+    )
+    const tunnel: Tunnel = { socket, sender, openedMs: Math.round(clock.wallMs()) }
+    for (const old of this.#of(id).slice(0, 1 - PER_ENTITY_MAX)) old.socket.terminate()
+    this.#set(id, [...this.#of(id), tunnel])
+  }
+
+  #of(id: EntityId): readonly Tunnel[] {
+    return this.#byEntity.get(id) ?? []
+  }
+
+  #set(id: EntityId, tunnels: readonly Tunnel[]): void {
+    const newest = tunnels.at(-1)
+    if (newest === undefined) {
+      this.#byEntity.delete(id)
+      this.times.delete(id)
+    } else {
+      this.#byEntity.set(id, tunnels)
+      this.times.set(id, newest.openedMs)
+    }
+    this.#onChange(id, newest?.openedMs ?? 0)
+  }
+}
+
+/** Far above the window of a session. */
+const UNREAD_BYTES_MAX = 8 * 1024 * 1024

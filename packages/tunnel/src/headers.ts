@@ -1,0 +1,82 @@
+/** Headers of a call inside a tunnel (R4). */
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
+import {
+  type CallerRights,
+  cutText,
+  ERRORS,
+  type ErrorCode,
+  type Failure,
+  fail,
+  isJsonObject,
+  parseJsonObject,
+} from '@rollcall/protocol'
+
+export const HEADER = {
+  /** Id of the entity that is called. */
+  agent: 'rollcall-agent',
+  caller: 'rollcall-caller',
+  teams: 'rollcall-teams',
+  /** `call` if the token of the caller has that scope. */
+  scope: 'rollcall-scope',
+  /** On a request, the protocol to switch to. On an answer, it stands for the status 101, which HTTP/2 lacks. */
+  upgrade: 'rollcall-upgrade',
+  /** The answer is a failure of the relay. */
+  error: 'rollcall-error',
+  /** Id of a stream to reset. */
+  cancel: 'rollcall-cancel',
+} as const
+
+/** Caller of the requests with which a node reads the card of an agent. */
+export const CARD_READER = 'registry'
+
+export const rightsIn = (headers: IncomingHttpHeaders): CallerRights => ({
+  hasCallScope: headers[HEADER.scope] === 'call',
+  teams: String(headers[HEADER.teams] ?? '').split(','),
+})
+
+/** Headers that concern one connection (RFC 9110 §7.6.1), or parts of a message that are not passed on. */
+const HOP_BY_HOP: ReadonlySet<string> = new Set([
+  'connection',
+  'expect',
+  'host',
+  'http2-settings',
+  'keep-alive',
+  'proxy-authenticate',
+  'proxy-authorization',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+])
+
+/** Returns the headers that a proxy passes on, without pseudo-headers and those that `isDropped` selects. */
+export const endToEnd = (headers: IncomingHttpHeaders, isDropped?: (name: string) => boolean): OutgoingHttpHeaders => {
+  const named = headers.connection?.toLowerCase().split(/\s*,\s*/)
+  const kept: OutgoingHttpHeaders = {}
+  for (const name of Object.keys(headers)) {
+    if (name.startsWith(':') || HOP_BY_HOP.has(name) || named?.includes(name) || isDropped?.(name)) continue
+    kept[name] = headers[name]
+  }
+  return kept
+}
+
+/** Servers that follow CGI read `_` in a name as `-`. */
+export const isOwnHeader = (name: string): boolean => /^rollcall[^a-z0-9]/.test(name)
+
+export const encodeFailure = ({ code, message, details }: Failure): string =>
+  Buffer.from(JSON.stringify({ code, message, details })).toString('base64')
+
+const MESSAGE_CHARS_MAX = 500
+
+/** Returns the failure in the headers of an answer; undefined for an answer of the agent. */
+export const failureIn = (headers: IncomingHttpHeaders): Failure | undefined => {
+  const text = headers[HEADER.error]
+  if (text === undefined) return undefined
+  const { code, message, details } = parseJsonObject(Buffer.from(String(text), 'base64').toString()) ?? {}
+  return fail(
+    typeof code === 'string' && Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : 'call_interrupted',
+    typeof message === 'string' ? cutText(message, MESSAGE_CHARS_MAX) : 'the call failed',
+    details !== undefined && isJsonObject(details) ? details : undefined,
+  )
+}

@@ -1,0 +1,54 @@
+import { type ClientHttp2Session, type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from 'node:http2'
+import type { Duplex } from 'node:stream'
+import { HEADER } from './headers.ts'
+import { bind, ignoreError, SESSION_OPTIONS } from './session.ts'
+
+/** Time for the receiver to reset a canceled stream. */
+const CANCEL_MS = 5_000
+
+/** The end of a session that sends requests. */
+export class Sender {
+  readonly #session: ClientHttp2Session
+
+  /** `onClosing` is called once, when the session takes no more requests. Running ones may still complete. */
+  constructor(transport: Duplex, onClosing: () => void) {
+    const session = connect('http://tunnel', { ...SESSION_OPTIONS, createConnection: () => transport })
+    this.#session = session
+    bind(session, transport)
+    const closing = (): void => {
+      session.off('goaway', closing)
+      transport.off('close', closing)
+      onClosing()
+    }
+    session.once('goaway', closing)
+    transport.once('close', closing)
+  }
+
+  /** Returns undefined if the session is closing. Nothing was sent then. @throws TypeError for invalid headers. */
+  send(headers: OutgoingHttpHeaders, hasBody: boolean): ClientHttp2Stream | undefined {
+    if (this.#session.closed || this.#session.destroyed) return undefined
+    return this.#session.request(headers, { endStream: !hasBody }).on('error', ignoreError)
+  }
+
+  /**
+   * Asks the receiver to reset a stream. nghttp2 takes 1,000 resets by a client for an attack (CVE-2023-44487) and ends the
+   * session, so callers that leave could otherwise end the calls of all others. Node.js 20 cannot raise that limit.
+   */
+  cancel(stream: ClientHttp2Stream): void {
+    const reset = (): void => void stream.destroy(new Error('canceled'))
+    const isOpen = !stream.closed && !stream.destroyed && stream.id !== undefined
+    const request = isOpen ? this.send({ ':method': 'DELETE', [HEADER.cancel]: stream.id }, false) : undefined
+    if (request === undefined) return reset()
+    request.resume()
+    stream.pause()
+    const timer = setTimeout(() => {
+      reset()
+      request.destroy()
+    }, CANCEL_MS).unref()
+    request.once('close', () => stream.destroyed && clearTimeout(timer))
+  }
+
+  destroy(): void {
+    this.#session.destroy(new Error('the connection was closed'))
+  }
+}

@@ -1,0 +1,36 @@
+/** What both ends of an HTTP/2 session have in common. */
+import type { Http2Session, SessionOptions } from 'node:http2'
+import type { Duplex } from 'node:stream'
+
+/** Bytes that a call may have under way in one direction. A slow reader holds this much memory on each hop. */
+const STREAM_WINDOW_BYTES = 256 * 1024
+/** Bytes that all calls together may have under way. Gossip never waits behind more. */
+const SESSION_WINDOW_BYTES = 1024 * 1024
+
+/**
+ * Bytes that a transport must take without pausing. Node.js stops reading while it writes, so two ends that both pause
+ * within the window would wait for each other.
+ */
+export const READ_AHEAD_BYTES: number = 2 * SESSION_WINDOW_BYTES
+
+export const SESSION_OPTIONS: SessionOptions = {
+  settings: { initialWindowSize: STREAM_WINDOW_BYTES, enablePush: false, maxHeaderListSize: 128 * 1024 },
+  // Node.js ends the whole session if one block of headers is too large to send. It must take all that can be received.
+  maxSendHeaderBlockLength: 1024 * 1024,
+  maxHeaderListPairs: 2_048,
+  // In megabytes. The number of calls bounds the memory; the default would let a few slow readers block all calls.
+  maxSessionMemory: 4_096,
+  peerMaxConcurrentStreams: 65_536,
+}
+
+/** Listener for errors that the `close` event after them deals with. */
+export const ignoreError = (): void => undefined
+
+/** Ends session and transport together. A session that ends without an error would end its streams as if complete. */
+export const bind = (session: Http2Session, transport: Duplex): void => {
+  session.on('error', ignoreError)
+  transport.on('error', ignoreError)
+  session.once('connect', () => session.destroyed || session.setLocalWindowSize(SESSION_WINDOW_BYTES))
+  session.once('close', () => transport.destroy())
+  transport.prependOnceListener('close', () => session.destroy(new Error('the connection was lost')))
+}
