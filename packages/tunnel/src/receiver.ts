@@ -7,7 +7,7 @@ import {
 import type { Duplex } from 'node:stream'
 import { ERRORS, type Failure } from '@rollcall/protocol'
 import { encodeFailure, HEADER } from './headers.ts'
-import { bind, ignoreError, SESSION_OPTIONS } from './session.ts'
+import { bind, ignoreError, RESET, SESSION_OPTIONS } from './session.ts'
 
 export type OnRequest = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void
 
@@ -54,7 +54,7 @@ export const canRespond = (stream: ServerHttp2Stream): boolean =>
   !stream.destroyed && !stream.closed && !stream.headersSent
 
 /** Resets a stream. `close(code)` would first end it, and the other side would take a part for the whole. */
-export const cut = (stream: ServerHttp2Stream): void => void stream.destroy(new Error('cut'))
+export const cut = (stream: ServerHttp2Stream): void => void stream.destroy(RESET)
 
 /** Answers with a failure, or cuts an answer that has begun. */
 export const refuse = (stream: ServerHttp2Stream, failure: Failure): void => {

@@ -1,10 +1,10 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from 'node:http2'
 import type { Duplex } from 'node:stream'
 import { HEADER } from './headers.ts'
-import { bind, ignoreError, SESSION_OPTIONS } from './session.ts'
+import { bind, ignoreError, RESET, SESSION_OPTIONS } from './session.ts'
 
 /** Time for the receiver to reset a canceled stream. */
-const CANCEL_MS = 5_000
+const CANCEL_MS = 30_000
 
 /** The end of a session that sends requests. */
 export class Sender {
@@ -35,17 +35,14 @@ export class Sender {
    * session, so callers that leave could otherwise end the calls of all others. Node.js 20 cannot raise that limit.
    */
   cancel(stream: ClientHttp2Stream): void {
-    const reset = (): void => void stream.destroy(new Error('canceled'))
     const isOpen = !stream.closed && !stream.destroyed && stream.id !== undefined
     const request = isOpen ? this.send({ ':method': 'DELETE', [HEADER.cancel]: stream.id }, false) : undefined
-    if (request === undefined) return reset()
-    request.resume()
-    stream.pause()
-    const timer = setTimeout(() => {
-      reset()
-      request.destroy()
-    }, CANCEL_MS).unref()
-    request.once('close', () => stream.destroyed && clearTimeout(timer))
+    if (request === undefined) return void stream.destroy(RESET)
+    stream.removeAllListeners('data').resume()
+    // A receiver that ignores this would collect streams without limit.
+    const timer = setTimeout(() => this.destroy(), CANCEL_MS).unref()
+    let open = 2
+    for (const one of [stream, request.resume()]) one.once('close', () => --open === 0 && clearTimeout(timer))
   }
 
   destroy(): void {

@@ -23,6 +23,9 @@ export const SESSION_OPTIONS: SessionOptions = {
   peerMaxConcurrentStreams: 65_536,
 }
 
+/** Destroying a stream with an error resets it. One object saves a stack trace per call. */
+export const RESET: Error = new Error('the stream was reset')
+
 /** Listener for errors that the `close` event after them deals with. */
 export const ignoreError = (): void => undefined
 
