@@ -12,8 +12,8 @@ import type { EntityFields } from './answers.ts'
 import { type ClientOptions, RollcallClient, type TokenOptions } from './client.ts'
 import { environmentToken } from './environment-token.ts'
 import { RollcallError } from './errors.ts'
-import type { Token } from './http/with-token.ts'
 import { type ExposeOptions, Tunnel } from './expose/tunnel.ts'
+import type { Token } from './http/with-token.ts'
 import { nodeWebSocket } from './node-web-socket.ts'
 import { type HeartbeatOptions, HeartbeatSession, type StopOptions } from './session/heartbeat-session.ts'
 
@@ -75,11 +75,10 @@ export const startInstance = async (fields: EntityFields, options: InstanceOptio
   if (!secret) throw new RangeError('an instance needs the option `secret` or the variable ROLLCALL_SERVICE')
   const { signer, name, serviceProof } = instanceKey(secret)
   const client = new RollcallClient({ ...environmentToken(), ...rest, registries, signer })
-  const client = new RollcallClient({ ...rest, registries, signer })
   const tunnel =
     expose === undefined
       ? undefined
-      : await Tunnel.prepare({ ...rest, registries, signer, expose, ...(signal && { signal }) })
+      : await Tunnel.prepare({ ...environmentToken(), ...rest, registries, signer, expose, ...(signal && { signal }) })
   const register = (until: AbortSignal | undefined) =>
     client.ensure({ name, ...fields, ...tunnel?.fields }, { ...rest, serviceProof, ...(until && { signal: until }) })
   await register(signal)

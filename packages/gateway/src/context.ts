@@ -90,7 +90,6 @@ export const makeSharedContext = (init: ContextInit, isStopping: () => boolean):
     readAccess: new ReadAccess(settings),
     verifier: init.verifier,
     authenticator: init.authenticator ?? new Authenticator({ sources: [], clock }),
-    cards: new Cards({ settings, clock, log: init.log, metrics, verifier: init.verifier }),
     links: new Links(settings.links, { ...init, refreshMs: settings.linkRefreshMs, timeoutMs: settings.linkTimeoutMs }),
     cards: new Cards({ settings, clock, log: init.log, metrics, verifier: init.verifier, relay: init.relay }),
     limits: {

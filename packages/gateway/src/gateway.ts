@@ -55,13 +55,10 @@ export const createGateway = (init: GatewayInit): Gateway => {
         mountRoute(described, declared, { shared, contextOf, forwarder, isNative: native.includes(declared) })
     })
   })
-  const upgrades = new UpgradeHandler({ ...transport, contextOf, routes, feeds, table, sweeper }, app.server)
   const upgrades = new UpgradeHandler(
     { ...transport, contextOf, routes, feeds, table, sweeper, relay: init.relay },
     app.server,
   )
-  // The statistics and the URLs of other nodes are public.
-  const { registry } = contextOf(ANONYMOUS)
 
   let endCounting: (() => void) | undefined
   let endRenewals: (() => void) | undefined

@@ -10,7 +10,6 @@
  */
 export { Authenticator, type TokenSource, tokenOf, UNKNOWN_TOKEN } from './access/authenticator.ts'
 export { ReadAccess, scopeDenial } from './access/read-access.ts'
-export { Authenticator, type TokenSource, tokenOf } from './access/authenticator.ts'
 export { addressOf, limitKeyOf } from './address.ts'
 export { AddressCounts } from './address-counts.ts'
 export type { RelayedAnswer, RelayPort } from './api/relay.ts'

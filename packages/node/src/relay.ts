@@ -40,6 +40,7 @@ export const createRelay = async (
     settings: {
       address,
       isEdge: config.node.mode === 'edge',
+      audiences: config.access.issuers.flatMap(({ audiences }) => audiences),
       trustProxy: config.http.trustProxy,
       tunnelsMax: relay.tunnels,
       tunnelsPerAddressMax: config.limits.socketsPerAddress,

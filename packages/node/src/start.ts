@@ -10,7 +10,7 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AlertService } from '@rollcall/alerts'
-import { ANONYMOUS, type Log, type Registry, type Store } from '@rollcall/core'
+import { ANONYMOUS, type Log, type Principal, type Registry, type Store } from '@rollcall/core'
 import { type DnsInit, discoveryRoutes, domainOf, InstanceIndexes, startDns } from '@rollcall/discovery'
 import { Authenticator, createGateway, type Route } from '@rollcall/gateway'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
@@ -166,10 +166,10 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const authenticator = new Authenticator({ sources, clock })
   const registry = guardRegistry(runtime.registry, EVERYONE)
   const indexes = new InstanceIndexes(clock)
+  const mayRead = (principal: Principal): boolean => gateway.readAccess.admits(principal)
   const logCall = log.record.bind(log)
   const relay =
-    place &&
-    (await createRelay(config, place, { ...common, registry, authenticator, mayRead: () => true, mesh, tls, logCall }))
+    place && (await createRelay(config, place, { ...common, registry, authenticator, mayRead, mesh, tls, logCall }))
   const gateway = createGateway({
     ...common,
     relay,

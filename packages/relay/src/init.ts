@@ -32,6 +32,8 @@ export interface PeerStreams {
 export interface RelaySettings {
   readonly address: RelayAddress
   readonly isEdge: boolean
+  /** Audiences of the JSON Web Tokens that are meant for nodes. */
+  readonly audiences: readonly string[]
   readonly trustProxy: boolean
   readonly tunnelsMax: number
   /** 0 means no limit. */

@@ -65,7 +65,7 @@ export const run = (command: Command) => {
     const tunnel =
       expose === undefined
         ? undefined
-        : await prepareTunnel({ registries: urls, signer, type, expose, allow, log }, onRetry)
+        : await prepareTunnel({ ...context.clientOptions(urls), signer, type, expose, allow, log }, onRetry)
     const registration = {
       client,
       id,
@@ -105,7 +105,6 @@ export const run = (command: Command) => {
       ROLLCALL_ENTITY_ID: id,
       ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, { id, signer })),
       ...(tunnel && { ROLLCALL_RELAY_URL: tunnel.url }),
-      ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, id)),
     })
     return new Agent({
       registration,
@@ -128,8 +127,7 @@ export const run = (command: Command) => {
   }
 }
 
-interface RunOptions extends ProfileOptions, EndpointOptions, FleetOptions {
-interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags, TokenOptions, FleetOptions {
+interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags, FleetOptions {
   /** In milliseconds. */
   readonly drain?: number
   readonly foreground?: boolean

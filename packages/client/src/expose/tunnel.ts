@@ -134,7 +134,9 @@ export class Tunnel {
   async #publish(url: string, registry: string): Promise<void> {
     if (url === this.#url) return
     const { signal } = this.#stop
-    const client = new RollcallClient({ ...this.#options, registries: [registry, ...this.#options.registries] })
+    // The signature suffices. A token must not go to a URL that a node has announced.
+    const { token: _, ...options } = this.#options
+    const client = new RollcallClient({ ...options, registries: [registry, ...options.registries] })
     for (let failures = 0; !signal.aborted; failures++) {
       try {
         await client.update(this.#id, { entity_url: url + this.#exposed.path }, { signal })

@@ -243,7 +243,8 @@ export class Cards {
    */
   async #fetch(entity: EntityView, signal: AbortSignal): Promise<Result<CachedCard>> {
     let worst: Failure = unavailable('no_url', 'the entity has no valid URL')
-    const exposedPath = this.#init.relay && exposedPathOf(entity.record)
+    // An entity of a linked registry has no address at this relay.
+    const exposedPath = entity.relayUrl && exposedPathOf(entity.record)
     const places = exposedPath === undefined ? cardPlaces(entity.record.profile.url) : relayedPlaces(exposedPath)
     for (const [at, place] of places.entries()) {
       const card = await this.#fetchFrom(place, entity, signal)
@@ -264,7 +265,7 @@ export class Cards {
       resolve: resolve ?? systemResolve,
       signal,
     }
-    const isRelayed = relay !== undefined && exposedPathOf(entity.record) !== undefined
+    const isRelayed = relay !== undefined && entity.relayUrl !== undefined
     const fetched = await (isRelayed ? fetchRelayed(url, { relay, id: entity.id }, limits) : fetchText(url, limits))
     if (!fetched.ok) return fetched
     const { text } = fetched.value
@@ -296,8 +297,8 @@ export class Cards {
 }
 
 /** Returns the host that serves the card, for the limit per host. */
-const hostOf = ({ record }: EntityView): string => {
-  if (exposedPathOf(record) !== undefined) return record.id
+const hostOf = ({ record, relayUrl }: EntityView): string => {
+  if (relayUrl !== undefined) return record.id
   return URL.canParse(record.profile.url) ? new URL(record.profile.url).host : ''
 }
 

@@ -90,6 +90,7 @@ const readNetwork = (text: string): Reading<string> => {
   const value = `${address}/${bits}`
   return bits === 0 ? { value, warning: `has ${value}, which matches every address` } : { value }
 }
+
 const readHost = (text: string): Reading<string> =>
   valid(/^([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)[./]?$/.exec(text.toLowerCase())?.[1])
 

@@ -62,7 +62,7 @@ export class Entry {
     if (!addressed.ok) return addressed
     const unfit = framingProblem(exchange, settings.callBytesMax)
     if (unfit !== undefined) return unfit
-    const credentials = await credentialsOf(request.headers, authenticator)
+    const credentials = await credentialsOf(request.headers, this.#init)
     const { principal } = credentials
     facts.principal = principal
     if (exchange.isClosed) return ok(undefined)
@@ -77,7 +77,7 @@ export class Entry {
       mayRead: mayRead(principal),
       pinned: pinnedIn(request.headers),
     })
-    if (!found.ok) return found.code === 'unauthenticated' ? (credentials.hint ?? found) : found
+    if (!found.ok) return found
     if (exchange.isClosed) return ok(undefined)
     const destination = found.value
     facts.destination = destination

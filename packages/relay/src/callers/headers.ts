@@ -43,7 +43,7 @@ export const requestHeaders = (request: IncomingMessage, passage: Passage): Outg
   headers[':method'] = request.method
   headers[':path'] = passage.path
   headers[HEADER.agent] = destination.id
-  headers[HEADER.caller] = principal.subject.replace(/[^ -$&-~]+/gu, (text) => percentEncoded(text))
+  headers[HEADER.caller] = principal.subject.replace(/[^ -~]+/g, percentEncoded)
   if (principal.teams.length > 0) headers[HEADER.teams] = principal.teams.join(',')
   if (allows(principal, 'call')) headers[HEADER.scope] = 'call'
   if (passage.isUpgrade) Object.assign(headers, { [HEADER.upgrade]: 'websocket', 'content-length': undefined })
