@@ -11,8 +11,8 @@ import { repoRoot } from '../repo.ts'
 import { copyLibrary } from './library.ts'
 import { publishedManifest, rangesOf } from './manifest.ts'
 
-/** Contain binaries that they load from their own folders, so npm must install them. */
-const EXTERNAL = ['@cdktn/hcl2json', 'level', 'sodium-native']
+/** Contain binaries that they load from their own folders, so npm must install them. The client needs undici anyway. */
+const EXTERNAL = ['@cdktn/hcl2json', 'level', 'sodium-native', 'undici']
 
 const BIN = `#!/usr/bin/env node
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.

@@ -94,12 +94,13 @@ export class Desk {
     return join(this.home, ...parts)
   }
 
-  start(args: readonly string[], environment: Record<string, string> = {}): Running {
+  start(args: readonly string[], environment: Record<string, string> = {}, input?: Uint8Array): Running {
     const child = spawn(process.execPath, [...this.#flags, this.#flags === sources ? binary : built, ...args], {
       env: { ...this.environment, ...environment },
       cwd: fileURLToPath(new URL('../../..', import.meta.url)),
-      stdio: ['ignore', 'pipe', 'pipe'],
+      stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
     })
+    child.stdin?.end(input)
     const running = new Running(child)
     this.#started.push(running)
     return running

@@ -12,7 +12,7 @@ const PAGES_MAX = 1_000
 const READS_MAX = 3
 /** An older local server may ignore the request that asks for its generation. */
 const SILENCE_MS = 10_000
-const TOOL_MEMBERS = ['name', 'title', 'description', 'inputSchema', 'outputSchema', 'annotations']
+export const TOOL_MEMBERS = ['name', 'title', 'description', 'inputSchema', 'outputSchema', 'annotations']
 
 export const newClient = (mode: 'auto' | 'legacy'): Client =>
   new Client({ name: 'rollcall', version: VERSION }, { versionNegotiation: { mode, probe: { timeoutMs: SILENCE_MS } } })
@@ -77,7 +77,8 @@ const readPages = async (client: Client, signal: AbortSignal) => {
   throw new EndpointFault('lists its tools in pages without end')
 }
 
-export const tooMuch = (): Error => new EndpointFault(`sent more than ${LIST_BYTES_MAX / 2 ** 20} MiB`)
+export const tooMuch = (bytesMax = LIST_BYTES_MAX): Error =>
+  new EndpointFault(`sent more than ${bytesMax / 2 ** 20} MiB`)
 
 /** Asks the server to report changes of its tools. `onEnd` is called if it stops doing so. */
 export const subscribe = async (client: Client, onChange: () => void, onEnd: () => void): Promise<void> => {

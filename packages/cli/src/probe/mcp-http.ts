@@ -24,7 +24,7 @@ import type { CheckTarget, Detection, DetectOptions, ProbeOptions } from './type
 
 const CONNECT_MS = 20_000
 
-class Connection {
+export class Connection {
   readonly client: Client
   readonly #request: EndpointRequest
   readonly #dialect: McpDialect
@@ -33,6 +33,7 @@ class Connection {
   /** Called when the stream of notifications opens. Without it, Streamable HTTP opens none. */
   readonly #onStream: (() => void) | undefined
   bytes = 0
+  bytesMax = LIST_BYTES_MAX
   /** Status with which the server asked for a login. */
   loginStatus: number | undefined
   readonly end = (reason?: unknown): void => this.#end.abort(reason)
@@ -83,7 +84,7 @@ class Connection {
     const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>({
       transform: (chunk, stream) => {
         this.bytes += chunk.length
-        if (this.bytes > LIST_BYTES_MAX) this.end(tooMuch())
+        if (this.bytes > this.bytesMax) this.end(tooMuch(this.bytesMax))
         else stream.enqueue(chunk)
       },
     })

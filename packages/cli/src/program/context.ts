@@ -24,7 +24,9 @@ export interface Stream {
   readonly isTTY?: boolean
   /** Height of the terminal. */
   readonly rows?: number
-  write(text: string): unknown
+  /** Returns false if the reader is behind. The event `drain` follows. */
+  write(text: string | Uint8Array): unknown
+  once?(event: 'drain', listener: () => void): unknown
 }
 
 /** Streams and environment of the process that a command runs in. */
@@ -157,6 +159,15 @@ export class Context {
   draw({ human, notes = [] }: Views): void {
     const hints = [...notes, `${new Date(this.nowMs()).toLocaleTimeString('en-GB')}, Ctrl-C ends`]
     drawScreen(this.#stdout, [...human, '', ...hints.map(this.style.dim)])
+  }
+
+  get isTerminal(): boolean {
+    return this.#stdout.isTTY === true
+  }
+
+  /** Prints output as it is, and waits for a slow reader. */
+  async write(part: string | Uint8Array): Promise<void> {
+    if (this.#stdout.write(part) === false) await new Promise<void>((resolve) => this.#stdout.once?.('drain', resolve))
   }
 
   line(text: string): void {

@@ -45,6 +45,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   links: ['rollcall links'],
   info: ['rollcall info', 'rollcall info weather --all-nodes', 'rollcall info e97f14'],
   tools: ['rollcall tools weather', 'rollcall tools shop/checkout --diff'],
+  call: [
+    'rollcall call weather /forecast/oslo',
+    'rollcall call shop/checkout /orders --data @order.json',
+    `rollcall call tides high_water --data '{"port":"Oslo"}'`,
+  ],
   history: ['rollcall history', 'rollcall history weather --json'],
   watch: ['rollcall watch', 'rollcall watch --entity weather'],
   resolve: ['rollcall resolve ada-labs/forecasts'],

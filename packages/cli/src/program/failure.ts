@@ -1,6 +1,6 @@
 /** Converts errors to messages and exit codes. */
 import { errorSpec, RollcallError } from '@rollcall/client'
-import { ERRORS, type ErrorCode, type Failure } from '@rollcall/protocol'
+import { ERRORS, type ErrorCode, type Failure, type JsonObject } from '@rollcall/protocol'
 import { CommanderError } from 'commander'
 
 export const EXIT = { ok: 0, failed: 1, usage: 2, notFound: 3, rejected: 4, unreachable: 5 } as const
@@ -23,17 +23,21 @@ export class LocalError extends Error {
 export class CommandError extends Error {
   readonly code: string
   readonly exit: number
+  /** Printed with --json. */
+  readonly details: JsonObject | undefined
 
   constructor(init: {
     readonly code: string
     readonly exit: number
     readonly message: string
+    readonly details?: JsonObject
     readonly cause?: unknown
   }) {
     super(init.message, { cause: init.cause })
     this.name = 'CommandError'
     this.code = init.code
     this.exit = init.exit
+    this.details = init.details
   }
 }
 
@@ -60,6 +64,7 @@ export interface Report {
   readonly error: string
   readonly message: string
   readonly remedy?: string
+  readonly details?: JsonObject | undefined
   readonly request_id?: string
   readonly registry?: string
   /** Entities that an ambiguous argument may mean. */
@@ -76,7 +81,8 @@ export const reportOf = (error: unknown): Report | { readonly exit: number; read
     return { exit: EXIT.usage, error: 'ambiguous', message: error.message, candidates: error.candidates }
   }
   if (error instanceof LocalError) return { exit: ERRORS[error.code].exit, error: error.code, message: error.message }
-  if (error instanceof CommandError) return { exit: error.exit, error: error.code, message: error.message }
+  if (error instanceof CommandError)
+    return { exit: error.exit, error: error.code, message: error.message, details: error.details }
   if (error instanceof RollcallError) {
     const { exit, remedy } = errorSpec(error.code)
     return {

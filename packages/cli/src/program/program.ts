@@ -9,6 +9,7 @@ import { auditVerify } from '../commands/audit-verify.ts'
 import { backup } from '../commands/backup.ts'
 import { ban } from '../commands/ban.ts'
 import { bans } from '../commands/bans.ts'
+import { call } from '../commands/call.ts'
 import { clusterInvite } from '../commands/cluster-invite.ts'
 import { clusterRemove } from '../commands/cluster-remove.ts'
 import { completion } from '../commands/completion.ts'
@@ -134,6 +135,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   links,
   info,
   tools,
+  call,
   history,
   watch,
   resolve,

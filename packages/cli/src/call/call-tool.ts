@@ -1,0 +1,109 @@
+/** Calls a tool of an MCP server with the official client. Loading that client is slow: import this on demand. */
+import { type CallToolResult, type Tool as McpTool, type Progress, ProtocolError } from '@modelcontextprotocol/client'
+import { asksForLogin, EndpointFault, greetMcp, RollcallError, reasonOf } from '@rollcall/client'
+import type { JsonObject } from '@rollcall/protocol'
+import { listTools, untilAborted } from '../probe/mcp-client.ts'
+import { Connection } from '../probe/mcp-http.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
+import { forTerminal } from './call-path.ts'
+import { McpExchange } from './mcp-exchange.ts'
+import { type Call, interrupted, refused } from './send.ts'
+import { registeredTool, requireSame } from './tool-definition.ts'
+
+export interface ToolCall {
+  readonly name: string
+  readonly arguments: JsonObject
+  readonly skipsCheck: boolean
+}
+
+/** Results can hold images and files. */
+const RESULT_BYTES_MAX = 256 * 1024 * 1024
+/** The longest time that a timer can hold. The client would give up after a minute. */
+const ENDLESS_MS = 2 ** 31 - 1
+
+export const callTool = async (call: Call, tool: ToolCall): Promise<void> => {
+  const exchange = new McpExchange(call)
+  const result = await resultOf(call, exchange, tool).catch((error: unknown) => {
+    throw explained(call, exchange, exchange.signal.aborted ? exchange.signal.reason : error)
+  })
+  await print(call.context, result)
+  if (result.isError !== true) return
+  throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message: `the tool ${tool.name} reports an error` })
+}
+
+const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Promise<CallToolResult> => {
+  const { context, target } = call
+  const registered = tool.skipsCheck ? undefined : await registeredTool(call, tool.name)
+  const request = { url: target.url, fetch: exchange.fetch, signal: exchange.signal }
+  const { dialect, status } = await greetMcp(request)
+  if (asksForLogin(status) || status >= 500) throw refused(target, status)
+  if (dialect === undefined)
+    throw new EndpointFault(`does not answer as an MCP server (status ${status}). For a plain request, give a path`)
+  const connection = new Connection(request, dialect)
+  const { client, signal } = connection
+  try {
+    await connection.open()
+    const { tools, problem } = await listTools(client, signal, () => {
+      connection.bytes = 0
+    })
+    if (tools === undefined) throw new EndpointFault(`cannot be checked: ${problem}`)
+    const live = tools.find(({ name }) => name === tool.name)
+    if (registered !== undefined) requireSame(target, registered, live)
+    connection.bytesMax = RESULT_BYTES_MAX
+    endWithAnswer(connection)
+    const options = {
+      // With a definition, the client neither lists the tools again nor repeats the call. The caller judges the output.
+      toolDefinition: { name: tool.name, inputSchema: live?.inputSchema ?? { type: 'object' } } as McpTool,
+      onprogress: (progress: Progress) => context.note(progressText(progress)),
+      timeout: ENDLESS_MS,
+    }
+    return await untilAborted(signal, client.callTool({ name: tool.name, arguments: tool.arguments }, options))
+  } catch (error) {
+    throw connection.loginStatus === undefined ? error : refused(target, connection.loginStatus)
+  } finally {
+    await connection.close()
+  }
+}
+
+/** Ends the connection when the stream of an answer ends for good. The client would wait for the result forever. */
+const endWithAnswer = ({ client: { transport }, end }: Connection): void => {
+  if (transport === undefined) return
+  const send = transport.send.bind(transport)
+  // A result that has just arrived comes first.
+  const onRequestStreamEnd = (): void => void setImmediate(end, new Error('its answer ended without a result'))
+  transport.send = (message, options) => send(message, { ...options, onRequestStreamEnd })
+}
+
+const progressText = ({ progress, total, message }: Progress): string =>
+  [total === undefined ? progress : `${progress}/${total}`, message].join(' ').trim()
+
+/** Says for each failure whether the tool may have run. */
+const explained = ({ target }: Call, { hasCalled, signal }: McpExchange, error: unknown): unknown => {
+  if (error instanceof CommandError && error.code === 'call_interrupted' && !hasCalled) {
+    const message = `the connection to ${target.name} broke before the tool was called`
+    return new CommandError({ code: 'unreachable', exit: EXIT.unreachable, message, cause: error })
+  }
+  if (error instanceof CommandError || error instanceof RollcallError || signal.aborted) return error
+  if (hasCalled && !(error instanceof ProtocolError)) return interrupted(target, reasonOf(error))
+  const what = error instanceof EndpointFault ? error.message : `answered with an error: ${reasonOf(error)}`
+  const message = `${target.name} ${what}${hasCalled ? '' : '. The tool was not called'}`
+  return new CommandError({ code: 'agent_error', exit: hasCalled ? EXIT.rejected : EXIT.failed, message, cause: error })
+}
+
+const print = async (context: Context, result: CallToolResult): Promise<void> => {
+  const { content, structuredContent } = result
+  if (context.json) return context.result({ json: result, quiet: [], human: [] })
+  if (content.length === 0 && structuredContent !== undefined) return context.jsonLine(structuredContent)
+  for (const part of content) {
+    const text = textOf(part)
+    if (text === undefined) context.warn(`the result has a part of type ${part.type}; --json prints it`)
+    else await context.write(`${(context.isTerminal ? forTerminal(text) : text).replace(/\n$/, '')}\n`)
+  }
+}
+
+const textOf = (part: CallToolResult['content'][number]): string | undefined => {
+  if (part.type === 'text') return part.text
+  if (part.type === 'resource_link') return part.uri
+  return part.type === 'resource' && 'text' in part.resource ? part.resource.text : undefined
+}

@@ -1,0 +1,77 @@
+/** Chooses the instance that a call goes to, and the way to it. */
+import { randomInt } from 'node:crypto'
+import type { Entity, ServiceDetail } from '@rollcall/client'
+import { compareText, parseEntityId } from '@rollcall/protocol'
+import { ago } from '../output/time.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { findEntityOrService } from '../remote/find-service.ts'
+
+export interface Target {
+  readonly id: string
+  readonly name: string
+  /** The registered endpoint, or its address at the relay. */
+  readonly url: string
+  /** Root of the agent's server, without a slash at the end. No request leaves it. */
+  readonly root: string
+  /** The node named this address. Any other one is the choice of the agent's owner, and gets no token of the node. */
+  readonly isRelayed: boolean
+}
+
+/** @throws CommandError `agent_offline` if no instance is active. */
+export const findTarget = async (context: Context, text: string): Promise<Target> => {
+  const named = await findEntityOrService(context, text)
+  const entity = 'service' in named ? instanceOf(named.service) : await context.client().get(named.id)
+  const name = 'service' in named ? named.service.name : (entity?.name ?? text)
+  if (entity?.status !== 'active') throw offline(context, name, entity?.last_heartbeat)
+  const isRelayed = typeof entity.relay_url === 'string'
+  const address = String(entity.relay_url ?? (entity.entity_url || entity.service_endpoint))
+  if (!/^https?:\/\//i.test(address) || !URL.canParse(address)) {
+    const why = entity.transport === 'stdio' ? 'is a local MCP server' : 'has no HTTP address'
+    throw new CommandError({ code: 'no_address', exit: EXIT.failed, message: `${name} ${why}, so it cannot be called` })
+  }
+  const { origin, pathname, search } = new URL(address)
+  // A relay serves each agent below its id, unless each has a host name.
+  const segments = pathname.split('/')
+  const prefix = segments.slice(0, segments.findIndex((segment) => parseEntityId(segment) === entity.entity_id) + 1)
+  return { id: entity.entity_id, name, url: origin + pathname + search, root: origin + prefix.join('/'), isRelayed }
+}
+
+/** Returns a random healthy instance, or else a suspect one, or else the one that was alive last. */
+const instanceOf = ({ instances }: ServiceDetail): Entity | undefined => {
+  const active = instances.filter(({ status }) => status === 'active')
+  const healthy = active.filter(({ suspect }) => suspect !== true)
+  const best = healthy.length > 0 ? healthy : active
+  if (best.length > 0) return best[randomInt(best.length)]
+  return instances.toSorted((a, b) => compareText(a.last_heartbeat ?? '', b.last_heartbeat ?? '')).at(-1)
+}
+
+export const offline = (context: Context, name: string, lastHeartbeat: unknown, cause?: string): CommandError => {
+  const at = typeof lastHeartbeat === 'string' ? lastHeartbeat : null
+  const last = at === null ? 'no heartbeat is known' : `its last heartbeat was at ${at} (${ago(at, context.nowMs())})`
+  return new CommandError({
+    code: 'agent_offline',
+    exit: EXIT.unreachable,
+    message: `${name} is offline: ${last}. ${cause === undefined ? 'The call was not sent, and will not run later' : `The relay says: ${cause}`}`,
+    details: { last_heartbeat: at },
+  })
+}
+
+/** `/path` starts at the root of the agent's server, `./path` at its endpoint. */
+export const isPath = (text: string): boolean => /^\.?\/|^\?/.test(text)
+
+/** @throws UsageError for a path that leaves the agent's server. */
+export const urlOf = ({ url, root }: Target, path: string): string => {
+  const endpoint = url.replace(/\?.*/s, '')
+  const whole = path.startsWith('/')
+    ? root + path
+    : path.startsWith('?')
+      ? endpoint + path
+      : endpoint.replace(/\/?$/, '/') + path
+  const { href } = new URL(whole)
+  if (isBelow(root, href)) return href
+  throw new UsageError(`the path ${path} leaves the server of the agent`)
+}
+
+export const isBelow = (root: string, url: string): boolean =>
+  url.startsWith(root) && /^[/?]?$/.test(url.charAt(root.length))

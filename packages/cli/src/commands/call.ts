@@ -1,0 +1,85 @@
+import { constants } from 'node:os'
+import { type Command, InvalidArgumentError } from 'commander'
+import { durationMs } from '../agent/duration-option.ts'
+import { argumentsIn, readData } from '../call/data.ts'
+import { findTarget, isPath, urlOf } from '../call/target.ts'
+import { parseHeaders } from '../probe/headers.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { collect } from '../program/options.ts'
+import { onStopSignal } from '../program/signals.ts'
+
+interface Options {
+  readonly data?: string
+  readonly method?: string
+  readonly header?: readonly string[]
+  readonly timeout?: number
+  readonly skipCheck?: boolean
+}
+
+/** `rollcall call`: sends one request to an agent, or calls one of its tools, and streams the output. */
+export const call = (command: Command) => {
+  command
+    .description('send one request to an agent, or call a tool of an MCP server, and print the output')
+    .argument('<entity>', 'service such as shop/checkout, or name or id of an entity')
+    .argument('[path-or-tool]', '/path on its server, ./path below its URL, or the name of a tool (default: its URL)')
+    .option('-d, --data <data>', 'body, or the arguments of a tool in JSON: a text, @FILE, or - for standard input')
+    .option('-X, --method <method>', 'HTTP method (default: GET, or POST with --data)', method)
+    .option(
+      '-H, --header <name:value>',
+      "header for the agent, as in 'Authorization: Bearer $TOKEN'; repeatable",
+      collect,
+    )
+    .option('--timeout <time>', 'time after which the call is canceled (default: none)', durationMs)
+    .option('--skip-check', 'call a tool that is not registered, or whose definition has changed')
+  return async (context: Context, text: string, what: string | undefined, options: Options): Promise<undefined> => {
+    const tool = what === undefined || isPath(what) ? undefined : what
+    if (tool !== undefined && options.method !== undefined)
+      throw new UsageError('--method needs a path, which begins with /')
+    const headers = parseHeaders(options.header ?? [], context.environment)
+    const data = options.data === undefined ? undefined : await readData(context, options.data)
+    const toolCall =
+      tool === undefined
+        ? undefined
+        : { name: tool, arguments: argumentsIn(data), skipsCheck: options.skipCheck === true }
+    const target = await findTarget(context, text)
+    await cancelable(options.timeout, async (signal) => {
+      const begun = { context, target, headers, signal }
+      if (toolCall !== undefined) return (await import('../call/call-tool.ts')).callTool(begun, toolCall)
+      const url = what === undefined ? target.url : urlOf(target, what)
+      return (await import('../call/call-path.ts')).callPath(
+        begun,
+        url,
+        options.method ?? (data ? 'POST' : 'GET'),
+        data,
+      )
+    })
+  }
+}
+
+const method = (text: string): string => {
+  if (/^(?!connect$)[a-z]+$/i.test(text)) return text.toUpperCase()
+  throw new InvalidArgumentError('Expected a method such as GET, PUT or DELETE.')
+}
+
+/** Timers hold no longer time. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1
+
+/** Ends the work in order after the timeout or a signal, so that an MCP session is closed. */
+const cancelable = async (timeoutMs = 0, work: (signal: AbortSignal) => Promise<void>): Promise<void> => {
+  const ending = new AbortController()
+  const cancel = (code: string, exit: number, why: string): void =>
+    ending.abort(new CommandError({ code, exit, message: `the call was canceled ${why}, and may have run` }))
+  const late = (): void => cancel('timeout', EXIT.unreachable, `after ${timeoutMs / 1_000} s`)
+  const timer = timeoutMs === 0 ? undefined : setTimeout(late, Math.min(timeoutMs, TIMEOUT_MS_MAX))
+  const ignoreSignals = onStopSignal((signal) => {
+    ignoreSignals()
+    cancel('canceled', 128 + constants.signals[signal], `by ${signal}`)
+  })
+  try {
+    await work(ending.signal)
+  } finally {
+    clearTimeout(timer)
+    ignoreSignals()
+  }
+}
