@@ -6,6 +6,7 @@ import { NODE_URL } from './base.ts'
 import { type CardStatus, cardStatus, useCard } from './card.ts'
 import { decisionsOn, doctorCommand, toolsOf, usesOf } from './commands.ts'
 import { type Check, checksOf } from './diagnosis.ts'
+import { LinkedAgent } from './linked.tsx'
 import { type Live, useLive } from './live.ts'
 import { LongText } from './long-text.tsx'
 import {
@@ -20,17 +21,16 @@ import {
   useNow,
   useTitle,
 } from './parts.tsx'
-import { Link, servicePath } from './router.tsx'
+import { Link, servicePath, useUrl } from './router.tsx'
 import { conditionOf, conditionText, healthPairs, toneOf } from './service-words.ts'
 import { Tools } from './tools.tsx'
 import { Uptime } from './uptime.tsx'
 import { agentName, ago, clockTime, duration, eventText, explain, nodeName } from './words.ts'
 
-export const Agent = ({ id }: { id: string }) => (
-  <main>
-    <Content id={id} />
-  </main>
-)
+export const Agent = ({ id }: { id: string }) => {
+  const registry = useUrl().searchParams.get('registry')
+  return <main>{registry === null ? <Content id={id} /> : <LinkedAgent key={id} id={id} registry={registry} />}</main>
+}
 
 const Content = ({ id }: { id: string }) => {
   const live = useLive()
@@ -65,6 +65,7 @@ const Content = ({ id }: { id: string }) => {
     )
   }
   if (entity === undefined) return error === undefined ? <h1>Loading…</h1> : <Problem error={error} />
+  if (entity.registry !== undefined) return <LinkedAgent id={id} registry={entity.registry.name} />
   const latest = transitions.find(({ type }) => type !== 'updated')
   const checked = cardStatus(card)
   return (

@@ -2,6 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type ApiError, type Entity, type Loaded, recall, remember, request, type SearchAnswer, useApi } from './api.ts'
 import { folded, frequentTags } from './hits.ts'
+import { Incomplete, LinksSwitch, linkVersion } from './linked.tsx'
 import { useLive } from './live.ts'
 import { AgentRow, Problem, Section, ServiceRow, useHistories, useNow, useSteady } from './parts.tsx'
 import { Link, navigate, useUrl } from './router.tsx'
@@ -74,13 +75,15 @@ export const Agents = () => {
     const value = url.searchParams.get(name)
     if (value !== null) filters.set(name, value)
   }
+  const isLinked = url.searchParams.has('links')
+  if (isLinked) filters.set('federated', 'true')
   const path = `/v1/search?${filters}&group=service`
-  const first = useApi<SearchAnswer>(`${path}&limit=${PAGE}`, live.version)
+  const first = useApi<SearchAnswer>(`${path}&limit=${PAGE}`, isLinked ? linkVersion(nowMs) : live.version)
   const pages = Number(url.searchParams.get('pages')) || 0
   const more = useMore(path, pages, first.value)
   const [shown, steady] = useSteady([...(first.value?.results ?? []), ...more.results], `${first.path} ${more.pages}`)
   const histories = useHistories(
-    shown.filter(({ service }) => service === undefined),
+    shown.filter(({ service, registry }) => service === undefined && registry === undefined),
     live.version,
   )
   const total = first.value?.total_found ?? 0
@@ -89,6 +92,7 @@ export const Agents = () => {
       <h1 aria-live="polite">{titleOf(first, filters)}</h1>
       <div>
         {first.error === undefined ? null : <Problem error={first.error} />}
+        <Incomplete report={first.value?.links} />
         {total === 0 && first.value !== undefined ? (
           <NothingFound url={url} inactive={first.value.inactive_found ?? 0} />
         ) : null}
@@ -127,6 +131,11 @@ export const Agents = () => {
             ))}
           </div>
         </Section>
+        <LinksSwitch
+          isOn={isLinked}
+          pathOf={(isOn) => pathWith(url, { links: isOn ? 'on' : '' })}
+          report={first.value?.links}
+        />
         <Categories url={url} />
         <Tags url={url} agents={shown} />
       </aside>

@@ -43,6 +43,8 @@ export interface Entity {
   readonly tools_hash?: string
   readonly transport?: string
   readonly observed_by?: string
+  /** The linked registry that holds it, and the members that are only its word. */
+  readonly registry?: { readonly name: string; readonly url: string; readonly unverified: readonly string[] }
 }
 
 export interface Condition {
@@ -110,6 +112,9 @@ export interface SearchAnswer {
   /** Nothing fits the query well. */
   readonly weak?: boolean
   readonly next_cursor?: string
+  readonly links?: Readonly<Record<'asked' | 'skipped' | 'late', readonly string[]>> & {
+    readonly failed: readonly { readonly name: string; readonly reason: string }[]
+  }
 }
 
 export interface ClusterNode {

@@ -104,7 +104,7 @@ const ribbonOf = ({ entity, histories: { of, completeSinceMs }, nowMs }: RibbonP
 export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
   <Link
     class={`row ${entity.status === 'active' && entity.suspect !== true ? '' : 'silent'}`}
-    href={agentPath(entity.entity_id)}
+    href={agentPath(entity.entity_id, entity.registry?.name)}
   >
     <div>
       <div class="name">
@@ -112,6 +112,7 @@ export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
         <b>
           <Marked text={agentName(entity)} words={entity.matched} />
         </b>
+        {entity.registry === undefined ? null : <span class="tag linked">in {entity.registry.name}</span>}
         {entity.category === '' ? null : <span class="tag">{entity.category}</span>}
         {entity.suspect === true ? <span class="tag warning">suspect</span> : null}
         {entity.duplicate_instance ? <span class="tag warning">two processes</span> : null}
@@ -129,6 +130,7 @@ export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
     <Ribbon entity={entity} histories={histories} nowMs={nowMs} />
     <div class="when num">
       <b>{entity.last_heartbeat === null ? 'never alive' : ago(entity.last_heartbeat, nowMs)}</b>
+      {entity.registry === undefined ? null : <small class="says">says {entity.registry.name}</small>}
     </div>
   </Link>
 )

@@ -70,4 +70,6 @@ export const Link = ({ href, children, ...rest }: LinkProps) => (
 
 export const servicePath = (id: string): string => `/services/${encodeURIComponent(id)}`
 
-export const agentPath = (id: string): string => `/agents/${encodeURIComponent(id)}`
+/** `registry`: the name of the link that holds the agent. */
+export const agentPath = (id: string, registry?: string): string =>
+  `/agents/${encodeURIComponent(id)}${registry === undefined ? '' : `?registry=${encodeURIComponent(registry)}`}`

@@ -36,9 +36,19 @@ const FIRST = 12
 const INSTRUCTIONS = 'Instructions of the server'
 
 /** `version` changes when the tools may have changed. They can have 1 MiB, so other events do not load them again. */
-export const Tools = ({ id, version, nowMs }: { id: string; version: unknown; nowMs: number }) => {
+export const Tools = ({
+  id,
+  query = '',
+  version,
+  nowMs,
+}: {
+  id: string
+  query?: string
+  version: unknown
+  nowMs: number
+}) => {
   const path = `/v1/tools/${encodeURIComponent(id)}`
-  const { value, error } = useApi<ToolsAnswer>(path, version)
+  const { value, error } = useApi<ToolsAnswer>(path + query, version)
   const [chosen, choose] = useState<string>()
   if (value === undefined) return error === undefined ? null : <Problem error={error} />
   const { tools, instructions, versions } = value
