@@ -122,6 +122,11 @@ const BODIES: Readonly<Record<string, readonly object[]>> = {
   searchCatalog: [{ query: { text: 'mcp' } }],
   exploreCatalog: [{ resultType: { facets: [{ field: 'tags' }] } }],
   answerMcp: [tool('search_agents', {}), tool('get_agent', { id: 'ada/covert' })],
+  searchForLink: [
+    { id: hidden.id },
+    { handle: 'ada', name: 'covert' },
+    { search: { text: '', status: 'any', limit: 9 } },
+  ],
   submitDecision: [],
 }
 
@@ -164,11 +169,16 @@ test('no route that reads shows a hidden entity', async () => {
   const expected = `listEntities getEntity search searchByQuery listCategories listTags listAuditLinks listPastEvents
     listTombstones listEntitiesOfDeveloper listNamesOfHandle getName resolveName checkName listPrometheusTargets
     getTraefikConfiguration listConsulServices listConsulInstances listConsulCatalog listMcpServers getMcpServer getServerCard
-    searchCatalog exploreCatalog listCatalog getCatalogEntry answerMcp getTools`
+    searchCatalog exploreCatalog listCatalog getCatalogEntry answerMcp getTools searchForLink`
   assert.deepEqual(
     expected.split(/\s+/).filter((id) => !revealing.includes(id)),
     [],
   )
+})
+
+test('X1: the bloom filter is served only to those who see all entities', async () => {
+  const status = async (headers = {}) => (await call(`${node.url}/v1/links/filter`, { headers })).status
+  assert.deepEqual([await status(ADMIN), await status()], [200, 403])
 })
 
 test('totals and pages count only visible entities', async () => {

@@ -10,7 +10,11 @@ const filterOf = (version: string, bytes: number[], since?: string): Answer => {
   const data = Buffer.from(bytes).toString('base64')
   return {
     ok: true,
-    value: { etag: undefined, body: { format: 1, version, bits: 16, hashes: 1, data, ...(since && { since }) } },
+    value: {
+      etag: undefined,
+      bytes: 0,
+      body: { format: 1, version, bits: 16, hashes: 1, data, ...(since && { since }) },
+    },
   }
 }
 
@@ -41,7 +45,7 @@ test('X4: a copy is used for 10 s from the start of the request that confirmed i
   assert.ok(copy.current)
   clock.advance(1)
   assert.ok(!copy.current)
-  await refresh({ ok: true, value: { etag: 'W/"a.1"', body: undefined } })
+  await refresh({ ok: true, value: { etag: 'W/"a.1"', body: undefined, bytes: 0 } })
   assert.ok(copy.current)
 })
 

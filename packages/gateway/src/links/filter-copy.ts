@@ -26,6 +26,8 @@ export class FilterCopy {
   #copies: readonly Copy[] = []
   /** Start of the request that confirmed it. */
   #confirmedMs = Number.NEGATIVE_INFINITY
+  /** Size of the last answer. */
+  receivedBytes = 0
 
   constructor(client: Pick<LinkClient, 'send'>, clock: Clock) {
     this.#client = client
@@ -51,6 +53,7 @@ export class FilterCopy {
       bytesMax: 1.4 * FILTER_BYTES_MAX,
       timeoutMs: this.current === undefined ? TIMEOUT_MS : CHANGES_TIMEOUT_MS,
     })
+    this.receivedBytes = answer.ok ? answer.value.bytes : 0
     if (!answer.ok) return answer
     const { etag, body } = answer.value
     const json = body && (await conforming(FilterSchema, body))

@@ -34,7 +34,11 @@ export type LinkResult<T> = { readonly ok: true; readonly value: T } | LinkFailu
 export const failed = (reason: string): LinkFailure => ({ ok: false, isLate: false, reason })
 
 /** The body is undefined for 304. */
-type Answered = LinkResult<{ readonly etag: string | undefined; readonly body: JsonObject | undefined }>
+type Answered = LinkResult<{
+  readonly etag: string | undefined
+  readonly body: JsonObject | undefined
+  readonly bytes: number
+}>
 
 export class LinkClient {
   readonly #url: string
@@ -42,6 +46,7 @@ export class LinkClient {
   readonly #clock: Clock
   readonly #agent: HttpAgent
   #running = 0
+  #isStopped = false
 
   constructor({ url, token }: { readonly url: string; readonly token: string }, clock: Clock) {
     this.#url = url
@@ -71,6 +76,7 @@ export class LinkClient {
   }
 
   stop(): void {
+    this.#isStopped = true
     this.#agent.destroy()
   }
 
@@ -91,7 +97,8 @@ export class LinkClient {
       const request = send(this.#url + path, options, (response) => resolve(read(response, bytesMax)))
       request.on('error', ({ code }: NodeJS.ErrnoException) => {
         // The link may have closed an idle connection just now.
-        const isStale = request.reusedSocket && code === 'ECONNRESET' && !isRepeated && !signal.aborted
+        const isStale =
+          request.reusedSocket && code === 'ECONNRESET' && !isRepeated && !signal.aborted && !this.#isStopped
         resolve(isStale ? this.#exchange(asked, signal, true) : failed(`it is unreachable: ${code ?? 'no connection'}`))
       })
       request.end(body && JSON.stringify(body))
@@ -115,11 +122,11 @@ const read = async (response: IncomingMessage, okBytesMax: number): Promise<Answ
   } catch {
     return failed('its answer broke off')
   }
-  if (status === 304) return { ok: true, value: { etag: headers.etag, body: undefined } }
+  if (status === 304) return { ok: true, value: { etag: headers.etag, body: undefined, bytes: 0 } }
   const body = parseJsonObject(Buffer.concat(chunks).toString())
   if (status !== 200) return failed(statusText(status, body))
   if (body === undefined || !isWellFormedJson(body)) return failed('its answer is no JSON object')
-  return { ok: true, value: { etag: headers.etag, body } }
+  return { ok: true, value: { etag: headers.etag, body, bytes } }
 }
 
 /** Parsing megabytes of tiny values would block the node for a second. Also counts commas in strings, which is faster. */

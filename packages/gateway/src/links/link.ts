@@ -25,6 +25,9 @@ export interface LinkInit {
   readonly timeoutMs: number
 }
 
+/** Keeps a link that sends a huge filter each time from occupying this node. */
+const FILTER_BYTES_PER_MS = 2_000
+
 export class Link {
   readonly name: string
   readonly url: string
@@ -84,7 +87,11 @@ export class Link {
     if (problem === undefined && this.problem !== undefined) log.info('filter of a link is current again', { link })
     this.problem = problem
     metrics.gauge('link_up', Number(refreshed.ok), { link })
-    const waitMs = Math.max(refreshMs / 2, startedMs + refreshMs - clock.monotonicMs())
+    const waitMs = Math.max(
+      refreshMs / 2,
+      this.filter.receivedBytes / FILTER_BYTES_PER_MS,
+      startedMs + refreshMs - clock.monotonicMs(),
+    )
     this.#cancelRefresh = clock.schedule(waitMs, () => void this.follow())
   }
 

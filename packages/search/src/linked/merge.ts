@@ -2,7 +2,14 @@
  * Merges the results of several registries (X5). Each step takes the best of their next hits. The order within a registry therefore
  * stays, with its rules for variety and suspects, and the first hits do not depend on how many were requested.
  */
-import type { EntityId, SearchEvidence, SearchRequest, SearchStatistics } from '@rollcall/protocol'
+import {
+  type EntityId,
+  parseFqan,
+  parseServiceId,
+  type SearchEvidence,
+  type SearchRequest,
+  type SearchStatistics,
+} from '@rollcall/protocol'
 import { EXACT_SCORE, placed, shownScore } from '../ranking/score.ts'
 import { dayOf, seniority, standingOf } from '../ranking/standing.ts'
 import { SharedScale } from './shared-scale.ts'
@@ -42,7 +49,8 @@ export const mergeRankings = <Hit extends Ranked>(
   { count, nowMs }: { readonly count: number; readonly nowMs: number },
 ): Merged<Hit> => {
   const scale = new SharedScale(request, lists)
-  const isNamed = (list: number): boolean => lists[list]?.statistics?.isNamed === true
+  const mayBeName = parseFqan(request.text) !== undefined || parseServiceId(request.text) !== undefined
+  const isNamed = (list: number): boolean => mayBeName && lists[list]?.statistics?.isNamed === true
   const headOf = (list: number, position: number): Head<Hit> | undefined => {
     const hit = lists[list]?.hits[position]
     if (hit === undefined) return undefined
