@@ -34,7 +34,7 @@ export const readJudged = (folder: string | undefined): Judged => {
   return { agents, queries: linesOf<JudgedQuery>(join(folder, 'queries-open.jsonl')) }
 }
 
-const linesOf = <T>(path: string): T[] =>
+export const linesOf = <T>(path: string): T[] =>
   readFileSync(path, 'utf8')
     .trim()
     .split('\n')

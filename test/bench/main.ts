@@ -18,6 +18,7 @@ import { crowd } from './crowd.ts'
 import { failover } from './failover.ts'
 import { fleet } from './fleet.ts'
 import { healing } from './heal.ts'
+import { links } from './links.ts'
 import { lists } from './lists.ts'
 import { lookup } from './lookup.ts'
 import { million } from './million.ts'
@@ -41,6 +42,7 @@ const BENCHES: readonly Bench[] = [
   rivals,
   scale,
   search,
+  links,
   million,
   lists,
   lookup,
