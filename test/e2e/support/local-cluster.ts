@@ -1,0 +1,57 @@
+/** Nodes in this process that share a cluster key, and the commands of their operator. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { loadConfig, type RunningNode, startNode } from '@rollcall/node'
+import { runCommand } from '../../../packages/cli/src/program/main.ts'
+import { until } from './wait.ts'
+
+export class LocalCluster {
+  readonly folder = mkdtempSync(join(tmpdir(), 'rollcall-private-'))
+  readonly nodes: RunningNode[] = []
+  readonly #key = `mesh.cluster_key_file=${join(this.folder, 'cluster.key')}`
+
+  /** Starts a node, or an earlier one again. Resolves when it is ready. */
+  async start(name: string, settings: readonly string[]): Promise<RunningNode> {
+    const set = [this.#key, 'log.level=error', ...settings]
+    const addresses = { http: '127.0.0.1:0', mesh: '/ip4/127.0.0.1/tcp/0/ws' }
+    const peers = this.nodes.flatMap(({ meshAddresses }) => meshAddresses)
+    const loaded = loadConfig({ name, data: join(this.folder, name), ...addresses, join: peers, set }, {})
+    const node = await startNode(loaded.ok ? loaded.config : assert.fail(loaded.problems.join('\n')))
+    this.nodes.push(node)
+    await until(60_000, `${name} ready`, async () => node.registry.cluster.readiness().ready)
+    return node
+  }
+
+  async stop(node: RunningNode): Promise<void> {
+    this.nodes.splice(this.nodes.indexOf(node), 1)
+    await node.stop()
+  }
+
+  /** Runs a command against the first node. Those of `token` get the cluster key. */
+  async command(line: string, variables: Readonly<Record<string, string>> = {}) {
+    const printed = { stdout: '', stderr: '' }
+    const stream = (name: keyof typeof printed) => ({ write: (text: string) => (printed[name] += text) })
+    const environment = { HOME: this.folder, ROLLCALL_REGISTRY_URL: this.nodes[0]?.url, ...variables }
+    const args = [...line.split(' '), ...(line.startsWith('token ') ? ['--set', this.#key] : [])]
+    const code = await runCommand(args, { stdout: stream('stdout'), stderr: stream('stderr'), environment })
+    return { code, stdout: printed.stdout.trim(), stderr: printed.stderr }
+  }
+
+  /** Mints a token of the cluster, and resolves when every node has it. */
+  async mint(options: string): Promise<string> {
+    const { code, stdout, stderr } = await this.command(`token mint --cluster --json ${options}`)
+    assert.equal(code, 0, stderr)
+    const { id, token } = JSON.parse(stdout)
+    await until(10_000, 'the token on every node', async () =>
+      this.nodes.every(({ registry }) => registry.cluster.tokens.list().some((one) => one.id === id)),
+    )
+    return token
+  }
+
+  async clear(): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.stop()))
+    rmSync(this.folder, { recursive: true, force: true })
+  }
+}
