@@ -34,6 +34,8 @@ export interface DecisionExchangeInit {
 }
 
 const TIMEOUT_MS = 5_000
+/** Decisions that share a write to the disk. */
+const TAKEN_AT_ONCE = 32
 const ID_BYTES = 16
 const REQUEST_BYTES_MAX: number = 64 + ALL_DECISIONS_MAX * (ID_BYTES + 1)
 const ANSWER_BYTES = 256 * 1024
@@ -41,7 +43,7 @@ const ANSWER_BYTES_MAX: number = ANSWER_BYTES + LIMITS.decisionBytesMax + 1024
 
 export class DecisionExchange {
   readonly #init: DecisionExchangeInit
-  readonly #running = new Set<NodeId>()
+  readonly #running = new Map<NodeId, Promise<void>>()
 
   constructor(init: DecisionExchangeInit) {
     this.#init = init
@@ -70,16 +72,22 @@ export class DecisionExchange {
     return decision
   }
 
-  /** Requests missing decisions from a peer whose fingerprint differs or is unknown. Never rejects. */
+  /**
+   * Requests missing decisions from a peer whose fingerprint differs or is unknown. Joins a request under way: a node that
+   * catches up must not become ready before it knows of tokens and bans. Never rejects.
+   */
   async compare(peer: NodeId, digest: Uint8Array = new Uint8Array()): Promise<void> {
-    if (this.#running.has(peer) || equalBytes(digest, this.#init.state.decisions.digest)) return
-    this.#running.add(peer)
+    if (equalBytes(digest, this.#init.state.decisions.digest)) return
+    const running = this.#running.get(peer) ?? this.#pullAll(peer).finally(() => this.#running.delete(peer))
+    this.#running.set(peer, running)
+    await running
+  }
+
+  async #pullAll(peer: NodeId): Promise<void> {
     try {
       while ((await this.#pull(peer)) > 0);
     } catch (error) {
       this.#init.log.debug('fetching decisions failed', { peer, error })
-    } finally {
-      this.#running.delete(peer)
     }
   }
 
@@ -112,9 +120,10 @@ export class DecisionExchange {
     )
     if (!found.ok) throw new Error(found.message)
     const before = state.decisions.size
-    for (const bytes of found.value) {
-      const taken = await this.take(bytes)
-      if (!taken.ok && !isUnknownKind(taken)) throw new Error(taken.message)
+    for (let at = 0; at < found.value.length; at += TAKEN_AT_ONCE) {
+      const part = found.value.slice(at, at + TAKEN_AT_ONCE)
+      for (const taken of await Promise.all(part.map((bytes) => this.take(bytes))))
+        if (!taken.ok && !isUnknownKind(taken)) throw new Error(taken.message)
     }
     return state.decisions.size - before
   }
