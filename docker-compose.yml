@@ -32,6 +32,22 @@ x-node: &node
   mem_limit: ${ROLLCALL_MEMORY:-2g}
   # A large node needs more than the default of 10 seconds to save its search index.
   stop_grace_period: 1m
+  # Taken from the shell or from a file .env, if they are set there. docs/guides/company.md explains them.
+  environment:
+    - ROLLCALL_ACCESS_READ
+    - ROLLCALL_ACCESS_OPEN_NETWORKS
+    - ROLLCALL_ACCESS_OPEN_VIEWS
+    - ROLLCALL_ACCESS_ISSUERS
+    - ROLLCALL_ACCESS_GRANTS
+    - ROLLCALL_ACCESS_DASHBOARD_CLIENT_ID
+    - ROLLCALL_REGISTRATION_POLICY
+    - ROLLCALL_ALERTS_WEBHOOK_URL
+    - ROLLCALL_ALERTS_WEBHOOK_SECRET
+    - ROLLCALL_ALERTS_RECEIVERS
+
+# The demo needs a token with the scope register if ROLLCALL_REGISTRATION_POLICY is token.
+x-token: &token
+  ROLLCALL_TOKEN: ${ROLLCALL_DEMO_TOKEN:-}
 
 x-agent: &agent
   <<: *container
@@ -101,6 +117,7 @@ services:
     <<: *agent
     volumes: ["demo-agent-1:/data"]
     environment:
+      <<: *token
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
     command:
@@ -111,6 +128,7 @@ services:
     <<: *agent
     volumes: ["demo-agent-2:/data"]
     environment:
+      <<: *token
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-b:8080,http://node-c:8080,http://node-a:8080
     command:
@@ -123,6 +141,7 @@ services:
     restart: "no"
     volumes: ["checkout:/data"]
     environment:
+      <<: *token
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
     command:
@@ -134,18 +153,21 @@ services:
     <<: *instance
     hostname: checkout-1
     environment:
+      <<: *token
       ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
 
   checkout-2:
     <<: *instance
     hostname: checkout-2
     environment:
+      <<: *token
       ROLLCALL_REGISTRY_URL: http://node-b:8080,http://node-c:8080,http://node-a:8080
 
   checkout-3:
     <<: *instance
     hostname: checkout-3
     environment:
+      <<: *token
       ROLLCALL_REGISTRY_URL: http://node-c:8080,http://node-a:8080,http://node-b:8080
 
   # HTTPS for node-a. Set http.trust_proxy and http.public_url in deploy/config/node-a.toml, and use your host name here.

@@ -13,7 +13,17 @@ const VALUES = `
 terminationGracePeriodSeconds: 90
 metricsPort: 9102
 nodeOptions: --max-old-space-size=700
+settingsSecret: registry-alerts
 settings:
+  access:
+    read: token
+    open_networks: [10.20.0.0/16, 'fd00::/8']
+    issuers:
+      - issuer: https://login.example
+        audiences: [rollcall]
+    grants:
+      - claims: {groups: staff}
+        scopes: [search, call]
   limits.reads_per_address_per_minute: 1000000
   http:
     trust_proxy: true
@@ -36,6 +46,7 @@ interface Pod {
 
 interface Container {
   readonly args: readonly string[]
+  readonly envFrom?: unknown
   readonly env: readonly { readonly name: string; readonly value?: string }[]
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
 }
@@ -80,6 +91,9 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
   const three = await deployed(desk, server, 'install', 'registry', CHART, '--values', values, policy)
   assertHas(three.settings, [
     'registration.policy=token',
+    'access.read=token',
+    'access.open_networks=["10.20.0.0/16","fd00::/8"]',
+    'access.grants=[{ claims = {"groups":"staff"}, scopes = ["search","call"] }]',
     'limits.reads_per_address_per_minute=1000000',
     'http.trust_proxy=true',
     'http.mcp=false',
@@ -90,6 +104,7 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
     'log.level=info',
     'metrics.listen=0.0.0.0:9102',
   ])
+  assert.deepEqual(three.pod.containers[0].envFrom, [{ secretRef: { name: 'registry-alerts' } }])
   assert.match(three.settings.join(), /registry-2\.registry-nodes/)
   assert.deepEqual([three.pod.terminationGracePeriodSeconds, three.metricsPort], [90, 9102])
   assert.equal(three.environment.NODE_OPTIONS, '--max-semi-space-size=16 --max-old-space-size=700')

@@ -10,8 +10,21 @@ clusterKeySecret: rollcall-cluster-key
 # Settings of all nodes, nested or with dots. deploy/config/default.toml explains them. For example:
 #   registration:
 #     policy: token
+#   access:
+#     read: token
+#     open_networks: [10.20.0.0/16]
+#     issuers:
+#       - issuer: https://login.example.org
+#         audiences: [https://rollcall.example.org]
+#     grants:
+#       - claims: {groups: staff}
+#         scopes: [search]
 #   security.cors_origins: [https://example.org]
 settings: {}
+
+# Secret whose keys become variables of all nodes, for settings that are secrets: ROLLCALL_ALERTS_WEBHOOK_URL,
+# ROLLCALL_ALERTS_WEBHOOK_SECRET, ROLLCALL_ALERTS_RECEIVERS and ROLLCALL_LINKS_REGISTRIES. Lists of tables are JSON.
+settingsSecret: ""
 
 # Port that serves /metrics without a token, on each pod and on the service NAME-nodes. 0: none.
 metricsPort: 0

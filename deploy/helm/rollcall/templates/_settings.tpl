@@ -7,6 +7,8 @@
 {{- else if not (kindIs "invalid" $value) }}
 {{- if hasKey $.found $key }}
 {{- fail (printf "the setting %s is given twice, nested and with dots; use one form" $key) }}
+{{- else if and (kindIs "slice" $value) $value (kindIs "map" (first $value)) }}
+{{- $_ := set $.found $key (toJson $value) }}
 {{- else if kindIs "slice" $value }}
 {{- $_ := set $.found $key (join "," $value) }}
 {{- else }}

@@ -53,6 +53,11 @@ spec:
             {{- range $key, $value := $settings }}
             - {{ printf "--set=%s=%s" $key $value | quote }}
             {{- end }}
+          {{- with .Values.settingsSecret }}
+          envFrom:
+            - secretRef:
+                name: {{ . }}
+          {{- end }}
           env:
             - name: POD_NAME
               valueFrom:
