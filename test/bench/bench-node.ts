@@ -15,7 +15,7 @@ const PROGRAM = new URL('./load/node.ts', import.meta.url)
 export class BenchNode {
   readonly dataDir: string
   readonly meshPort: number
-  readonly #settings: readonly string[]
+  readonly settings: readonly string[]
   readonly #http: string
   #process: CommandProcess<NodeCommand> | undefined
   #started: NodeStarted | undefined
@@ -23,7 +23,7 @@ export class BenchNode {
   private constructor(init: { dataDir: string; settings: readonly string[]; meshPort: number; http: string }) {
     this.dataDir = init.dataDir
     this.meshPort = init.meshPort
-    this.#settings = init.settings
+    this.settings = init.settings
     this.#http = init.http
   }
 
@@ -65,7 +65,7 @@ export class BenchNode {
         http: this.#http,
         mesh: this.mesh,
         join: peers,
-        set: [READABLE_METRICS, ...this.#settings],
+        set: [READABLE_METRICS, ...this.settings],
       },
     })
     return this

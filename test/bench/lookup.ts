@@ -18,17 +18,19 @@ const ROUNDS = 4
 interface Server {
   readonly name: string
   readonly url: string
+  /** Further header lines of each request. */
+  readonly headers?: string
   /** Returns the CPU time since the last call. */
   look(): Promise<{ readonly cpuMs: number }>
 }
 
 /** Sends requests one after the other on one connection. HTTP clients would use more time than the servers. */
-const ask = async (url: string, paths: readonly string[], count: number): Promise<void> => {
+const ask = async ({ url, headers = '' }: Server, paths: readonly string[], count: number): Promise<void> => {
   const { hostname, port } = new URL(url)
   const socket = connect(Number(port), hostname).setEncoding('latin1')
   try {
     for (let sent = 0; sent < count; sent++) {
-      socket.write(`GET ${paths[sent % paths.length]} HTTP/1.1\r\nHost: node\r\n\r\n`)
+      socket.write(`GET ${paths[sent % paths.length]} HTTP/1.1\r\nHost: node\r\n${headers}\r\n`)
       let text = ''
       while (!text.endsWith('}')) text += (await once(socket, 'data'))[0]
       if (!text.startsWith('HTTP/1.1 200')) throw new Error(`look-up failed: ${text}`)
@@ -38,19 +40,23 @@ const ask = async (url: string, paths: readonly string[], count: number): Promis
   }
 }
 
-const compare = async (servers: readonly Server[], paths: readonly string[], each: number): Promise<Figure[]> => {
+export const compare = async (
+  servers: readonly Server[],
+  paths: readonly string[],
+  { each, rounds = ROUNDS }: { readonly each: number; readonly rounds?: number },
+): Promise<Figure[]> => {
   const totals = servers.map((server) => ({ server, cpuMs: 0, tookMs: 0 }))
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < rounds; round++) {
     for (const total of totals) {
       await total.server.look()
       const startedMs = performance.now()
-      await Promise.all(Array.from({ length: CONNECTIONS }, () => ask(total.server.url, paths, each)))
+      await Promise.all(Array.from({ length: CONNECTIONS }, () => ask(total.server, paths, each)))
       if (round === 0) continue
       total.tookMs += performance.now() - startedMs
       total.cpuMs += (await total.server.look()).cpuMs
     }
   }
-  const requests = (ROUNDS - 1) * CONNECTIONS * each
+  const requests = (rounds - 1) * CONNECTIONS * each
   return totals.flatMap(({ server, cpuMs, tookMs }) => [
     { what: server.name, value: (1_000 * requests) / tookMs, unit: '/s' },
     { what: '… CPU time per request', value: (1_000 * cpuMs) / requests, unit: 'µs' },
@@ -74,7 +80,7 @@ const run = async ({ quick }: BenchOptions): Promise<readonly Figure[]> => {
       { name: 'look-ups by id', url: node.url, look: () => node.look() },
       { name: 'bare Fastify route', url, look: () => bare.do({ type: 'look' }) },
     ]
-    return await compare(servers, paths, quick ? 400 : 2_000)
+    return await compare(servers, paths, { each: quick ? 400 : 2_000 })
   } finally {
     await bare.end()
     await all.stop()

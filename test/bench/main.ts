@@ -31,6 +31,7 @@ import { search } from './search.ts'
 import { soak } from './soak.ts'
 import { syncDiff } from './sync-diff.ts'
 import { syncEqual } from './sync-equal.ts'
+import { tokens } from './tokens.ts'
 
 const BENCHES: readonly Bench[] = [
   syncEqual,
@@ -46,6 +47,7 @@ const BENCHES: readonly Bench[] = [
   million,
   lists,
   lookup,
+  tokens,
   soak,
   churn,
   fleet,
