@@ -275,7 +275,7 @@ test('P4: the token of a team registers only under that team', async () => {
     const client = new RollcallClient({ registries: [url], token, signer })
     const under = (team?: ZyndAgent) =>
       client.register(
-        { name: 'member', entity_url: 'http://127.0.0.1:5000' },
+        { name: `member ${url.slice(-5)}`, entity_url: 'http://127.0.0.1:5000' },
         team && { developerProof: developerProof(team.signer, signer.publicKey, 1) },
       )
     for (const team of [undefined, ada])

@@ -95,4 +95,22 @@ test('Z5-start, Z4.1-post, Z4.1-diff, Z4.6-reply, Z6.1-frame, Z8-verify: the SDK
   await within(5_000, 'the end of the agent', ended)
   const printed = await start()
   assert.match(printed(), /no changes — skipping update/)
+
+  // P1: at a private node, the SDK cannot see that it is registered. It gets 404, then 409, and updates.
+  const closed = await cluster.add({ settings: ['access.read=token'] })
+  await closed.ready()
+  env.ZYND_REGISTRY_URL = closed.url
+  const startAgain = async (): Promise<string> => {
+    child?.kill('SIGKILL')
+    await within(5_000, 'the end of the agent', once(child ?? assert.fail(), 'exit'))
+    return (await start())()
+  }
+  assert.match(await startAgain(), /updated/i)
+  const newcomer = new Key('python newcomer')
+  await writeFile(env.KEY, keyFile(newcomer))
+  await writeFile(env.ZYND_DEVELOPER_KEYPAIR_PATH, keyFile(new Key('python second developer')))
+  await startAgain()
+  const path = `/v1/entities/${newcomer.agentId}`
+  await until(5_000, 'active', async () => (await fetchCall(cluster.node(0).url + path)).body.status === 'active')
+  assert.equal((await fetchCall(closed.url + path)).status, 404)
 })

@@ -7,7 +7,12 @@ import { join } from 'node:path'
 import { type Ended, Running } from '../../../packages/cli/test/command.ts'
 import { readRepo, repoRoot } from '../../../scripts/repo.ts'
 
-export const PAGE = readRepo((path) => path.startsWith('docs/guides/') || path === 'docs/runbooks.md')
+/** Has a test of its own, which runs whole blocks. */
+export const COMPANY_PAGE = 'docs/guides/company.md'
+
+export const PAGE = readRepo(
+  (path) => (path.startsWith('docs/guides/') && path !== COMPANY_PAGE) || path === 'docs/runbooks.md',
+)
   .map(({ text }) => text)
   .join('\n')
 
@@ -28,7 +33,7 @@ export class Machine {
     this.folder = mkdtempSync(join(tmpdir(), 'rollcall-guide-'))
     const programs = join(this.folder, 'bin')
     mkdirSync(programs)
-    const program = join(repoRoot, 'packages/cli/bin/rollcall.js')
+    const program = process.env.ROLLCALL_TEST_PROGRAM ?? join(repoRoot, 'packages/cli/bin/rollcall.js')
     writeFileSync(join(programs, 'rollcall'), `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`, {
       mode: 0o755,
     })
@@ -50,7 +55,7 @@ export class Machine {
       assert.ok(text.includes(from), `${command} contains ${from}`)
       text = text.replaceAll(from, () => to)
     }
-    return this.#startShell(text)
+    return this.startShell(text)
   }
 
   /** Runs a command of the page, which must succeed. Returns its output. */
@@ -60,10 +65,10 @@ export class Machine {
 
   /** Runs a command that the page mentions in a sentence, or that prepares the test. */
   shell(text: string): Promise<string> {
-    return outputOf(this.#startShell(text))
+    return outputOf(this.startShell(text))
   }
 
-  #startShell(text: string): Running {
+  startShell(text: string): Running {
     // The shell replaces itself by the program, which can then be stopped.
     const child = spawn('bash', ['-c', text], { cwd: this.folder, env: this.#environment })
     const running = new Running(child)
