@@ -4,8 +4,8 @@
 #   docker compose kill checkout-2      the dashboards show it as suspect within seconds
 #
 # Each node has its own store on its own volume. They share only the cluster key. The APIs and dashboards are at
-# http://127.0.0.1:8081, :8082 and :8083. `docker compose down` stops everything and keeps the volumes,
-# `docker compose down -v` also removes them.
+# http://127.0.0.1:8081, :8082 and :8083, and the relay at :8181 to :8183. `docker compose down` stops everything and keeps
+# the volumes, `docker compose down -v` also removes them.
 #
 # `docker compose --profile observability up` also starts Prometheus at http://127.0.0.1:9090 and Grafana at
 # http://127.0.0.1:3000, with the alerts and the dashboard in deploy/.
@@ -32,18 +32,22 @@ x-node: &node
   mem_limit: ${ROLLCALL_MEMORY:-2g}
   # A large node needs more than the default of 10 seconds to save its search index.
   stop_grace_period: 1m
-  # Taken from the shell or from a file .env, if they are set there. docs/guides/company.md explains them.
-  environment:
-    - ROLLCALL_ACCESS_READ
-    - ROLLCALL_ACCESS_OPEN_NETWORKS
-    - ROLLCALL_ACCESS_OPEN_VIEWS
-    - ROLLCALL_ACCESS_ISSUERS
-    - ROLLCALL_ACCESS_GRANTS
-    - ROLLCALL_ACCESS_DASHBOARD_CLIENT_ID
-    - ROLLCALL_REGISTRATION_POLICY
-    - ROLLCALL_ALERTS_WEBHOOK_URL
-    - ROLLCALL_ALERTS_WEBHOOK_SECRET
-    - ROLLCALL_ALERTS_RECEIVERS
+
+# Settings of all nodes. Those without a value come from the shell or from a file .env, if they are set there.
+# docs/guides/company.md explains them.
+x-settings: &settings
+  ROLLCALL_RELAY_LISTEN: 0.0.0.0:8090
+  ROLLCALL_ACCESS_READ:
+  ROLLCALL_ACCESS_OPEN_NETWORKS:
+  ROLLCALL_ACCESS_OPEN_VIEWS:
+  ROLLCALL_ACCESS_ISSUERS:
+  ROLLCALL_ACCESS_GRANTS:
+  ROLLCALL_ACCESS_DASHBOARD_CLIENT_ID:
+  ROLLCALL_REGISTRATION_POLICY:
+  ROLLCALL_ALERTS_WEBHOOK_URL:
+  ROLLCALL_ALERTS_WEBHOOK_SECRET:
+  ROLLCALL_ALERTS_RECEIVERS:
+  ROLLCALL_LINKS_REGISTRIES:
 
 # The demo needs a token with the scope register if ROLLCALL_REGISTRATION_POLICY is token.
 x-token: &token
@@ -80,8 +84,12 @@ services:
         # Set it to use a mirror of the npm registry.
         NPM_CONFIG_REGISTRY: ${NPM_CONFIG_REGISTRY:-}
     hostname: node-a
+    environment:
+      <<: *settings
+      ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_A:-8181}
     ports:
       - "127.0.0.1:${ROLLCALL_PORT_A:-8081}:8080"
+      - "127.0.0.1:${ROLLCALL_PORT_RELAY_A:-8181}:8090"
       # For nodes on other machines. Each needs an invitation:
       # docker compose exec node-a rollcall cluster invite --address ADDRESS-OF-THIS-MACHINE
       - "${ROLLCALL_MESH_PORT:-9001}:9001"
@@ -95,7 +103,12 @@ services:
     hostname: node-b
     # Ensures that the image is built first. The nodes can start in any order.
     depends_on: [node-a]
-    ports: ["127.0.0.1:${ROLLCALL_PORT_B:-8082}:8080"]
+    environment:
+      <<: *settings
+      ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_B:-8182}
+    ports:
+      - "127.0.0.1:${ROLLCALL_PORT_B:-8082}:8080"
+      - "127.0.0.1:${ROLLCALL_PORT_RELAY_B:-8182}:8090"
     volumes:
       - node-b:/data
       - cluster:/cluster
@@ -106,7 +119,12 @@ services:
     hostname: node-c
     # Ensures that the image is built first. The nodes can start in any order.
     depends_on: [node-a]
-    ports: ["127.0.0.1:${ROLLCALL_PORT_C:-8083}:8080"]
+    environment:
+      <<: *settings
+      ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_C:-8183}
+    ports:
+      - "127.0.0.1:${ROLLCALL_PORT_C:-8083}:8080"
+      - "127.0.0.1:${ROLLCALL_PORT_RELAY_C:-8183}:8090"
     volumes:
       - node-c:/data
       - cluster:/cluster

@@ -44,7 +44,7 @@ RUN ln -s /app/packages/cli/bin/rollcall.js /usr/local/bin/rollcall \
 USER node
 VOLUME /data
 # 8080: API and heartbeat sockets. 9001: other nodes.
-EXPOSE 8080 9001
+EXPOSE 8080 8090 9001
 # A node is ready when it has loaded its store and has synced once.
 HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=6 \
   CMD ["node", "-e", "fetch('http://127.0.0.1:8080/ready').then((answer) => process.exit(answer.ok ? 0 : 1), () => process.exit(1))"]

@@ -12,6 +12,7 @@ const CHART = join(repoRoot, 'deploy/helm/rollcall')
 const VALUES = `
 terminationGracePeriodSeconds: 90
 metricsPort: 9102
+relayPort: 8090
 nodeOptions: --max-old-space-size=700
 settingsSecret: registry-alerts
 settings:
@@ -102,6 +103,8 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
     'sync.interval_seconds=120',
     'security.cors_origins=["https://a.example","https://b.example"]',
     'log.level=info',
+    'relay.listen=0.0.0.0:8090',
+    'relay.public_url=http://registry.default.svc:8090',
     'metrics.listen=0.0.0.0:9102',
   ])
   assert.deepEqual(three.pod.containers[0].envFrom, [{ secretRef: { name: 'registry-alerts' } }])
@@ -109,7 +112,7 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
   assert.deepEqual([three.pod.terminationGracePeriodSeconds, three.metricsPort], [90, 9102])
   assert.equal(three.environment.NODE_OPTIONS, '--max-semi-space-size=16 --max-old-space-size=700')
   assert.deepEqual(await portsOf(server, 'registry-nodes'), [8080, 9001, 9102])
-  assert.deepEqual(await portsOf(server, 'registry'), [8080], 'metrics are not offered beside the API')
+  assert.deepEqual(await portsOf(server, 'registry'), [8080, 8090], 'metrics are not offered beside the API')
 
   const one = await deployed(desk, server, 'upgrade', 'registry', CHART, '--reset-values', '--set=replicas=1')
   assertHas(one.settings, ['mesh.join=[]', 'metrics.listen=', 'registration.policy=open'])

@@ -157,9 +157,9 @@ const walk = async (node: RunningNode, route: Route, asking: Asking) => {
   return answers
 }
 
-const OPEN = /^(?:page |description )|^(?:getHealth|getReadiness|openEntitySocket|openHeartbeatSocket|openSession)$/
-/** Routes of logins and of the relay that a stranger may use. */
-const ALSO_OPEN = /^(?:getLogin|resource metadata )/
+/** Ids of the routes without a token: pages, probes, logins, and the sockets of agents. */
+const OPEN =
+  /^(?:page |description |resource metadata |(?:getHealth|getReadiness|getLogin|getRelay|open\w*(?:Socket|Session|Tunnel))$)/
 
 test('P1: no route shows an entity to a stranger, and the same requests show it to a reader', async () => {
   const forgery = statementWriter(stranger.signer, systemClock)
@@ -171,9 +171,7 @@ test('P1: no route shows an entity to a stranger, and the same requests show it 
     { headers: { [KEY_PROOF_HEADER]: signKeyProof(stranger.signer, Date.now()), 'x-forwarded-for': OFFICE } },
     { headers: { 'x-rollcall-caller': forgery({ principal, address: OFFICE, isDenied: false }) } },
   ]
-  const open = full.routes
-    .filter(({ access, id }) => access === 'public' && !OPEN.test(id) && !ALSO_OPEN.test(id))
-    .map(({ id }) => id)
+  const open = full.routes.filter(({ access, id }) => access === 'public' && !OPEN.test(id)).map(({ id }) => id)
   assert.deepEqual(open, [])
   for (const node of [full, edge]) {
     const revealing = new Set<string>()

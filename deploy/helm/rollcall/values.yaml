@@ -29,6 +29,9 @@ settingsSecret: ""
 # Port that serves /metrics without a token, on each pod and on the service NAME-nodes. 0: none.
 metricsPort: 0
 
+# Port of the relay on each pod and on the service NAME. 0: no relay. For callers outside Kubernetes, also set relay.public_url.
+relayPort: 0
+
 # Time that a node has to move its sessions and close its store, before Kubernetes kills it.
 terminationGracePeriodSeconds: 30
 

@@ -10,6 +10,10 @@ spec:
     - name: http
       port: 8080
       targetPort: http
+    {{- with .Values.relayPort }}
+    - name: relay
+      port: {{ . }}
+    {{- end }}
 ---
 # Gives each node a host name.
 apiVersion: v1

@@ -75,6 +75,12 @@ spec:
             - name: ROLLCALL_METRICS_LISTEN
               value: 0.0.0.0:{{ . }}
             {{- end }}
+            {{- with .Values.relayPort }}
+            - name: ROLLCALL_RELAY_LISTEN
+              value: 0.0.0.0:{{ . }}
+            - name: ROLLCALL_RELAY_PUBLIC_URL
+              value: http://{{ $name }}.{{ $.Release.Namespace }}.svc:{{ . }}
+            {{- end }}
             {{- with .Values.nodeOptions }}
             # Replaces the variable of the image, so it repeats that option.
             - name: NODE_OPTIONS
@@ -87,6 +93,10 @@ spec:
               containerPort: 9001
             {{- with .Values.metricsPort }}
             - name: metrics
+              containerPort: {{ . }}
+            {{- end }}
+            {{- with .Values.relayPort }}
+            - name: relay
               containerPort: {{ . }}
             {{- end }}
           # A node loads its store before it answers.

@@ -27,7 +27,8 @@ const nameOf = ({ key }: { readonly key: string }): string => environmentName(ke
 const SUGGESTED = [...OTHERS, ...SETTINGS.filter((setting) => !('deprecated' in setting)).map(nameOf)]
 
 /** Variables of the compose file and of the tests. */
-const TOOLS = /^(?:TEST_|RIVAL_|DOCKER_ENGINE$|DEMO_TOKEN$|PORT_[ABC]$|(?:PROMETHEUS|GRAFANA)_|IMAGE$|MEMORY$|BIN$)/
+const TOOLS =
+  /^(?:TEST_|RIVAL_|DOCKER_ENGINE$|DEMO_TOKEN$|PORT_(?:RELAY_)?[ABC]$|(?:PROMETHEUS|GRAFANA)_|IMAGE$|MEMORY$|BIN$)/
 
 /**
  * Matches variables that Kubernetes and Docker's links set for each service. A service `rollcall-node` sets
