@@ -31,7 +31,7 @@ export const Account = () => {
 }
 
 export const LoginForm = ({ label }: { label: string }) => {
-  const { provider } = currentSession()
+  const { caller, provider } = currentSession()
   const [token, setToken] = useState('')
   const [problem, setProblem] = useState<string>()
   const attempt = (action: Promise<void>): void => {
@@ -40,7 +40,7 @@ export const LoginForm = ({ label }: { label: string }) => {
   }
   return (
     <div class="login">
-      {provider === undefined ? null : (
+      {provider === undefined || caller !== undefined ? null : (
         <button type="button" class="primary" onClick={() => attempt(beginLogin(provider, nextView()))}>
           Log in at {new URL(provider.issuer).host}
         </button>
@@ -110,7 +110,7 @@ const LoggedIn = ({ caller, mayRead }: { caller: Caller; mayRead: boolean }) => 
 
 const Team = ({ id }: { id: string }) => {
   const path = currentSession().may_read ? `/v1/developers/${id}` : undefined
-  return <div>{useApi<{ readonly dev_handle?: string }>(path).value?.dev_handle || id}</div>
+  return <span class="team">{useApi<{ readonly dev_handle?: string }>(path).value?.dev_handle || id}</span>
 }
 
 const expiryOf = ({ expires_at }: Caller): string => {

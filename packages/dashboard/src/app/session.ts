@@ -117,7 +117,7 @@ const checkToken = async (token: string): Promise<void> => {
   if (!/^[!-~]+$/.test(token)) throw new Error('This is not a token: it has spaces or unusual characters.')
   const answer = await ask(token)
   if (answer === undefined) throw new Error('This node does not answer.')
-  if (answer.caller === undefined) throw new Error(`The node rejects the token: ${answer.rejection ?? 'it is none'}.`)
+  if (answer.caller === undefined) throw new Error(`The node says: ${answer.rejection ?? 'this is not a token'}.`)
 }
 
 /** Logs in with a token that the user entered, and opens the view `next`. @throws Error with a sentence for the user. */
