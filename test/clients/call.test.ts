@@ -10,8 +10,15 @@ import { pipeline, Readable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { createMcpHandler, fromJsonSchema, McpServer } from '@modelcontextprotocol/server'
-import { type EntityFields, generateSeed, HeartbeatSession, nobleSigner, RollcallClient } from '@rollcall/client'
-import { nodeWebSocket } from '@rollcall/client/node'
+import {
+  DeveloperClient,
+  type EntityFields,
+  generateSeed,
+  HeartbeatSession,
+  nobleSigner,
+  RollcallClient,
+} from '@rollcall/client'
+import { nodeWebSocket, startInstance } from '@rollcall/client/node'
 import { mintToken } from '@rollcall/node'
 import { detect } from '../../packages/cli/src/probe/detect.ts'
 import { detectedFields } from '../../packages/cli/src/probe/fields.ts'
@@ -20,6 +27,7 @@ import { Desk } from '../../packages/cli/test/command.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
+import { expose, RELAY } from '../relay/support/exposed.ts'
 import { olderServers, type Route, serve } from './support/mcp-servers.ts'
 import { npmPackage } from './support/npm-package.ts'
 
@@ -93,7 +101,12 @@ const listMcp = async (name: string, url: string) =>
   list({ ...detectedFields(await detect(url)), name, entity_url: url })
 
 before(async () => {
-  cluster = await Cluster.start(1, [...FAST, 'access.read=token', `security.admin_token_file=${desk.path('tokens')}`])
+  cluster = await Cluster.start(1, [
+    ...FAST,
+    RELAY,
+    'access.read=token',
+    `security.admin_token_file=${desk.path('tokens')}`,
+  ])
   Object.assign(desk.environment, { ROLLCALL_REGISTRY_URL: cluster.node(0).url, ROLLCALL_TOKEN: token })
   await list({ name: 'plain', entity_url: `${agent.url}/api` })
   await listMcp('tides', `${agent.url}/mcp`)
@@ -221,4 +234,35 @@ test('tools of older servers are called, and their sessions ended', {
     assert.deepEqual(await call(name, 'high_water'), { code: 0, stdout: '', stderr: '' })
     await until(20_000, 'the end of all sessions', async () => older?.sessions.size === 0)
   }
+})
+
+test('an exposed agent is called through the relay, which gets the token and does not pass it on', async (t) => {
+  const fields = { ...detectedFields(await detect(`${agent.url}/mcp`)), name: 'hidden' }
+  const { tunnel, stop } = await expose([cluster.node(0).url], `${new URL(agent.url).port}/mcp`, { fields, token })
+  t.after(stop)
+  await until(20_000, 'the tunnel', async () => (await call('hidden', '/api')).stdout === 'home')
+  assert.equal((await highWater('hidden', 'Oslo')).stdout, 'Oslo: 06:12\n')
+  assert.equal(seen.runs, 1)
+  assert.match(seen.requests[0]?.rawHeaders.join() ?? '', /token:/)
+  assertNoToken()
+  await assertFails(call('hidden', '/../other'), 2, /leaves the server/)
+  await tunnel.stop()
+  await until(20_000, 'agent_offline', async () =>
+    /agent_offline: .*last heartbeat was at 20/.test((await call('hidden', '/api')).stderr),
+  )
+})
+
+test('a service is called at an active instance, and is offline without one', async () => {
+  const signer = nobleSigner(generateSeed())
+  const registries = [cluster.node(0).url]
+  const { secret } = await new DeveloperClient({ registries, signer, token }).createService('checkout')
+  const [gone, alive] = [
+    await startInstance({ entity_url: `${agent.url}/drop` }, { secret, registries }),
+    await startInstance({ entity_url: `${agent.url}/api` }, { secret, registries }),
+  ]
+  await gone.stop()
+  await until(20_000, 'the first heartbeat', async () => (await call('checkout')).stdout === 'home')
+  for (let i = 0; i < 5; i++) assert.equal((await call('checkout')).stdout, 'home')
+  await alive.stop()
+  await assertFails(call('checkout'), 5, /agent_offline: checkout is offline: its last heartbeat was at 20/)
 })
