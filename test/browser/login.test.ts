@@ -9,6 +9,7 @@ import {
 } from '@modelcontextprotocol/client'
 import { decodeJwt, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import type { Browser, Page } from 'playwright-core'
+import { atDesk } from '../../packages/cli/test/command.ts'
 import { serve } from '../clients/support/mcp-servers.ts'
 import { listenAsProvider, providerMissing } from '../clients/support/openid-provider.ts'
 import { freePort } from '../e2e/support/free-port.ts'
@@ -33,7 +34,7 @@ before(async () => {
   ;[full = '', edge = ''] = addresses.map((address) => `http://${address}`)
   await provider.open([`${full}/login`, `${edge}/login`])
   const grants = [
-    { claims: { groups: 'staff' }, scopes: ['search'] },
+    { claims: { groups: 'staff' }, scopes: ['search', 'register'], teams_claim: 'groups' },
     { claims: { groups: 'platform' }, scopes: ['admin'] },
   ]
   cluster = await Cluster.start(0, [
@@ -49,6 +50,20 @@ before(async () => {
   await (await cluster.add({ http: addresses[0] })).ready()
   await (await cluster.add({ http: addresses[1], settings: ['node.mode=edge'] })).ready()
   assert.equal((await agent.register(full)).status, 201)
+  await atDesk(async (desk) => {
+    await desk.call(['keys', 'new'])
+    const { code, stderr } = await desk.call([
+      'developer',
+      'register',
+      '--name',
+      'Staff',
+      '--handle',
+      'staff',
+      '--registry',
+      full,
+    ])
+    assert.equal(code, 0, stderr)
+  })
   browser = await launchBrowser()
 })
 
@@ -94,6 +109,7 @@ test('the dashboard logs in, returns to its view, shows the user and logs out', 
   await page.getByLabel('Admin token').waitFor()
   await page.getByRole('link', { name: 'The engineer' }).click()
   await page.getByText(`${provider.issuer}#engineer`).waitFor()
+  await page.getByText('staff', { exact: true }).waitFor()
   await click(page, 'Log out')
   await headline(page, 'This registry is private.')
   await logIn(page, 'operator')
@@ -105,6 +121,16 @@ test('the dashboard logs in, returns to its view, shows the user and logs out', 
   assert.ok(!urls.join().includes(token) && !logs.includes(token) && !logs.includes(code))
   const policy = (await fetch(edge)).headers.get('content-security-policy')
   assert.ok(policy?.includes(`; connect-src 'self' ${provider.issuer}/token; `))
+})
+
+test('a team that a claim names by its handle is the same at a full node and at an edge node', { skip }, async () => {
+  const headers = { authorization: `Bearer ${await provider.tokenFor(AUDIENCE, 600)}` }
+  const get = async (url: string) => JSON.parse(await (await fetch(url, { headers })).text())
+  const { developer_id: team } = await get(`${full}/v1/handles/staff`)
+  for (const url of [full, edge]) {
+    const { scopes, teams } = (await get(`${url}/v1/login`)).caller
+    assert.deepEqual({ scopes, teams }, { scopes: ['search', 'register'], teams: [team] })
+  }
 })
 
 test('the dashboard says why a login fails', { skip }, async (t) => {

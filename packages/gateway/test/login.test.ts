@@ -65,7 +65,7 @@ const publish = async (t: TestContext, tls?: { readonly key: string; readonly ce
 
 const open = (t: TestContext, settings: LoginSettings, handles = new Map<string, DeveloperId>()) => {
   const [clock, log] = [new ManualClock(), new LinesLog()]
-  const login = startLogin({ settings, clock, log, teamOf: (handle) => handles.get(handle) }) ?? assert.fail()
+  const login = startLogin({ settings, clock, log, holders: handles }) ?? assert.fail()
   t.after(() => login.stop())
   const now = Math.floor(clock.wallMs() / 1_000)
   const usual = { iss: settings.issuers[0]?.issuer ?? '', aud: AUDIENCE, sub: 'someone', exp: now + 3_600 }

@@ -1,18 +1,24 @@
 /** Connects the login by OpenID Connect with the settings and the registry. */
-import type { Clock, Log, Registry } from '@rollcall/core'
-import { type Login, startLogin } from '@rollcall/gateway'
+import type { Clock, Log } from '@rollcall/core'
+import { type Login, remoteHolders, startLogin } from '@rollcall/gateway'
+import type { Signer } from '@rollcall/protocol'
+import type { Runtime } from '@rollcall/runtime'
 import type { ClosingStack } from './closing-stack.ts'
 import type { Config } from './config/index.ts'
 
 interface LoginParts {
-  readonly registry: Registry
+  readonly runtime: Runtime
+  readonly signer: Signer
   readonly clock: Clock
   readonly log: Log
   readonly stack: ClosingStack
 }
 
 /** Returns undefined without an issuer. */
-export const openLogin = ({ access, node }: Config, { registry, clock, log, stack }: LoginParts): Login | undefined => {
+export const openLogin = (
+  { access, node }: Config,
+  { runtime, signer, clock, log, stack }: LoginParts,
+): Login | undefined => {
   const login = startLogin({
     settings: {
       issuers: access.issuers,
@@ -22,8 +28,10 @@ export const openLogin = ({ access, node }: Config, { registry, clock, log, stac
       dashboardParameters: access.dashboardParameters,
       dashboardToken: access.dashboardToken,
     },
-    // An edge node does not hold all claims, so it cannot tell who holds a handle.
-    teamOf: (handle) => (node.mode === 'edge' ? undefined : registry.names.holderOf(handle)?.id),
+    holders:
+      node.mode === 'edge'
+        ? remoteHolders({ fullNodeUrls: () => runtime.fullNodeUrls(), signer, clock, log })
+        : { get: (handle) => runtime.registry.names.holderOf(handle)?.id },
     clock,
     log,
   })

@@ -161,7 +161,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('http.listen')
   const tokens = new AdminTokens({ file: adminTokenFile(config), log })
-  const login = openLogin(config, { registry: runtime.registry, clock, log, stack })
+  const login = openLogin(config, { runtime, signer: key.signer, clock, log, stack })
   const sources = [clusterTokens(runtime.registry.cluster, clock), tokens, ...(login ? [login.tokens] : [])]
   const authenticator = new Authenticator({ sources, clock })
   const registry = guardRegistry(runtime.registry, EVERYONE)

@@ -31,7 +31,7 @@ export const CALLER_HEADER = 'x-rollcall-caller'
 const REUSE_MS = 10_000
 const KEPT_MAX = 2_000
 const BYTES_MAX = 12 * 1024
-const SUBJECT_CHARS_MAX = 1_024
+export const SUBJECT_CHARS_MAX = 1_024
 
 /** Returns a function that writes the header for a caller. */
 export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller) => string) => {

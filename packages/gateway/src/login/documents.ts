@@ -70,12 +70,17 @@ const getJson = async (url: string, { caFile, tokenFile }: IssuerSettings, signa
     response.destroy()
     throw new Error(`${shown} responded with status ${response.statusCode}`)
   }
+  return objectIn(await boundedText(response, shown), shown)
+}
+
+/** @throws Error if the body is too large or incomplete. */
+export const boundedText = async (response: IncomingMessage, source: string): Promise<string> => {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of response) {
     bytes += chunk.length
-    if (bytes > BYTES_MAX) throw new Error(`${shown} is larger than ${BYTES_MAX} bytes`)
+    if (bytes > BYTES_MAX) throw new Error(`${source} is larger than ${BYTES_MAX} bytes`)
     chunks.push(chunk)
   }
-  return objectIn(Buffer.concat(chunks).toString(), shown)
+  return Buffer.concat(chunks).toString()
 }

@@ -1,11 +1,11 @@
 /** Maps the claims of a verified token to scopes and teams. */
-import { type DeveloperId, isJsonObject, parseDeveloperId, type Scope } from '@rollcall/protocol'
+import { type DeveloperId, handleProblem, isJsonObject, parseDeveloperId, type Scope } from '@rollcall/protocol'
 import type { Grant } from './settings.ts'
 
 export type Claims = Readonly<Record<string, unknown>>
 
 /** Returns the developer that holds a handle. */
-export type TeamOf = (handle: string) => DeveloperId | undefined
+type TeamOf = (handle: string) => DeveloperId | undefined
 
 export interface Rights {
   readonly scopes: readonly Scope[]
@@ -25,16 +25,23 @@ export const rightsOf = (claims: Claims, grants: readonly Grant[], teamOf: TeamO
   }
 }
 
+/** Returns the handles whose holders `rightsOf` needs. Most groups of a company are no handles. */
+export const handlesIn = (claims: Claims, grants: readonly Grant[]): readonly string[] => {
+  const names = grants.filter((grant) => applies(grant, claims)).flatMap((grant) => teamNames(grant, claims))
+  return [...new Set(names)].filter((name) => handleProblem(name) === undefined)
+}
+
+/** Keycloak writes groups as paths. */
+const teamNames = ({ teams, teamsClaim }: Grant, claims: Claims): readonly string[] =>
+  [...teams, ...textsOf(claims, teamsClaim)].map((written) => written.replace(/^[/@]/, '').toLowerCase())
+
 const applies = (grant: Grant, claims: Claims): boolean =>
   Object.entries(grant.claims).every(([name, pattern]) => textsOf(claims, name).some((text) => matches(pattern, text)))
 
-const rightsFrom = ({ scopes, teams: listed, teamsClaim }: Grant, claims: Claims, teamOf: TeamOf): Rights => {
-  if (listed.length === 0 && teamsClaim === '') return { scopes, teams: [] }
-  const teams = [...listed, ...textsOf(claims, teamsClaim)].flatMap((written) => {
-    // Keycloak writes groups as paths.
-    const name = written.replace(/^[/@]/, '').toLowerCase()
-    return parseDeveloperId(name) ?? teamOf(name) ?? []
-  })
+const rightsFrom = (grant: Grant, claims: Claims, teamOf: TeamOf): Rights => {
+  const { scopes } = grant
+  if (grant.teams.length === 0 && grant.teamsClaim === '') return { scopes, teams: [] }
+  const teams = teamNames(grant, claims).flatMap((name) => parseDeveloperId(name) ?? teamOf(name) ?? [])
   // Without a team, `register` would allow all teams.
   return { scopes: teams.length > 0 ? scopes : scopes.filter((scope) => scope !== 'register'), teams }
 }

@@ -1,10 +1,12 @@
 /** Accepts the tokens of OpenID Connect issuers. A signature is verified once, so that reads keep their rate. */
 import { hash } from 'node:crypto'
 import { type Clock, holder, type Principal } from '@rollcall/core'
-import { fail, ok, quoteText, type Result } from '@rollcall/protocol'
+import { fail, LIMITS, ok, quoteText, type Result } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import type { TokenSource } from '../access/authenticator.ts'
-import { rightsOf, type TeamOf } from './grants.ts'
+import { SUBJECT_CHARS_MAX } from '../access/forwarded-caller.ts'
+import { handlesIn, type Rights, rightsOf } from './grants.ts'
+import type { Holders } from './holders.ts'
 import type { Issuer } from './issuer.ts'
 import type { Grant } from './settings.ts'
 import { expired, type Verified, verifyToken } from './verify.ts'
@@ -12,13 +14,15 @@ import { expired, type Verified, verifyToken } from './verify.ts'
 interface IssuedTokensInit {
   readonly issuers: readonly Issuer[]
   readonly grants: readonly Grant[]
-  readonly teamOf: TeamOf
+  readonly holders: Holders
   readonly clock: Clock
 }
 
+type Checked = Result<Principal> | Promise<Result<Principal>>
+
 interface Known extends Verified {
   readonly chars: number
-  mapped?: { readonly result: Result<Principal>; readonly atMs: number }
+  mapped?: { readonly result: Checked; readonly atMs: number }
 }
 
 /** Sum of the lengths of the cached tokens: about 16,000 usual ones. */
@@ -35,7 +39,7 @@ export class IssuedTokens implements TokenSource {
     this.#init = init
   }
 
-  check(token: string): Result<Principal> | Promise<Result<Principal>> | undefined {
+  check(token: string): Checked | undefined {
     // A JSON object in base64url, and further parts.
     if (!token.startsWith('ey') || !token.includes('.')) return undefined
     const key = hash('sha256', token, 'base64')
@@ -47,34 +51,42 @@ export class IssuedTokens implements TokenSource {
     const verified = await verifyToken(token, this.#init.issuers, this.#init.clock.wallMs())
     if (!verified.ok) return verified
     const known: Known = { ...verified.value, chars: token.length }
-    const result = this.#resultOf(known)
+    const result = await this.#resultOf(known)
     // Anyone gets tokens from a shared issuer. They must not evict those that have rights.
     if (result.ok) this.#known.set(key, known)
     return result
   }
 
-  #resultOf(known: Known): Result<Principal> {
+  #resultOf(known: Known): Checked {
     const { clock } = this.#init
     if (clock.wallMs() >= known.expiresAtMs) return expired(known.expiresAtMs)
     const atMs = clock.monotonicMs()
     if (known.mapped === undefined || atMs - known.mapped.atMs >= MAPPING_MS)
-      known.mapped = { result: this.#principalOf(known), atMs }
+      known.mapped = { result: this.#map(known), atMs }
     return known.mapped.result
   }
 
-  #principalOf({ issuer: { settings }, claims, expiresAtMs }: Verified): Result<Principal> {
-    const grants = this.#init.grants.filter(({ issuer }) => issuer === '' || issuer === settings.issuer)
-    const rights = rightsOf(claims, grants, this.#init.teamOf)
-    const sub = String(claims.sub)
-    if (rights === undefined)
-      return fail('forbidden', `the token of ${quoteText(sub, 200)} is valid, but matches no entry of access.grants`)
-    // The subject goes into headers and log lines.
-    const plain = sub.slice(0, SUBJECT_CHARS_MAX).replace(/[^!-$&-~]+/g, percentEncoded)
-    return ok(holder({ ...rights, subject: `${settings.issuer}#${plain}`, expiresAtMs }))
+  #map(known: Known): Checked {
+    const { holders } = this.#init
+    const grants = this.#init.grants.filter(({ issuer }) => issuer === '' || issuer === known.issuer.settings.issuer)
+    const map = () =>
+      principalOf(
+        known,
+        rightsOf(known.claims, grants, (handle) => holders.get(handle)),
+      )
+    return holders.load?.(handlesIn(known.claims, grants))?.then(map) ?? map()
   }
 }
 
-/** OpenID Connect allows 255. Those of CI jobs contain the name of a branch. */
-const SUBJECT_CHARS_MAX = 1_024
+const principalOf = ({ issuer, claims, expiresAtMs }: Verified, rights: Rights | undefined): Result<Principal> => {
+  const sub = String(claims.sub)
+  const valid = `the token of ${quoteText(sub, 200)} is valid`
+  if (rights === undefined) return fail('forbidden', `${valid}, but matches no entry of access.grants`)
+  if (rights.teams.length > LIMITS.teamsMax) return fail('forbidden', `${valid}, but has over ${LIMITS.teamsMax} teams`)
+  // The subject goes into headers and log lines.
+  const subject = `${issuer.settings.issuer}#${sub.replace(/[^!-$&-~]+/g, percentEncoded)}`
+  if (subject.length > SUBJECT_CHARS_MAX) return fail('forbidden', `${valid}, but its claim sub is too long`)
+  return ok(holder({ ...rights, subject, expiresAtMs }))
+}
 
 const percentEncoded = (text: string): string => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&')

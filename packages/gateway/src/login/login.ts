@@ -1,7 +1,7 @@
 /** The login by OpenID Connect. A node is only a resource server: it verifies tokens, and issues none. */
 import type { Clock, Log } from '@rollcall/core'
 import type { TokenSource } from '../access/authenticator.ts'
-import type { TeamOf } from './grants.ts'
+import type { Holders } from './holders.ts'
 import { IssuedTokens } from './issued-tokens.ts'
 import { Issuer } from './issuer.ts'
 import type { LoginSettings } from './settings.ts'
@@ -16,20 +16,20 @@ export interface Login {
 
 interface LoginInit {
   readonly settings: LoginSettings
-  readonly teamOf: TeamOf
+  readonly holders: Holders
   readonly clock: Clock
   readonly log: Log
 }
 
 /** Begins to load the keys of the issuers, and does not wait for them. Returns undefined without an issuer. */
-export const startLogin = ({ settings, teamOf, clock, log }: LoginInit): Login | undefined => {
+export const startLogin = ({ settings, holders, clock, log }: LoginInit): Login | undefined => {
   const issuers = settings.issuers.map((own) => new Issuer(own, { clock, log }))
   const [issuer] = issuers
   const stop = (): void => {
     for (const one of issuers) one.stop()
   }
   return (
-    issuer && { settings, issuer, tokens: new IssuedTokens({ issuers, grants: settings.grants, teamOf, clock }), stop }
+    issuer && { settings, issuer, tokens: new IssuedTokens({ issuers, grants: settings.grants, holders, clock }), stop }
   )
 }
 

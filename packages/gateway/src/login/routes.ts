@@ -5,6 +5,7 @@ import { Type } from '@sinclair/typebox'
 import { readDenial } from '../access/gate.ts'
 import { type Route, route } from '../routing/route.ts'
 import { isoTime } from '../views/entity-view.ts'
+import { holdersRoute } from './holders.ts'
 import type { Login } from './login.ts'
 import { METADATA_PATH, resourceOf, resourceScopes } from './resource.ts'
 
@@ -56,6 +57,7 @@ export const loginRoutes = (login: Login | undefined): readonly Route[] => [
         provider: login && providerJson(login),
       }),
   }),
+  holdersRoute,
   ...(['', '/mcp'] as const).map((path) =>
     route({
       id: `resource metadata ${path}`,

@@ -1,5 +1,5 @@
 /** Settings for the tokens of OpenID Connect issuers. */
-import { SCOPES } from '@rollcall/protocol'
+import { LIMITS, SCOPES } from '@rollcall/protocol'
 import type { Setting } from './setting.ts'
 
 const ISSUER_FIELDS = [
@@ -58,7 +58,13 @@ const GRANT_FIELDS = [
     reason: 'Claims that the token must all have, such as { groups = "platform" }. * stands for any characters.',
   },
   { key: 'scopes', kind: 'list', default: [], choices: SCOPES, max: 16, reason: 'What the token may do.' },
-  { key: 'teams', kind: 'list', default: [], max: 256, reason: 'Teams of the token: developer ids or handles.' },
+  {
+    key: 'teams',
+    kind: 'list',
+    default: [],
+    max: LIMITS.teamsMax,
+    reason: 'Teams of the token: developer ids or handles.',
+  },
   { key: 'teams_claim', kind: 'text', default: '', reason: 'Claim whose values name further teams.' },
 ] as const satisfies readonly Setting[]
 
