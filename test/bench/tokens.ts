@@ -1,7 +1,12 @@
-/** Measures look-ups and searches at a node that requires tokens beside an open one. Both take turns. */
+/** Measures look-ups and searches at a node that requires tokens beside an open one. They take turns. */
+import { generateKeyPairSync } from 'node:crypto'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { putClock, putDecision, putEntry } from '@rollcall/core'
 import { decide, loadConfig } from '@rollcall/node'
 import { decodeDecision, entryDelta, hashOfToken } from '@rollcall/protocol'
+import { SignJWT } from 'jose'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
 import { compare } from './lookup.ts'
@@ -29,8 +34,27 @@ const grantFor = async ({ settings }: BenchNode, nowMs: number) => {
   return putDecision(decision.value)
 }
 
+/** Returns a token of about 1 KB, as identity providers issue them, and the settings that accept it. */
+const issuedToken = async (keysFile: string) => {
+  const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
+  await writeFile(keysFile, JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }))
+  const [iss, groups] = ['https://login.example', Array.from({ length: 30 }, (_, number) => `group-${number}`)]
+  const claims = new SignJWT({ iss, aud: 'rollcall', sub: 'someone', groups }).setExpirationTime('1d')
+  const settings = [
+    `access.issuers=${JSON.stringify([{ issuer: iss, audiences: ['rollcall'], keys_file: keysFile }])}`,
+    `access.grants=${JSON.stringify([{ claims: { groups: 'group-7' }, scopes: ['search'], teams_claim: 'groups' }])}`,
+  ]
+  return { settings, token: await claims.setProtectedHeader({ alg: 'RS256' }).sign(privateKey) }
+}
+
 const run = async ({ quick }: BenchOptions): Promise<readonly Figure[]> => {
-  const clusters = [await BenchNodes.of(1, [UNLIMITED]), await BenchNodes.of(1, [UNLIMITED, 'access.read=token'])]
+  const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-keys-'))
+  const issued = await issuedToken(join(folder, 'keys.json'))
+  const clusters = [
+    await BenchNodes.of(1, [UNLIMITED]),
+    await BenchNodes.of(1, [UNLIMITED, 'access.read=token']),
+    await BenchNodes.of(1, [UNLIMITED, 'access.read=token', ...issued.settings]),
+  ]
   try {
     const wallMs = Date.now()
     const records = Array.from({ length: ENTITIES }, (_, number) => registered(number, wallMs))
@@ -41,23 +65,25 @@ const run = async ({ quick }: BenchOptions): Promise<readonly Figure[]> => {
       await node.start({ join: [] })
     }
     const servers = nodes.map((node, at) => ({
-      name: at === 0 ? 'open' : 'with a token',
+      name: ['open', 'with a token', 'with a token of an issuer'][at] ?? '',
       url: node.url,
-      headers: at === 0 ? '' : `Authorization: Bearer ${TOKEN}\r\n`,
+      headers: at === 0 ? '' : `Authorization: Bearer ${at === 1 ? TOKEN : issued.token}\r\n`,
       look: () => node.look(),
     }))
     const measure = async (what: string, paths: readonly string[], each: number): Promise<Figure[]> => {
       const figures = await compare(servers, paths, { each, rounds: quick ? 6 : ROUNDS })
-      const [open = 0, closed = 0] = figures.filter(({ unit }) => unit === '/s').map(({ value }) => value)
-      const kept = {
-        what: '… rate kept',
-        value: (100 * closed) / open,
-        unit: '%',
-        goal: { is: 'at least', value: 90 },
-      } as const
+      const [open = 0, ...closed] = figures.filter(({ unit }) => unit === '/s').map(({ value }) => value)
+      const kept = closed.map(
+        (rate, at): Figure => ({
+          what: `… rate kept ${servers[at + 1]?.name}`,
+          value: (100 * rate) / open,
+          unit: '%',
+          goal: { is: 'at least', value: 90 },
+        }),
+      )
       return [
         ...figures.map((figure) => (figure.unit === '/s' ? { ...figure, what: `${what}, ${figure.what}` } : figure)),
-        kept,
+        ...kept,
       ]
     }
     const words = records.map(({ profile }) => `/v1/search?status=any&limit=10&q=${encodeURIComponent(profile.name)}`)
@@ -71,6 +97,7 @@ const run = async ({ quick }: BenchOptions): Promise<readonly Figure[]> => {
     ]
   } finally {
     for (const cluster of clusters) await cluster.stop()
+    await rm(folder, { recursive: true })
   }
 }
 
