@@ -12,11 +12,12 @@ import type { DeveloperId } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import { selfSigned } from '../../../test/e2e/support/self-signed.ts'
+import { Authenticator } from '../src/access/authenticator.ts'
 import { rightsOf } from '../src/login/grants.ts'
 import { startLogin } from '../src/login/login.ts'
 import { loginParameters, resourceOf } from '../src/login/resource.ts'
 import type { Grant, IssuerSettings, LoginSettings } from '../src/login/settings.ts'
-import { LinesLog } from './support/harness.ts'
+import { LinesLog, startGateway } from './support/harness.ts'
 
 const AUDIENCE = 'https://rollcall.example'
 const PAYMENTS = `zns:dev:${'a'.repeat(32)}` as DeveloperId
@@ -172,9 +173,19 @@ test('a service account of Kubernetes is verified by a private CA, or by a file'
     [{ caFile }, /status 403/],
   ] as const) {
     const { sign, verdict, log } = open(t, settingsOf([{ issuer, keysUrl, ...given }], grants))
-    assert.match(await verdict(sign(pod('payments'))), /no keys of its issuer/)
+    assert.match(await verdict(sign(pod('payments'))), /^node_not_ready: .*no keys of its issuer/)
     assert.match(String(log.lines[0]?.fields.reason), cause)
   }
+})
+
+test('a node without the keys of an issuer answers 503, so that callers keep their token', async (t) => {
+  const { login, clock, sign } = open(t, settingsOf([{ issuer: 'pods', keysFile: join(folder, 'missing') }]))
+  const { url } = await startGateway(
+    t,
+    {},
+    { login, authenticator: new Authenticator({ sources: [login.tokens], clock }) },
+  )
+  assert.equal((await fetch(`${url}/v1/login`, { headers: { authorization: `Bearer ${await sign()}` } })).status, 503)
 })
 
 test('a grant applies only to the tokens of its issuer', async (t) => {

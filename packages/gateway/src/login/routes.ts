@@ -49,13 +49,16 @@ export const loginRoutes = (login: Login | undefined): readonly Route[] => [
     cost: 'page',
     served: 'local',
     docs: { summary: 'Show what a token allows, and where to log in', tag: 'node', responses: { 200: LoginSchema } },
-    handler: ({ context, request, request: { principal } }) =>
-      ok({
+    handler: ({ context, request, request: { principal } }) => {
+      // The token may well be valid, so the dashboard must not forget it.
+      if (principal.rejection?.code === 'node_not_ready') return principal.rejection
+      return ok({
         may_read: readDenial(context, request) === undefined,
         caller: principal.id === 'holder' ? callerJson(principal) : undefined,
         rejection: principal.rejection?.message,
         provider: login && providerJson(login),
-      }),
+      })
+    },
   }),
   holdersRoute,
   ...(['', '/mcp'] as const).map((path) =>

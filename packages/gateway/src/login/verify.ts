@@ -64,7 +64,7 @@ type Attempt = Result<Verified> | { readonly isKeyUnknown: true; readonly failur
 const verifyWith = async (jose: Jose, token: string, issuer: Issuer, nowMs: number): Promise<Attempt> => {
   const { keys, settings } = issuer
   if (keys === undefined) {
-    const failure = fail('unauthenticated', 'cannot verify the token: this node has no keys of its issuer; see its log')
+    const failure = fail('node_not_ready', 'cannot verify the token: this node has no keys of its issuer; see its log')
     return { isKeyUnknown: true, failure }
   }
   // `https://host` and `https://host/` are one URL, and clients write both.
