@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { buildSync } from 'esbuild'
 import { startAlertmanager, startWebhook } from '../alerts/support/receivers.ts'
 import { NativeSession, registerNatively } from '../e2e/support/native-agent.ts'
 import { Cluster, killWithThisProcess, type NodeProcess } from '../e2e/support/node-process.ts'
@@ -13,7 +14,6 @@ import { within } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 
-const AGENTS = fileURLToPath(new URL('alert-agents.ts', import.meta.url))
 const KILL_EVERY_MS = 1_500
 /** An agent that dies while its node restarts is suspect only after 45 s. */
 const PATIENCE_MS = 100_000
@@ -21,9 +21,20 @@ const PATIENCE_MS = 100_000
 const REPEATS_MS = 10_000
 const NONE = { is: 'at most', value: 0 } as const
 
-const startAgents = async ({ nodes }: Cluster, number: number) => {
+/** Forty processes that each compile the client would take longer than the measurement. */
+const bundleAgents = (): string =>
+  buildSync({
+    entryPoints: [fileURLToPath(new URL('alert-agents.ts', import.meta.url))],
+    bundle: true,
+    write: false,
+    platform: 'node',
+    conditions: ['@rollcall/source'],
+  }).outputFiles[0]?.text ?? ''
+
+const startAgents = async ({ nodes }: Cluster, number: number, script: string) => {
   const urls = nodes.map((_, at) => nodes[(at + number) % nodes.length]?.url ?? '')
-  const child = spawn(process.execPath, ['--import', 'tsx', AGENTS, ...urls], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const child = spawn(process.execPath, ['-', ...urls], { stdio: ['pipe', 'pipe', 'inherit'] })
+  child.stdin.end(script)
   killWithThisProcess(child)
   const [ids] = await within(60_000, 'start of agents', once(child.stdout, 'data'))
   return { child, ids: JSON.parse(String(ids)) as string[] }
@@ -32,36 +43,40 @@ const startAgents = async ({ nodes }: Cluster, number: number) => {
 const median = (values: readonly number[]): number =>
   [...values].sort((a, b) => a - b)[values.length >> 1] ?? Number.NaN
 
-/** Kills and restarts nodes, one at a time. */
+/** Kills and restarts nodes, at most two at a time. */
 class Faults {
   kills = 0
   killsOfSender = 0
-  restarting: Promise<unknown> | undefined
+  readonly #restarting = new Map<NodeProcess, Promise<void>>()
 
   async kill(node: NodeProcess | undefined, isSender = false): Promise<void> {
-    if (node === undefined || this.restarting !== undefined) return
+    if (node === undefined || this.#restarting.has(node) || this.#restarting.size === 2) return
     this.kills++
     this.killsOfSender += Number(isSender)
     const killed = node.kill()
-    this.restarting = killed.then(async () => {
+    const restart = async (): Promise<void> => {
+      await killed
       await pause(2_000)
       await (await node.start()).ready()
-      this.restarting = undefined
-    })
+      this.#restarting.delete(node)
+    }
+    this.#restarting.set(node, restart())
     await killed
   }
 
-  /** Kills the node that waits for the answer of the webhook: the worst moment. */
-  async killSender({ nodes }: Cluster): Promise<void> {
-    if (this.restarting !== undefined) return
-    await pause(100)
-    const answer = await fetch(`${nodes[0]?.url}/v1/alerts`).then((response) => response.json(), String)
+  /** Kills the node that waits for the answer of the webhook, which is the worst moment. Spares it every second time. */
+  async killSender({ nodes }: Cluster, message: number): Promise<void> {
+    if (message % 2 === 0) return
+    await pause(250)
+    const up = nodes.find((node) => !this.#restarting.has(node))
+    const answer = await fetch(`${up?.url}/v1/alerts`).then((response) => response.json(), String)
     const { deliveries = [] } = answer as { deliveries?: Record<string, string>[] }
     const sender = deliveries.find(({ receiver, state }) => receiver === 'default' && state === 'sending')?.node
-    await this.kill(
-      nodes.find(({ name }) => name === sender),
-      true,
-    )
+    await this.kill(nodes.find(({ name }) => name === sender), true)
+  }
+
+  async settled(): Promise<void> {
+    await Promise.all(this.#restarting.values())
   }
 }
 
@@ -82,7 +97,7 @@ const probe = async (url: string, isLater: () => boolean, isOver: () => boolean)
 }
 
 const run = async (title: string, { quick, say }: BenchOptions, faults?: Faults): Promise<readonly Figure[]> => {
-  const hook = await startWebhook(async () => faults?.killSender(cluster))
+  const hook = await startWebhook(async (message) => faults?.killSender(cluster, message))
   const manager = await startAlertmanager()
   const receivers = [
     { url: `${hook.url}/hangs` },
@@ -97,7 +112,8 @@ const run = async (title: string, { quick, say }: BenchOptions, faults?: Faults)
   const processes: Awaited<ReturnType<typeof startAgents>>[] = []
   try {
     await cluster.connected()
-    while (processes.length < (quick ? 4 : 20)) processes.push(await startAgents(cluster, processes.length))
+    const script = bundleAgents()
+    while (processes.length < (quick ? 4 : 20)) processes.push(await startAgents(cluster, processes.length, script))
     say(`${title}: killing ${10 * processes.length} agents`)
     const killedMs = new Map<string, number>()
     const downs = () => hook.seen.events.filter(({ type, subject }) => type === 'entity.down' && killedMs.has(subject))
@@ -119,7 +135,7 @@ const run = async (title: string, { quick, say }: BenchOptions, faults?: Faults)
     }
     for (const endMs = performance.now() + PATIENCE_MS; missed() > 0 && performance.now() < endMs; ) await pause(250)
     await pause(REPEATS_MS)
-    await faults?.restarting
+    await faults?.settled()
     isOver = true
     const [before = [], during = []] = await beats
     const fired = (await manager.firing()).filter(({ labels }) => killedMs.has(labels.subject ?? '')).length
@@ -159,7 +175,7 @@ const run = async (title: string, { quick, say }: BenchOptions, faults?: Faults)
   } finally {
     for (const { child } of processes) child.kill('SIGKILL')
     hook.stop()
-    await faults?.restarting
+    await faults?.settled()
     await Promise.all([cluster.stop(), manager.stop()])
   }
 }

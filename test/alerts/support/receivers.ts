@@ -24,7 +24,7 @@ export interface Arrival {
 }
 
 /** Verifies what arrives at `/hook`. `/hangs` never answers, and `/fails` answers 500. */
-export const startWebhook = async (beforeAnswer: () => Promise<void> = async () => undefined) => {
+export const startWebhook = async (beforeAnswer: (message: number) => Promise<void> = async () => undefined) => {
   const secret = newSecret()
   const seen = { events: [] as Arrival[], messages: 0, invalid: 0, hanging: 0, authorization: '' }
   const server = createServer(async (request, response) => {
@@ -40,7 +40,7 @@ export const startWebhook = async (beforeAnswer: () => Promise<void> = async () 
       seen.invalid++
       return void response.writeHead(401).end()
     }
-    await beforeAnswer()
+    await beforeAnswer(seen.messages)
     response.writeHead(204).end()
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
