@@ -72,7 +72,10 @@ class Faults {
     const answer = await fetch(`${up?.url}/v1/alerts`).then((response) => response.json(), String)
     const { deliveries = [] } = answer as { deliveries?: Record<string, string>[] }
     const sender = deliveries.find(({ receiver, state }) => receiver === 'default' && state === 'sending')?.node
-    await this.kill(nodes.find(({ name }) => name === sender), true)
+    await this.kill(
+      nodes.find(({ name }) => name === sender),
+      true,
+    )
   }
 
   async settled(): Promise<void> {
