@@ -52,7 +52,7 @@ export const followEvents = ({ since, hasCluster = false, onEvent, onConnection 
     const { signal } = connection
     expectMore()
     // A stream that fails is opened again like one that ends.
-    await read(signal).catch(() => undefined)
+    await Promise.allSettled([read(signal)])
     if (signal.aborted) return
     close()
     onConnection?.(false)
