@@ -262,6 +262,8 @@ test('P4: each scope allows what it names and nothing more', async () => {
   }
   const { headers } = await ask(`${full.url}/v1/search`, { token: tokens.call })
   assert.match(String(headers['www-authenticate']), /^Bearer .*error="insufficient_scope"/)
+  const refused = await ask(`${edge.url}/v1/entities`, { method: 'POST', body: stranger.registration() })
+  assert.deepEqual([refused.status, refused.headers['www-authenticate']], [401, 'Bearer realm="rollcall"'])
   const key = await ask(`${edge.url}/v1/entities/${covert.id}/jwks.json`, { token: tokens.search })
   assert.equal(key.headers['cache-control'], 'private, max-age=300')
 })

@@ -11,21 +11,26 @@ import { concealed } from './conceal.ts'
 import { readDenial } from './gate.ts'
 
 export const sendDenial = (
-  { login, info }: SharedContext,
+  shared: SharedContext,
   reply: FastifyReply,
-  { absentCode, endpoint }: RouteRules,
+  declared: RouteRules,
   denial: Failure,
 ): FastifyReply => {
-  const { principal, headers } = reply.request
-  if (absentCode !== undefined && principal.rejection === undefined)
+  const { absentCode } = declared
+  if (absentCode !== undefined && reply.request.principal.rejection === undefined)
     return sendFailure(
       reply,
       fail(absentCode, `not registered, or hidden from this caller: ${denial.message}`, denial.details),
     )
-  const dialed = { headers, nodeUrl: info.url, path: endpoint === 'POST /mcp' ? '/mcp' : '' } as const
+  setChallenge(shared, reply, denial)
+  return sendFailure(reply, denial)
+}
+
+const setChallenge = ({ login, info }: SharedContext, reply: FastifyReply, denial: Failure): void => {
+  const { principal, headers, declared } = reply.request
+  const dialed = { headers, nodeUrl: info.url, path: declared?.endpoint === 'POST /mcp' ? '/mcp' : '' } as const
   const challenge = challengeOf(denial, principal, login && loginParameters(login.settings, dialed))
   if (challenge !== undefined) reply.header('www-authenticate', challenge)
-  return sendFailure(reply, denial)
 }
 
 /** Closes a stream when the token of its reader is revoked or expires. */
@@ -38,6 +43,7 @@ export const endWithToken = ({ authenticator }: SharedContext, { raw, request }:
 
 export const shownToCaller = (shared: SharedContext, reply: FastifyReply, result: Result<unknown>): Result<unknown> => {
   const { request } = reply
+  if (!result.ok && result.code === 'unauthenticated') setChallenge(shared, reply, result)
   if (shared.readAccess.isPrivate && !reply.sent) {
     const rule = reply.getHeader('cache-control')
     // A proxy would give its copy to strangers: the request may have had no Authorization header.
