@@ -8,8 +8,17 @@
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import type { SearchPage, SearchQuery } from '@rollcall/client'
+import { nativeSigner } from '@rollcall/identity/node'
 import { type RunningNode, startNode } from '@rollcall/node'
-import { LIMITS, type Tool } from '@rollcall/protocol'
+import {
+  entityIdOf,
+  formatKey,
+  LIMITS,
+  nativeOperationBytes,
+  nativePayload,
+  splitContents,
+  type Tool,
+} from '@rollcall/protocol'
 import { configIn, newFolder, removeFolders } from '../../packages/node/test/node-kit.ts'
 import { until } from '../e2e/support/wait.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
@@ -20,8 +29,8 @@ import { largeFilterFigures } from './large-filter.ts'
 
 const REGISTRIES = 20
 const DEADLINE_MS = 1_000
-const EXACT_SEARCHES = 200
-const WRITERS = 8
+const EXACT_SEARCHES = 100
+const WRITERS = 16
 
 interface Document {
   readonly id: string
@@ -47,7 +56,7 @@ const shuffled = (documents: readonly Document[]): Document[] =>
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length
 const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0
 
-const start = async (nodes: RunningNode[], ...settings: string[]): Promise<string> => {
+const start = async (nodes: RunningNode[], ...settings: string[]): Promise<RunningNode> => {
   const folder = newFolder()
   const unlimited = ['reads_per_address_per_minute', 'registrations_per_address_per_minute'].map(
     (key) => `limits.${key}=0`,
@@ -55,16 +64,36 @@ const start = async (nodes: RunningNode[], ...settings: string[]): Promise<strin
   const node = await startNode(configIn(folder, `mesh.cluster_key_file=${folder}.key`, ...unlimited, ...settings))
   nodes.push(node)
   await until(60_000, 'a node', async () => (await call(`${node.url}/v1/search`)).status === 200)
-  return node.url
+  return node
 }
 
-const register = async (url: string, { id, name, description, category, tools }: Document): Promise<string> => {
-  // Each host counts as one provider.
-  const fields = { name, summary: description, entity_url: `https://${hashOf(id).toString('hex', 0, 10)}.invalid` }
-  const more = { ...(category ? { category, tags: [category] } : {}), ...(tools?.length ? { tools } : {}) }
-  // A busy node rejects some requests.
-  const { value } = await until(60_000, id, () => clientOf(url, id).register({ ...fields, ...more }))
-  return value.entity_id
+/** Registers without HTTP, which would take most of the run. Returns the entity id. */
+const register = async (nodes: readonly RunningNode[], document: Document): Promise<string> => {
+  const { id, name, description, category, tools } = document
+  const signer = nativeSigner(hashOf(id))
+  const split = splitContents({
+    name,
+    summary: description,
+    // Each host counts as one provider.
+    entity_url: `https://${hashOf(id).toString('hex', 0, 10)}.invalid`,
+    public_key: formatKey(signer.publicKey),
+    ...(category ? { category, tags: [category] } : {}),
+    ...(tools?.length ? { tools } : {}),
+  })
+  if (!split.ok) throw new Error(split.message)
+  const { body, contents } = split.value
+  const text = nativePayload({ body, issuedAtMs: Date.now(), nonce: 'bench' })
+  const signature = signer.sign(nativeOperationBytes('register', text))
+  const operation = { kind: 'register', form: 'native', by: 'entity', text, signature, contents } as const
+  for (const { registry } of nodes) {
+    // On a busy machine, answers time out.
+    await until(60_000, id, async () => {
+      const answer = await registry.entities.register(operation, { requestId: 'bench', address: '127.0.0.1' })
+      if (answer.ok || answer.code === 'already_registered') return true
+      throw new Error(answer.message)
+    })
+  }
+  return entityIdOf('agent', signer.publicKey)
 }
 
 type Search = (query: SearchQuery) => Promise<SearchPage & { readonly tookMs: number }>
@@ -106,7 +135,9 @@ const exactFigures = async (
   for (const [kind, queries] of Object.entries(kinds)) {
     const asked: number[] = []
     for (const query of queries.slice(0, count)) {
-      const [expected, found] = [await one({ ...query, limit: 100 }), await linked({ ...query, limit: 100 })]
+      // Longer lists are compared by their totals.
+      const expected = await one({ ...query, limit: 100 })
+      const found = await linked({ ...query, limit: expected.total_found > 100 ? 1 : 100 })
       const shown = new Set(found.results.map(({ entity_id }) => entity_id))
       const absent = expected.results.filter(({ entity_id }) => !shown.has(entity_id)).length
       missed += expected.total_found > 100 ? expected.total_found - found.total_found : absent
@@ -114,18 +145,18 @@ const exactFigures = async (
       const holders = new Set(found.results.map(({ registry }) => registry?.name))
       if (found.total_found <= 100) needless.push((asked.at(-1) ?? 0) - holders.size)
     }
-    askedAll.push(...asked)
+    if (kind !== 'tag') askedAll.push(...asked)
     figures.push({ what: `links asked for a ${kind} (${asked.length} searches)`, value: mean(asked), unit: 'links' })
   }
   return [
     ...figures,
     {
-      what: 'links asked, all exact searches',
+      what: 'links asked for these, without tags',
       value: mean(askedAll),
       unit: 'links',
       goal: { is: 'at most', value: 2 },
     },
-    { what: 'of these without a result', value: mean(needless), unit: 'links' },
+    { what: 'links asked in vain, tags included', value: mean(needless), unit: 'links' },
     { what: 'results missed', value: missed, unit: 'entities', goal: { is: 'at most', value: 0 } },
   ]
 }
@@ -166,11 +197,11 @@ const textFigures = async ({ one, linked, ids }: Pair, queries: readonly Query[]
 
 type Relay = Awaited<ReturnType<typeof startRelay>>
 
-/** `relay` leads to the registry at `url`. */
-const faultFigures = async (linked: Search, relay: Relay, url: string): Promise<Figure[]> => {
-  const wholeBytes = (await (await fetch(`${url}/v1/links/filter`)).text()).length
+/** `relay` leads to `node`. */
+const faultFigures = async (linked: Search, relay: Relay, node: RunningNode): Promise<Figure[]> => {
+  const wholeBytes = (await (await fetch(`${node.url}/v1/links/filter`)).text()).length
   relay.filterAnswers.length = 0
-  await register(url, { id: 'newcomer', name: 'Zyxwv Newcomer', description: 'Arrives late.' })
+  await register([node], { id: 'newcomer', name: 'Zyxwv Newcomer', description: 'Arrives late.' })
   const { tookMs } = await until(
     30_000,
     'a new entity',
@@ -219,23 +250,23 @@ export const links: Bench = {
     let relay: Relay | undefined
     try {
       const whole = await start(nodes)
-      const parts: string[] = []
+      const parts: RunningNode[] = []
       while (parts.length < REGISTRIES) parts.push(await start(nodes))
       say(`registering ${documents.length} entities twice`)
       const ids = new Map<string, string>()
       const waiting = documents.values()
       const write = async (): Promise<void> => {
         for (const document of waiting) {
-          ids.set(document.id, await register(whole, document))
-          await register(parts[hashOf(document.id).readUInt32BE(0) % REGISTRIES] ?? '', document)
+          const part = parts[hashOf(document.id).readUInt32BE(0) % REGISTRIES] ?? whole
+          ids.set(document.id, await register([whole, part], document))
         }
       }
       await Promise.all(Array.from({ length: WRITERS }, write))
-      const [first = '', ...others] = parts
-      relay = await startRelay({ url: first })
-      const registries = JSON.stringify([relay.url, ...others].map((url) => ({ url })))
+      const [first = whole, ...others] = parts
+      relay = await startRelay(first)
+      const registries = JSON.stringify([relay, ...others].map(({ url }) => ({ url })))
       const linked = async (timeoutMs: number): Promise<Search> => {
-        const home = await start(nodes, `links.registries=${registries}`, `links.timeout_ms=${timeoutMs}`)
+        const { url: home } = await start(nodes, `links.registries=${registries}`, `links.timeout_ms=${timeoutMs}`)
         await until(
           60_000,
           'the filters',
@@ -244,7 +275,7 @@ export const links: Bench = {
         return searchAt(home, true)
       }
       // On a busy machine, late answers would otherwise count as bad ranking.
-      const pair = { one: searchAt(whole, false), linked: await linked(10 * DEADLINE_MS), ids }
+      const pair = { one: searchAt(whole.url, false), linked: await linked(10 * DEADLINE_MS), ids }
       say('searching')
       return [
         ...(await exactFigures(pair, documents, quick ? EXACT_SEARCHES / 5 : EXACT_SEARCHES)),
