@@ -29,9 +29,14 @@ export class BloomFilter {
   }
 
   add(term: string): void {
-    if (this.#filter.has(term)) return
-    this.#filter.add(term)
-    this.#size += 1
+    // `has` and `add` of the library would each hash the term, which takes most of a rebuild.
+    const { _size: bitCount, _nbHashes: hashCount, _filter: bits } = this.#filter
+    let isNew = false
+    for (const position of hashing.getIndexes(term, bitCount, hashCount)) {
+      isNew ||= !bits.has(position)
+      bits.add(position)
+    }
+    if (isNew) this.#size += 1
   }
 
   /** Returns false if the term was not added. True may be a false positive. */

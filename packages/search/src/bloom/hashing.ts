@@ -13,6 +13,11 @@ class XxHashing extends library.Hashing {
   override serialize(word: string, seed = 0): number {
     return h32(word, seed >>> 0)
   }
+
+  /** The formula of the library, without its slow `Math.pow`. */
+  override doubleHashing(n: number, first: number, second: number, bitCount: number): number {
+    return (first + n * second + (n * n * n - n) / 6) % bitCount
+  }
 }
 
 export const hashing = new XxHashing()
