@@ -146,7 +146,7 @@ const exactFigures = async (
       if (found.total_found <= 100) needless.push((asked.at(-1) ?? 0) - holders.size)
     }
     if (kind !== 'tag') askedAll.push(...asked)
-    figures.push({ what: `links asked for a ${kind} (${asked.length} searches)`, value: mean(asked), unit: 'links' })
+    figures.push({ what: `links asked by ${kind} (${asked.length} searches)`, value: mean(asked), unit: 'links' })
   }
   return [
     ...figures,

@@ -134,6 +134,11 @@ test('X7: redirects, errors, and answers that are invalid, huge or cut cost only
   }
 })
 
+test('X5: the greatest similarity may be a fraction, because a nearer tool counts half', async () => {
+  relay.onSearch = ({ statistics }) => Object.assign(statistics, { nearest: 30_000.5 })
+  assert.equal((await home.search('q=bank')).complete, true)
+})
+
 test('X7: an endless answer is cut', async () => {
   let isClosed = false
   relay.onSearch = (_, response) => {

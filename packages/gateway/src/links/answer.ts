@@ -7,7 +7,7 @@ import type { GatewayContext } from '../context.ts'
 import { nextIteration } from '../paging/pages.ts'
 import { payForList } from '../request-cost.ts'
 import { withoutEmpty } from '../routing/fields.ts'
-import { ANSWER_BYTES_MAX, type AnswerJson, type HitJson, type Question } from './wire.ts'
+import { ANSWER_BYTES_MAX, type AnswerJson, type HitJson, MATCHED_MAX, type Question } from './wire.ts'
 
 /** Bytes of the tools and instructions of the best hits of a search. Further hits come without them. */
 const DETAIL_BYTES_MAX = 512 * 1024
@@ -82,7 +82,7 @@ const hitJson = ({ entity, evidence, matched, matchedTools }: SearchAnswerHit): 
   status: entity.status,
   suspect: entity.suspect === true,
   as_of_ms: Math.round(entity.asOfMs),
-  matched: [...(matched?.() ?? [])],
+  matched: (matched?.() ?? []).slice(0, MATCHED_MAX),
   matched_tools: (matchedTools?.() ?? []).map(({ name }) => name),
   ...withoutEmpty({
     inactive_reason: entity.inactiveReason,

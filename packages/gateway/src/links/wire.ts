@@ -11,6 +11,7 @@ export const CHANGE_BYTES = 5
 
 /** Maximum `offset + limit` of a search of links. */
 export const DEPTH_MAX = 1_000
+export const MATCHED_MAX = 256
 export const ANSWER_BYTES_MAX = 8 * 1024 * 1024
 
 const count = (maximum = Number.MAX_SAFE_INTEGER) => Type.Integer({ minimum: 0, maximum })
@@ -20,7 +21,7 @@ const oneOf = <const T extends string>(words: readonly T[]) => Type.Union(words.
 const optional = Type.Optional
 /** The last millisecond of the year 9999. */
 const TimeMs = count(253_402_300_799_999)
-const Similarity = Type.Integer({ minimum: -(2 ** 31), maximum: 2 ** 31 })
+const Similarity = Type.Number({ minimum: -(2 ** 31), maximum: 2 ** 31 })
 
 export const FilterSchema = Type.Object({
   format: Type.Literal(FILTER_FORMAT),
@@ -87,7 +88,7 @@ const HitSchema = Type.Object({
   developer_handle: optional(text(LIMITS.nameCharsMax)),
   fqan: optional(text(512)),
   evidence: optional(Type.Object({ impacts: list(count(2 ** 31), 256), similarity: Similarity })),
-  matched: list(Text, 256),
+  matched: list(Text, MATCHED_MAX),
   matched_tools: list(text(2 * LIMITS.toolNameCharsMax), 16),
 })
 export type HitJson = Static<typeof HitSchema>
