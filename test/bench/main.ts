@@ -24,6 +24,7 @@ import { lookup } from './lookup.ts'
 import { million } from './million.ts'
 import { overload } from './overload.ts'
 import { propagation } from './propagation.ts'
+import { relay } from './relay.ts'
 import { renewals } from './renewals.ts'
 import { rivals } from './rivals.ts'
 import { scale } from './scale.ts'
@@ -53,6 +54,7 @@ const BENCHES: readonly Bench[] = [
   fleet,
   crowd,
   failover,
+  relay,
   alerts,
 ]
 

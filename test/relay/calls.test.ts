@@ -12,6 +12,7 @@ import {
   tunnelProofBytes,
 } from '@rollcall/protocol'
 import { WebSocket } from 'ws'
+import { metricsText } from '../e2e/support/metrics.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { type AgentServer, blocks, digestOf, startAgentServer } from './support/agent-server.ts'
@@ -149,4 +150,21 @@ test('R4: a caller can forge neither its name nor its address, and the credentia
     ['rollcall-caller', 'x-forwarded-for', 'host', ...Object.keys(sent)].map((name) => headers[name]),
     ['anonymous', '127.0.0.1', `localhost:${server.port}`, 'Bearer of-the-agent', 'theme=dark', 'Oslo'],
   )
+})
+
+test('every call is logged and counted with its caller, agent and outcome, and without its content', async () => {
+  const node = cluster.node(1)
+  for (let call = 0; call < 15; call++)
+    await (
+      await fetch(`${root}/hello?secret`, { method: 'POST', body: 'secret', headers: { 'x-request-id': 'logged' } })
+    ).text()
+  const { value: lines } = await until(5_000, '15 lines', async () => {
+    const found = node.log.filter((line) => line.includes('"logged"'))
+    return found.length === 15 && found
+  })
+  const { caller, agent: called, outcome, status } = JSON.parse(lines[0] ?? '')
+  assert.deepEqual([caller, called, outcome, status], ['anonymous', agent.id, 'answered', 200])
+  const metrics = await metricsText(node.url)
+  assert.match(metrics, /relay_calls_total\{team="anonymous",agent="exposed-0",outcome="answered"\} \d\d/)
+  assert.doesNotMatch(metrics + node.log.join(), /secret/)
 })

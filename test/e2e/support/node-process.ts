@@ -26,7 +26,7 @@ export const killWithThisProcess = (child: ChildProcess, signal: NodeJS.Signals 
   child.once('exit', () => running.delete(child))
 }
 
-const ROLLCALL =
+export const ROLLCALL =
   process.env.ROLLCALL_TEST_PROGRAM ?? fileURLToPath(new URL('../../../packages/cli/bin/rollcall.js', import.meta.url))
 
 /** Settings of `npm run cluster -- --fast` with a shorter retention time. */

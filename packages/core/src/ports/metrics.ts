@@ -140,7 +140,7 @@ export const METRICS = {
   relay_calls_total: {
     kind: 'counter',
     labels: ['team', 'agent', 'outcome'],
-    help: 'Calls that entered the relay at this node, by team of the caller and name of the agent. After 1,000 pairs, further ones count as other.',
+    help: 'Calls that entered the relay at this node, by team of the caller and name of the agent. After 1,000 pairs, further ones count as other. Both are empty if access.read is token.',
   },
   relay_bytes_total: {
     kind: 'counter',

@@ -1,4 +1,4 @@
-import type { Principal } from '@rollcall/core'
+import { ANONYMOUS, type Principal } from '@rollcall/core'
 import type { RelayInit } from '../init.ts'
 import type { Destination } from '../routing/locator.ts'
 import type { CallResult } from './call.ts'
@@ -29,12 +29,7 @@ export class CallLog {
     const { metrics, clock, log, logCall } = this.#init
     const { principal, address, requestId, method, destination } = facts
     const { outcome, sentBytes, receivedBytes } = result
-    const team = principal.teams[0] ?? (principal.subject === 'anonymous' ? 'anonymous' : 'none')
-    const agent = destination?.name ?? ''
-    const pair = `${team} ${agent}`
-    if (this.#pairs.size < PAIRS_MAX) this.#pairs.add(pair)
-    const labels = this.#pairs.has(pair) ? { team, agent, outcome } : { team: 'other', agent: 'other', outcome }
-    metrics.count('relay_calls_total', labels)
+    metrics.count('relay_calls_total', { ...this.#pairOf(facts), outcome })
     metrics.count('relay_bytes_total', { direction: 'to_agent' }, sentBytes)
     metrics.count('relay_bytes_total', { direction: 'to_caller' }, receivedBytes)
     const durationMs = Math.round(clock.monotonicMs() - facts.startedMs)
@@ -50,5 +45,15 @@ export class CallLog {
     // Strangers can cause refusals at will, so the log may omit some.
     if (wasSent) logCall('call relayed', fields)
     else log.info('call refused', fields)
+  }
+
+  #pairOf({ principal, destination }: CallFacts): { readonly team: string; readonly agent: string } {
+    // Those who read the metrics of a private node need not be allowed to read its entities.
+    if (!this.#init.mayRead(ANONYMOUS)) return { team: '', agent: '' }
+    const team = principal.teams[0] ?? (principal.id === ANONYMOUS.id ? 'anonymous' : 'none')
+    const agent = destination?.name ?? ''
+    const pair = `${team} ${agent}`
+    if (this.#pairs.size < PAIRS_MAX) this.#pairs.add(pair)
+    return this.#pairs.has(pair) ? { team, agent } : { team: 'other', agent: 'other' }
   }
 }
