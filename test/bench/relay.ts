@@ -8,7 +8,7 @@ import { callWithCuts } from '../relay/support/cuts.ts'
 import { bearer, RELAY, reachable } from '../relay/support/exposed.ts'
 import { tokensAt } from '../relay/support/tokens.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
-import { Caller, MIB, peaksDuring, quantile, residentMib, startBeating } from './relay/measure.ts'
+import { Caller, cpuMs, MIB, peaksDuring, quantile, residentMib, startBeating } from './relay/measure.ts'
 import { hasNginx, Programs } from './relay/programs.ts'
 
 const STREAMS = 1_000
@@ -28,16 +28,21 @@ interface Stage extends BenchOptions {
   readonly relayed: string
 }
 
-const latency = async ({ caller, ways, quick }: Stage): Promise<Figure[]> => {
+const latency = async ({ caller, ways, relayed, cluster, quick }: Stage): Promise<Figure[]> => {
   const roots = ways.map(([, root]) => root)
-  await caller.latencies(roots, quick ? 500 : 2_000)
-  const times = await caller.latencies(roots, quick ? 600 : 3_000)
+  await caller.latencies(roots, quick ? 200 : 2_000)
+  const times = await caller.latencies(roots, quick ? 200 : 3_000)
+  const used = (): number => cluster.nodes.reduce((sum, { pid }) => sum + cpuMs(pid), 0)
+  const [beforeMs, calls] = [used(), quick ? 200 : 1_000]
+  await caller.latencies([relayed], calls)
+  const callCpuMs = (used() - beforeMs) / calls
   const medians = times.map((one) => quantile(one, 0.5))
   return [
     ...ways.flatMap(([name], at) => [
       { what: `call ${name}, median`, value: medians[at] ?? 0, unit: 'ms' },
       { what: `call ${name}, p99`, value: quantile(times[at] ?? [], 0.99), unit: 'ms' },
     ]),
+    { what: 'CPU time of both nodes per call', value: callCpuMs, unit: 'ms' },
     { what: 'added by two nodes, median', value: (medians.at(-1) ?? 0) - (medians[0] ?? 0), unit: 'ms', ...atMost(3) },
   ]
 }

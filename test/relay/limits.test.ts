@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { pipeline, Readable } from 'node:stream'
 import { after, before, test } from 'node:test'
 import type { RunningNode } from '@rollcall/node'
+import { WebSocket } from 'ws'
 import { removeFolders } from '../../packages/node/test/node-kit.ts'
 import { until } from '../e2e/support/wait.ts'
 import { type AgentServer, blocks, startAgentServer } from './support/agent-server.ts'
@@ -33,6 +34,7 @@ before(async () => {
     '/two-lengths': (_, { socket }) =>
       socket?.end('HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nab'),
     '/odd-status': (_, { socket }) => socket?.end('HTTP/1.1 999 Odd\r\nContent-Length: 0\r\n\r\n'),
+    '/status': (_, response, query) => response.writeHead(Number(query.get('is')), { 'content-length': query.get('length') ?? 0 }).end(),
     '/crash': (_, response) => response.destroy(),
     '/early': (_, response) => response.writeHead(413).end('too much'),
     '/headers': (_, response) =>
@@ -210,4 +212,31 @@ test('an agent can set neither cookies nor service workers for others, and its r
   assert.deepEqual(headers.getSetCookie(), [`id=1; HttpOnly; Path=/${agent.id}`])
   assert.deepEqual([headers.get('service-worker-allowed'), headers.get('rollcall-error')], [null, null])
   assert.match(headers.get('content-security-policy') ?? '', /^sandbox (?!.*same-origin)/)
+})
+
+test('answers without a body keep their status and length', async () => {
+  for (const [method, status, length] of [['HEAD', 200, '77'], ['GET', 304, '77'], ['GET', 204, '0'], ['POST', 201, '0']] as const) {
+    const response = await fetch(`${root}/status?is=${status}&length=${length}`, { method })
+    assert.deepEqual([response.status, await response.text()], [status, ''])
+    if (status !== 204) assert.equal(response.headers.get('content-length'), length)
+  }
+})
+
+test('a node limits its open calls, its tunnels, and the connections of one address', async (t) => {
+  const node = await addNode(nodes, [RELAY, 'relay.open_calls=1', 'relay.tunnels=1'])
+  const small = await relayOf(node)
+  const tunnelUrl = `${node.url.replace('http', 'ws')}/v1/tunnel`
+  const first = new WebSocket(tunnelUrl)
+  t.after(() => first.terminate())
+  await once(first, 'open')
+  assert.match(String(await once(new WebSocket(tunnelUrl), 'error')), /429/)
+  const request = head(`GET /${agent.id}/events`)
+  const { value: open } = await until(10_000, 'an open call', async () => {
+    const socket = await openRaw(small, request)
+    return String(await once(socket, 'data')).startsWith('HTTP/1.1 200') && socket
+  })
+  assert.match(await exchangeRaw(small, request), /^HTTP\/1.1 429 .*relay.open_calls/s)
+  const idle = await openRaw(small, 'GET')
+  assert.equal(await exchangeRaw(small, request), '')
+  for (const socket of [open, idle]) socket.destroy()
 })

@@ -1,12 +1,17 @@
 /** Services, host names, views and cards of exposed agents. The second node has `relay.domain`, the third is an edge node. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdirSync } from 'node:fs'
 import { get } from 'node:http'
+import { get as getOverTls } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { after, before, type TestContext, test } from 'node:test'
 import { DeveloperClient, RollcallClient } from '@rollcall/client'
 import { instanceKey, startInstance, Tunnel } from '@rollcall/client/node'
 import type { RunningNode } from '@rollcall/node'
-import { removeFolders } from '../../packages/node/test/node-kit.ts'
+import { newFolder, removeFolders } from '../../packages/node/test/node-kit.ts'
+import { freePort } from '../e2e/support/free-port.ts'
+import { selfSigned } from '../e2e/support/self-signed.ts'
 import { until } from '../e2e/support/wait.ts'
 import { startAgentServer } from './support/agent-server.ts'
 import { errorOf, expose, newSigner, RELAY, reachable, relayOf } from './support/exposed.ts'
@@ -143,5 +148,22 @@ test('a port on which nothing listens gives agent_offline', async (t) => {
   await until(10_000, 'the answer of the agent', async () => {
     const { summary, message } = await errorOf(fetch(`${relays[1]}/${agent.id}/`))
     return summary === '503 agent_offline' && message.includes(`nothing listens on port ${server.port}`)
+  })
+})
+
+test('the relay uses the certificate of the API', async (t) => {
+  const folder = newFolder()
+  mkdirSync(folder)
+  const tls = selfSigned(folder)
+  if (tls === undefined) return t.skip('openssl is not installed')
+  const server = await startAgentServer()
+  const agent = await expose([urls[0]], server.port, { allow: ['anyone'] })
+  t.after(() => agent.stop().then(server.close))
+  const port = await freePort()
+  const files = [`http.tls_certificate_file=${tls.certFile}`, `http.tls_key_file=${tls.keyFile}`]
+  await addNode(nodes, [`relay.listen=127.0.0.1:${port}`, ...files])
+  await until(10_000, 'an answer over TLS', async () => {
+    const [answer] = await once(getOverTls(`https://127.0.0.1:${port}/${agent.id}/echo`, { ca: tls.cert }), 'response')
+    return JSON.parse(await text(answer)).headers['x-forwarded-proto'] === 'https'
   })
 })

@@ -5,10 +5,12 @@ import { bind, ignoreError, RESET, SESSION_OPTIONS } from './session.ts'
 
 /** Time for the receiver to reset a canceled stream. */
 const CANCEL_MS = 30_000
+const STREAMS_MAX = 2 ** 30 - 1
 
 /** The end of a session that sends requests. */
 export class Sender {
   readonly #session: ClientHttp2Session
+  #streams = 0
 
   /** `onClosing` is called once, when the session takes no more requests. Running ones may still complete. */
   constructor(transport: Duplex, onClosing: () => void) {
@@ -26,6 +28,8 @@ export class Sender {
 
   /** Returns undefined if the session is closing. Nothing was sent then. @throws TypeError for invalid headers. */
   send(headers: OutgoingHttpHeaders, hasBody: boolean): ClientHttp2Stream | undefined {
+    // The ids of streams run out. The owner of the session then opens a new one.
+    if (this.#streams++ >= STREAMS_MAX) this.destroy()
     if (this.#session.closed || this.#session.destroyed) return undefined
     return this.#session.request(headers, { endStream: !hasBody }).on('error', ignoreError)
   }
@@ -39,8 +43,9 @@ export class Sender {
     const request = isOpen ? this.send({ ':method': 'DELETE', [HEADER.cancel]: stream.id }, false) : undefined
     if (request === undefined) return void stream.destroy(RESET)
     stream.removeAllListeners('data').resume()
-    // A receiver that ignores this would collect streams without limit.
-    const timer = setTimeout(() => this.destroy(), CANCEL_MS).unref()
+    // A receiver that ignores this would collect streams without limit. A closed stream may only have unread bytes left.
+    const onLate = (): void => (stream.closed && request.closed ? void stream.destroy() : this.destroy())
+    const timer = setTimeout(onLate, CANCEL_MS).unref()
     let open = 2
     for (const one of [stream, request.resume()]) one.once('close', () => --open === 0 && clearTimeout(timer))
   }

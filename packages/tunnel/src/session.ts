@@ -20,6 +20,8 @@ export const SESSION_OPTIONS: SessionOptions = {
   maxHeaderListPairs: 2_048,
   // In megabytes. The number of calls bounds the memory; the default would let a few slow readers block all calls.
   maxSessionMemory: 4_096,
+  // Nodes pass on the requests of all callers in one session. The invalid ones of one caller must not end it.
+  maxSessionInvalidFrames: 2 ** 31,
   peerMaxConcurrentStreams: 65_536,
 }
 

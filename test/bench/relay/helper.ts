@@ -26,9 +26,10 @@ if (role === 'server') {
 } else {
   const state = { bytes: 0, streams: 0 }
   while (state.streams < Number(streams)) {
-    const response = await open('/ticks')
-    state.streams++
-    response.resume().once('close', () => state.streams--)
+    for (const response of await Promise.all(Array.from({ length: 100 }, () => open('/ticks')))) {
+      state.streams++
+      response.resume().once('close', () => state.streams--)
+    }
   }
   setInterval(() => console.log(JSON.stringify(state)), 250)
   for (;;) for await (const chunk of await open('/download?bytes=1000000000')) state.bytes += chunk.length

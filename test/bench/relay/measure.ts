@@ -24,6 +24,8 @@ export class Caller {
 
   async send(url: string, body?: string | Readable): Promise<IncomingMessage> {
     const sent = request(url, { ...this.#options, method: body === undefined ? 'GET' : 'POST' })
+    // A broken answer also fails its reader.
+    sent.on('error', () => undefined)
     if (body instanceof Readable) body.pipe(sent)
     else sent.end(body)
     const [response] = await once(sent, 'response')
@@ -61,14 +63,16 @@ export class Caller {
   /** Returns the milliseconds from `kill`, after half of a download, to the error. */
   async errorAfter(root: string, kill: () => void): Promise<number> {
     let [bytes, killedMs] = [0, Number.NaN]
+    const response = await this.send(`${root}/download?bytes=${100 * MIB}`)
     await assert.rejects(async () => {
-      for await (const chunk of await this.send(`${root}/download?bytes=${100 * MIB}`)) {
+      for await (const chunk of response) {
         bytes += chunk.length
         if (bytes < 50 * MIB || killedMs > 0) continue
         killedMs = performance.now()
         kill()
       }
     })
+    assert.ok(killedMs > 0, `the download broke after ${bytes} bytes, before the agent was killed`)
     return performance.now() - killedMs
   }
 
@@ -79,6 +83,9 @@ export class Caller {
 
 export const residentMib = (pid: number): number =>
   Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
+
+/** Returns the time for which the main thread has run. Unlike a latency, it hardly depends on other programs. */
+export const cpuMs = (pid: number): number => Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, 'utf8'), 10) / 1e6
 
 /** Returns the highest resident memory of each process during `work`. */
 export const peaksDuring = async (pids: readonly number[], work: () => Promise<unknown>): Promise<number[]> => {

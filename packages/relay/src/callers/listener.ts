@@ -2,8 +2,8 @@
 import { createServer, IncomingMessage, type RequestListener, type Server, ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { Socket } from 'node:net'
-import { requestIdOf, writeFailure } from '@rollcall/gateway'
-import { fail } from '@rollcall/protocol'
+import { AddressCounts, requestIdOf, writeFailure } from '@rollcall/gateway'
+import { fail, parseIp } from '@rollcall/protocol'
 import { HEADER, ignoreError } from '@rollcall/tunnel'
 import type { RelayInit } from '../init.ts'
 import { Exchange } from './exchange.ts'
@@ -44,6 +44,7 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
       ? createServer(options, onRequest)
       : createTlsServer({ ...options, ...tls.credentials, handshakeTimeout: HEADERS_MS }, onRequest)
   server.maxConnections = CONNECTIONS_PER_CALL * settings.openCallsMax
+  if (!settings.trustProxy) limitPerAddress(server, server.maxConnections / 2)
   server.on('upgrade', (request, socket: Socket, head) => {
     socket.on('error', ignoreError)
     // An earlier answer on this connection is still running.
@@ -67,4 +68,15 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
     writeFailure(socket, failure, answer)
   })
   return server
+}
+
+/** Keeps one address from taking all connections with idle ones. */
+const limitPerAddress = (server: Server, max: number): void => {
+  const counts = new AddressCounts()
+  server.on('connection', (socket: Socket) => {
+    const address = parseIp(socket.remoteAddress ?? '')?.address ?? ''
+    if (counts.of(address) >= max) return void socket.destroy()
+    counts.add(address, 1)
+    socket.once('close', () => counts.add(address, -1))
+  })
 }

@@ -75,7 +75,9 @@ export class PeerServer {
 const downstreamOf = (stream: ServerHttp2Stream): Downstream => ({
   body: stream.endAfterHeaders ? undefined : stream,
   respond: (status, head) => {
-    stream.respond(Object.assign(endToEnd(head), { ':status': status }))
+    // Node.js ends such an answer at once. With a length, the other node would reset it (see `Sender.cancel`).
+    const headers = endToEnd(head, (name) => status === 205 && name === 'content-length')
+    stream.respond(Object.assign(headers, { ':status': status }))
     return stream
   },
   fail: (failure) => refuse(stream, failure),
