@@ -43,7 +43,14 @@ before(async () => {
   const issuers = JSON.stringify([{ issuer: `http://127.0.0.1:${server.port}`, audiences: [AUDIENCE] }])
   const grants = JSON.stringify([{ claims: { sub: '*' }, scopes: ['call'] }])
   const start = (...settings: string[]) =>
-    addNode(nodes, [RELAY, 'access.read=token', `access.issuers=${issuers}`, `access.grants=${grants}`, READABLE_METRICS, ...settings])
+    addNode(nodes, [
+      RELAY,
+      'access.read=token',
+      `access.issuers=${issuers}`,
+      `access.grants=${grants}`,
+      READABLE_METRICS,
+      ...settings,
+    ])
   home = (await start()).url
   relays = [await relayOf(await start()), await relayOf(await start('node.mode=edge'))]
   await new DeveloperClient({ registries: [home], signer: teamKey }).register({ name: 'Billing', handle: 'billing' })

@@ -34,7 +34,8 @@ before(async () => {
     '/two-lengths': (_, { socket }) =>
       socket?.end('HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nab'),
     '/odd-status': (_, { socket }) => socket?.end('HTTP/1.1 999 Odd\r\nContent-Length: 0\r\n\r\n'),
-    '/status': (_, response, query) => response.writeHead(Number(query.get('is')), { 'content-length': query.get('length') ?? 0 }).end(),
+    '/status': (_, response, query) =>
+      response.writeHead(Number(query.get('is')), { 'content-length': query.get('length') ?? 0 }).end(),
     '/crash': (_, response) => response.destroy(),
     '/early': (_, response) => response.writeHead(413).end('too much'),
     '/headers': (_, response) =>
@@ -215,7 +216,12 @@ test('an agent can set neither cookies nor service workers for others, and its r
 })
 
 test('answers without a body keep their status and length', async () => {
-  for (const [method, status, length] of [['HEAD', 200, '77'], ['GET', 304, '77'], ['GET', 204, '0'], ['POST', 201, '0']] as const) {
+  for (const [method, status, length] of [
+    ['HEAD', 200, '77'],
+    ['GET', 304, '77'],
+    ['GET', 204, '0'],
+    ['POST', 201, '0'],
+  ] as const) {
     const response = await fetch(`${root}/status?is=${status}&length=${length}`, { method })
     assert.deepEqual([response.status, await response.text()], [status, ''])
     if (status !== 204) assert.equal(response.headers.get('content-length'), length)

@@ -34,7 +34,10 @@ const tunnelAt = (node: NodeProcess) =>
 
 test('a node without relay.listen takes no tunnel and shows no address of its own', async () => {
   const { url } = cluster.node(0)
-  await assert.rejects(Tunnel.prepare({ registries: [url], signer: newSigner(), expose: server.port }), /set relay.listen/)
+  await assert.rejects(
+    Tunnel.prepare({ registries: [url], signer: newSigner(), expose: server.port }),
+    /set relay.listen/,
+  )
   await tunnelAt(cluster.node(1))
   const entity = await (await fetch(`${url}/v1/entities/${agent.id}`)).json()
   assert.deepEqual([entity.entity_url, entity.relay_url], [`${await rootAt(cluster.node(1))}/`, undefined])

@@ -1,5 +1,8 @@
 import type { Readable, Writable } from 'node:stream'
 
+/** Each write costs a system call and, between nodes, a frame of three protocols. Node.js would pause after 16 KiB. */
+const BATCH_BYTES = 128 * 1024
+
 export interface PumpOptions {
   /** Called before each chunk is written. A promise holds the chunk back until it resolves. */
   readonly onChunk?: (bytes: number) => Promise<void> | undefined
@@ -18,7 +21,16 @@ export const pump = (from: Readable & { readonly rstCode?: number }, to: Writabl
   let held: Promise<void> | undefined
   let isComplete = false
   const isOpen = (): boolean => !to.destroyed && !to.writableEnded
-  const write = (chunk: Buffer): boolean => !isOpen() || to.write(chunk)
+  const uncork = (): void => void (to.writableCorked > 0 && to.uncork())
+  const write = (chunk: Buffer): boolean => {
+    if (!isOpen()) return true
+    // What arrived together leaves together. The source reports its end one tick after its last chunk.
+    if (to.writableCorked === 0) {
+      to.cork()
+      process.nextTick(() => process.nextTick(uncork))
+    }
+    return to.write(chunk) || to.writableLength < BATCH_BYTES
+  }
   const resume = (): void => void (held === undefined && from.resume())
   to.on('drain', resume).once('close', resume)
   from.on('data', (chunk: Buffer) => {

@@ -13,7 +13,7 @@ const SESSION_WINDOW_BYTES = 1024 * 1024
  */
 export const READ_AHEAD_BYTES: number = 2 * SESSION_WINDOW_BYTES
 
-export const SESSION_OPTIONS: SessionOptions = {
+export const SESSION_OPTIONS: SessionOptions & { readonly maxSessionInvalidFrames: number } = {
   settings: { initialWindowSize: STREAM_WINDOW_BYTES, enablePush: false, maxHeaderListSize: 128 * 1024 },
   // Node.js ends the whole session if one block of headers is too large to send. It must take all that can be received.
   maxSendHeaderBlockLength: 1024 * 1024,

@@ -7,7 +7,7 @@ export const MESSAGE_BYTES_MAX: number = 128 * 1024
 
 /** The node pings at this interval. Either side gives up a tunnel from which nothing arrives for `SILENCE_MS`. */
 export const PING_MS = 3_000
-export const SILENCE_MS = 10_000
+export const SILENCE_MS = 15_000
 
 /** Returns the binary messages of a WebSocket as a byte stream. Text messages stay with their own listeners. */
 export const socketStream = (socket: WebSocket): Duplex => {
