@@ -188,6 +188,37 @@ test('W3, W5: a mute holds on all nodes and after restarts, hides what ends with
   assert.deepEqual([world.take(), world.alerts(0).mutes()], [['entity.down pay, service.down pay'], []])
 })
 
+test('W3: of two mutes of a service in one millisecond, the second holds', async () => {
+  const world = await World.start(1)
+  const { id } = await world.service('shop', 'pay')
+  const mute = (reason: string) => world.alerts(0).mute(id, { name: 'pay', forMs: 60_000, reason })
+  const [, second] = await world.cluster.until(Promise.all([mute('first'), mute('second')]))
+  await world.pass(1)
+  assert.deepEqual(world.alerts(0).mutes(), [second])
+})
+
+test('W5: what is still down after a renewed mute of a week is reported then, once', async () => {
+  const world = await World.start(1, [receiver('ops'), receiver('pager', { format: 'alertmanager' })])
+  const [service, node] = [await world.service('shop', 'pay'), world.node(0)]
+  const mute = (days: number) =>
+    world.cluster.until(world.alerts(0).mute(service.id, { name: 'pay', forMs: days * 86_400_000, reason: '' }))
+  const skip = async (days: number): Promise<void> => {
+    await world.crash(node)
+    await world.cluster.clock.advance(days * 86_400_000)
+    await world.startAll(70)
+  }
+  await mute(1)
+  await world.goodbye(await world.instance(service, node), 'exited')
+  await world.pass(5)
+  await mute(7)
+  await skip(4)
+  assert.deepEqual(world.sent, [])
+  await skip(3)
+  assert.deepEqual(world.take(), ['service.down pay'])
+  await skip(4)
+  assert.deepEqual(world.take(), [])
+})
+
 test('W3, W5: a thousand deaths are one message that lists all ids, and a node that joins later repeats none', async () => {
   const world = new World(2, [receiver('ops'), receiver('chat', { format: 'slack' }), receiver('small')])
   world.answer = ({ to, body }) => ({ status: to === 'small' && body.length > 50_000 ? 413 : 200 })

@@ -116,6 +116,27 @@ test('W1: a planned sign-off alerts only if it leaves a service empty', async ()
   assert.deepEqual(world.take(), ['service.up pay', 'service.down pay'])
 })
 
+test('W1: a service is down if its last instance signs off and expires before the alert is due', async () => {
+  const world = new World(1, [receiver('ops')])
+  world.downAfterMs = 700_000
+  await world.startAll(10)
+  await world.goodbye(await world.instance(await world.service('shop', 'pay'), world.node(0)))
+  await world.pass(690)
+  assert.deepEqual(world.take(), [])
+  await world.pass(15)
+  assert.deepEqual(world.take(), ['service.down pay'])
+})
+
+test('W5: a service whose last instance was deregistered still has its labels', async () => {
+  const world = await World.start(1, [receiver('ops', { labels: [{ key: 'env', value: 'prod' }] })])
+  const instance = await world.instance(await world.service('shop', 'pay'), world.node(0), { labels: { env: 'prod' } })
+  await world.pass(1)
+  await world.node(0).deregister(instance)
+  world.kill(instance)
+  await world.pass(35)
+  assert.deepEqual(world.take(), ['service.down pay'])
+})
+
 test('W2: a flapping agent is one message, and so is an instance in a crash loop', async () => {
   const world = await World.start(1)
   const [service, node] = [await world.service('shop', 'pay'), world.node(0)]

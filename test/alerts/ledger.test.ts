@@ -5,6 +5,8 @@ import { utf8 } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { Ledger } from '../../packages/alerts/src/ledger/ledger.ts'
 import type { AlertEvent, Delivery, Row } from '../../packages/alerts/src/ledger/rows.ts'
+import { Backlog } from '../../packages/alerts/src/send/backlog.ts'
+import { receiversOf } from '../../packages/alerts/src/send/receiver.ts'
 import { receiver, World } from './support/world.ts'
 
 const DAY_MS = 86_400_000
@@ -62,6 +64,25 @@ test('rows go after three days, except an outage that has not ended; a full ledg
   for (let at = 1; at <= 200_001; at++) ledger.merge({ ...delivery('delivered', 1, nowMs - at), id: `m${at}` })
   ledger.prune()
   assert.deepEqual([[...ledger.deliveries()].length, ledger.horizonMs], [99_999, nowMs - 99_999])
+})
+
+test('the work per event does not grow with the events that its subject already has', () => {
+  const clock = new ManualClock()
+  const [ledger, nowMs] = [new Ledger(clock), clock.wallMs()]
+  const backlog = new Backlog(receiversOf([receiver('ops')])[0] ?? assert.fail(), ledger, clock)
+  let reads = 0
+  const counting: ProxyHandler<AlertEvent> = {
+    get: (row, key) => {
+      reads++
+      return Reflect.get(row, key)
+    },
+  }
+  for (let at = 0; at < 2_000; at++)
+    ledger.merge(new Proxy(event(`e${at}`, 'tools.changed', nowMs - ((at * 761) % 2_000)), counting))
+  backlog.sift()
+  assert.ok(reads < 2_000 * 200, `${reads} reads`)
+  const times = ledger.chain('a', 'tools').map(({ atMs }) => nowMs - atMs)
+  assert.deepEqual(times, [...Array(2_000).keys()].reverse())
 })
 
 const push = (world: World, ...rows: unknown[]): void => {

@@ -6,7 +6,7 @@ import type { AlertsInit } from './init.ts'
 import { Exchange, SILENT_MS } from './ledger/exchange.ts'
 import { byTime, Ledger } from './ledger/ledger.ts'
 import { LedgerStore } from './ledger/ledger-store.ts'
-import type { Delivery } from './ledger/rows.ts'
+import type { Delivery, MutePeriod } from './ledger/rows.ts'
 import { receiversOf } from './send/receiver.ts'
 import { Sender } from './send/sender.ts'
 import { Watcher } from './watch/watcher.ts'
@@ -97,16 +97,19 @@ export class AlertService implements Alerts {
   }
 
   async mute(serviceId: ServiceId, { name, forMs, reason }: Parameters<Alerts['mute']>[1]): Promise<Mute> {
-    const fromMs = Math.floor(this.#init.clock.wallMs())
-    const mute = { kind: 'mute', serviceId, name, reason, fromMs, untilMs: fromMs + forMs } as const
-    this.#endMutes(serviceId, fromMs)
+    let fromMs = Math.floor(this.#init.clock.wallMs())
+    // The start is part of the key, and of two rows with one key the shorter wins.
+    while (this.#ledger.hasMute(serviceId, fromMs)) fromMs++
+    const starts = this.#endMutes(serviceId, fromMs).map((one) => one.sinceMs ?? one.fromMs)
+    const since = starts.length > 0 && { sinceMs: Math.min(fromMs, ...starts) }
+    const mute = { kind: 'mute', serviceId, name, reason, fromMs, untilMs: fromMs + forMs, ...since } as const
     this.#ledger.merge(mute)
     await this.#share()
     return mute
   }
 
   async unmute(serviceId: ServiceId): Promise<boolean> {
-    const wasMuted = this.#endMutes(serviceId, Math.floor(this.#init.clock.wallMs()))
+    const wasMuted = this.#endMutes(serviceId, Math.floor(this.#init.clock.wallMs())).length > 0
     await this.#share()
     return wasMuted
   }
@@ -150,12 +153,12 @@ export class AlertService implements Alerts {
     await Promise.all([this.#exchange.push(), this.#store.flush()])
   }
 
-  #endMutes(serviceId: string, untilMs: number): boolean {
+  #endMutes(serviceId: string, untilMs: number): MutePeriod[] {
     // The clock of the node that set a mute may be ahead.
     const all = [untilMs, untilMs + this.#init.state.settings.skewMs].flatMap((atMs) => this.#ledger.mutesAt(atMs))
     const mutes = all.filter((mute) => mute.serviceId === serviceId)
     for (const mute of mutes) this.#ledger.merge({ ...mute, untilMs })
-    return mutes.length > 0
+    return mutes
   }
 
   #view({ id, receiverName, state, attempts, nodeName, atMs, nextMs, error, eventIds }: Delivery): DeliveryView {

@@ -42,6 +42,7 @@ export class World {
   readonly sent: Sent[] = []
   /** Returns the answer of a receiver; undefined makes it hang. */
   answer: (sent: Sent) => PostAnswer | undefined = () => ({ status: 204 })
+  downAfterMs = 30_000
   readonly receivers = new Map<TestNode, readonly ReceiverSettings[]>()
   readonly #running = new Map<TestNode, AlertService>()
   readonly #beating = new Map<Agent, { readonly node: TestNode; readonly session: Session }>()
@@ -86,7 +87,7 @@ export class World {
     const note = (message: string, fields: unknown): void => void node.warned.push(message + JSON.stringify(fields))
     const service = new AlertService({
       ...runtime.inside,
-      settings: { nodeName: node.id, receivers, downAfterMs: 30_000, upAfterMs: 30_000 },
+      settings: { nodeName: node.id, receivers, downAfterMs: this.downAfterMs, upAfterMs: 30_000 },
       registry: runtime.registry,
       mesh,
       store,

@@ -28,6 +28,17 @@ const chainKeyOf = ({ subject, type }: AlertEvent): string => chainKey(subject, 
 export const byTime = (a: AlertEvent | Delivery, b: AlertEvent | Delivery): number =>
   a.atMs - b.atMs || compareText(a.id, b.id)
 
+/** Returns the number of events in a chain that are earlier than this one. */
+export const placeIn = (chain: readonly AlertEvent[], event: AlertEvent): number => {
+  let [low, high] = [0, chain.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (byTime(chain[middle] ?? event, event) < 0) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
 export class Ledger {
   /** Number of the latest change. */
   head = 0
@@ -53,8 +64,11 @@ export class Ledger {
     if (held !== undefined && !supersedes(row, held)) return
     if (held !== undefined) this.#unindex(key, held)
     this.#rows.set(key, { row, number: ++this.head, source })
-    if (row.kind === 'event') this.#chains.set(chainKeyOf(row), [...this.chainOf(row), row].sort(byTime))
-    else if (row.kind === 'delivery') this.#deliveries.set(key, row)
+    if (row.kind === 'event') {
+      const chain = this.#chains.get(chainKeyOf(row)) ?? []
+      chain.splice(placeIn(chain, row), 0, row)
+      this.#chains.set(chainKeyOf(row), chain)
+    } else if (row.kind === 'delivery') this.#deliveries.set(key, row)
     else if (row.kind === 'mute') this.#mutes.set(key, row)
     for (const listener of this.#listeners) listener(key, row)
   }
@@ -67,6 +81,17 @@ export class Ledger {
   get horizonMs(): number {
     const row = this.#rows.get('horizon')?.row
     return Math.max(this.#clock.wallMs() - RETENTION_MS, row?.kind === 'horizon' ? row.atMs : 0)
+  }
+
+  /** Returns true if it is too late to deliver an event. The time of one that a mute holds back starts at the end of that. */
+  isPast(event: AlertEvent): boolean {
+    const { horizonMs } = this
+    if (event.atMs >= horizonMs) return false
+    if (!isOpen(event) && event.type !== 'tools.changed') return true
+    return ![...this.#mutes.values()].some(
+      ({ serviceId, fromMs, sinceMs = fromMs, untilMs }) =>
+        serviceId === event.serviceId && sinceMs <= event.atMs && untilMs >= horizonMs,
+    )
   }
 
   /** Returns the time at which the first node had this receiver. */
@@ -92,7 +117,7 @@ export class Ledger {
   /** Returns the event that ends an open one. One of the same type does not: two nodes can report one change. */
   endOf(event: AlertEvent): AlertEvent | undefined {
     const chain = isOpen(event) ? this.chainOf(event) : []
-    return chain.slice(chain.indexOf(event) + 1).find(({ type }) => type !== event.type)
+    return chain.slice(placeIn(chain, event) + 1).find(({ type }) => type !== event.type)
   }
 
   chains(): Iterable<readonly AlertEvent[]> {
@@ -112,6 +137,10 @@ export class Ledger {
     return [...this.#mutes.values()].filter(({ fromMs, untilMs }) => fromMs <= atMs && atMs < untilMs)
   }
 
+  hasMute(serviceId: string, fromMs: number): boolean {
+    return [...this.#mutes.values()].some((mute) => mute.serviceId === serviceId && mute.fromMs === fromMs)
+  }
+
   isMuted({ serviceId }: AlertEvent, atMs: number): boolean {
     return serviceId !== undefined && this.mutesAt(atMs).some((mute) => mute.serviceId === serviceId)
   }
@@ -121,8 +150,10 @@ export class Ledger {
     this.#limit()
     const { horizonMs } = this
     const isOver = (event: AlertEvent, next: AlertEvent | undefined): boolean => {
-      if (next !== undefined) return next.atMs < horizonMs
-      return !isOpen(event) && event.atMs < horizonMs - (event.type === 'left' ? LEFT_MS : 0)
+      // Of two reports of one failure, only the first is sent.
+      if (next !== undefined)
+        return isOpen(next) && next.type === event.type ? this.isPast(next) : next.atMs < horizonMs
+      return event.type === 'left' ? event.atMs < horizonMs - LEFT_MS : !isOpen(event) && this.isPast(event)
     }
     const old: Row[] = [
       ...[...this.#chains.values()].flatMap((chain) => chain.filter((event, at) => isOver(event, chain[at + 1]))),
@@ -150,8 +181,8 @@ export class Ledger {
     this.#deliveries.delete(key)
     this.#mutes.delete(key)
     if (row.kind !== 'event') return
-    const rest = this.chainOf(row).filter(({ id }) => id !== row.id)
-    if (rest.length === 0) this.#chains.delete(chainKeyOf(row))
-    else this.#chains.set(chainKeyOf(row), rest)
+    const chain = this.#chains.get(chainKeyOf(row)) ?? []
+    chain.splice(placeIn(chain, row), 1)
+    if (chain.length === 0) this.#chains.delete(chainKeyOf(row))
   }
 }

@@ -67,6 +67,8 @@ const MuteRow = Type.Object({
   reason: Text,
   fromMs: Ms,
   untilMs: Ms,
+  /** Start of the first mute, if this one replaced another. */
+  sinceMs: Type.Optional(Ms),
 })
 
 /** Time at which the first node had this receiver. It gets nothing earlier. */

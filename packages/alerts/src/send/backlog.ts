@@ -1,6 +1,6 @@
 /** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
 import { ALERT_TYPES, type Clock } from '@rollcall/core'
-import { byTime, type Ledger } from '../ledger/ledger.ts'
+import { byTime, type Ledger, placeIn } from '../ledger/ledger.ts'
 import { type AlertEvent, type Delivery, isOpen, isSettled, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
 import { type Receiver, wants } from './receiver.ts'
 
@@ -47,8 +47,10 @@ export class Backlog {
 
   /** Returns the oldest message that needs another attempt. Later events wait behind it, so that they arrive in order. */
   unsettled(): Delivery | undefined {
-    const { horizonMs } = this.#ledger
-    const isOwed = (id: string): boolean => !this.#settled.has(id) && (this.#ledger.event(id)?.atMs ?? 0) >= horizonMs
+    const isOwed = (id: string): boolean => {
+      const event = this.#ledger.event(id)
+      return event !== undefined && !this.#settled.has(id) && !this.#ledger.isPast(event)
+    }
     return [...this.#unsettled.values()].sort(byTime).find(({ eventIds }) => eventIds.some(isOwed))
   }
 
@@ -73,16 +75,19 @@ export class Backlog {
   }
 
   /** Returns true if the receiver has got this event, or would have before the ledger forgot. */
-  hasSent({ id, atMs }: AlertEvent): boolean {
-    return this.#settled.has(id) || (atMs < this.#ledger.horizonMs && atMs >= this.#ledger.sinceMs(this.#receiver.id))
+  hasSent(event: AlertEvent): boolean {
+    const ledger = this.#ledger
+    return this.#settled.has(event.id) || (ledger.isPast(event) && event.atMs >= ledger.sinceMs(this.#receiver.id))
   }
 
   #fateOf(event: AlertEvent): 'send' | 'hold' | 'skip' {
     const [ledger, receiver] = [this.#ledger, this.#receiver]
-    if (event.atMs < ledger.horizonMs) return 'skip'
+    if (ledger.isPast(event)) return 'skip'
     const chain = ledger.chainOf(event)
-    const at = chain.indexOf(event)
-    const outage = chain.slice(chain.findLastIndex((one, place) => place < at && !isOpen(one)) + 1, at)
+    const at = placeIn(chain, event)
+    let start = at
+    while (isOpen(chain[start - 1])) start--
+    const outage = chain.slice(start, at)
     const told = outage.filter((one) => this.hasSent(one))
     const isMuted = ledger.isMuted(event, this.#clock.wallMs())
     // Alertmanager needs the end of each alert that it has, whatever the filter says.

@@ -8,6 +8,8 @@ import type { Conditions } from './conditions.ts'
 export interface Scene extends Pick<AlertsInit, 'state' | 'registry' | 'handleOf' | 'settings' | 'clock'> {
   readonly ledger: Ledger
   readonly conditions: Conditions
+  /** Labels that each service had while it had instances. Filters must also match when the last one is gone. */
+  readonly lastLabels: Map<string, Labels>
   /** Earlier failures are no news. */
   readonly floorMs: number
   /** False after a start, until agents and nodes have had their time to come back. */
@@ -24,6 +26,8 @@ export interface Finding {
   /** @param seenMs time at which this node first had the finding */
   readonly describe: (seenMs: number) => Description
 }
+
+type Labels = NonNullable<AlertEvent['labels']>
 
 export type Description = Omit<AlertEvent, 'kind' | 'id' | 'type' | 'subject' | 'atMs'>
 
@@ -44,18 +48,22 @@ export const recoveryMs = ({ ledger, settings, clock }: Scene, subject: string):
   return settings.upAfterMs * 2 ** Math.min(recoveries.length, DOUBLINGS_MAX)
 }
 
+export const labelsOf = (records: readonly EntityRecord[]): Labels => {
+  const all = records.flatMap(({ profile }) => Object.entries(profile.labels ?? {}))
+  let chars = 0
+  return [...new Map(all.map((label) => [JSON.stringify(label), label]))].flatMap(([text, label]) => {
+    chars += text.length
+    return chars <= LABEL_CHARS_MAX ? [label] : []
+  })
+}
+
 /** Returns the members by which receivers filter. */
 export const ownership = (
   { handleOf }: Scene,
   team: EntityRecord['developerId'],
   records: readonly EntityRecord[],
 ): Pick<AlertEvent, 'team' | 'handle' | 'labels'> => {
-  const all = records.flatMap(({ profile }) => Object.entries(profile.labels ?? {}))
-  let chars = 0
-  const labels = [...new Map(all.map((label) => [JSON.stringify(label), label]))].flatMap(([text, label]) => {
-    chars += text.length
-    return chars <= LABEL_CHARS_MAX ? [label] : []
-  })
+  const labels = labelsOf(records)
   const handle = team && handleOf(team)
   return { ...(team && { team }), ...(handle && { handle }), ...(labels.length > 0 && { labels }) }
 }

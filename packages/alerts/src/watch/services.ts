@@ -2,7 +2,16 @@
 import type { EntityRecord, ServiceId, ServiceRecord } from '@rollcall/protocol'
 import { type AlertEvent, isOpen } from '../ledger/rows.ts'
 import { hasReturned, isNews } from './entities.ts'
-import { closing, type Description, type Finding, ownership, recoveryMs, type Scene, type Verdict } from './finding.ts'
+import {
+  closing,
+  type Description,
+  type Finding,
+  labelsOf,
+  ownership,
+  recoveryMs,
+  type Scene,
+  type Verdict,
+} from './finding.ts'
 
 /** The end of an instance. */
 export interface Loss {
@@ -27,11 +36,14 @@ const SEVERITY: Readonly<Record<string, number>> = { 'service.degraded': 1, 'ser
 
 /** @param removed an instance that has just left the registry */
 export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefined): Verdict => {
-  const { state, ledger, settings, floorMs } = scene
+  const { state, ledger, settings, floorMs, lastLabels } = scene
   const [service, latest] = [state.services.get(id), ledger.latest(id)]
-  if (service === undefined)
+  if (service === undefined) {
+    lastLabels.delete(id)
     return latest !== undefined && isOpen(latest) ? closing(latest, settings.upAfterMs) : undefined
+  }
   const census = censusOf(scene, id)
+  if (census.records.length > 0) lastLabels.set(id, labelsOf(census.records))
   const before = SEVERITY[latest?.type ?? ''] ?? 0
   const type = stateOf(census, before)
   if (type === undefined) return 'unclear'
@@ -40,12 +52,13 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   const losses =
     type === 'service.down' ? [...census.failed, ...census.stopped, ...(removed ? [removed] : [])] : census.failed
   const cause = severity > before ? losses.sort((a, b) => a.atMs - b.atMs).at(-1) : undefined
+  const labels = cause?.labels ?? lastLabels.get(id)
   const finding = (holdMs: number): Finding => ({
     type,
     holdMs,
     evidence: [latest?.id ?? '', cause?.id ?? ''],
     describe: () => ({
-      ...(cause?.labels && { labels: cause.labels }),
+      ...(labels !== undefined && labels.length > 0 && { labels }),
       ...describeService(scene, service, census.records),
       healthy: census.healthy,
       failed: census.failed.length,

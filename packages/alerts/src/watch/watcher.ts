@@ -43,6 +43,7 @@ export class Watcher {
   readonly #conditions: Conditions
   /** In the order in which they are judged next. */
   readonly #watched = new Map<string, Watched>()
+  readonly #lastLabels: Scene['lastLabels'] = new Map()
   #scan: Iterator<EntityState> | undefined
 
   constructor(init: AlertsInit, ledger: Ledger) {
@@ -61,13 +62,22 @@ export class Watcher {
     const entity = this.#watch(entityId, 'entity')
     entity.hasExpired = reason === 'expired'
     if (type !== 'updated' && !entity.hasExpired) this.#conditions.forget(entityId)
-    if (service && type === 'deregistered' && (from === 'active' || (service.open && !entity.hasExpired)))
+    if (!service || type !== 'deregistered') return
+    // An instance can expire while its empty service waits for a new one.
+    const isCause = entity.hasExpired ? service.open?.finding.type === 'service.down' : service.open !== undefined
+    if (from === 'active' || isCause)
       service.removed = { id: entityId, atMs, reason: reason === 'revoked' ? reason : 'stopped' }
   }
 
   tick({ turn, ...moment }: Moment): void {
     const { state } = this.#init
-    const scene = { ...this.#init, ...moment, ledger: this.#ledger, conditions: this.#conditions }
+    const scene = {
+      ...this.#init,
+      ...moment,
+      ledger: this.#ledger,
+      conditions: this.#conditions,
+      lastLabels: this.#lastLabels,
+    }
     this.#continueScan()
     for (const { id } of state.members.all()) this.#watch(id, 'node')
     let left = Math.min(JUDGED_MAX, this.#watched.size)
