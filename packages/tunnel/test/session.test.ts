@@ -48,6 +48,8 @@ test('R5: only a stream that its sender has ended counts as complete', async (t)
     end: (stream?: ServerHttp2Stream) => stream?.end(),
     cut: (stream?: ServerHttp2Stream) => stream && cut(stream),
     session: (stream?: ServerHttp2Stream) => stream?.session?.goaway(8),
+    // With bytes left to send, Node.js sends the reset without an end before it.
+    cancel: (stream?: ServerHttp2Stream) => stream?.write(Buffer.alloc(1_000_000)) || stream?.close(8),
     transport: undefined,
   }
   const outcomes: string[] = []
@@ -55,11 +57,11 @@ test('R5: only a stream that its sender has ended counts as complete', async (t)
     const { near, served, open } = await connected(t)
     const stream = await open()
     const outcome = new Promise<string>((resolve) =>
-      pump(stream, new PassThrough(), { onEnd: () => resolve('complete'), onBroken: () => resolve('broken') }),
+      pump(stream, new PassThrough().resume(), { onEnd: () => resolve('complete'), onBroken: () => resolve('broken') }),
     )
     if (end === undefined) near.destroy()
     else end(served[0])
     outcomes.push(await outcome)
   }
-  assert.deepEqual(outcomes, ['complete', 'broken', 'broken', 'broken'])
+  assert.deepEqual(outcomes, ['complete', 'broken', 'broken', 'broken', 'broken'])
 })
