@@ -8,11 +8,14 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
+import { holder } from '@rollcall/core'
 import type { DeveloperId } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import { selfSigned } from '../../../test/e2e/support/self-signed.ts'
 import { Authenticator } from '../src/access/authenticator.ts'
+import { mayCreateService } from '../src/api/registration-policy.ts'
+import type { GatewayContext } from '../src/context.ts'
 import { rightsOf } from '../src/login/grants.ts'
 import { startLogin } from '../src/login/login.ts'
 import { loginParameters, resourceOf } from '../src/login/resource.ts'
@@ -97,6 +100,7 @@ test('an invalid token of an issuer is rejected with its reason', async (t) => {
     [sign({}, { ...second, kid: 'first' }), /not signed by a known key/],
     [new UnsecuredJWT(usual).encode(), /is not signed$/],
     [shared, /algorithm "HS256"/],
+    [sign({ events: {} }), /reports an event/],
     ['eyJhbGciOi.cut', /incomplete/],
   ] as const)
     assert.match(await verdict(token), new RegExp(`^unauthenticated: .*${reason.source}`))
@@ -219,7 +223,17 @@ test('grants add up, and one whose teams are unknown does not allow registration
   assert.deepEqual(rightsOf({ sub: 'a', groups: ['/Payments', 'bots'] }, grants, teamOf), {
     scopes: ['search', 'register', 'call'],
     teams: [PAYMENTS, OTHER],
+    registersUnder: [PAYMENTS],
   })
+  const context = { settings: { registrationPolicy: 'token' } } as GatewayContext
+  const bot = holder({
+    subject: 'a',
+    ...(rightsOf({ sub: 'a', groups: ['payments', 'bots'] }, grants, teamOf) ?? assert.fail()),
+  })
+  assert.deepEqual(
+    [PAYMENTS, OTHER].map((team) => mayCreateService(context, bot, team).ok),
+    [true, false],
+  )
   assert.deepEqual(rightsOf({ sub: 'a', groups: ['sales'] }, grants, teamOf), { scopes: ['search'], teams: [] })
 })
 

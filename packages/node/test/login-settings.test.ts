@@ -30,6 +30,13 @@ test('settings that would admit strangers, or nobody, are rejected', () => {
     [problemsOf([issuer], [{ ...grant, teams: ['zns:dev:12'] }]), /neither a developer id nor a handle/],
     [problemsOf([jobs], [{ ...grant, claims: { ref: 'refs/heads/main' } }]), /anyone gets tokens/],
     [problemsOf([jobs], [{ ...grant, claims: { repository_id: '*' } }]), /anyone gets tokens/],
+    [
+      problemsOf(
+        [{ ...issuer, issuer: 'https://accounts.google.com' }],
+        [{ ...grant, claims: { email: 'a@b.example' } }],
+      ),
+      /anyone gets tokens/,
+    ],
     [problemsOf([], [], client), /access.issuers is empty/],
     [problemsOf([issuer], [grant], client, 'access.dashboard_token=id'), /audiences .* must contain it/],
   ] as const)

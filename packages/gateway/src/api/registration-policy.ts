@@ -1,4 +1,4 @@
-import { allows, type Principal } from '@rollcall/core'
+import { allows, asRegistrant, type Principal } from '@rollcall/core'
 import {
   type DeveloperId,
   developerIdOf,
@@ -52,7 +52,7 @@ export const mayCreateService = (
 ): Result<undefined> => admit(context, principal, { what: 'services of listed developers', owner })
 
 const isBoundToTeams = (principal: Principal): boolean =>
-  principal.teams.length > 0 && allows(principal, 'register') && !allows(principal, 'admin')
+  asRegistrant(principal).teams.length > 0 && allows(principal, 'register') && !allows(principal, 'admin')
 
 /** Failures name the setting, because the sender signed the request and may not expect that it needs more. */
 const admit = (
@@ -61,12 +61,10 @@ const admit = (
   { what, owner }: { readonly what: string; readonly owner?: DeveloperId | undefined },
 ): Result<undefined> => {
   const { registrationPolicy: policy, registrationDevelopers: listed } = settings
-  if (isBoundToTeams(principal) && !principal.teams.some((team) => team === owner)) {
+  const { teams } = asRegistrant(principal)
+  if (isBoundToTeams(principal) && !teams.some((team) => team === owner)) {
     const received = owner === undefined ? 'has no developer; pass the key of the team' : `belongs to ${owner}`
-    return fail(
-      'forbidden',
-      `the token registers only for the team ${principal.teams.join(' or ')}, and this ${received}`,
-    )
+    return fail('forbidden', `the token registers only for the team ${teams.join(' or ')}, and this ${received}`)
   }
   if (policy === 'developers' && !listed.some((developer) => developer === owner))
     return fail('forbidden', `this node accepts only ${what}`, SETTING)

@@ -6,6 +6,7 @@
  * not need: owners sign their writes.
  */
 
+import { asRegistrant } from '@rollcall/core'
 import { type Failure, fail, ok, type Result, type Signer } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { type Caller, ownAddress } from '../access/caller.ts'
@@ -52,7 +53,7 @@ export class Forwarder {
     const rejection = this.#rejectionOf(request)
     if (rejection !== undefined) return sendFailure(reply, rejection)
     const statement = this.#statementOf({
-      principal: request.principal,
+      principal: request.declared?.access === 'registrant' ? asRegistrant(request.principal) : request.principal,
       address: ownAddress(request.raw, this.#init.settings),
       isDenied: readDenial(this.#init, request, request.declared?.view) !== undefined,
     })

@@ -10,6 +10,7 @@ type TeamOf = (handle: string) => DeveloperId | undefined
 export interface Rights {
   readonly scopes: readonly Scope[]
   readonly teams: readonly DeveloperId[]
+  readonly registersUnder?: readonly DeveloperId[]
 }
 
 /** Claims that list their values in one text, separated by spaces (RFC 8693 §4.2). */
@@ -19,11 +20,16 @@ const SPACED = ['scope', 'scp']
 export const rightsOf = (claims: Claims, grants: readonly Grant[], teamOf: TeamOf): Rights | undefined => {
   const given = grants.filter((grant) => applies(grant, claims)).map((grant) => rightsFrom(grant, claims, teamOf))
   if (given.length === 0) return undefined
-  return {
-    scopes: [...new Set(given.flatMap(({ scopes }) => scopes))],
-    teams: [...new Set(given.flatMap(({ teams }) => teams))],
-  }
+  const sum = { scopes: [...new Set(given.flatMap(({ scopes }) => scopes))], teams: teamsOf(given) }
+  // A grant that only lets the members of a team read must not widen the right to register that another one gives.
+  const registering = given.filter(({ scopes }) => scopes.includes('register'))
+  if (registering.length === 0) return sum
+  return { ...sum, registersUnder: registering.some(({ teams }) => teams.length === 0) ? [] : teamsOf(registering) }
 }
+
+const teamsOf = (rights: readonly Rights[]): readonly DeveloperId[] => [
+  ...new Set(rights.flatMap(({ teams }) => teams)),
+]
 
 /** Returns the handles whose holders `rightsOf` needs. Most groups of a company are no handles. */
 export const handlesIn = (claims: Claims, grants: readonly Grant[]): readonly string[] => {

@@ -81,6 +81,8 @@ const verifyWith = async (jose: Jose, token: string, issuer: Issuer, nowMs: numb
       clockTolerance: SKEW_SECONDS,
       currentDate: new Date(nowMs),
     })
+    // Issuers send such tokens to their clients, with the same audience as an ID token (RFC 8417).
+    if (claims.events !== undefined) return invalid('it reports an event, such as a logout')
     return ok({ issuer, keys, claims, expiresAtMs: (claims.exp ?? 0) * 1_000 })
   } catch (error) {
     const { JWKSNoMatchingKey, JWSSignatureVerificationFailed } = jose.errors

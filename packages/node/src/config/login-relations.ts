@@ -8,7 +8,9 @@ type Access = Config['access']
 const SHARED_ISSUERS: Readonly<Record<string, readonly string[]>> = {
   'https://token.actions.githubusercontent.com': ['repository_owner_id', 'repository_id', 'enterprise_id'],
   'https://gitlab.com': ['namespace_id', 'project_id'],
-  'https://accounts.google.com': ['hd', 'sub', 'email'],
+  // Anyone can create an account with any `email`.
+  'https://accounts.google.com': ['hd', 'sub'],
+  'accounts.google.com': ['hd', 'sub'],
 }
 
 /** Returns one error per violated constraint. */

@@ -9,6 +9,8 @@ export interface Principal {
   readonly scopes: readonly Scope[]
   /** Developers for which the caller acts. With the scope `register`, it registers only under these, if there are any. */
   readonly teams: readonly DeveloperId[]
+  /** Replaces `teams` for registrations. */
+  readonly registersUnder?: readonly DeveloperId[]
   readonly expiresAtMs?: number
   /** Reason why the token of the caller was not accepted. It then has no scopes. */
   readonly rejection?: Failure
@@ -22,3 +24,7 @@ export const holder = (rights: Omit<Principal, 'id' | 'rejection'>): Principal =
 
 export const allows = ({ scopes }: Principal, scope: Scope): boolean =>
   scopes.includes(scope) || scopes.includes('admin')
+
+/** Returns the principal with the teams under which it may register. */
+export const asRegistrant = (principal: Principal): Principal =>
+  principal.registersUnder === undefined ? principal : { ...principal, teams: principal.registersUnder }
