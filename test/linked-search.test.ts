@@ -136,6 +136,16 @@ test('X8: callers learn nothing of links that they may not use', async () => {
   assert.doesNotMatch(JSON.stringify(await home.get('/v1/links')), /partner|board/)
 })
 
+test('X8: no proxy may keep the card of a foreign entity, because its next caller may lack the right to the link', async () => {
+  const entity_url = `http://127.0.0.1:${(agent.address() as AddressInfo).port}`
+  const id = await partner.register({ name: 'Vault', entity_url })
+  await home.filtersRead()
+  const { status, headers } = await fetch(`${home.url}/v1/entities/${id}/card`, {
+    headers: { 'x-consul-token': 'searcher' },
+  })
+  assert.deepEqual([status, headers.get('cache-control')], [200, 'no-store'])
+})
+
 test('X7: a link gets its own token and never that of the caller, and nobody else sees it', async () => {
   const answers = [await home.search('q=ledger', 'searcher'), await home.get('/v1/links', 'member')]
   assert.deepEqual(

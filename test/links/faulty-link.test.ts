@@ -134,6 +134,21 @@ test('X7: redirects, errors, and answers that are invalid, huge or cut cost only
   }
 })
 
+test('X6: tools that a link holds back are not shown as an empty list', async () => {
+  const tools = Array.from({ length: 20 }, (_, i) => ({ name: `weave_${i}`, description: 'Weaves cloth.' }))
+  const id = await behind.register({ name: 'Loom', tools })
+  await home.filtersRead()
+  relay.onSearch = (answer) => Object.assign(answer, { contents: {} })
+  const { status, body } = await home.get(`/v1/tools/${id}`)
+  assert.deepEqual([status, body.message], [404, `the link "odd" did not send the tools of ${id}`])
+})
+
+test('inactive matches of a link are counted although only the link knows the handle', async () => {
+  relay.onSearch = (answer) => Object.assign(answer, { inactive: 2 })
+  const { body } = await home.get('/v1/search?federated=true&developer_handle=stranger')
+  assert.deepEqual([body.total_found, body.inactive_found], [0, 2])
+})
+
 test('X5: the greatest similarity may be a fraction, because a nearer tool counts half', async () => {
   relay.onSearch = ({ statistics }) => Object.assign(statistics, { nearest: 30_000.5 })
   assert.equal((await home.search('q=bank')).complete, true)

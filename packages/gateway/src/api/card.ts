@@ -7,11 +7,10 @@
  */
 
 import { createHash } from 'node:crypto'
-import type { EntityView } from '@rollcall/core'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { protocolsSpokenBy } from '../cards/protocols.ts'
-import { findAnywhere, REGISTRY_FIELD } from '../links/look-up.ts'
+import { findAnywhere, type Located, REGISTRY_FIELD } from '../links/look-up.ts'
 import { inQuery } from '../routing/input.ts'
 import { type Call, jsonAnswer, notModified, type Route, type RouteDocs, route } from '../routing/route.ts'
 import { namedEntityInPath } from './names.ts'
@@ -41,7 +40,7 @@ const sendCardOfId = async (
   call: Call<{ readonly id: EntityId }, { readonly registry: string }>,
 ): Promise<Result<unknown>> => {
   const found = await findAnywhere(call.context, call.context.links.callerOf(call.request), call.params.id, call.query)
-  return found.ok ? sendCard(call, found.value.entity) : found
+  return found.ok ? sendCard(call, found.value) : found
 }
 
 export const cardRoutes: readonly Route[] = [
@@ -102,19 +101,19 @@ export const cardRoutes: readonly Route[] = [
     served: 'forwarded',
     params: namedEntityInPath,
     docs: docsOf('Get the card of a named entity, for clients that are given /a2a/{handle}/{name}/'),
-    handler: (call) => sendCard(call, call.params.entity),
+    handler: (call) => sendCard(call, call.params),
   }),
 ]
 
-const sendCard = async ({ context, request, reply }: Call, entity: EntityView): Promise<Result<unknown>> => {
+const sendCard = async ({ context, request, reply }: Call, { entity, origin }: Located): Promise<Result<unknown>> => {
   const found = await context.cards.get(entity, request.callerAddress)
   if (!found.ok) return found
 
   const { text, signature, ageSeconds, maxAgeSeconds, isStale } = found.value
   const etag = `"${createHash('sha256').update(text).digest('base64url')}"`
-  reply
-    .header('cache-control', maxAgeSeconds === 0 ? 'no-cache' : `max-age=${Math.min(60, Math.ceil(maxAgeSeconds))}`)
-    .header('etag', etag)
+  const rule = maxAgeSeconds === 0 ? 'no-cache' : `max-age=${Math.min(60, Math.ceil(maxAgeSeconds))}`
+  // A proxy would give its copy to callers that may not use the link (X8).
+  reply.header('cache-control', origin === undefined ? rule : 'no-store').header('etag', etag)
   reply.header('age', ageSeconds).header('x-card-signature', signature)
   if (isStale) reply.header('x-card-stale', 'true')
   if (request.headers['if-none-match']?.includes(etag)) return notModified(reply)

@@ -17,6 +17,7 @@ import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import type { LinkCaller } from '../links/links.ts'
 import { findAnywhere, REGISTRY_FIELD } from '../links/look-up.ts'
+import { omittedOf } from '../links/report.ts'
 import { payForList } from '../request-cost.ts'
 import { field } from '../routing/fields.ts'
 import { filtersInQuery, inPath } from '../routing/input.ts'
@@ -167,6 +168,8 @@ const subjectOf = async (
     const found = await findAnywhere(context, asker, id, { registry: link })
     if (!found.ok) return found
     const { entity, origin } = found.value
+    if (origin !== undefined && omittedOf(entity).some((name) => name === 'tools' || name === 'instructions'))
+      return fail('not_found', `the link ${quoteText(origin.name)} did not send the tools of ${id}`)
     const [held, kept] = [variantsOf([entity]), origin === undefined ? registry.tools.versions(id) : []]
     const versions = kept.at(-1)?.hash === held[0]?.hash ? kept : [...kept, ...held]
     return ok({ id, name: entity.record.name, versions, variants: [], held })

@@ -94,8 +94,13 @@ export class LinkClient {
     const options = { method: body === undefined ? 'GET' : 'POST', headers, agent: this.#agent, signal }
     return new Promise((resolve) => {
       const send = this.#url.startsWith('https:') ? httpsRequest : httpRequest
-      const request = send(this.#url + path, options, (response) => resolve(read(response, bytesMax)))
+      let isAnswered = false
+      const request = send(this.#url + path, options, (response) => {
+        isAnswered = true
+        resolve(read(response, bytesMax))
+      })
       request.on('error', ({ code }: NodeJS.ErrnoException) => {
+        if (isAnswered) return
         // The link may have closed an idle connection just now.
         const isStale =
           request.reusedSocket && code === 'ECONNRESET' && !isRepeated && !signal.aborted && !this.#isStopped

@@ -62,7 +62,7 @@ export const searchWithLinks = async (
     hits,
     totalFound,
     localFound: local.value.totalFound,
-    ...(totalFound === 0 && local.value.inactiveFound !== undefined ? { inactiveFound } : {}),
+    ...(totalFound === 0 && (inactiveFound > 0 || local.value.inactiveFound !== undefined) ? { inactiveFound } : {}),
     ...(isWeak ? { weak: true } : {}),
     nextCursor: merged.hits.length >= end && end < totalFound ? `links.${end}` : undefined,
     asOfMs: local.value.asOfMs,

@@ -78,8 +78,12 @@ export const unverifiedOf = ({ record }: EntityView): string[] => [
   ...(record.form === 'zynd' ? OF_ZYND : []),
 ]
 
+/** Returns the long fields of the record that its registry did not send. */
+export const omittedOf = ({ record }: EntityView): string[] =>
+  (record.contents ?? []).flatMap(({ field, content }) => (content === undefined ? field : []))
+
 export const foreignJson = (entity: EntityView, { name, url }: Origin): Static<typeof ForeignSchema> => {
-  const omitted = (entity.record.contents ?? []).flatMap(({ field, content }) => (content === undefined ? field : []))
+  const omitted = omittedOf(entity)
   return {
     registry: { name, url, unverified: unverifiedOf(entity), ...(omitted.length === 0 ? {} : { omitted }) },
     operations: operationsOf(entity.record).map(({ kind, form, by, text, signature }) => ({
