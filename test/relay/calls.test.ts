@@ -142,7 +142,7 @@ test('R4: a caller can forge neither its name nor its address, and the credentia
     'mcp-param-city': 'Oslo',
   }
   const response = await fetch(`${root}/echo`, {
-    headers: { ...Object.fromEntries(forged.map((name) => [name, 'forged'])), ...sent },
+    headers: { ...Object.fromEntries(forged.map((name) => [name, 'forged'])), ...sent, 'x-consul-token': 'rcc_forged' },
   })
   const { headers } = await response.json()
   assert.doesNotMatch(JSON.stringify(headers), /forged/)

@@ -24,6 +24,8 @@ interface Exposable {
 
 const HOST_FORM = /^https?:\/\/([0-9a-f]{32})\.[^/]+(\/.*)$/
 const PATH_FORM = /^https?:\/\/[^/]+\/([^/]+)(\/.*)$/
+/** Clients resolve `..`, also with `\` or a tab in it. The relayed address would then lead their token to another agent. */
+const LEAVES_ROOT = /^[^?#]*(?:[\\\s]|\/(?:\.|%2e){2}(?:$|[/?#]))/i
 
 /**
  * Returns the path of the endpoint on the exposed port; undefined if the entity is not exposed. An update to an ordinary
@@ -32,9 +34,9 @@ const PATH_FORM = /^https?:\/\/[^/]+\/([^/]+)(\/.*)$/
 export const exposedPathOf = ({ id, profile }: Exposable): string | undefined => {
   if (profile.relayAllow === undefined) return undefined
   const byHost = HOST_FORM.exec(profile.url)
-  if (byHost?.[1] === id.slice(-32)) return byHost[2]
   const byPath = PATH_FORM.exec(profile.url)
-  return byPath?.[1] === id ? byPath[2] : undefined
+  const path = byHost?.[1] === id.slice(-32) ? byHost[2] : byPath?.[1] === id ? byPath[2] : undefined
+  return path === undefined || LEAVES_ROOT.test(path) ? undefined : path
 }
 
 const ALLOWED_MAX = 64

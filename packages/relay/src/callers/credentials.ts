@@ -10,7 +10,7 @@ export interface Credentials {
   readonly passesAuthorization: boolean
 }
 
-const ISSUED_BY_NODES = /(?:^|[\s"'])rc[ac]_/
+export const ISSUED_BY_NODES = /(?:^|[\s"'])rc[ac]_/
 const NO_BEARER = fail('unauthenticated', 'invalid header: expected Bearer and a token')
 
 export const credentialsOf = async (

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from '
 import { allows } from '@rollcall/core'
 import { endToEnd, HEADER, isOwnHeader } from '@rollcall/tunnel'
 import type { Destination } from '../routing/locator.ts'
-import type { Credentials } from './credentials.ts'
+import { type Credentials, ISSUED_BY_NODES } from './credentials.ts'
 import type { Addressed } from './target.ts'
 
 const MCP_SESSION = 'mcp-session-id'
@@ -30,6 +30,8 @@ export const requestHeaders = (request: IncomingMessage, passage: Passage): Outg
   const { principal, destination } = passage
   const headers = endToEnd(request.headers, (name) => isOwnHeader(name) || SET_BY_PROXIES.test(name))
   if (!passage.passesAuthorization) delete headers.authorization
+  // The API of nodes takes their tokens in this header too.
+  if (ISSUED_BY_NODES.test(String(headers['x-consul-token']))) delete headers['x-consul-token']
   if (headers.cookie !== undefined) {
     const cookies = String(headers.cookie).split(';')
     headers.cookie =
