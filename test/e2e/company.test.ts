@@ -83,6 +83,13 @@ test('the guide leads from an open cluster to a private one with two teams and a
     /registers only for the team/,
   )
 
+  assert.doesNotMatch(await machine.shell('rollcall alerts list 2>&1'), /warning/)
+  await machine.shell('rollcall handle release support --key support.json')
+  assert.match(
+    await machine.shell('rollcall alerts list 2>&1'),
+    /support gets nothing for "support": no team has this handle/,
+  )
+
   const isHealthy = async () =>
     (await machine.shell('rollcall service info checkout --json')).includes('"status":"healthy"')
   await until(30_000, 'a healthy instance', isHealthy)

@@ -79,9 +79,10 @@ export class AlertService implements Alerts {
   receivers(): readonly ReceiverView[] {
     const { state, settings } = this.#init
     const nameOf = (id: NodeId): string => (id === state.self ? settings.nodeName : (state.members.get(id)?.name ?? id))
-    return this.#senders.map(({ receiver: { id, name, format }, backlog }) => ({
+    return this.#senders.map(({ receiver: { id, name, format, filters }, backlog }) => ({
       name,
       format,
+      teams: [...new Set(filters.flatMap(({ teams }) => teams))],
       nodes: this.#exchange.turns(id).map(nameOf),
       waiting: backlog.size,
     }))

@@ -62,7 +62,7 @@ describe('command line', () => {
     [['node', 'check', '--set', 'heartbeat.color=red'], /heartbeat\.color/],
     [['node', 'config', 'show', '--set', 'nonsense'], /section\.key=value/],
     [['node', 'drain'], /needs an admin token/],
-    [['node', 'drain', '--token', '“rca_a”'], /invalid admin token: .* without quotes/],
+    [['node', 'drain', '--token', '“rca_a”'], /invalid token: .* without quotes/],
     [['remove', ID, '--older-than', '30d'], /--older-than, .* have no effect on ids/],
     [['remove', '--deregistered', '--search', 'spam'], /--search cannot be used/],
     [['remove', '--unused', '--search', ' '], /--search needs a text/],

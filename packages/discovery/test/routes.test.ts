@@ -41,6 +41,9 @@ test('routes for operators need their token, and edge nodes answer them themselv
     'forgetNode',
     'getMetrics',
     'listTokens',
+    'muteService',
+    'testAlerts',
+    'unmuteService',
   ])
   for (const { endpoint, access, served } of guarded) {
     const [method = '', path = ''] = endpoint.split(' ')

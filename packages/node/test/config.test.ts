@@ -297,3 +297,15 @@ describe('formats', () => {
     assert.ok(!allowed('security.cors_origins', 'https://b/path'))
   })
 })
+
+test('open networks get one spelling, and a wide one gets a warning', () => {
+  const load = (text: string) => loadConfig({ set: [`access.open_networks=${text}`] }, {})
+  const [usual, wide, wrong] = [load('10.0.0.0/8, 192.168.1.7, FD00::/8'), load('10.20.0.5/1'), load('10.0.0.0/33')]
+  assert.ok(usual.ok && wide.ok && !wrong.ok)
+  assert.deepEqual(
+    [usual.config.access.openNetworks, usual.warnings],
+    [['10.0.0.0/8', '192.168.1.7/32', 'fd00::/8'], []],
+  )
+  assert.match(wide.warnings.join(), /matches public addresses too/)
+  assert.match(wrong.problems.join(), /only 32 bits/)
+})

@@ -26,7 +26,7 @@ export const ERRORS = {
     exit: 4,
     retryable: false,
     meaning: 'The request has no signature and no valid token.',
-    remedy: 'Sign the request, or send a valid token: commands read --token and ROLLCALL_TOKEN.',
+    remedy: 'Send a valid token; commands read --token and ROLLCALL_TOKEN. Writes also need a signature.',
   },
   forbidden: {
     http: 403,

@@ -60,6 +60,7 @@ describe('every error has a description', () => {
       internal_error: 500,
       node_not_ready: 503,
       overloaded: 503,
+      call_interrupted: 502,
       agent_offline: 503,
       storage_unavailable: 503,
       timeout: 504,
@@ -85,7 +86,14 @@ describe('every close code has a description', () => {
 
   test('L8a: only final close codes end a session permanently, including superseded', () => {
     const final = closes.filter(([, close]) => close.final).map(([reason]) => reason)
-    assert.deepEqual(final, ['removed', 'superseded', 'deregistered', 'revoked', 'protocol_incompatible'])
+    assert.deepEqual(final, [
+      'removed',
+      'superseded',
+      'deregistered',
+      'revoked',
+      'token_ended',
+      'protocol_incompatible',
+    ])
   })
 
   test('close codes of errors contain their HTTP status', () => {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
-import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
+import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { span } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
 
@@ -17,7 +17,7 @@ export const alertsMute = (command: Command) => {
     .option('--reason <text>', 'shown with the mute')
   return async (context: Context, service: string, options: MuteOptions): Promise<undefined> => {
     const token = adminToken(context, 'Muting')
-    const [client, seconds] = [context.client(), Math.ceil(options.for / 1_000)]
+    const [client, seconds] = [adminClient(context, token), Math.ceil(options.for / 1_000)]
     const { service_id } = await client.service(service, { limit: 1 })
     const mute = { seconds, reason: options.reason ?? '' }
     const answer = await context.progress('muting', client.muteAlerts(service_id, mute, token))

@@ -1,6 +1,6 @@
 import { parseServiceId } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
+import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import type { Context } from '../program/context.ts'
 
 /** `rollcall alerts unmute`: ends a mute early. */
@@ -11,7 +11,7 @@ export const alertsUnmute = (command: Command) => {
   )
   return async (context: Context, service: string): Promise<undefined> => {
     const token = adminToken(context, 'Unmuting')
-    const client = context.client()
+    const client = adminClient(context, token)
     // A removed service can still have a mute.
     const id = parseServiceId(service) ?? (await client.service(service, { limit: 1 })).service_id
     const answer = await context.progress('unmuting', client.unmuteAlerts(id, token))

@@ -9,7 +9,7 @@ import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll, type NodeAnswer } from '../remote/ask-all.ts'
-import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
+import { ENTITY_OR_OWN, findEntity, ownersClient } from '../remote/find-entity.ts'
 import { findEntityOrService } from '../remote/find-service.ts'
 import { showService } from './service-info.ts'
 
@@ -31,7 +31,7 @@ export const info = (command: Command) => {
       options.allNodes === true ? { id: await findEntity(context, text) } : await findEntityOrService(context, text)
     if ('service' in named) return showService(context, named.service.service_id, options)
     const { id } = named
-    const client = context.client()
+    const client = await ownersClient(context)
     return printAnswer(context, options, (signal) =>
       options.allNodes === true ? everywhere(context, id) : here(context, id, client, signal),
     )

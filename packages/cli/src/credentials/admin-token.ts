@@ -1,4 +1,5 @@
 /** Token for commands that only an operator may run, and for registrations at closed nodes. */
+import { RollcallClient } from '@rollcall/client'
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -17,12 +18,19 @@ export const adminToken = (context: Context, what: string): string => {
   )
 }
 
-/** Returns the token for a registration, if it is not the one that goes with every request. */
+/**
+ * Returns the token for a registration, if it is not the one that goes with every request. @throws UsageError if either is
+ * invalid, before the command creates a key.
+ */
 export const registrationToken = (context: Context): { readonly adminToken?: string } => {
-  const given = ownToken(context)
-  return given === undefined ? {} : { adminToken: given }
+  const [given, usual] = [ownToken(context), context.token]
+  return given === undefined || given === usual ? {} : { adminToken: given }
 }
 
 /** Reads never carry this variable: they may go to the registry of someone else. */
 const ownToken = (context: Context): string | undefined =>
   context.hasTokenOption ? undefined : tokenIn(context.environment.ROLLCALL_ADMIN_TOKEN, 'admin token')
+
+/** Returns a client that also reads with the admin token, which a private registry requires. */
+export const adminClient = (context: Context, token: string): RollcallClient =>
+  new RollcallClient({ ...context.clientOptions(context.registries.urls), token })

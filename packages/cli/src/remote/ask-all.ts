@@ -1,7 +1,7 @@
 /** Sends the same request to every node of the cluster and compares the answers. */
 import { type ClusterNode, type RollcallClient, RollcallError } from '@rollcall/client'
 import type { Context } from '../program/context.ts'
-import { clusterViews } from './cluster-views.ts'
+import { clusterViews, warnOfWithheldToken } from './cluster-views.ts'
 
 export interface NodeAnswer<T> {
   readonly node: string
@@ -41,10 +41,8 @@ const askOne = async <T>(
     return { ...found, answer: await ask(context.clientOf([url])), error: undefined }
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
-    if (context.token === undefined || context.registries.urls.includes(url) || error.details?.scope === undefined)
-      return { ...found, answer: undefined, error }
-    const message = `${node} is private, and the token goes only to registries that you name: add --registry ${url}`
-    return { ...found, answer: undefined, error: new RollcallError('unauthenticated', message) }
+    warnOfWithheldToken(context, url, error)
+    return { ...found, answer: undefined, error }
   }
 }
 

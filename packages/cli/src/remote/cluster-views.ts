@@ -22,7 +22,13 @@ export const viewFrom = async (context: Context, url: string): Promise<ClusterVi
     const self = nodes.find((node) => node.self === true)
     return self === undefined ? undefined : { url, self, nodes }
   } catch (error) {
-    if (error instanceof RollcallError) return undefined
-    throw error
+    if (!(error instanceof RollcallError)) throw error
+    warnOfWithheldToken(context, url, error)
+    return undefined
   }
+}
+
+export const warnOfWithheldToken = (context: Context, url: string, { details }: RollcallError): void => {
+  if (details?.scope !== undefined && context.token !== undefined && !context.registries.urls.includes(url))
+    context.warn(`the token goes only to registries that you name: add --registry ${url}`)
 }

@@ -1,6 +1,6 @@
 /** Finds the entity that an argument names: by id, by the start of an id, by name, or the entity of the current key. */
 import { type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
-import { nativeSigner } from '@rollcall/identity/node'
+import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
 import {
   type EntityId,
   entityIdOf,
@@ -37,7 +37,8 @@ export const findEntity = async (context: Context, text: string | undefined): Pr
   if (id !== undefined) return id
   const client = context.client()
   // Tables show shortened ids with an ellipsis.
-  const found = await context.progress(`looking for ${text}`, matches(client, text.trim().replace(/…$/, '')))
+  const asked = matches(client, text.trim().replace(/…$/, '')).catch((error: unknown) => ownMatch(context, text, error))
+  const found = await context.progress(`looking for ${text}`, asked)
   const [first, second] = found
   const only = second === undefined ? parseEntityId(String(first?.entity_id)) : undefined
   if (only !== undefined) return only
@@ -62,6 +63,22 @@ const ownEntity = async (context: Context): Promise<EntityId> => {
   const client = context.client(nativeSigner(seed))
   if (await isRegistered(client, agent)) return agent
   return (await isRegistered(client, service)) ? service : agent
+}
+
+/** Returns a client that has the current key, if there is one. At a private registry, it reads what that key owns. */
+export const ownersClient = async (context: Context): Promise<RollcallClient> => {
+  const pair = await readKeyFile(context.keyPath)
+  return context.client(pair.ok ? nativeSigner(pair.value.seed) : undefined)
+}
+
+/** Finds the name of the current key's entity where the caller may not search. @throws `error` otherwise. */
+const ownMatch = async (context: Context, text: string, error: unknown): Promise<readonly JsonObject[]> => {
+  if (!(error instanceof RollcallError) || error.details?.scope === undefined) throw error
+  const own = await ownEntity(context)
+    .then(async (id) => (await ownersClient(context)).get(id))
+    .catch(() => undefined)
+  if (own === undefined || foldText(own.name ?? '') !== foldText(text)) throw error
+  return [own]
 }
 
 const isRegistered = async (client: RollcallClient, id: EntityId): Promise<boolean> => {

@@ -43,6 +43,8 @@ export interface ReceiverView {
   readonly format: AlertFormat
   /** Names of the nodes that can send to it now, in the order of their turns. */
   readonly nodes: readonly string[]
+  /** Ids and handles in its filters. */
+  readonly teams: readonly string[]
   /** Events that it has not accepted yet. */
   readonly waiting: number
 }

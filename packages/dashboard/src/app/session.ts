@@ -92,6 +92,8 @@ const check = (): Promise<void> => {
 
 /** Completes a login from which the browser returns, and learns who the user is. Returns a sentence for the user. */
 export const openSession = async (): Promise<string | undefined> => {
+  // The button Back can restore a page as it was before the user logged out.
+  addEventListener('pageshow', ({ persisted }) => persisted && void check())
   const url = new URL(location.href)
   const isAnswer = url.pathname === `${PREFIX}/login` && url.searchParams.has('state')
   const problem = isAnswer ? await completeFrom(url).catch((error: Error) => error.message) : undefined
@@ -145,6 +147,3 @@ export const fetchAsUser = async (url: string | URL, init: RequestInit = {}): Pr
   const token = stored('credentials')?.token
   return token === undefined || token === sent ? response : send(token)
 }
-
-// The button Back can restore a page as it was before the user logged out.
-addEventListener('pageshow', ({ persisted }) => persisted && void check())

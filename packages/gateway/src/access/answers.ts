@@ -50,5 +50,5 @@ export const shownToCaller = (shared: SharedContext, reply: FastifyReply, result
     if (rule !== 'no-store') reply.header('cache-control', `private, ${rule}`)
   }
   const mayRead = readDenial(shared, request, request.declared?.view) === undefined
-  return mayRead ? result : concealed(result, request.url + bodyText(request))
+  return mayRead ? result : concealed(result, [request.url, ...request.principal.teams, bodyText(request)].join())
 }

@@ -6,7 +6,7 @@ const ID = /zns:(?:[a-z]+:)?[0-9a-f]{32}/g
 /** Replaces a failure whose message describes the holder. */
 const TAKEN = fail('conflict_duplicate_name', 'the name is taken')
 
-/** @param sent path and body of the request. The caller knows the ids in them. */
+/** @param sent path, teams and body of the request. The caller knows the ids in them. */
 export const concealed = (result: Result<unknown>, sent: string): Result<unknown> => {
   const masked = (text: string): string => text.replace(ID, (id) => (sent.includes(id.slice(-32)) ? id : '(hidden)'))
   if (!result.ok) {

@@ -1,11 +1,12 @@
 /** `/v1/alerts`: deliveries, mutes and test messages. */
 import { type Alerts, MUTE_MAX_MS, MUTE_REASON_CHARS_MAX } from '@rollcall/core'
-import { fail, ok, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
+import { fail, foldText, ok, parseDeveloperId, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayInit } from '../init.ts'
 import { field, invalidField } from '../routing/fields.ts'
 import { inBody, inPath, inQuery } from '../routing/input.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Call, type Route, route } from '../routing/route.ts'
+import { warn } from '../routing/warnings.ts'
 import { AlertsSchema, DeliverySchema, deliveryJson, MuteSchema, muteJson } from '../views/alert-view.ts'
 import { requestContext } from './request-parts.ts'
 
@@ -26,6 +27,19 @@ const SECONDS = field.convert(field.count({ description: 'Duration of the mute. 
     : invalidField(name, `1 to ${MUTE_MAX_MS / 1_000} (30 days)`),
 )
 
+/** A mistyped handle would filter out every alert, while the test message still arrives. */
+const warnOfUnknownTeams = ({ context, reply }: Call, alerts: Alerts | undefined): void => {
+  const isUnknown = (team: string): boolean =>
+    parseDeveloperId(team) === undefined && context.registry.names.holderOf(team) === undefined
+  const warnings = (alerts?.receivers() ?? []).flatMap(({ name, teams }) =>
+    teams
+      .map(foldText)
+      .filter(isUnknown)
+      .map((team) => `the receiver ${name} gets nothing for ${quoteText(team)}: no team has this handle`),
+  )
+  warn(reply, warnings)
+}
+
 export const alertRoutes = ({ alerts, fullNodeUrls }: GatewayInit): readonly Route[] => {
   const problem =
     fullNodeUrls === undefined
@@ -43,12 +57,15 @@ export const alertRoutes = ({ alerts, fullNodeUrls }: GatewayInit): readonly Rou
       served: 'forwarded',
       query: inQuery({ limit: field.limit(50, 200) }),
       docs: { summary: 'List receivers of alerts, mutes and recent deliveries', tag, responses: { 200: AlertsSchema } },
-      handler: ({ query }) =>
-        ok({
+      handler: (call) => {
+        const { query } = call
+        warnOfUnknownTeams(call, alerts)
+        return ok({
           receivers: alerts?.receivers() ?? [],
           mutes: alerts?.mutes().map(muteJson) ?? [],
           deliveries: alerts?.deliveries(query.limit).map(deliveryJson) ?? [],
-        }),
+        })
+      },
     }),
     route({
       ...OPERATED,
@@ -61,8 +78,10 @@ export const alertRoutes = ({ alerts, fullNodeUrls }: GatewayInit): readonly Rou
         tag,
         responses: { 200: Type.Object({ deliveries: Type.Array(DeliverySchema) }) },
       },
-      handler: ({ query: { receiver } }) =>
+      handler: (call) =>
         withAlerts(async (alerts) => {
+          const { receiver } = call.query
+          warnOfUnknownTeams(call, alerts)
           const deliveries = await alerts.test(receiver || undefined)
           if (deliveries.length > 0) return ok({ deliveries: deliveries.map(deliveryJson) })
           const names = alerts.receivers().map(({ name }) => name)

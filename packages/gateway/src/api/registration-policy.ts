@@ -63,7 +63,8 @@ const admit = (
   const { registrationPolicy: policy, registrationDevelopers: listed } = settings
   const { teams } = asRegistrant(principal)
   if (isBoundToTeams(principal) && !teams.some((team) => team === owner)) {
-    const received = owner === undefined ? 'has no developer; pass the key of the team' : `belongs to ${owner}`
+    const received =
+      owner === undefined ? 'has none; pass its key, in commands as --developer-key' : 'belongs to another one'
     return fail('forbidden', `the token registers only for the team ${teams.join(' or ')}, and this ${received}`)
   }
   if (policy === 'developers' && !listed.some((developer) => developer === owner))

@@ -34,6 +34,7 @@ export const AlertsSchema = Type.Object({
       name: Type.String(),
       format: Type.String({ description: `${ALERT_FORMATS.join(', ')}.` }),
       nodes: Type.Array(Type.String(), { description: 'Names of the nodes that can send to it now.' }),
+      teams: Type.Array(Type.String(), { description: 'Ids and handles in its filters.' }),
       waiting: Type.Integer({ description: 'Events that it has not accepted yet.' }),
     }),
     { description: 'Those of the node that answers. Without any, the other lists are empty.' },

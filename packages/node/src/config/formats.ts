@@ -88,7 +88,9 @@ const readNetwork = (text: string): Reading<string> => {
   const bits = Number(written ?? bitsMax)
   if (bits > bitsMax) return { cause: `the address has only ${bitsMax} bits` }
   const value = `${address}/${bits}`
-  return bits === 0 ? { value, warning: `has ${value}, which matches every address` } : { value }
+  // No private network is wider than 10.0.0.0/8 or fc00::/7.
+  const isWide = bits < (bitsMax === 32 ? 8 : 7)
+  return isWide ? { value, warning: `has ${value}, which matches public addresses too` } : { value }
 }
 
 const readHost = (text: string): Reading<string> =>

@@ -16,13 +16,13 @@ import { streamDecode, streamEncode } from 'dns-packet'
 import { WebSocket } from 'ws'
 import { statementWriter } from '../../packages/gateway/src/access/forwarded-caller.ts'
 import { systemClock } from '../../packages/gateway/test/support/harness.ts'
-import { documentedFrame } from './support/dialects.ts'
-import { FrameSocket, rejectedUpgrade } from './support/frame-socket.ts'
-import { freePort } from './support/free-port.ts'
-import { LocalCluster } from './support/local-cluster.ts'
-import { NativeSession, nativeOperation } from './support/native-agent.ts'
-import { until, within } from './support/wait.ts'
-import { ZyndAgent } from './support/zynd-agent.ts'
+import { documentedFrame } from '../e2e/support/dialects.ts'
+import { FrameSocket, rejectedUpgrade } from '../e2e/support/frame-socket.ts'
+import { freePort } from '../e2e/support/free-port.ts'
+import { NativeSession, nativeOperation } from '../e2e/support/native-agent.ts'
+import { until, within } from '../e2e/support/wait.ts'
+import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+import { LocalCluster } from './local-cluster.ts'
 
 const [ada, bob, covert, stranger] = ['ada', 'bob', 'covert', 'stranger'].map((name) => new ZyndAgent(name)) as [
   ZyndAgent,
@@ -376,4 +376,15 @@ test('P5: nodes report a member with a weaker policy, and an open edge node show
       /^lax lets anyone read, unlike \w+; set access.read = "token" there$/,
     )
   }
+})
+
+test('P2: commands find the entity of their key by its name without a token', async () => {
+  assert.equal((await cluster.command('keys new')).code, 0)
+  const register = await cluster.command('register --name mine --url http://127.0.0.1:5000', {
+    ROLLCALL_TOKEN: tokens.register,
+  })
+  assert.equal(register.code, 0, register.stderr)
+  assert.equal((await cluster.command('update mine --summary changed')).code, 0)
+  for (const line of ['info', 'info mine']) assert.match((await cluster.command(line)).stdout, /changed/)
+  assert.match((await cluster.command('info covert-agent')).stderr, /this registry is private/)
 })

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { loadConfig, type RunningNode, startNode } from '@rollcall/node'
-import { runCommand } from '../../../packages/cli/src/program/main.ts'
-import { until } from './wait.ts'
+import { runCommand } from '../../packages/cli/src/program/main.ts'
+import { until } from '../e2e/support/wait.ts'
 
 export class LocalCluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'rollcall-private-'))
