@@ -39,7 +39,21 @@ export class ByteStreams {
   }
 }
 
+/**
+ * Yamux (8.0) answers every frame with an update of its window, which doubles the messages of a small call. This waits until a
+ * quarter of the window is used. It relies on internals, and throws if those change.
+ */
+const batchWindowUpdates = (stream: Stream): void => {
+  const [send, window]: unknown[] = ['sendWindowUpdate', 'recvWindowCapacity'].map((name) => Reflect.get(stream, name))
+  if (typeof send !== 'function' || typeof window !== 'number')
+    throw new Error('unsupported version of @libp2p/yamux: sendWindowUpdate not found')
+  Reflect.set(stream, 'sendWindowUpdate', () => {
+    if (Reflect.get(stream, 'recvWindowCapacity') <= 0.75 * Reflect.get(stream, 'recvWindow')) send.call(stream)
+  })
+}
+
 const toDuplex = (stream: Stream, readAheadBytes: number): Duplex => {
+  batchWindowUpdates(stream)
   const duplex = new Duplex({
     readableHighWaterMark: readAheadBytes,
     read: () => undefined,
