@@ -1,5 +1,5 @@
 import type { Clock, Metrics } from '@rollcall/core'
-import { AddressCounts, rateLimited } from '@rollcall/gateway'
+import { rateLimited } from '@rollcall/gateway'
 import { ok, type Result } from '@rollcall/protocol'
 import { TokenBuckets } from '@rollcall/utils'
 import type { QuotaSettings } from '../init.ts'
@@ -15,7 +15,7 @@ export interface Share {
 export class Quota {
   readonly #kind: 'caller' | 'agent'
   readonly #openMax: number
-  readonly #open = new AddressCounts()
+  readonly #open = new Map<string, number>()
   readonly #calls: TokenBuckets
   readonly #bytes: TokenBuckets
 
@@ -33,12 +33,18 @@ export class Quota {
 
   enter(key: string): Result<Share> {
     const kind = this.#kind
-    if (this.#open.of(key) >= this.#openMax)
+    if ((this.#open.get(key) ?? 0) >= this.#openMax)
       return rateLimited(`this ${kind} has ${this.#openMax} open calls (relay.${kind}_open_calls)`, 1)
     const waitSeconds = this.#calls.take(key)
     if (waitSeconds > 0)
       return rateLimited(`too many calls of this ${kind} (relay.${kind}_calls_per_minute)`, waitSeconds)
-    this.#open.add(key, 1)
-    return ok({ pay: (bytes) => this.#bytes.take(key, bytes), release: () => this.#open.add(key, -1) })
+    this.#count(key, 1)
+    return ok({ pay: (bytes) => this.#bytes.take(key, bytes), release: () => this.#count(key, -1) })
+  }
+
+  #count(key: string, change: 1 | -1): void {
+    const open = (this.#open.get(key) ?? 0) + change
+    if (open === 0) this.#open.delete(key)
+    else this.#open.set(key, open)
   }
 }
