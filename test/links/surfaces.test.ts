@@ -62,11 +62,16 @@ after(async () => {
 test('the command searches the links, says what is missing, and shows a foreign entity', async () => {
   const at = ['--registry', home.url]
   const shown = await command('info', harbor.id, ...at)
-  assert.match(shown.stdout, /registry +partner .*its word/)
+  assert.match(shown.stdout, /registry +partner .*not verified/)
   const { stdout, stderr } = await command('search', 'harbor', '--links', '--status', 'any', ...at)
   assert.match(stdout, /Harbor +partner /)
   assert.match(stdout, /Pier +\(this\)/)
   assert.match(stderr, /incomplete: tokenless failed: it answered 401/)
+  assert.match((await command('search', 'harbor', '--links', '-q', ...at)).stderr, /results are incomplete/)
+  assert.match(
+    (await command('info', `zns:${'1'.repeat(32)}`, ...at)).stderr,
+    /unreachable: .*no valid answer: tokenless/,
+  )
   assert.equal((await command('search', '--tool', TOOL.name, '--links', '-q', ...at)).stdout.trim(), harbor.id)
   assert.equal((await command('search', '--tool', TOOL.name, '-q', ...at)).stdout, '')
   assert.match((await command('tools', harbor.id, ...at)).stdout, /get_tide_table/)

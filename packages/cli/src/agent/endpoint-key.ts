@@ -18,7 +18,7 @@ const TIMEOUT_MS = 2_000
  */
 export const endpointKey = async (
   context: Context,
-  options: ProfileOptions & { readonly key?: string },
+  options: ProfileOptions & { readonly key?: string; readonly expose?: string },
   endpoint: string | readonly string[],
 ): Promise<{
   readonly pair: KeyPair
@@ -29,7 +29,7 @@ export const endpointKey = async (
   const hash = createHash('sha256').update(JSON.stringify(endpoint)).digest('hex').slice(0, 16)
   const isChosen = Boolean(options.key ?? options.developerKey ?? context.environment.ROLLCALL_KEY?.trim())
   const ownPath = isChosen ? keyPath : join(dirname(keyPath), 'endpoints', `${hash}.json`)
-  const hasOwn = !isChosen && (existsSync(ownPath) || Array.isArray(endpoint))
+  const hasOwn = !isChosen && (existsSync(ownPath) || Array.isArray(endpoint) || options.expose !== undefined)
   const isNamed = !hasOwn && existsSync(keyPath) && (await mayBeRegistered(context, options))
   const path = isNamed ? keyPath : ownPath
   if (!existsSync(path)) await createKey(context, options, path)

@@ -18,7 +18,7 @@ export interface RunIdentity {
 
 export const runIdentity = async (
   context: Context,
-  options: ProfileOptions & { readonly key?: string },
+  options: ProfileOptions & { readonly key?: string; readonly expose?: string },
   /** URL or command that will be read. */
   endpoint: string | readonly string[] | undefined,
 ): Promise<RunIdentity> => {

@@ -6,6 +6,7 @@ import { ago } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { findEntityOrService } from '../remote/find-service.ts'
+import { getAnywhere } from '../remote/get-anywhere.ts'
 
 export interface Target {
   readonly id: string
@@ -21,10 +22,14 @@ export interface Target {
 /** @throws CommandError `agent_offline` if no instance is active. */
 export const findTarget = async (context: Context, text: string): Promise<Target> => {
   const named = await findEntityOrService(context, text)
-  const entity = 'service' in named ? instanceOf(named.service) : await context.client().get(named.id)
+  const entity = 'service' in named ? instanceOf(named.service) : await getAnywhere(context.client(), named.id)
   const name = 'service' in named ? named.service.name : (entity?.name ?? text)
   if (entity?.status !== 'active') throw offline(context, name, entity?.last_heartbeat)
   const isRelayed = typeof entity.relay_url === 'string'
+  if (!isRelayed && entity.relay_allow !== undefined && context.token !== undefined)
+    context.warn(
+      `your token is not sent, because the node has no relay to ${name}; use --registry with a node that has one`,
+    )
   const address = String(entity.relay_url ?? (entity.entity_url || entity.service_endpoint))
   if (!/^https?:\/\//i.test(address) || !URL.canParse(address)) {
     const why = entity.transport === 'stdio' ? 'is a local MCP server' : 'has no HTTP address'

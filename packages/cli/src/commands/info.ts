@@ -1,4 +1,4 @@
-import { type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
+import type { Entity, RollcallClient } from '@rollcall/client'
 import { type EntityId, isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { entityHealth } from '../output/health.ts'
@@ -11,6 +11,7 @@ import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '..
 import { agreement, askAll, type NodeAnswer } from '../remote/ask-all.ts'
 import { ENTITY_OR_OWN, findEntity, ownersClient } from '../remote/find-entity.ts'
 import { findEntityOrService } from '../remote/find-service.ts'
+import { getAnywhere } from '../remote/get-anywhere.ts'
 import { showService } from './service-info.ts'
 
 /** `rollcall info`: prints an entity. With --all-nodes, prints the view of each node and if they agree. */
@@ -39,7 +40,7 @@ export const info = (command: Command) => {
 }
 
 const here = async (context: Context, id: EntityId, client: RollcallClient, signal: AbortSignal): Promise<Answer> => {
-  const entity = await context.progress('fetching the entity', anywhere(client, id, signal))
+  const entity = await context.progress('fetching the entity', getAnywhere(client, id, signal))
   return {
     exit: EXIT.ok,
     json: entity,
@@ -50,13 +51,6 @@ const here = async (context: Context, id: EntityId, client: RollcallClient, sign
   }
 }
 
-/** Asks for links only in a second request, because nodes of earlier releases warn of the parameter. */
-const anywhere = (client: RollcallClient, id: EntityId, signal: AbortSignal): Promise<Entity> =>
-  client.get(id, { signal }).catch((error: unknown) => {
-    if (!(error instanceof RollcallError) || error.http !== 404) throw error
-    return client.get(id, { signal, federated: true })
-  })
-
 const entityFacts = (context: Context, entity: Entity): readonly string[] => {
   const lastHeartbeat = entity.last_heartbeat
   const labels = isJsonObject(entity.labels) ? Object.entries(entity.labels) : []
@@ -64,7 +58,11 @@ const entityFacts = (context: Context, entity: Entity): readonly string[] => {
     ['name', entity.name],
     ['id', entity.entity_id],
     ['type', entity.entity_type],
-    ['registry', entity.registry && `${entity.registry.name} (${entity.registry.url}); the status is its word`],
+    [
+      'registry',
+      entity.registry &&
+        `${entity.registry.name} (${entity.registry.url}); it reports the status, which is not verified`,
+    ],
     ['status', statusStyle(context.style, entity.status)],
     ['state', entityHealth(entity)?.words],
     [

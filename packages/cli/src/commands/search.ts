@@ -126,6 +126,7 @@ const here = async (
   }
   const total = last?.total_found ?? 0
   const { complete = true, links } = incomplete ?? last ?? {}
+  if (context.quiet && !complete) context.warn('the results are incomplete: a link or a node did not answer')
   return {
     exit: EXIT.ok,
     json: {
@@ -157,7 +158,9 @@ const linkNotes = (links: SearchPage['links'], hits: readonly SearchHit[]): read
   const { asked, skipped, late, failed } = links
   return [
     `links: ${asked.length} asked, ${skipped.length} skipped by their filters`,
-    ...(hits.some(({ registry }) => registry) ? ['the status of a linked result is the word of its registry'] : []),
+    ...(hits.some(({ registry }) => registry)
+      ? ['a linked registry reports the status of its results, which is not verified']
+      : []),
     ...late.map((name) => `incomplete: ${name} did not answer in time`),
     ...failed.map(({ name, reason }) => `incomplete: ${name} failed: ${reason}`),
   ]

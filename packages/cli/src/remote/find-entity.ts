@@ -47,7 +47,7 @@ export const findEntity = async (context: Context, text: string | undefined): Pr
   throw new CommandError({
     code: 'entity_not_found',
     exit: EXIT.notFound,
-    message: `no entity has the name or id ${text}; it may have been deregistered or removed. Find others with \`rollcall search${words} --status any\``,
+    message: `no entity has the name or id ${text}; it may have been deregistered or removed. Find others with \`rollcall search${words} --status any\`; add --links for linked registries, whose entities need the complete id`,
   })
 }
 
@@ -76,8 +76,8 @@ const ownMatch = async (context: Context, text: string, error: unknown): Promise
   if (!(error instanceof RollcallError) || error.details?.scope === undefined) throw error
   const own = await ownEntity(context)
     .then(async (id) => (await ownersClient(context)).get(id))
-    .catch(() => undefined)
-  if (own === undefined || foldText(own.name ?? '') !== foldText(text)) throw error
+    .catch(() => Promise.reject(error))
+  if (foldText(own.name ?? '') !== foldText(text)) throw error
   return [own]
 }
 

@@ -116,7 +116,7 @@ export class Tunnel {
         onOpen: (url) => {
           failures = 0
           for (const older of this.#connections) if (older !== connection) older.retire()
-          log?.(`[relay] ${this.#exposed.origin} is reachable at ${url}/`)
+          log?.(`[relay] calls to ${url}/ go to ${this.#exposed.origin}`)
           this.#published = this.#published.then(() => this.#publish(url, registry))
         },
       })
