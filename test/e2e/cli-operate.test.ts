@@ -68,7 +68,11 @@ test('B4: with a token, an agent can register at a node that accepts no stranger
       await desk.run(['keys', 'new'])
       const profile = ['--name', 'member', '--url', 'http://127.0.0.1:5000']
       const rejected = await desk.run(['register', ...profile])
-      assert.deepEqual([rejected.code, /missing admin token/.test(rejected.stderr)], [4, true], rejected.stderr)
+      assert.deepEqual(
+        [rejected.code, /missing token.*scope register/.test(rejected.stderr)],
+        [4, true],
+        rejected.stderr,
+      )
       const registered = await desk.run(['register', ...profile, '--token', token])
       assert.equal(registered.code, 0, registered.stderr)
       assert.equal((await desk.run(['deregister'])).code, 0)

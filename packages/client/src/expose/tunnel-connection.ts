@@ -10,7 +10,7 @@ import {
   tunnelProofBytes,
 } from '@rollcall/protocol'
 import { MESSAGE_BYTES_MAX, type OnRequest, Receiver, SILENCE_MS, socketStream } from '@rollcall/tunnel'
-import { NodeSocket } from '../node-web-socket.ts'
+import { NodeSocket } from '../node-socket.ts'
 
 export interface ConnectionInit {
   readonly registry: string
