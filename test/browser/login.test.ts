@@ -105,7 +105,7 @@ test('the dashboard logs in, returns to its view, shows the user and logs out', 
   const token = await logIn(page, 'engineer')
   await headline(page, 'ledger-keeper')
   await page.reload()
-  await page.getByRole('link', { name: 'Nodes' }).click()
+  await page.getByRole('link', { name: 'Nodes', exact: true }).click()
   await page.getByLabel('Admin token').waitFor()
   await page.getByRole('link', { name: 'The engineer' }).click()
   await page.getByText(`${provider.issuer}#engineer`).waitFor()
@@ -113,7 +113,7 @@ test('the dashboard logs in, returns to its view, shows the user and logs out', 
   await click(page, 'Log out')
   await headline(page, 'This registry is private.')
   await logIn(page, 'operator')
-  await page.getByRole('link', { name: 'Nodes' }).click()
+  await page.getByRole('link', { name: 'Nodes', exact: true }).click()
   await page.getByRole('button', { name: 'Drain this node' }).waitFor()
 
   const code = urls.map((url) => new URL(url).searchParams.get('code')).find(Boolean) ?? assert.fail('no code')
