@@ -35,9 +35,9 @@ def instance(
 ) -> Heartbeats:
     """Registers a new instance of a service and returns its heartbeats. Use them in a `with` statement.
 
-    `secret`, `registries` and `token` default to the variables ROLLCALL_SERVICE, ROLLCALL_REGISTRY_URL and ROLLCALL_TOKEN
-    or ROLLCALL_TOKEN_FILE. Fields are those of `Client.ensure`.
-    The key exists only in memory. An instance that has expired registers again.
+    `secret`, `registries` and `token` default to the variables ROLLCALL_SERVICE, ROLLCALL_REGISTRY_URL and
+    ROLLCALL_TOKEN or ROLLCALL_TOKEN_FILE. Fields are those of `Client.ensure`. The key exists only in memory. An
+    instance that has expired registers again.
 
     Raises ValueError for an invalid secret, and RollcallError, such as `secret_revoked` or `service_not_found`.
     """
