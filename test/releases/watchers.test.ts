@@ -1,0 +1,77 @@
+/** Each form of `rollcall run` of d1141ed4 is replaced in place by that of this checkout. */
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { RollcallClient } from '@rollcall/client'
+import { atBuiltDesk, Running } from '../../packages/cli/test/command.ts'
+import { repoRoot } from '../../scripts/repo.ts'
+import { ManyServers } from '../e2e/support/many-servers.ts'
+import { Cluster, killWithThisProcess } from '../e2e/support/node-process.ts'
+import { until } from '../e2e/support/wait.ts'
+import { mockEngine } from '../watcher/support/mock-engine.ts'
+import { buildRelease } from './build-release.ts'
+
+const LOCAL = `
+  import { McpServer } from '@modelcontextprotocol/server'
+  import { serveStdio } from '@modelcontextprotocol/server/stdio'
+  serveStdio(() => new McpServer({ name: 'local', version: '1' }))`
+
+test('a fleet and single runs keep their ids, records and history, and nothing is listed twice', (t) =>
+  atBuiltDesk(async (desk) => {
+    const [release, cluster, servers, engine] = await Promise.all([
+      buildRelease('d1141ed4', desk.path('release')),
+      Cluster.start(1),
+      new ManyServers().start(),
+      mockEngine(desk.path('engine.sock')),
+    ])
+    t.after(() => Promise.all([cluster.stop(), servers.stop(), engine.close()]))
+    const client = new RollcallClient({ registries: [cluster.node(0).url] })
+    Object.assign(desk.environment, { ROLLCALL_REGISTRY_URL: cluster.node(0).url, DOCKER_HOST: engine.host })
+    const inProject = (project: string) => ({
+      'com.docker.compose.project': project,
+      'com.docker.compose.service': `${project}-api`,
+      'com.docker.compose.container-number': '1',
+      'rollcall.url': `${servers.url}/mcp/${project}`,
+      'rollcall.labels.env': 'prod',
+    })
+    engine.run({ one: inProject('shop'), two: { 'rollcall.url': `${servers.url}/two`, 'rollcall.name': 'Second' } })
+    writeFileSync(
+      desk.path('services.yaml'),
+      `services:
+  - { name: Tides, url: "${servers.url}/mcp/tides", tags: [sea] }
+  - { name: pilot, id: east, url: "${servers.url}/a2a/pilot", summary: Mine. }
+  - { name: shop, url: "${servers.url}/shop", check: /health, version: 1.10 }
+  - { name: editor, transport: stdio, tools: [{ name: edit }] }
+`,
+    )
+    const fleetKey = ['--key', desk.path('fleet.json')]
+    const commands = [
+      ['--file', desk.path('services.yaml'), ...fleetKey],
+      ['--docker', ...fleetKey],
+      ['--url', `${servers.url}/mcp/bare`],
+      ['--name', 'named', '--url', `${servers.url}/mcp/named`, '--summary', 'Mine.', '--key', desk.path('named.json')],
+      ['--stdio', '--', process.execPath, '--input-type=module', '--eval', LOCAL],
+    ].map((args) => ['run', ...args])
+
+    const listed = async (runs: readonly Running[]) => {
+      const { value } = await until(60_000, 'nine entries with their tools', async () => {
+        const { results } = await client.search({ status: 'any', limit: 100 })
+        const isDone = results.length >= 9 && results.every(({ status }) => status === 'active')
+        return isDone && results.filter(({ tools_count }) => tools_count).length === 6 && results
+      })
+      for (const run of runs) run.kill('SIGTERM')
+      for (const { ended } of runs) assert.equal((await ended).code, 0)
+      const entities = await Promise.all(value.map(({ entity_id: id }) => client.get(id)))
+      // An update would show in the time, and a new registration would start a new history.
+      return entities.map((one) => [one.entity_id, one.name, one.registered_at, one.updated_at].join(' ')).sort()
+    }
+    const before = await listed(
+      commands.map((args) => {
+        const child = spawn(process.execPath, [release, ...args], { env: desk.environment, cwd: repoRoot })
+        killWithThisProcess(child)
+        return new Running(child)
+      }),
+    )
+    assert.deepEqual(await listed(commands.map((args) => desk.start(args))), before)
+  }))
