@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { parseServices } from '@rollcall/watcher/file'
 import { parse } from 'yaml'
-import { parseServices } from '../src/fleet/services-file.ts'
 import { atDesk, type Desk } from './command.ts'
 
 const variable = (name: string): string => `\${${name}}`

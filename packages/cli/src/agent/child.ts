@@ -8,9 +8,9 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 import { pause, systemClock } from '@rollcall/client'
+import { Descendants, RUN_VARIABLE } from '@rollcall/watcher/command'
 import type { Environment } from '../local/home.ts'
 import { hasTerminal } from '../program/signals.ts'
-import { Descendants, RUN_VARIABLE } from './descendants.ts'
 
 export interface ChildInit {
   readonly command: readonly string[]

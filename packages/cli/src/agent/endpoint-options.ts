@@ -1,15 +1,15 @@
 /** Options of `rollcall run` that say how its endpoint is read and checked. */
 import type { EntityFields } from '@rollcall/client'
 import { parseHttpUrl } from '@rollcall/protocol'
+import type { Kind } from '@rollcall/watcher/command'
+import { dialable } from '@rollcall/watcher/command'
 import { type Command, InvalidArgumentError } from 'commander'
 import type { Environment } from '../local/home.ts'
-import { parseHeaders } from '../probe/headers.ts'
-import { dialable } from '../probe/requests.ts'
-import type { Kind } from '../probe/types.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 import { durationMs } from './duration-option.ts'
 import type { WatchInit } from './endpoint-watch.ts'
+import { parseHeaders } from './headers.ts'
 
 export interface EndpointOptions {
   readonly check?: string

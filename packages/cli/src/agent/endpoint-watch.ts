@@ -1,10 +1,15 @@
 /** Follows one endpoint: checks it, and reads it again when it reports a change, after a failure and at each refresh. */
 import { backoffCeilingMs, type Clock, pause, systemClock } from '@rollcall/client'
-import { check } from '../probe/check.ts'
-import { detect } from '../probe/detect.ts'
-import { ANSWERS } from '../probe/requests.ts'
-import { StdioServer } from '../probe/stdio.ts'
-import { type CheckResult, type Detection, type DetectOptions, isAlive } from '../probe/types.ts'
+import {
+  ANSWERS,
+  type CheckResult,
+  check,
+  type Detection,
+  type DetectOptions,
+  detect,
+  isAlive,
+  StdioServer,
+} from '@rollcall/watcher/command'
 
 export interface WatchInit extends Pick<DetectOptions, 'headers' | 'kind' | 'publishesPrivateTools'> {
   /** A URL, or the command of a local MCP server. */
@@ -117,7 +122,7 @@ export class EndpointWatch {
 
   async #listen(): Promise<void> {
     const { signal } = this.#stop
-    const { listenToMcp } = await import('../probe/mcp-http.ts')
+    const { listenToMcp } = await import('@rollcall/watcher/command')
     for (let failures = 0; !signal.aborted && this.#last !== undefined; failures++) {
       const startMs = this.#clock.monotonicMs()
       await listenToMcp(this.#last.target, { headers: this.#init.headers, signal }, this.#readSoon)

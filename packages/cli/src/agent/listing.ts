@@ -2,8 +2,7 @@
 import { basename } from 'node:path'
 import { differingFields, type Ensured, type EntityFields, RollcallError } from '@rollcall/client'
 import { cutText, isJsonObject, type JsonObject, LIMITS } from '@rollcall/protocol'
-import { detectedFields } from '../probe/fields.ts'
-import { type CheckResult, type Detection, isAlive } from '../probe/types.ts'
+import { type CheckResult, type Detection, detectedFields, isAlive } from '@rollcall/watcher/command'
 import { EndpointWatch, type WatchInit } from './endpoint-watch.ts'
 import { ensureRegistered, type Registration } from './ensure-registered.ts'
 

@@ -1,8 +1,7 @@
 /** Compares the definition of a tool that a server gives now with the one that its owner registered. */
 import { canonicalJson, cutText, hashOfTools, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
+import { pick, TOOL_MEMBERS } from '@rollcall/watcher/mcp'
 import { revealed } from '../output/tools.ts'
-import { TOOL_MEMBERS } from '../probe/mcp-client.ts'
-import { pick } from '../probe/tools.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import type { Call } from './send.ts'
 import type { Target } from './target.ts'

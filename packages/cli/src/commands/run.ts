@@ -1,5 +1,6 @@
 import { EndpointCheck, type EndpointCheckOptions, HeartbeatSession, type RollcallError } from '@rollcall/client'
 import { entityIdOf } from '@rollcall/protocol'
+import { fetchWith } from '@rollcall/watcher/command'
 import { type Command, InvalidArgumentError } from 'commander'
 import { Agent } from '../agent/agent.ts'
 import { durationMs } from '../agent/duration-option.ts'
@@ -10,7 +11,6 @@ import { type ProfileOptions, profileFields, withProfileOptions } from '../agent
 import { runIdentity } from '../agent/run-identity.ts'
 import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
 import { type FleetOptions, isFleet, withFleetOptions } from '../fleet/options.ts'
-import { fetchWith } from '../probe/requests.ts'
 import type { Context } from '../program/context.ts'
 import { VERSION } from '../version.ts'
 

@@ -4,21 +4,23 @@ import { resolve } from 'node:path'
 import { developerProof } from '@rollcall/identity'
 import { nativeSigner } from '@rollcall/identity/node'
 import { FIELDS } from '@rollcall/protocol'
+import type { FleetEvent, Service } from '@rollcall/watcher/command'
+import {
+  DockerEngine,
+  Fleet,
+  type FleetInit,
+  FollowedFile,
+  followDocker,
+  Gate,
+  Sessions,
+} from '@rollcall/watcher/command'
 import { registrationToken } from '../credentials/admin-token.ts'
 import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
-import { DockerEngine } from './docker-engine.ts'
-import { Fleet, type FleetInit } from './fleet.ts'
-import { followDocker } from './follow-docker.ts'
-import { FollowedFile } from './follow-file.ts'
-import { Gate } from './gate.ts'
 import type { FleetOptions } from './options.ts'
-import type { Service } from './service.ts'
-import { Sessions } from './sessions.ts'
 import { keepHeapSmall } from './small-heap.ts'
-import type { FleetEvent } from './watched.ts'
 
 interface Options extends FleetOptions {
   readonly developerKey?: string

@@ -1,9 +1,8 @@
 /** Turns the files of other programs into the file of a watcher. */
 import { existsSync, realpathSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { foldText, type JsonObject } from '@rollcall/protocol'
+import { keyOf, parseService, parseServicesFile, readLargeText, ServiceError } from '@rollcall/watcher/file'
 import { isMap, isSeq, parseDocument } from 'yaml'
-import { keyOf, parseService, ServiceError } from '../fleet/service.ts'
-import { parseServicesFile, readLargeText } from '../fleet/services-file.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { Draft, textIn } from './found.ts'

@@ -1,9 +1,8 @@
 /** Reads the tools of local MCP servers, which only starting them reveals. */
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline/promises'
-import { Gate } from '../fleet/gate.ts'
+import { detectedFields, detectStdio, Gate } from '@rollcall/watcher/file'
 import { terminalLine } from '../output/terminal.ts'
-import { detectedFields } from '../probe/fields.ts'
 import type { Context } from '../program/context.ts'
 import type { Draft, Program } from './found.ts'
 
@@ -38,7 +37,6 @@ const isAllowed = async (context: Context, name: string, { command, environment 
 }
 
 const readTools = async (context: Context, draft: Draft, { command, environment, folder }: Program): Promise<void> => {
-  const { detectStdio } = await import('../probe/detect.ts')
   const env = { ...context.environment, ...environment }
   context.note(`starting ${draft.name} …`)
   const detection = await detectStdio(command, { env, cwd: folder, timeoutMs: START_MS })

@@ -1,6 +1,6 @@
 /** Finds out the syntax and the kind of a file, and reads its services. No message quotes the file: it holds secrets. */
 import { isJsonObject, type Json, jsonProblem } from '@rollcall/protocol'
-import { readLargeText } from '../fleet/services-file.ts'
+import { readLargeText } from '@rollcall/watcher/file'
 import type { Environment } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
 import { fromCard } from './a2a-card.ts'

@@ -2,9 +2,10 @@
 import { homedir } from 'node:os'
 import { readTextFile } from '@rollcall/identity/node'
 import { isJsonObject, type JsonObject, jsonProblem } from '@rollcall/protocol'
+import type { Environment } from '@rollcall/watcher/input'
 import { UsageError } from '../program/failure.ts'
 
-export type Environment = Readonly<Record<string, string | undefined>>
+export type { Environment }
 
 /** Home directory. HOME takes precedence, so that tests and services can set it. */
 export const homeOf = (environment: Environment): string => environment.HOME || homedir()

@@ -1,12 +1,12 @@
 /** Converts errors to messages and exit codes. */
 import { errorSpec, RollcallError } from '@rollcall/client'
 import { ERRORS, type ErrorCode, type Failure, type JsonObject } from '@rollcall/protocol'
+import { UsageError } from '@rollcall/watcher/input'
 import { CommanderError } from 'commander'
 
 export const EXIT = { ok: 0, failed: 1, usage: 2, notFound: 3, rejected: 4, unreachable: 5 } as const
 
-/** Invalid command line. The message says how to correct it. */
-export class UsageError extends Error {}
+export { UsageError }
 
 /** Local failure that involves no registry, such as a missing key file. */
 export class LocalError extends Error {

@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events'
 import { RollcallError, type SearchHit } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
 import { entityIdOf, foldText, type Signer } from '@rollcall/protocol'
-import { ID_LABEL, keyOf, type Service, WATCH_LABEL } from './service.ts'
+import { ID_LABEL, keyOf, type Service, WATCH_LABEL } from '../sources/service.ts'
 import { type Surroundings, Watched } from './watched.ts'
 
 export interface FleetInit extends Omit<Surroundings, 'marked' | 'intervalMs'> {

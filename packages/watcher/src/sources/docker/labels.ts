@@ -2,8 +2,8 @@
 import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import type { Environment } from '../local/home.ts'
-import { parseService, type Service, ServiceError } from './service.ts'
+import type { Environment } from '../../input.ts'
+import { parseService, type Service, ServiceError } from '../service.ts'
 
 const PREFIX = 'rollcall.'
 const COMPOSE = 'com.docker.compose.'

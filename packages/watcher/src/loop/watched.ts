@@ -8,12 +8,12 @@ import {
   RollcallError,
 } from '@rollcall/client'
 import { type EntityId, entityIdOf, type JsonObject, type Signer } from '@rollcall/protocol'
-import { check } from '../probe/check.ts'
-import { detect } from '../probe/detect.ts'
-import { detectedFields } from '../probe/fields.ts'
-import { type CheckResult, type CheckTarget, type Detection, isAlive } from '../probe/types.ts'
+import { check } from '../probes/check.ts'
+import { detect } from '../probes/detect.ts'
+import { detectedFields } from '../probes/fields.ts'
+import { type CheckResult, type CheckTarget, type Detection, isAlive } from '../probes/types.ts'
+import type { Service } from '../sources/service.ts'
 import type { Gate } from './gate.ts'
-import type { Service } from './service.ts'
 import type { Beater, Sessions } from './sessions.ts'
 
 export interface FleetEvent {
@@ -165,7 +165,14 @@ export class Watched implements Beater {
     }
     const detection = await this.#around.detections.pass(() => {
       signal.throwIfAborted()
-      return detect(address, { headers, signal, kind: protocol, isSecretUrl, publishesPrivateTools })
+      return detect(address, {
+        headers,
+        signal,
+        timeoutMs: service.timeoutMs,
+        kind: protocol,
+        isSecretUrl,
+        publishesPrivateTools,
+      })
     })
     signal.throwIfAborted()
     // A check does not read the tools, so only a detection can tell that a server with broken ones has recovered.
@@ -186,7 +193,7 @@ export class Watched implements Beater {
     const target = service.check ?? this.#target ?? { kind: 'http', url: service.address ?? '' }
     return this.#around.checks.pass(() => {
       signal.throwIfAborted()
-      return check(target, { headers: service.headers, signal })
+      return check(target, { headers: service.headers, timeoutMs: service.timeoutMs, signal })
     })
   }
 

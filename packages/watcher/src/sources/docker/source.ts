@@ -1,10 +1,10 @@
 /** Follows the containers of an engine. Events only say when to look: each change comes from a whole list. */
 import { backoffMs, pause, systemClock } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
-import type { Environment } from '../local/home.ts'
-import type { DockerEngine } from './docker-engine.ts'
-import { serviceOfContainer, stableName } from './docker-labels.ts'
-import { keyOf, type Service, ServiceError } from './service.ts'
+import type { Environment } from '../../input.ts'
+import { keyOf, type Service, ServiceError } from '../service.ts'
+import type { DockerEngine } from './engine.ts'
+import { serviceOfContainer, stableName } from './labels.ts'
 
 export interface DockerWatch {
   readonly engine: DockerEngine

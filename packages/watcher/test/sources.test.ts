@@ -5,12 +5,12 @@ import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:
 import { createServer, type ServerResponse } from 'node:http'
 import { test } from 'node:test'
 import type { JsonObject } from '@rollcall/protocol'
-import { DockerEngine } from '../src/fleet/docker-engine.ts'
-import { Containers, followDocker } from '../src/fleet/follow-docker.ts'
-import { FollowedFile } from '../src/fleet/follow-file.ts'
-import { Gate } from '../src/fleet/gate.ts'
-import { parseServices } from '../src/fleet/services-file.ts'
-import { atDesk } from './command.ts'
+import { Gate } from '../src/loop/gate.ts'
+import { DockerEngine } from '../src/sources/docker/engine.ts'
+import { Containers, followDocker } from '../src/sources/docker/source.ts'
+import { FollowedFile } from '../src/sources/follow-file.ts'
+import { parseServices } from '../src/sources/services-file.ts'
+import { inFolder } from './folder.ts'
 
 const parse = (text: string) => parseServices(text, 'f.yaml', { TOKEN: 'made-up' })
 
@@ -70,14 +70,14 @@ test('an invalid file is reported with line and column', () => {
 })
 
 test('a file is followed through renames and links, and a broken or half-written one changes nothing', () =>
-  atDesk(async (desk) => {
-    const path = desk.path('services.yaml')
+  inFolder(async (at) => {
+    const path = at('services.yaml')
     const list = (...names: string[]): string => `services:\n${names.map((one) => `  ${one}: http://a\n`).join('')}`
     const swap = (version: string, text: string): void => {
-      mkdirSync(desk.path(version))
-      writeFileSync(desk.path(version, 'services.yaml'), text)
-      symlinkSync(version, desk.path('new'))
-      renameSync(desk.path('new'), desk.path('data'))
+      mkdirSync(at(version))
+      writeFileSync(at(version, 'services.yaml'), text)
+      symlinkSync(version, at('new'))
+      renameSync(at('new'), at('data'))
     }
     swap('1', list('a'))
     symlinkSync('data/services.yaml', path)
@@ -152,7 +152,7 @@ test('replicas have entries of their own, which wait for a replacement', () => {
 })
 
 test('the watch subscribes before it lists, in a version that the engine has, and a failed list changes nothing', () =>
-  atDesk(async (desk) => {
+  inFolder(async (at) => {
     const asked: string[] = []
     const versions = [{ ApiVersion: '1.41' }, { ApiVersion: '1.52' }, { ApiVersion: '1.60', MinAPIVersion: '1.50' }]
     let stream: ServerResponse | undefined
@@ -164,12 +164,12 @@ test('the watch subscribes before it lists, in a version that the engine has, an
         response.flushHeaders()
       } else if (url.startsWith('/v1.44')) response.writeHead(500).end('[]')
       else response.end(JSON.stringify([container(1)]))
-    }).listen(desk.path('engine.sock'))
+    }).listen(at('engine.sock'))
     await once(server, 'listening')
     const end = new AbortController()
     const downs: unknown[] = []
     await followDocker({
-      engine: new DockerEngine(`unix://${desk.path('engine.sock')}`),
+      engine: new DockerEngine(`unix://${at('engine.sock')}`),
       environment: {},
       apply: (services) => {
         downs.push(services.map(({ down }) => down))

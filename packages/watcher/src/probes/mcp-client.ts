@@ -1,8 +1,7 @@
 /** Reads an MCP server with the official client, over any transport. Loading that client is slow: import this on demand. */
 import { Client, type StandardSchemaV1 } from '@modelcontextprotocol/client'
-import { EndpointFault } from '@rollcall/client'
+import { CLIENT_VERSION, EndpointFault } from '@rollcall/client'
 import { isJsonObject, type JsonObject } from '@rollcall/protocol'
-import { VERSION } from '../version.ts'
 import { fittingTools, pick, textIn } from './tools.ts'
 import type { Detection } from './types.ts'
 
@@ -15,7 +14,10 @@ const SILENCE_MS = 10_000
 export const TOOL_MEMBERS = ['name', 'title', 'description', 'inputSchema', 'outputSchema', 'annotations']
 
 export const newClient = (mode: 'auto' | 'legacy'): Client =>
-  new Client({ name: 'rollcall', version: VERSION }, { versionNegotiation: { mode, probe: { timeoutMs: SILENCE_MS } } })
+  new Client(
+    { name: 'rollcall', version: CLIENT_VERSION },
+    { versionNegotiation: { mode, probe: { timeoutMs: SILENCE_MS } } },
+  )
 
 /** Settles like `work`, or with the reason of the signal. Not every step of the client follows a signal. */
 export const untilAborted = <T>(signal: AbortSignal, work: Promise<T>): Promise<T> =>

@@ -3,8 +3,8 @@ import { readFileSync, statSync } from 'node:fs'
 import { decodeText, encodingError, readTextFile } from '@rollcall/identity/node'
 import { isJsonObject, type Json, type JsonObject, quoteText } from '@rollcall/protocol'
 import { type Document, isCollection, isMap, isNode, isPair, isScalar, LineCounter, parseDocument, visit } from 'yaml'
-import type { Environment } from '../local/home.ts'
-import { UsageError } from '../program/failure.ts'
+import type { Environment } from '../input.ts'
+import { UsageError } from '../input.ts'
 import { keyOf, parseService, type Service, ServiceError } from './service.ts'
 
 const FILE_MIB_MAX = 64

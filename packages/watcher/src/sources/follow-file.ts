@@ -4,8 +4,8 @@
  */
 import { statSync } from 'node:fs'
 import { pause, systemClock } from '@rollcall/client'
-import type { Environment } from '../local/home.ts'
-import { UsageError } from '../program/failure.ts'
+import type { Environment } from '../input.ts'
+import { UsageError } from '../input.ts'
 import { keyOf, type Service } from './service.ts'
 import { parseServices, readLargeText } from './services-file.ts'
 

@@ -14,8 +14,8 @@ import {
   SERVER_NAME_LABEL,
   type Tool,
 } from '@rollcall/protocol'
-import type { Environment } from '../local/home.ts'
-import type { CheckTarget, Kind } from '../probe/types.ts'
+import type { Environment } from '../input.ts'
+import type { CheckTarget, Kind } from '../probes/types.ts'
 
 export interface Service {
   readonly name: string
@@ -35,6 +35,7 @@ export interface Service {
   readonly headers: Readonly<Record<string, string>>
   readonly publishesPrivateTools: boolean
   readonly intervalMs: number | undefined
+  readonly timeoutMs: number | undefined
   readonly refreshMs: number | undefined
   /** Names of the variables that it needs in vain. */
   readonly unset: readonly string[]
@@ -60,7 +61,20 @@ export const keyOf = ({ name, id }: Pick<Service, 'name' | 'id'>): string => JSO
 
 const RECORD_MEMBERS = ['summary', 'category', 'tags', 'version', 'labels', 'transport', 'server_json'] as const
 const MEMBERS: readonly string[] = [
-  ...['name', 'id', 'url', 'connect', 'protocol', 'check', 'headers', 'interval', 'refresh', 'tools', 'private_tools'],
+  ...[
+    'name',
+    'id',
+    'url',
+    'connect',
+    'protocol',
+    'check',
+    'headers',
+    'interval',
+    'timeout',
+    'refresh',
+    'tools',
+    'private_tools',
+  ],
   ...RECORD_MEMBERS,
 ]
 const KINDS = ['mcp', 'a2a', 'http'] as const
@@ -99,6 +113,7 @@ export const parseService = (written: JsonObject, environment: Environment): Ser
     headers,
     publishesPrivateTools: entry.choice('private_tools', ['true', 'false']) === 'true',
     intervalMs: entry.period('interval'),
+    timeoutMs: entry.period('timeout'),
     refreshMs: entry.period('refresh'),
     unset: [...entry.unset],
     down: address === undefined && entry.text('connect') !== undefined ? 'its address is not set' : undefined,

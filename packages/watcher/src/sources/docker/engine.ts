@@ -1,7 +1,7 @@
 /** The few requests to a Docker engine that a watcher needs. All of them only read. */
 import { get, type IncomingMessage, type RequestOptions } from 'node:http'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import { UsageError } from '../program/failure.ts'
+import { UsageError } from '../../input.ts'
 
 /** Minor version of the API that this code was written for. Engines that do not offer it get their nearest. */
 const API_MINOR = 44

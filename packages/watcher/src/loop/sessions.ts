@@ -1,8 +1,7 @@
 /** Spreads the heartbeats of many entities over few sessions. */
-import { HeartbeatSession } from '@rollcall/client'
+import { CLIENT_VERSION, HeartbeatSession } from '@rollcall/client'
 import { nodeWebSocket } from '@rollcall/client/node'
 import { type EntityId, type GoodbyeReason, type JsonObject, LIMITS, type Signer } from '@rollcall/protocol'
-import { VERSION } from '../version.ts'
 
 export interface Beater {
   readonly id: EntityId
@@ -81,7 +80,7 @@ export class Sessions {
     const session = new HeartbeatSession({
       registries: this.#registries(),
       entities: [{ signer: first.signer }],
-      client: `rollcall-cli/${VERSION}`,
+      client: `rollcall-cli/${CLIENT_VERSION}`,
       WebSocket: nodeWebSocket,
       health: (id) => seats.get(id)?.health(),
     })
