@@ -24,6 +24,7 @@ test('challenge, hello, welcome, heartbeat, ack and goodbye match api.md', async
     limits: { frame_bytes: 4096, entities: 256, health_bytes: 1024 },
     nodes: ['http://b.example', 'http://a.example'],
     goodbye_reasons: ['stopped', 'check_failed', 'exited'],
+    updated_ms: { [id]: 1_790_000_000_000 },
   })
   client.send({ ...nativeBeat(id, 1_790_000_000_123), health: { cpu: 0.25 } })
   const ack = await client.next()

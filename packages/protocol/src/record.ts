@@ -42,7 +42,7 @@ import {
   UPDATE_MEMBERS,
   withContents,
 } from './profile.ts'
-import { LONG_FIELDS } from './profile-fields.ts'
+import { LONG_FIELDS, PROFILE_FIELDS, type ProfileField } from './profile-fields.ts'
 import { fail, ok, type Result } from './result.ts'
 import { type ServiceProof, serviceProofCheck } from './service-proof.ts'
 import { StoredBytes } from './slab.ts'
@@ -297,6 +297,16 @@ const nameClaimOf = (operations: readonly TimedOperation[]): number => {
 /** Returns the signed operations from which the record was built. */
 export const operationsOf = ({ bytes }: EntityRecord): readonly Operation[] =>
   validated(decodeWith('record', bytes, LIMITS.recordBytesMax, readFields)).operations
+
+/** Returns the time of the latest update of each field that an update has set (M9). */
+export const fieldUpdateTimes = (record: EntityRecord): ReadonlyMap<ProfileField, number> =>
+  new Map(
+    validated(timedOperations(operationsOf(record)))
+      .filter(({ operation }) => operation.kind === 'update')
+      .flatMap(({ body, timeMs }) =>
+        PROFILE_FIELDS.filter((field) => body[field] !== undefined).map((field) => [field, timeMs] as const),
+      ),
+  )
 
 /** Returns the signature of the registration without decoding the operations, which can have 200 kB. */
 export const registrationSignature = ({ id, bytes }: EntityRecord): Uint8Array => {

@@ -58,7 +58,7 @@ export const serviceKeysProblem = (keys: Json | undefined): Failure | undefined 
   if (!Array.isArray(keys) || keys.length === 0) return invalidKeys('is not a list with at least one key')
   if (keys.length > LIMITS.serviceKeysMax)
     return invalidKeys(`has ${keys.length} entries, at most ${LIMITS.serviceKeysMax} are allowed`)
-  return readKeys(keys).length === keys.length
+  return readServiceKeys(keys).length === keys.length
     ? undefined
     : invalidKeys('has an entry without a public_key, or whose until is not a time in milliseconds')
 }
@@ -70,7 +70,7 @@ export const serviceKeyJson = ({ publicKey, untilMs }: ServiceKey): JsonObject =
 })
 
 /** Skips keys that this version cannot read (V2). */
-const readKeys = (keys: Json | undefined): readonly ServiceKey[] =>
+export const readServiceKeys = (keys: Json | undefined): readonly ServiceKey[] =>
   (Array.isArray(keys) ? keys : []).flatMap((key: Json) => {
     if (!isJsonObject(key) || typeof key.public_key !== 'string') return []
     const publicKey = parseKey(key.public_key)
@@ -82,7 +82,7 @@ const isTime = (value: Json): value is number =>
   typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= WALL_MS_MAX
 
 /** Returns the time until which a key may have instances: infinite for the current one, and -1 for a foreign one. */
-export const keyValidUntilMs = ({ keys }: ServiceRecord, publicKey: Uint8Array): number =>
+export const keyValidUntilMs = ({ keys }: Pick<ServiceRecord, 'keys'>, publicKey: Uint8Array): number =>
   keys.reduce(
     (ms, key) => (equalBytes(key.publicKey, publicKey) ? Math.max(ms, key.untilMs ?? Number.POSITIVE_INFINITY) : ms),
     -1,
@@ -130,7 +130,7 @@ export const parseServiceRecord = (bytes: Uint8Array): Result<ServiceRecord> => 
     developerId: developerIdOf(publicKey),
     registeredAtMs: creation.timeMs,
     updatedAtMs: operations.value.at(-1)?.timeMs ?? creation.timeMs,
-    keys: readKeys(latest('keys')),
+    keys: readServiceKeys(latest('keys')),
     expireMs: typeof seconds === 'number' ? 1_000 * seconds : undefined,
     bytes: new Uint8Array(bytes),
   })

@@ -6,7 +6,7 @@ import type { ErrorCode } from './errors.ts'
 import { type EntityId, type NodeId, parseEntityId } from './ids.ts'
 import { parseSignature } from './keys.ts'
 import { LIMITS } from './limits.ts'
-import { fail, ok, type Result } from './result.ts'
+import { type Failure, fail, ok, type Result } from './result.ts'
 import { utf8 } from './text.ts'
 import { cutText } from './user-text.ts'
 
@@ -34,6 +34,8 @@ export type ServerFrame =
       readonly nodes: readonly string[]
       /** Reasons that a goodbye may state. Nodes of version 0.1 accept none. */
       readonly goodbye_reasons?: readonly string[]
+      /** Time of the latest operation of each entity that this hello has added, by id (M9). */
+      readonly updated_ms?: Readonly<Record<string, number>>
     }
   | {
       readonly type: 'ack'
@@ -48,6 +50,8 @@ export type ServerFrame =
       readonly entity_id?: EntityId
       readonly error: ErrorCode | 'stale_heartbeat' | 'superseded'
       readonly message: string
+      /** As in the error of a request. */
+      readonly details?: Failure['details']
     }
   | { readonly type: 'moved'; readonly nodes: readonly string[] }
 

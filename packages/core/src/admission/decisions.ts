@@ -44,6 +44,11 @@ export class Decisions {
     return state !== undefined && (state.isBanned || timeMs <= state.voidUpToMs)
   }
 
+  /** Returns the time of the latest removal or ban of a subject, or -1. */
+  removedAtMs(subject: Subject): number {
+    return this.#subjects.get(subject)?.voidUpToMs ?? -1
+  }
+
   isBanned(subject: Subject): boolean {
     return this.#subjects.get(subject)?.isBanned === true
   }

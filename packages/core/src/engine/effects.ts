@@ -5,6 +5,7 @@ import type {
   EntityId,
   EntityRecord,
   Entry,
+  Failure,
   Feature,
   GoodbyeReason,
   NodeId,
@@ -129,6 +130,8 @@ export interface Revocation {
   readonly reason: RevocationReason
   /** Limits the revocation to one superseded session. Undefined ends all sessions of the entity. */
   readonly sessionId?: number
+  /** Evidence for the client (O8). */
+  readonly details?: Failure['details']
 }
 
 export type Answer =

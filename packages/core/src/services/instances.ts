@@ -1,5 +1,6 @@
 /** Admits instances of services, and removes them when their key ends or they stay inactive (O3, O4). */
 import {
+  developerIdOf,
   type EntityRecord,
   type EntryDelta,
   type Failure,
@@ -8,6 +9,7 @@ import {
   recordIn,
   type ServiceProof,
   type ServiceRecord,
+  serviceEvidenceJson,
 } from '@rollcall/protocol'
 import type { RejectionReason } from '../engine/effects.ts'
 import type { StepContext } from '../engine/step-context.ts'
@@ -39,12 +41,26 @@ export const secretProblem = (
   { service: proof }: EntityRecord,
 ): Failure | undefined => {
   if (proof === undefined || nodeMs < validUntilMs(state, proof)) return undefined
+  const details = endDetails(state, proof)
   return state.services.get(proof.id) === undefined
-    ? fail('service_not_found', `the service ${proof.name} of this secret was removed, or belongs to another registry`)
+    ? fail(
+        'service_not_found',
+        `the service ${proof.name} of this secret was removed, or belongs to another registry`,
+        details,
+      )
     : fail(
         'secret_revoked',
         `this is not the current secret of the service ${proof.name}: it was rotated, or never valid`,
+        details,
       )
+}
+
+/** Returns what lets an instance tell the end of its key from a node that is behind (O8). */
+const endDetails = ({ entities, decisions }: RegistryState, { id, publicKey }: ServiceProof): Failure['details'] => {
+  const entry = entities.get(id)?.entry
+  if (entry?.kind === 'service' || entry?.kind === 'tombstone') return { service_keys: serviceEvidenceJson(entry) }
+  const removedMs = Math.max(decisions.removedAtMs(id), decisions.removedAtMs(developerIdOf(publicKey)))
+  return removedMs < 0 ? undefined : { removed_ms: removedMs }
 }
 
 /** Returns the reason for rejecting an instance that a peer sent, or undefined. A sync repeats one that came before its service. */
@@ -84,7 +100,7 @@ export const endInstances = (context: StepContext, limit: number): number => {
     const expiredMs = expiryMs(context, entity, record)
     if (nodeMs >= revokedMs) {
       context.remove(id, 'revoked')
-      context.revoke.push({ id, reason: 'revoked' })
+      context.revoke.push({ id, reason: 'revoked', details: endDetails(state, record.service) })
     } else if (nodeMs >= expiredMs) context.remove(id, 'expired')
     else state.services.checks.set(id, Math.min(revokedMs, expiredMs))
   }

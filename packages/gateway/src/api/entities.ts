@@ -9,6 +9,7 @@ import {
   parseSignedRequest,
   type Result,
   registrant,
+  serviceEvidenceJson,
   zyndRegistration,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
@@ -43,7 +44,16 @@ import { withRegistrationLimits } from './write-limits.ts'
 const WarningsSchema = Type.Optional(
   Type.Array(Type.String(), { description: 'Parts of the request that had no effect.' }),
 )
-const RegisteredSchema = Type.Intersect([EntityRef, Type.Object({ message: Type.String(), warnings: WarningsSchema })])
+const ServiceKeysSchema = Type.Optional(
+  Type.Object(
+    { kind: Type.String(), payload: Type.String(), signature: Type.String() },
+    { description: 'For an instance: the operation by which the owner set the keys of its service.' },
+  ),
+)
+const RegisteredSchema = Type.Intersect([
+  EntityRef,
+  Type.Object({ message: Type.String(), service_keys: ServiceKeysSchema, warnings: WarningsSchema }),
+])
 const ListSchema = Type.Object({
   entities: Type.Array(EntityRef),
   count: Type.Integer({ description: 'Number of entities in this response.' }),
@@ -76,8 +86,11 @@ export const entitiesRoutes = ({ settings }: SharedContext): readonly Route[] =>
       tag: 'entities',
       responses: { 201: RegisteredSchema },
     },
-    sendFailure: (reply, failure) =>
-      sendFailure(ERRORS[failure.code].http === 409 ? reply : withoutConflictText(reply), failure),
+    sendFailure: (reply, failure) => {
+      // Only native clients register instances, and they need the time in the details (O8).
+      const isVerbatim = ERRORS[failure.code].http === 409 || failure.code === 'service_not_found'
+      return sendFailure(isVerbatim ? reply : withoutConflictText(reply), failure)
+    },
     policy: ({ context, request, body }) => mayRegister(context, request.principal, body),
     handler: async ({ context, request, body: operation }) => {
       const id = idOfOperation(operation)
@@ -87,7 +100,11 @@ export const entitiesRoutes = ({ settings }: SharedContext): readonly Route[] =>
       const written = await withRegistrationLimits(context, request, id.value, () =>
         context.registry.entities.register(operation, requestContext(request)),
       )
-      return mapResult(written, (view) => withFields(shownEntity(context, view), { message: 'registered' }))
+      return mapResult(written, (view) => {
+        const service = view.record.service && context.registry.services.get(view.record.service.id)
+        const service_keys = service && serviceEvidenceJson(service.record)
+        return withFields(shownEntity(context, view), { message: 'registered', service_keys })
+      })
     },
   }),
   route({

@@ -1,8 +1,17 @@
 /** `GET`, `PUT` and `DELETE /v1/entities/{id}`: reads, updates and deregisters one entity. */
 
 import type { EntityView } from '@rollcall/core'
-import { type EntityId, equalBytes, followsFromKey, type Operation, ok, ownerOf, type Result } from '@rollcall/protocol'
-import { Type } from '@sinclair/typebox'
+import {
+  type EntityId,
+  equalBytes,
+  fieldUpdateTimes,
+  followsFromKey,
+  type Operation,
+  ok,
+  ownerOf,
+  type Result,
+} from '@rollcall/protocol'
+import { type Static, Type } from '@sinclair/typebox'
 import { readDenial } from '../access/gate.ts'
 import type { GatewayContext } from '../context.ts'
 import { findAnywhere, REGISTRY_FIELD } from '../links/look-up.ts'
@@ -40,6 +49,19 @@ const FEDERATED: Field<boolean | undefined> = {
   read: (value, name) => (value === undefined ? ok(undefined) : FLAG.read(value, name)),
 }
 
+const FIELD_TIMES = field.flag({ description: 'Adds field_times for an entity of this registry.' })
+const FieldTimesSchema = Type.Object({
+  field_times: Type.Optional(
+    Type.Record(Type.String(), Type.String({ format: 'date-time' }), {
+      description: 'Time of the latest update of each field. Other fields are as registered.',
+    }),
+  ),
+})
+
+const fieldTimesJson = ({ record }: EntityView): Static<typeof FieldTimesSchema> => ({
+  field_times: Object.fromEntries([...fieldUpdateTimes(record)].map(([name, timeMs]) => [name, isoTime(timeMs)])),
+})
+
 export const shownEntity = ({ settings, registry }: GatewayContext, view: EntityView): EntityJson =>
   entityJson(view, { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId })
 
@@ -51,13 +73,18 @@ export const entityRoutes: readonly Route[] = [
     cost: 'read',
     served: 'forwarded',
     params: entityInPath,
-    query: inQuery({ consistency: CONSISTENCY, federated: FEDERATED, registry: REGISTRY_FIELD }),
+    query: inQuery({
+      consistency: CONSISTENCY,
+      federated: FEDERATED,
+      registry: REGISTRY_FIELD,
+      field_times: FIELD_TIMES,
+    }),
     docs: {
       summary: 'Get an entity',
       description:
         'Requests the latest heartbeat from the home node. ?consistency=local reads the state of this node only.',
       tag: 'entities',
-      responses: { 200: Type.Intersect([EntityRef, ForeignSchema]) },
+      responses: { 200: Type.Intersect([EntityRef, ForeignSchema, FieldTimesSchema]) },
     },
     absentCode: 'entity_not_found',
     isOwner: async ({ context, params: { id } }, key) => {
@@ -66,21 +93,22 @@ export const entityRoutes: readonly Route[] = [
       const owner = held.ok ? ownerOf(held.value.record.profile) : undefined
       return owner !== undefined && equalBytes(owner.publicKey, key)
     },
-    handler: async ({ context, request, params: { id }, query: { consistency, federated, registry } }) => {
+    handler: async ({ context, request, params: { id }, query }) => {
+      const { consistency, federated, registry } = query
+      const shown = (view: EntityView): EntityJson =>
+        query.field_times ? withFields(shownEntity(context, view), fieldTimesJson(view)) : shownEntity(context, view)
       // Clients register only if they get 404, so an entity that moves here must not be found in its old registry (X9).
       const isLinked = federated ?? (consistency === 'fresh' && context.links.wasShown(request.callerAddress, id))
       // In a private registry, an owner gets here without the right to read.
       if ((isLinked || registry !== '') && readDenial(context, request) === undefined) {
         const located = await findAnywhere(context, context.links.callerOf(request), id, { registry, consistency })
         return mapResult(located, ({ entity, origin }) =>
-          origin === undefined
-            ? shownEntity(context, entity)
-            : withFields(entityJson(entity, origin), foreignJson(entity, origin)),
+          origin === undefined ? shown(entity) : withFields(entityJson(entity, origin), foreignJson(entity, origin)),
         )
       }
       const found =
         consistency === 'local' ? context.registry.entities.get(id, 'local') : context.lookup.find(id, 'fresh')
-      return mapResult(await found, (view) => shownEntity(context, view))
+      return mapResult(await found, shown)
     },
   }),
   route({

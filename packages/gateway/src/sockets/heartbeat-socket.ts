@@ -38,7 +38,7 @@ export abstract class HeartbeatSocket extends ServerSocket {
   /** Sends an error for a rejected heartbeat or frame. */
   protected abstract sendError(error: BeatError, message: string, id?: EntityId): void
   /** Called when the registry revokes an entity from this session (L8c, T1). */
-  protected abstract onRevoked(id: EntityId, reason: RevocationReason): void
+  protected abstract onRevoked(id: EntityId, reason: RevocationReason, details?: Failure['details']): void
   /** Called when the node asks its sessions to move to other nodes. */
   protected onMoved(_nodes: readonly string[]): void {}
   /**
@@ -56,7 +56,7 @@ export abstract class HeartbeatSocket extends ServerSocket {
     const session = this.context.registry.heartbeats.openSession({
       kind,
       entities,
-      onRevoked: (id, reason) => this.onRevoked(id, reason),
+      onRevoked: (id, reason, details) => this.onRevoked(id, reason, details),
       onMoved: (nodes) => this.onMoved(nodes),
     })
     // Shared by all heartbeats of this socket, to avoid an allocation per heartbeat.

@@ -18,6 +18,7 @@ import {
   bindBeat,
   type ClientFrame,
   type EntityId,
+  type Failure,
   GOODBYE_REASONS,
   LIMITS,
   PROTOCOL_VERSION,
@@ -144,7 +145,7 @@ export class NativeSocket extends HeartbeatSocket {
       if (!this.isOpen) return
       this.#addEntities(found)
       if (this.#entities.size === 0) this.#closeWithoutEntities(found)
-      else this.#sendWelcome()
+      else this.#sendWelcome(found.flatMap(({ result }) => (result.ok ? [result.value] : [])))
     } catch (error) {
       this.#stage = stageBefore
       this.context.log.error('hello processing failed', { requestId: this.requestId, error })
@@ -172,7 +173,7 @@ export class NativeSocket extends HeartbeatSocket {
     else this.close('going_away')
   }
 
-  #sendWelcome(): void {
+  #sendWelcome(added: readonly EntityView[]): void {
     this.#stage = 'open'
     const { settings, registry } = this.context
     this.#sendFrame({
@@ -186,6 +187,7 @@ export class NativeSocket extends HeartbeatSocket {
       },
       nodes: registry.cluster.urls(),
       goodbye_reasons: GOODBYE_REASONS,
+      updated_ms: Object.fromEntries(added.map(({ id, record }) => [id, record.updatedAtMs])),
     })
   }
 
@@ -205,11 +207,11 @@ export class NativeSocket extends HeartbeatSocket {
     this.#sendFrame({ type: 'error', ...(id === undefined ? {} : { entity_id: id }), error, message })
   }
 
-  protected override onRevoked(id: EntityId, reason: RevocationReason): void {
+  protected override onRevoked(id: EntityId, reason: RevocationReason, details?: Failure['details']): void {
     if (!this.#entities.delete(id)) return
     this.#revoked ??= new Map()
     this.#revoked.set(id, reason)
-    this.#sendRevoked(id, reason)
+    this.#sendRevoked(id, reason, details)
     if (this.#entities.size === 0) this.close(reason)
   }
 
@@ -217,9 +219,9 @@ export class NativeSocket extends HeartbeatSocket {
     this.sendMoved(nodes)
   }
 
-  #sendRevoked(id: EntityId, reason: RevocationReason): void {
+  #sendRevoked(id: EntityId, reason: RevocationReason, details?: Failure['details']): void {
     const [error, message] = REVOKED[reason]
-    this.sendError(error, message, id)
+    this.#sendFrame({ type: 'error', entity_id: id, error, message, ...(details && { details }) })
   }
 
   #sendFrame(frame: ServerFrame): void {

@@ -45,13 +45,13 @@ export class Sessions {
     if (!this.#open.has(sessionId)) this.#lose(sessionId, id)
   }
 
-  revoke({ id, reason, sessionId }: Revocation): void {
+  revoke({ id, reason, sessionId, details }: Revocation): void {
     for (const session of [...(this.#byEntity.get(id) ?? [])]) {
       if (sessionId !== undefined && session.id !== sessionId) continue
       // Existing Zynd clients would only reconnect, so their sockets stay open (L8c).
       if (reason === 'superseded' && session.init.kind !== 'native') continue
       this.#drop(session, id)
-      session.init.onRevoked(id, reason)
+      session.init.onRevoked(id, reason, details)
     }
   }
 

@@ -1,5 +1,5 @@
 /** Heartbeats and the sockets that carry them. */
-import type { Beat, BeatOutcome, EntityId, ErrorCode, JsonObject, Status } from '@rollcall/protocol'
+import type { Beat, BeatOutcome, EntityId, ErrorCode, Failure, JsonObject, Status } from '@rollcall/protocol'
 import type { RequestContext } from './entities.ts'
 
 export interface Heartbeats {
@@ -38,7 +38,7 @@ export interface SessionInit {
   readonly kind: 'native' | 'zynd' | 'documented'
   readonly entities: readonly EntityId[]
   /** The session no longer serves this entity (L8c, T1). The socket tells the client, and closes when none is left. */
-  onRevoked(id: EntityId, reason: RevocationReason): void
+  onRevoked(id: EntityId, reason: RevocationReason, details?: Failure['details']): void
   /** The node is stopping: the client should connect to another of these nodes. */
   onMoved(nodes: readonly string[]): void
 }
