@@ -3,6 +3,7 @@
  * same. Validates only the fields that the client uses, and keeps unknown fields of newer nodes.
  */
 import { isJsonObject, type Json, type JsonObject, type Status, type Tool } from '@rollcall/protocol'
+import { comparableText } from './comparable-text.ts'
 import { RollcallError } from './errors.ts'
 import type { Answer } from './http/exchange.ts'
 import type { Service } from './services.ts'
@@ -253,35 +254,6 @@ export const unexpectedAnswer = (registry: string, what: string): RollcallError 
 export const differingFields = (entity: JsonObject, fields: EntityFields): EntityFields =>
   Object.fromEntries(
     Object.entries(fields).filter(
-      ([field, value]) => value !== undefined && !(field === 'tools' ? sameTools : sameJson)(entity[field], value),
+      ([field, value]) => value !== undefined && comparableText(field, entity[field]) !== comparableText(field, value),
     ),
   )
-
-/** Servers need not list their tools in a stable order. */
-const sameTools = (a: Json | undefined, b: Json | undefined): boolean => {
-  const texts = (tools: Json | undefined): string[] =>
-    listOf(tools)
-      .map((tool) => JSON.stringify(sorted(tool)))
-      .sort()
-  return Array.isArray(b) ? texts(a).join() === texts(b).join() : sameJson(a, b)
-}
-
-/** Treats absent, null and empty values as equal, because nodes omit unset fields. */
-const sameJson = (a: Json | undefined, b: Json | undefined): boolean =>
-  (isUnset(a) && isUnset(b)) || JSON.stringify(sorted(a)) === JSON.stringify(sorted(b))
-
-const isUnset = (value: Json | undefined): boolean =>
-  value === undefined ||
-  value === null ||
-  value === '' ||
-  (typeof value === 'object' && Object.keys(value).length === 0)
-
-const sorted = (value: Json | undefined): Json | undefined => {
-  if (Array.isArray(value)) return (value as readonly Json[]).map((item) => sorted(item) ?? null)
-  if (!isJsonObject(value)) return value
-  return Object.fromEntries(
-    Object.entries(value)
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([key, member]) => [key, sorted(member)]),
-  )
-}

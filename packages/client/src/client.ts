@@ -39,7 +39,7 @@ import { ignoredFieldsWarning, splitBody } from './contents.ts'
 import { RollcallError } from './errors.ts'
 import { isDenial } from './http/denial.ts'
 import type { Answer, Fetch, Request } from './http/exchange.ts'
-import { Failover, type Outcome } from './http/failover.ts'
+import { DEADLINE_MS, Failover, type Outcome } from './http/failover.ts'
 import { proxiedFetch } from './http/proxied-fetch.ts'
 import { type Token, withToken } from './http/with-token.ts'
 import { namePath } from './names.ts'
@@ -137,7 +137,7 @@ export class RollcallClient {
       fetch: this.#fetch,
       clock: this.#clock,
       attemptTimeoutMs: options.attemptTimeoutMs ?? 5_000,
-      deadlineMs: options.deadlineMs ?? 15_000,
+      deadlineMs: options.deadlineMs ?? DEADLINE_MS,
       onAnswer: ({ body }) => {
         for (const text of warningsOf(body)) options.onWarning?.(text)
       },

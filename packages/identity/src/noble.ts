@@ -24,14 +24,19 @@ const integerOf = (bytes: Uint8Array): bigint => {
  */
 export class NobleVerifier implements Verifier {
   async verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<boolean> {
-    if (!strictEncoding(publicKey, signature)) return false
-    const key = pointOf(publicKey)
-    if (key === undefined) return false
-    const encodedR = signature.subarray(0, 32)
-    const k = integerOf(sha512.create().update(encodedR).update(publicKey).update(message).digest()) % Point.Fn.ORDER
-    const left = Point.BASE.multiplyUnsafe(integerOf(signature.subarray(32))).subtract(key.multiplyUnsafe(k))
-    return equalBytes(left.toBytes(), encodedR)
+    return nobleVerify(publicKey, message, signature)
   }
+}
+
+/** Like `NobleVerifier`, for callers that cannot wait. */
+export const nobleVerify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean => {
+  if (!strictEncoding(publicKey, signature)) return false
+  const key = pointOf(publicKey)
+  if (key === undefined) return false
+  const encodedR = signature.subarray(0, 32)
+  const k = integerOf(sha512.create().update(encodedR).update(publicKey).update(message).digest()) % Point.Fn.ORDER
+  const left = Point.BASE.multiplyUnsafe(integerOf(signature.subarray(32))).subtract(key.multiplyUnsafe(k))
+  return equalBytes(left.toBytes(), encodedR)
 }
 
 /** Decodes a point. Returns undefined if it is not on the curve. */

@@ -15,6 +15,9 @@ import { Roster } from '../roster.ts'
 import { isDenial } from './denial.ts'
 import { type Answer, exchange, type Fetch, type Request } from './exchange.ts'
 
+/** Default timeout of a call across all registries. */
+export const DEADLINE_MS = 15_000
+
 export interface FailoverInit {
   readonly registries: readonly string[]
   readonly fetch: Fetch

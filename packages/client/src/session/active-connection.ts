@@ -85,10 +85,11 @@ export class ActiveConnection {
     return this.#rejected > 0 && this.#accepted === 0
   }
 
-  /** Sends the first heartbeats, and a hello for entities that did not fit into the first one. */
-  begin(ids: readonly EntityId[], sender: FrameSender, now: Now): void {
+  /** Sends the first heartbeats, and a hello for entities that did not fit into the first one. Returns the accepted ones. */
+  begin(ids: readonly EntityId[], sender: FrameSender, now: Now): readonly EntityId[] {
     this.#round(ids, sender, now)
     this.#sendNextHello(sender)
+    return ids.filter((id) => !this.#unserved.has(id))
   }
 
   /** Sends the heartbeats of one interval. Announces rejected entities again: they may be registered by now. */
@@ -99,13 +100,15 @@ export class ActiveConnection {
     this.#sendNextHello(sender)
   }
 
-  /** Handles the welcome of a later hello: its accepted entities send heartbeats from now on. */
-  welcomedAgain(sender: FrameSender, now: Now): void {
+  /** Handles the welcome of a later hello: its accepted entities send heartbeats from now on. Returns them. */
+  welcomedAgain(sender: FrameSender, now: Now): readonly EntityId[] {
+    const accepted: EntityId[] = []
     for (const id of this.#announcing) {
-      this.#unserved.delete(id)
+      if (this.#unserved.delete(id)) accepted.push(id)
       this.#beat(id, sender, now)
     }
     this.#sendNextHello(sender)
+    return accepted
   }
 
   /** Sends the frames of these entities without waiting for the next round. Announces the new ones first. */
@@ -138,6 +141,11 @@ export class ActiveConnection {
   /** Handles an error without an entity. It may refer to the pending hello, which is repeated in the next round. */
   helloRejected(): void {
     this.#announcing.clear()
+  }
+
+  /** Handles an entity that the node no longer serves. The next round announces it again. */
+  revoked(id: EntityId): void {
+    this.#unserved.add(id)
   }
 
   /** Removes an entity from the session. */

@@ -1,4 +1,4 @@
-import type { EntityId, NodeId, Status } from '@rollcall/protocol'
+import type { EntityId, JsonObject, NodeId, Status } from '@rollcall/protocol'
 
 /**
  * Events of a heartbeat session. Times are in milliseconds. `clockOffsetMs` is the node's clock minus the local clock.
@@ -12,6 +12,16 @@ export type SessionEvent =
       readonly intervalMs: number
       readonly thresholdMs: number
       readonly clockOffsetMs: number
+    }
+  /**
+   * The node accepted an entity into the session, again after each reconnect. `updatedAtMs` is the time of the latest
+   * operation in its record there, or undefined if the node does not tell it.
+   */
+  | {
+      readonly kind: 'served'
+      readonly entityId: EntityId
+      readonly url: string
+      readonly updatedAtMs: number | undefined
     }
   /** The node accepted a heartbeat. */
   | {
@@ -31,6 +41,7 @@ export type SessionEvent =
       readonly message: string
       readonly entityId: EntityId | undefined
       readonly final: boolean
+      readonly details?: JsonObject
     }
   /** The node is stopping. The session moves to one of the other nodes. */
   | { readonly kind: 'moved'; readonly url: string; readonly nodes: readonly string[] }
@@ -46,6 +57,15 @@ export type SessionEvent =
   /** The session ended after `stop()`, or after a final close code that `error` explains. */
   | { readonly kind: 'stopped'; readonly error: StopReason | undefined }
 
+/** A `RollcallError`, or the `error` event of a session. */
+export interface Refusal {
+  readonly code: string
+  readonly details?: JsonObject | undefined
+}
+
+/** Returns true if a refusal ends the entity. */
+export type IsEnd = (refusal: Refusal, id: EntityId) => boolean
+
 export interface StopReason {
   /** WebSocket close code, for example 4409. */
   readonly closeCode: number
@@ -59,6 +79,7 @@ export const describeEvent = (event: SessionEvent): string | undefined => {
   switch (event.kind) {
     case 'connected':
       return `[heartbeat] connected to ${event.url}, sending a heartbeat every ${event.intervalMs / 1000} s`
+    case 'served':
     case 'acked':
       return undefined
     case 'error':

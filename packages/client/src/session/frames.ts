@@ -8,6 +8,7 @@ import {
   entityIdOf,
   formatSignature,
   type GoodbyeReason,
+  isJsonObject,
   type Json,
   type JsonObject,
   LIMITS,
@@ -86,6 +87,8 @@ export type NodeFrame =
       readonly nodes: readonly string[]
       /** Absent if the node accepts no reason in a goodbye. */
       readonly goodbyeReasons?: readonly string[]
+      /** Time of the latest operation of each added entity, by id. Absent at nodes of earlier releases. */
+      readonly updatedMs?: JsonObject
     }
   | {
       readonly kind: 'ack'
@@ -95,7 +98,13 @@ export type NodeFrame =
       readonly nextExpectedMs: number
       readonly status: Status
     }
-  | { readonly kind: 'error'; readonly entityId: EntityId | undefined; readonly code: string; readonly message: string }
+  | {
+      readonly kind: 'error'
+      readonly entityId: EntityId | undefined
+      readonly code: string
+      readonly message: string
+      readonly details?: JsonObject
+    }
   | { readonly kind: 'moved'; readonly nodes: readonly string[] }
   | { readonly kind: 'unknown'; readonly type: string }
 
@@ -124,6 +133,7 @@ const READERS: Readonly<Record<string, (frame: JsonObject) => NodeFrame | undefi
       thresholdMs: threshold * 1000,
       nodes: texts(frame.nodes),
       ...(frame.goodbye_reasons === undefined ? {} : { goodbyeReasons: texts(frame.goodbye_reasons) }),
+      ...(isJsonObject(frame.updated_ms) && { updatedMs: frame.updated_ms }),
     }
   },
   ack: (frame) => {
@@ -137,7 +147,13 @@ const READERS: Readonly<Record<string, (frame: JsonObject) => NodeFrame | undefi
     const entityId = typeof frame.entity_id === 'string' ? parseEntityId(frame.entity_id) : undefined
     if (typeof frame.error !== 'string') return undefined
     const message = typeof frame.message === 'string' ? frame.message : frame.error
-    return { kind: 'error', entityId, code: frame.error, message }
+    return {
+      kind: 'error',
+      entityId,
+      code: frame.error,
+      message,
+      ...(isJsonObject(frame.details) && { details: frame.details }),
+    }
   },
   moved: (frame) => ({ kind: 'moved', nodes: texts(frame.nodes) }),
 }

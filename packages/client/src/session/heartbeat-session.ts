@@ -20,7 +20,7 @@ import { type Clock, type Random, systemClock, systemRandom } from '../clock.ts'
 import { Roster } from '../roster.ts'
 import { platformWebSocket, type WebSocketClass, type WebSocketLike } from '../sockets.ts'
 import { CLIENT_NAME } from '../version.ts'
-import { describeEvent, type SessionEvent, type StopReason } from './events.ts'
+import { describeEvent, type IsEnd, type SessionEvent, type StopReason } from './events.ts'
 import { sessionEntity } from './frames.ts'
 import { SessionMachine } from './machine.ts'
 import type { Action, Input } from './states.ts'
@@ -32,6 +32,11 @@ export interface HeartbeatOptions {
   readonly entities: readonly { readonly signer: Signer; readonly type?: EntityType }[]
   /** Called before each heartbeat. Returns the health of the entity as JSON of at most 1 KiB. Default: none. */
   readonly health?: (id: EntityId) => JsonObject | undefined
+  /**
+   * Asked before a node's word ends an entity. If it returns false, the session keeps the entity and announces it again.
+   * `KeptRecord` has such a method. Default: always true.
+   */
+  readonly isEnd?: IsEnd
   /** Receives one log line per important event. Default: none. */
   readonly log?: (line: string) => void
   /** Name and version of the program, for the log of the node. */
@@ -85,6 +90,7 @@ export class HeartbeatSession {
       client: options.client ?? CLIENT_NAME,
       random: () => random.next(),
       healthOf: options.health ?? (() => undefined),
+      isEnd: options.isEnd,
     })
     this.#stopped = new Promise((resolve) => {
       this.#resolveStopped = resolve

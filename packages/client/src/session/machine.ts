@@ -36,7 +36,7 @@ import {
 } from './active-connection.ts'
 import { AddressBackoff } from './address-backoff.ts'
 import { BeatTimes } from './beat-times.ts'
-import type { SessionEvent, StopReason } from './events.ts'
+import type { Refusal, SessionEvent, StopReason } from './events.ts'
 import {
   closeReason,
   goodbyeFrame,
@@ -198,7 +198,7 @@ export class SessionMachine {
   #welcomed(frame: Extract<NodeFrame, { kind: 'welcome' }>, now: Now): void {
     const state = this.#state
     if (state.name === 'beating') {
-      state.connection.welcomedAgain(this.#sender(state.challenge, now), now)
+      this.#served(state.connection.welcomedAgain(this.#sender(state.challenge, now), now), frame)
       return
     }
     if (state.name !== 'connecting' || state.challenge === undefined) return
@@ -216,7 +216,15 @@ export class SessionMachine {
     const url = this.#init.roster.current
     const { node, clockOffsetMs } = challenge
     this.#emit({ kind: 'connected', url, node, intervalMs, thresholdMs, clockOffsetMs })
-    connection.begin(this.entityIds, this.#sender(challenge, now), now)
+    this.#served(connection.begin(this.entityIds, this.#sender(challenge, now), now), frame)
+  }
+
+  #served(ids: readonly EntityId[], { updatedMs }: Extract<NodeFrame, { kind: 'welcome' }>): void {
+    const url = this.#init.roster.current
+    for (const entityId of ids) {
+      const timeMs = updatedMs?.[entityId]
+      this.#emit({ kind: 'served', entityId, url, updatedAtMs: typeof timeMs === 'number' ? timeMs : undefined })
+    }
   }
 
   #sender(challenge: Challenge, now: Now): FrameSender {
@@ -276,10 +284,11 @@ export class SessionMachine {
     if (beatMs >= (this.#departing.get(entityId)?.sinceMs ?? Infinity)) this.#endFor(entityId, undefined)
   }
 
-  #rejected({ entityId, code, message }: Extract<NodeFrame, { kind: 'error' }>, now: Now): void {
+  #rejected({ entityId, code, message, details }: Extract<NodeFrame, { kind: 'error' }>, now: Now): void {
     const state = this.#state
-    const ended = entityId === undefined ? undefined : FINAL_FOR_ENTITY[code]
-    this.#error(code, message, entityId, ended !== undefined)
+    const revocation = entityId === undefined ? undefined : FINAL_FOR_ENTITY[code]
+    const ended = entityId && revocation && this.#isEnd({ code, details }, entityId) ? revocation : undefined
+    this.#emit({ kind: 'error', code, message, entityId, final: ended !== undefined, ...(details && { details }) })
     if (entityId === undefined) {
       if (state.name === 'beating') state.connection.helloRejected()
       return
@@ -294,8 +303,13 @@ export class SessionMachine {
       this.#putLast(entityId)
     }
     if (state.name === 'beating') state.connection.rejected(entityId, code)
+    if (state.name === 'beating' && revocation !== undefined) state.connection.revoked(entityId)
     if (ended !== undefined || (code === 'entity_not_found' && this.#departing.has(entityId)))
       this.#endFor(entityId, ended)
+  }
+
+  #isEnd(refusal: Refusal, id: EntityId): boolean {
+    return this.#departing.has(id) || (this.#init.isEnd?.(refusal, id) ?? true)
   }
 
   /** Removes an entity. The session continues with the others, if any. */
@@ -343,7 +357,10 @@ export class SessionMachine {
     const known = closeReason(input.code)
     if (this.#leaveByMs !== undefined && known?.final === true) {
       this.#end(undefined)
-    } else if (known?.final === true) {
+    } else if (
+      known?.final === true &&
+      this.entityIds.every((id) => this.#isEnd({ code: errorOfClose(known.name) }, id))
+    ) {
       const error = stopReason(known.name)
       this.#error(error.code, error.message, undefined, true)
       this.#end(error)
@@ -464,6 +481,9 @@ const FINAL_FOR_ENTITY: Readonly<Record<string, CloseReason>> = {
   removed: 'removed',
   secret_revoked: 'revoked',
 }
+
+const errorOfClose = (reason: CloseReason): string =>
+  Object.keys(FINAL_FOR_ENTITY).find((code) => FINAL_FOR_ENTITY[code] === reason) ?? reason
 
 const stopReason = (code: CloseReason): StopReason => ({
   closeCode: CLOSE_CODES[code].code,

@@ -2,7 +2,7 @@
 import type { EntityId, GoodbyeReason, JsonObject, NodeId } from '@rollcall/protocol'
 import type { Roster } from '../roster.ts'
 import type { ActiveConnection } from './active-connection.ts'
-import type { SessionEvent } from './events.ts'
+import type { IsEnd, SessionEvent } from './events.ts'
 import type { SessionEntity } from './frames.ts'
 
 export interface MachineInit {
@@ -13,6 +13,7 @@ export interface MachineInit {
   /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly healthOf: (id: EntityId) => JsonObject | undefined
+  readonly isEnd?: IsEnd | undefined
 }
 
 export interface Now {
