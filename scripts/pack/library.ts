@@ -31,8 +31,11 @@ export const stageLibrary = (target: string): void => {
   )
 }
 
-/** Writes the modules into `dist` of `target`, and returns the fields of package.json that they need. */
-export const copyLibrary = (target: string): Library => {
+/**
+ * Writes the modules into `dist` of `target`, and returns the fields of package.json that they need.
+ * @param declarations further files to copy with what they import, such as `watcher/index.d.ts`.
+ */
+export const copyLibrary = (target: string, declarations: readonly string[] = []): Library => {
   const dependencies = new Set<string>()
   const written = new Set<string>()
 
@@ -74,6 +77,7 @@ export const copyLibrary = (target: string): Library => {
     write(code)
     exports[name] = { types: `./dist/${types}`, default: `./dist/${code}` }
   }
+  declarations.forEach(write)
   const workspaces = [...new Set([...written].map((path) => `packages/${path.split('/')[0]}`))]
   return { exports, dependencies: rangesOf(dependencies, workspaces) }
 }

@@ -1,7 +1,7 @@
 /**
  * Stages `rollcall`: the command and the node in one bundle with the tested version of each dependency. npm ignores the
  * `overrides` of installed packages, so users would otherwise get other versions, some of which require a newer Node.
- * The package also contains the client as `rollcall/client`.
+ * The package also contains the client as `rollcall/client`, and the watcher as `rollcall/watcher`.
  */
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -43,6 +43,7 @@ export const stageProgram = async (target: string): Promise<void> => {
     // The thread is started by the URL of its file, so it needs an entry point.
     entryPoints: {
       rollcall: 'packages/cli/dist/index.js',
+      watcher: 'packages/watcher/dist/index.js',
       'signature-thread': 'packages/node/dist/signatures/signature-thread.js',
     },
     outdir: join(target, 'dist'),
@@ -58,14 +59,15 @@ export const stageProgram = async (target: string): Promise<void> => {
     metafile: true,
     logLevel: 'warning',
   })
-  const client = copyLibrary(target)
+  const client = copyLibrary(target, ['watcher/index.d.ts'])
   const manifest = publishedManifest('packages/cli', {
     name: 'rollcall',
     bin: { rollcall: 'bin/rollcall.js' },
     files: ['assets', 'bin', 'dist', 'manual', 'THIRD-PARTY-LICENSES.txt'],
-    exports: Object.fromEntries(
-      Object.entries(client.exports).map(([name, entry]) => [`./client${name.slice(1)}`, entry]),
-    ),
+    exports: {
+      ...Object.fromEntries(Object.entries(client.exports).map(([name, entry]) => [`./client${name.slice(1)}`, entry])),
+      './watcher': { types: './dist/watcher/index.d.ts', default: './dist/watcher.js' },
+    },
     dependencies: {
       ...client.dependencies,
       ...rangesOf(EXTERNAL, ['packages/store-level', 'packages/node', 'packages/cli']),

@@ -22,8 +22,8 @@ import { nodeWebSocket, startInstance } from '@rollcall/client/node'
 import { mintToken } from '@rollcall/node'
 import { runCommand } from '../../packages/cli/src/program/main.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
-import { detect } from '../../packages/watcher/src/probes/detect.ts'
 import { detectedFields } from '../../packages/watcher/src/probes/fields.ts'
+import { UrlProbe } from '../../packages/watcher/src/probes/url-probe.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -98,7 +98,7 @@ const list = async (fields: EntityFields): Promise<HeartbeatSession> => {
   return session
 }
 const listMcp = async (name: string, url: string) =>
-  list({ ...detectedFields(await detect(url)), name, entity_url: url })
+  list({ ...detectedFields(await new UrlProbe(url).read()), name, entity_url: url })
 
 before(async () => {
   cluster = await Cluster.start(1, [
@@ -237,7 +237,7 @@ test('tools of older servers are called, and their sessions ended', {
 })
 
 test('an exposed agent is called through the relay, which gets the token and does not pass it on', async (t) => {
-  const fields = { ...detectedFields(await detect(`${agent.url}/mcp`)), name: 'hidden' }
+  const fields = { ...detectedFields(await new UrlProbe(`${agent.url}/mcp`).read()), name: 'hidden' }
   const { tunnel, stop } = await expose([cluster.node(0).url], `${new URL(agent.url).port}/mcp`, { fields, token })
   t.after(stop)
   await until(20_000, 'the tunnel', async () => (await call('hidden', '/api')).stdout === 'home')

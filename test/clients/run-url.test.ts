@@ -8,7 +8,8 @@ import { EndpointCheck, type Entity, RollcallClient } from '@rollcall/client'
 import { parseHeaders } from '../../packages/cli/src/agent/headers.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
 import { check } from '../../packages/watcher/src/probes/check.ts'
-import { detect, detectStdio } from '../../packages/watcher/src/probes/detect.ts'
+import { detectStdio } from '../../packages/watcher/src/probes/stdio.ts'
+import { UrlProbe, type UrlProbeOptions } from '../../packages/watcher/src/probes/url-probe.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { Cluster } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -55,6 +56,7 @@ const desk = new Desk(await mkdtemp(join(tmpdir(), 'rollcall-url-')), [])
 after(() => Promise.all([desk.clear(), cluster.stop(), tides.close(), server.close(), elsewhere.close()]))
 
 const PATIENT = { timeoutMs: 120_000 }
+const detect = (url: string, options: UrlProbeOptions) => new UrlProbe(url, options).read()
 const at = (path: string): string => server.url + path
 
 for (const [path, transport] of [
@@ -64,13 +66,13 @@ for (const [path, transport] of [
 ] as const) {
   const skip = path !== '/new' && 'missing' in sdk && sdk.missing
   test(`the MCP server at ${path} is read and checked, and keeps no session`, { skip }, async () => {
-    const found = await detect(at(path), PATIENT)
+    const probe = new UrlProbe(at(path), PATIENT)
+    const found = await probe.read()
     assert.deepEqual(
       [found.cause, found.transport, found.version, found.instructions, found.tools?.map(({ name }) => name)],
       ['ok', transport, '1.2.3', 'Knows the tides.', ['high_water']],
     )
-    for (const target of [found.target, { kind: 'mcp', url: at(path) } as const])
-      assert.equal((await check(target, PATIENT)).cause, 'ok')
+    assert.equal((await probe.check()).cause, 'ok')
     assert.equal(await firstCheck(at(path)), 'ok')
     await until(10_000, 'no session', async () => !older?.sessions.size)
   })
@@ -104,7 +106,11 @@ test('a login reaches only its origin, and its private tools need consent', asyn
   assert.equal((await detect(at('/login'), { ...PATIENT, headers, publishesPrivateTools: true })).tools?.length, 1)
   routes['/s/made-up'] = tides.route
   assert.deepEqual((await detect(at('/s/made-up'), { ...PATIENT, isSecretUrl: true })).tools, [])
-  assert.equal((await check({ kind: 'http', url: at('/moved') }, { ...PATIENT, headers })).cause, 'ok')
+  const moved = await detect(at('/moved'), { ...PATIENT, headers, kind: 'mcp' })
+  assert.deepEqual(
+    [moved.status, moved.warning],
+    [200, `${at('/moved')} redirects to ${elsewhere.url}, which does not get its headers`],
+  )
   assert.deepEqual(parseHeaders(['Authorization: Bearer $TOKEN'], { TOKEN: 'made-up-token\n' }), headers)
   for (const line of ['made-up', 'a: made-up\nb', 'a: made-up $UNSET'])
     assert.throws(

@@ -8,8 +8,9 @@
  */
 import { cutText, withoutCredentials } from '@rollcall/protocol'
 import { type Clock, systemClock } from './clock.ts'
-import { asksForLogin, boundedText, EndpointFault, greetMcp, type McpDialect } from './endpoint-requests.ts'
+import { asksForLogin, boundedText, EndpointFault, type EndpointRequest, greetMcp } from './endpoint-requests.ts'
 import { reasonOf } from './http/exchange.ts'
+import { type McpAnswer, McpCheck } from './mcp-check.ts'
 
 /** `http`: any path that answers. `a2a`: an agent card. `mcp`: an MCP server of any generation and transport. */
 export type EndpointKind = 'http' | 'a2a' | 'mcp'
@@ -39,7 +40,7 @@ export class EndpointCheck {
   #isStopped = false
   #isUp: boolean | undefined
   #failures = 0
-  #dialect: McpDialect | undefined
+  #mcp = new McpCheck()
   /** Result of the latest request, for the health data of heartbeats. */
   detail = 'not checked yet'
 
@@ -72,15 +73,25 @@ export class EndpointCheck {
     this.#cancel = this.#clock.schedule(this.#options.intervalMs ?? INTERVAL_MS, () => void this.#run())
   }
 
+  /** Greets only a server whose answers tell nothing without a session. */
+  async #askMcp(request: EndpointRequest): Promise<McpAnswer> {
+    const answer = await this.#mcp.run(request)
+    if (answer.isAlive || answer.status >= 500) return answer
+    const { dialect, status } = await greetMcp(request)
+    if (dialect === undefined) return { isAlive: asksForLogin(status), status }
+    this.#mcp = new McpCheck({ dialect })
+    await this.#mcp.learn(request)
+    return { isAlive: true, status }
+  }
+
   /** Returns the reason why the agent does not answer, or undefined if it does. */
   async #ask(): Promise<string | undefined> {
     const { url, kind = 'http', fetch: ask = fetch } = this.#options
     const signal = AbortSignal.timeout(TIMEOUT_MS)
     try {
       if (kind === 'mcp') {
-        const { dialect, status } = await greetMcp({ url, fetch: ask, signal }, this.#dialect)
-        this.#dialect = dialect
-        if (dialect !== undefined || asksForLogin(status)) return undefined
+        const { isAlive, status } = await this.#askMcp({ url, fetch: ask, signal })
+        if (isAlive) return undefined
         return status < 300 ? `${url} is not an MCP server` : `${url} answered ${status}`
       }
       const response = await ask(url, { signal })

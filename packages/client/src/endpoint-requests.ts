@@ -1,7 +1,10 @@
-/** Single requests that tell whether an endpoint answers. Each reads a bounded amount and leaves no session behind. */
-import { isJsonObject, type JsonObject, LIMITS, parseJsonObject } from '@rollcall/protocol'
-import { chunksOf, type Fetch } from './http/exchange.ts'
-import { SseParser } from './http/sse.ts'
+/** Single requests that tell whether an endpoint answers. Each reads a bounded amount. */
+import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { answerIn, sseTransportOf } from './endpoint/bodies.ts'
+import { MCP_REQUESTS, MCP_VERSION, openedSession } from './endpoint/mcp-requests.ts'
+import type { Fetch } from './http/exchange.ts'
+
+export { boundedText, EndpointFault } from './endpoint/bodies.ts'
 
 /** `sessions`: Streamable HTTP up to revision 2025-11-25, which starts with `initialize`. `sse`: the older transport. */
 export type McpDialect = 'stateless' | 'sessions' | 'sse'
@@ -14,121 +17,83 @@ export interface McpGreeting {
   readonly namesMetadata: boolean
 }
 
+/** A greeting whose session is still open, so that the caller can go on in it. */
+export interface McpOpening extends McpGreeting {
+  readonly session?: string | undefined
+  /** Result of `server/discover` or `initialize`. */
+  readonly result?: JsonObject | undefined
+  /** The stream of the SSE transport, from its first byte. */
+  readonly stream?: Response | undefined
+  /** The JSON-RPC error with which the server refused `initialize`. */
+  readonly refusal?: JsonObject | undefined
+}
+
 export interface EndpointRequest {
   readonly url: string
   readonly fetch: Fetch
   readonly signal: AbortSignal
 }
 
-/** A server that answers, but not in a usable way. The message continues a sentence that starts with its URL. */
-export class EndpointFault extends Error {}
+const UNSUPPORTED_VERSION = -32022
+const END_SESSION_MS = 2_000
 
 export const asksForLogin = (status: number): boolean => status === 401 || status === 403
 
-const VERSION = '2026-07-28'
-const UNSUPPORTED_VERSION = -32022
-const CLIENT = { name: 'rollcall', version: '1' }
-const BYTES_MAX = 2 * LIMITS.contentBytesMax
-const END_SESSION_MS = 2_000
-
-const post = (method: string, params: JsonObject, headers: Record<string, string> = {}): RequestInit => ({
-  method: 'POST',
-  headers: { accept: 'application/json, text/event-stream', 'content-type': 'application/json', ...headers },
-  body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
-})
-
-const GREETINGS: Readonly<Record<McpDialect, RequestInit>> = {
-  stateless: post(
-    'server/discover',
-    {
-      _meta: {
-        'io.modelcontextprotocol/protocolVersion': VERSION,
-        'io.modelcontextprotocol/clientCapabilities': {},
-        'io.modelcontextprotocol/clientInfo': CLIENT,
-      },
-    },
-    { 'mcp-protocol-version': VERSION, 'mcp-method': 'server/discover' },
-  ),
-  sessions: post('initialize', { protocolVersion: '2025-06-18', capabilities: {}, clientInfo: CLIENT }),
-  sse: { headers: { accept: 'text/event-stream' } },
+/** Tries the dialects of MCP, the newest or the `known` one first, and leaves no session. Rejects without a usable answer. */
+export const greetMcp = async (request: EndpointRequest, known?: McpDialect): Promise<McpGreeting> => {
+  const { dialect, status, namesMetadata, session, stream } = await openMcp(request, known)
+  await Promise.allSettled([stream?.body?.cancel()])
+  if (session !== undefined) await endMcpSession(request.url, request.fetch, session)
+  return { dialect, status, namesMetadata }
 }
 
-/** Tries the dialects of MCP, the newest or the `known` one first. Rejects if there is no usable answer. */
-export const greetMcp = async (request: EndpointRequest, known: McpDialect = 'stateless'): Promise<McpGreeting> => {
-  let status = 0
+/** Like `greetMcp`, but the caller ends the session or the stream. */
+export const openMcp = async (request: EndpointRequest, known: McpDialect = 'stateless'): Promise<McpOpening> => {
+  let refused: McpOpening = { dialect: undefined, status: 0, namesMetadata: false }
   for (const dialect of new Set<McpDialect>([known, 'stateless', 'sessions', 'sse'])) {
-    const greeting = await greetIn(dialect, request)
-    if (greeting.dialect !== undefined || asksForLogin(greeting.status)) return greeting
-    if (dialect === 'sessions') status = greeting.status
+    const opening = await greetIn(dialect, request)
+    if (opening.dialect !== undefined || asksForLogin(opening.status)) return opening
+    if (dialect === 'sessions') refused = { ...opening, namesMetadata: false }
   }
-  return { dialect: undefined, status, namesMetadata: false }
+  return refused
 }
 
-const greetIn = async (dialect: McpDialect, request: EndpointRequest): Promise<McpGreeting> => {
+const greetIn = async (asked: McpDialect, request: EndpointRequest): Promise<McpOpening> => {
   const { url, fetch: ask, signal } = request
-  const response = await ask(url, { ...GREETINGS[dialect], signal })
+  const response = await ask(url, { ...MCP_REQUESTS[asked], signal })
   const { status, headers } = response
+  const namesMetadata = /resource_metadata=/i.test(headers.get('www-authenticate') ?? '')
+  const session = openedSession(response)
+  let dialect: McpDialect | undefined
+  let isAccepted = asked === 'sessions' && response.ok
   try {
-    const namesMetadata = /resource_metadata=/i.test(headers.get('www-authenticate') ?? '')
-    return { dialect: await dialectOf(response, dialect, signal), status, namesMetadata }
+    if (asked === 'sse') {
+      const stream = await sseTransportOf(response, signal)
+      dialect = stream && asked
+      return { dialect, status, namesMetadata, stream }
+    }
+    const message = await answerIn(response, signal)
+    const [result, error] = [message?.result, message?.error].map((part) => (isJsonObject(part) ? part : undefined))
+    isAccepted &&= error === undefined
+    const isGreeted = result?.[asked === 'stateless' ? 'supportedVersions' : 'protocolVersion'] !== undefined
+    const isNewer = asked === 'stateless' && error?.code === UNSUPPORTED_VERSION && !offersOnlyOlder(error)
+    if (!isGreeted && !isNewer) return { dialect, status, namesMetadata, refusal: error }
+    dialect = asked
+    return { dialect, status, namesMetadata, session, result }
   } finally {
     if (!response.bodyUsed) await Promise.allSettled([response.body?.cancel()])
-    // Some servers open a session even for a request that they reject.
-    const session = headers.get('mcp-session-id')
-    if (session !== null) await endMcpSession(url, ask, session)
+    // The session that a refusal names may be that of a user.
+    if (isAccepted && dialect === undefined && session !== undefined) await endMcpSession(url, ask, session)
   }
-}
-
-const dialectOf = async (
-  response: Response,
-  asked: McpDialect,
-  signal: AbortSignal,
-): Promise<McpDialect | undefined> => {
-  const type = response.headers.get('content-type')?.toLowerCase() ?? ''
-  const dialectIn = (message: JsonObject | undefined): McpDialect | undefined => {
-    const { result, error } = message ?? {}
-    if (isJsonObject(error))
-      return error.code === UNSUPPORTED_VERSION && asked === 'stateless' && !offersOnlyOlder(error) ? asked : undefined
-    if (!isJsonObject(result)) return undefined
-    return result[asked === 'stateless' ? 'supportedVersions' : 'protocolVersion'] === undefined ? undefined : asked
-  }
-  if (type.includes('json') && asked !== 'sse') return dialectIn(parseJsonObject(await boundedText(response, signal)))
-  if (!type.startsWith('text/event-stream')) return undefined
-  const parser = new SseParser()
-  for await (const piece of piecesOf(response, signal)) {
-    for (const { event, data } of parser.push(piece)) {
-      if (event === 'endpoint') return 'sse'
-      if (asked === 'sse') return undefined
-      const message = parseJsonObject(data)
-      if ((message?.result ?? message?.error) !== undefined) return dialectIn(message)
-    }
-  }
-  return undefined
 }
 
 const offersOnlyOlder = ({ data }: JsonObject): boolean =>
-  isJsonObject(data) && Array.isArray(data.supported) && data.supported.every((version) => String(version) < VERSION)
+  isJsonObject(data) &&
+  Array.isArray(data.supported) &&
+  data.supported.every((version) => String(version) < MCP_VERSION)
 
 /** Has a time limit of its own, because a session must also end after a request that was aborted. Never rejects. */
 export const endMcpSession = async (url: string, ask: Fetch, session: string): Promise<void> => {
   const init = { method: 'DELETE', headers: { 'mcp-session-id': session }, signal: AbortSignal.timeout(END_SESSION_MS) }
   await Promise.allSettled([ask(url, init).then((response) => response.body?.cancel())])
-}
-
-async function* piecesOf({ body }: Response, signal: AbortSignal): AsyncGenerator<string> {
-  if (body === null) return
-  const decoder = new TextDecoder()
-  let bytes = 0
-  for await (const chunk of chunksOf(body, signal)) {
-    bytes += chunk.length
-    if (bytes > BYTES_MAX) throw new EndpointFault(`sent more than ${BYTES_MAX / 2 ** 20} MiB`)
-    yield decoder.decode(chunk, { stream: true })
-  }
-}
-
-/** Reads a body. @throws EndpointFault if it is far larger than any card or greeting. */
-export const boundedText = async (response: Response, signal: AbortSignal): Promise<string> => {
-  let text = ''
-  for await (const piece of piecesOf(response, signal)) text += piece
-  return text
 }

@@ -3,6 +3,7 @@ import { generateSeed } from '@rollcall/identity'
 import { keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
 
+export { environmentToken } from './environment-token.ts'
 export { parseExposed } from './expose/exposed-port.ts'
 export * from './expose/tunnel.ts'
 export * from './instance.ts'

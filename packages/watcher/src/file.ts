@@ -1,6 +1,7 @@
 /** For `rollcall import`, which writes the file of a watcher. */
 export { Gate } from './loop/gate.ts'
-export { detectStdio } from './probes/detect.ts'
 export { detectedFields } from './probes/fields.ts'
-export { keyOf, parseService, ServiceError } from './sources/service.ts'
+export { detectStdio } from './probes/stdio.ts'
+export { parseService, ServiceError } from './sources/service.ts'
 export { parseServices, parseServicesFile, readLargeText } from './sources/services-file.ts'
+export { keyOf } from './target.ts'

@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import type { JsonObject } from '@rollcall/protocol'
 import { Gate } from '../src/loop/gate.ts'
 import { DockerEngine } from '../src/sources/docker/engine.ts'
-import { Containers, followDocker } from '../src/sources/docker/source.ts'
-import { FollowedFile } from '../src/sources/follow-file.ts'
+import { Containers, dockerSource } from '../src/sources/docker/source.ts'
+import { FileSource } from '../src/sources/file.ts'
 import { parseServices } from '../src/sources/services-file.ts'
 import { inFolder } from './folder.ts'
 
@@ -45,7 +45,10 @@ services:
   assert.deepEqual([first?.fields.version, first?.fields.tags, first?.intervalMs], ['1.10', ['2024', 'true'], 5_000])
   assert.deepEqual([first?.name, first?.fields.labels?.tools, first?.fields.labels?.env], ['007', '01234', 'prod'])
   assert.deepEqual(first?.check, { kind: 'tcp', url: 'tcp://localhost:80' })
-  assert.deepEqual([first?.headers, first?.unset], [{ A: 'Bearer made-up', C: 'c' }, ['MISSING']])
+  assert.deepEqual(
+    [first?.headers, first?.warnings],
+    [{ A: 'Bearer made-up', C: 'c' }, ['the variable MISSING is not set; checks go without it']],
+  )
   assert.deepEqual([second?.name, second?.address, second?.check], ['b', 'https://b.example/mcp', undefined])
   assert.deepEqual([third?.fields.server_json, third?.check], [{ name: 'a.b/c', size: 1 }, 'none'])
   const many = Array.from({ length: 200 }, (_, at) => `  - { <<: *a, name: s${at} }\n`).join('')
@@ -93,10 +96,10 @@ test('a file is followed through renames and links, and a broken or half-written
     ]
     const seen: string[] = []
     let nowMs = 0
-    await new FollowedFile(path, {}).follow(
+    await new FileSource(path, {}).follow(
       {
-        apply: (services) => seen.push(services.map(({ name }) => name).join('')),
-        report: (problem) => seen.push(/:1:12: |ENOENT/.exec(problem)?.[0] ?? problem),
+        want: (services) => seen.push(services.map(({ name }) => name).join('')),
+        warn: (problem) => seen.push(/:1:12: |ENOENT/.exec(problem)?.[0] ?? problem),
       },
       end.signal,
       async (ms) => {
@@ -168,17 +171,17 @@ test('the watch subscribes before it lists, in a version that the engine has, an
     await once(server, 'listening')
     const end = new AbortController()
     const downs: unknown[] = []
-    await followDocker({
-      engine: new DockerEngine(`unix://${at('engine.sock')}`),
-      environment: {},
-      apply: (services) => {
-        downs.push(services.map(({ down }) => down))
-        if (downs.length === 1) stream?.destroy()
-        else end.abort()
+    await dockerSource(new DockerEngine(`unix://${at('engine.sock')}`), {}).follow(
+      {
+        want: (services) => {
+          downs.push(services.map(({ down }) => down))
+          if (downs.length === 1) stream?.destroy()
+          else end.abort()
+        },
+        warn: () => undefined,
       },
-      report: () => undefined,
-      signal: end.signal,
-    })
+      end.signal,
+    )
     server.close()
     assert.deepEqual(downs, [[undefined], [undefined]])
     assert.deepEqual(

@@ -16,7 +16,8 @@ export const reportFirstHeartbeat = (
   session.on('connected', (event) => {
     url = event.url
   })
-  const release = session.on('acked', ({ entityId, beatMs }) => {
+  const release = session.on('acked', ({ entityId, beatMs, status }) => {
+    if (status !== 'active') return
     release()
     const time = new Date(beatMs).toLocaleTimeString('en-GB')
     void Promise.all([nameOf(context, [url], { id: entityId, signer }), nodeName(context, url)]).then(([name, node]) =>

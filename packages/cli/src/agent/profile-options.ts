@@ -5,12 +5,14 @@ import {
   type EntityType,
   FIELDS,
   foldText,
+  isJsonObject,
   jsonProblem,
   PROFILE_FIELDS,
   type ProfileField,
   parseHttpUrl,
   parseLabel,
   quoteText,
+  textsIn,
 } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { UsageError } from '../program/failure.ts'
@@ -72,6 +74,8 @@ export const withProfileOptions = (command: Command): Command =>
 /** Converts options to record fields. Omits fields that were not given. @throws UsageError for an invalid value. */
 export const profileFields = (options: FieldOptions): EntityFields => {
   const { name, url, category, tags, summary, protocol, version, label, set = [] } = options
+  const assigned = Object.fromEntries(set.map(assignment))
+  const { capability_summary: capabilities } = assigned
   return {
     ...(name === undefined ? {} : { name }),
     ...(url === undefined ? {} : { entity_url: urlOf(url, '--url') }),
@@ -81,7 +85,14 @@ export const profileFields = (options: FieldOptions): EntityFields => {
     ...(protocol === undefined ? {} : { capability_summary: { protocols: [protocol] } }),
     ...(version === undefined ? {} : { version: version.trim() }),
     ...(label === undefined ? {} : { labels: withLabels({}, label) }),
-    ...Object.fromEntries(set.map(assignment)),
+    ...assigned,
+    ...(protocol !== undefined &&
+      isJsonObject(capabilities) && {
+        capability_summary: {
+          ...capabilities,
+          protocols: [...new Set([protocol, ...textsIn(capabilities.protocols)])],
+        },
+      }),
   }
 }
 

@@ -1,6 +1,6 @@
 /** Calls a tool of an MCP server with the official client. Loading that client is slow: import this on demand. */
 import { type CallToolResult, type Tool as McpTool, type Progress, ProtocolError } from '@modelcontextprotocol/client'
-import { asksForLogin, EndpointFault, greetMcp, RollcallError, reasonOf } from '@rollcall/client'
+import { asksForLogin, EndpointFault, openMcp, RollcallError, reasonOf } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
 import { Connection, listTools, untilAborted } from '@rollcall/watcher/mcp'
 import type { Context } from '../program/context.ts'
@@ -35,11 +35,12 @@ const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Prom
   const { context, target } = call
   const registered = tool.skipsCheck ? undefined : await registeredTool(call, tool.name)
   const request = { url: target.url, fetch: exchange.fetch, signal: exchange.signal }
-  const { dialect, status } = await greetMcp(request)
+  const opening = await openMcp(request)
+  const { dialect, status } = opening
   if (asksForLogin(status) || status >= 500) throw refused(target, status)
   if (dialect === undefined)
     throw new EndpointFault(`does not answer as an MCP server (status ${status}). For a plain request, give a path`)
-  const connection = new Connection(request, dialect)
+  const connection = new Connection(request, opening)
   const { client, signal } = connection
   try {
     await connection.open()

@@ -1,7 +1,7 @@
 /** Carries the requests of the MCP client to one agent. It lets only one `tools/call` pass. */
-import type { Readable } from 'node:stream'
 import type { Fetch } from '@rollcall/client'
 import { parseJsonObject } from '@rollcall/protocol'
+import { webStreamOf } from '@rollcall/watcher/mcp'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { type Call, interrupted, refused, send } from './send.ts'
 import { isBelow } from './target.ts'
@@ -83,18 +83,4 @@ export class McpExchange {
   #error(what: string): CommandError {
     return new CommandError({ code: 'agent_error', exit: EXIT.failed, message: `${this.#call.target.name} ${what}` })
   }
-}
-
-/** `Readable.toWeb` of Node 20 throws an uncaught error if data follows a cancellation. */
-const webStreamOf = (body: Readable): ReadableStream<Uint8Array> => {
-  const chunks = body[Symbol.asyncIterator]()
-  return new ReadableStream({
-    pull: async (stream) => {
-      const { done, value } = await chunks.next()
-      if (done) stream.close()
-      else stream.enqueue(value)
-    },
-    // undici reports the end of an unread body as an error.
-    cancel: () => void body.on('error', () => undefined).destroy(),
-  })
 }

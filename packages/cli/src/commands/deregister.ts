@@ -2,12 +2,25 @@ import { nativeSigner } from '@rollcall/identity/node'
 import type { Command } from 'commander'
 import { signsFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
 import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
 
 /** `rollcall deregister`: deregisters an entity, signed with the key of the entity or of its developer. */
 export const deregister = (command: Command) => {
-  command.description('deregister an entity').argument('[entity]', ENTITY_OR_OWN)
-  return async (context: Context, text: string | undefined): Promise<undefined> => {
+  command
+    .description('deregister an entity')
+    .argument('[entity]', ENTITY_OR_OWN)
+    .option('--watcher [name]', 'deregister all entries of a stopped watcher with this key (default: its saved name)')
+  return async (
+    context: Context,
+    text: string | undefined,
+    { watcher }: { readonly watcher?: string | true },
+  ): Promise<undefined> => {
+    if (watcher !== undefined) {
+      if (text !== undefined) throw new UsageError('pass either an entity or --watcher.')
+      await (await import('../fleet/retire.ts')).retireWatcher(context, watcher)
+      return
+    }
     const pair = await context.key()
     const id = await findEntity(context, text)
     const client = context.client(nativeSigner(pair.seed))

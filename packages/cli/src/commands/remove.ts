@@ -14,12 +14,13 @@ interface RemoveOptions extends DataOptions {
   readonly unused?: true
   readonly inactive?: true
   readonly deregistered?: true
+  readonly watcher?: string
   readonly olderThan?: string
   readonly newerThan?: string
   readonly search?: string
 }
 
-const KINDS = ['unused', 'inactive', 'deregistered'] as const
+const KINDS = ['unused', 'inactive', 'deregistered', 'watcher'] as const
 type Kind = (typeof KINDS)[number]
 const OLDER_THAN = '10m'
 
@@ -30,6 +31,7 @@ export const remove = (command: Command) => {
     .option('--unused', 'remove every entity that never sent a heartbeat')
     .option('--inactive', 'remove every entity whose last heartbeat is older than --older-than')
     .option('--deregistered', 'free the capacity of entities that were deregistered')
+    .option('--watcher <name>', 'remove the entries of a watcher that is gone, except those that still have heartbeats')
     .option(
       '--older-than <time>',
       'minimum time since the registration, last heartbeat or deregistration; --inactive needs it (default: 10m)',
@@ -37,9 +39,9 @@ export const remove = (command: Command) => {
     .option('--newer-than <time>', 'maximum time since then, such as 2h')
     .option('--search <text>', 'text in the name, summary, category, tags or URL; not with --deregistered')
   return async (context: Context, texts: readonly string[], options: RemoveOptions): Promise<undefined> => {
-    const [kind, ...others] = KINDS.filter((one) => options[one] === true)
+    const [kind, ...others] = KINDS.filter((one) => options[one] !== undefined)
     if (others.length > 0 || (kind !== undefined) === texts.length > 0)
-      throw new UsageError('pass either ids, --unused, --inactive or --deregistered')
+      throw new UsageError('pass either ids, --unused, --inactive, --deregistered or --watcher')
     const { olderThan, newerThan, search } = options
     if (kind === undefined && (olderThan ?? newerThan ?? search) !== undefined)
       throw new UsageError('--older-than, --newer-than and --search have no effect on ids')
@@ -50,6 +52,8 @@ export const remove = (command: Command) => {
       throw new UsageError('--search cannot be used with --deregistered')
     // As in `--search "$TEXT"` with an unset variable.
     if (search?.trim() === '') throw new UsageError('--search needs a text: without one, it would match every entity')
+    if (options.watcher?.trim() === '')
+      throw new UsageError('--watcher needs the name that its entries show in observed_by')
     // Fail before the search if the decision cannot be signed.
     await withClusterKey(context, options, (config, { requireClusterKey }) => requireClusterKey(config))
     if (kind === 'unused' && newerThan === undefined && search === undefined) {
@@ -63,10 +67,15 @@ export const remove = (command: Command) => {
       `removing ${subjects.length}`,
       decideAll(context, options, { kind: 'remove', subjects, issuedAtMs }),
     )
+    const noun = subjects.length === 1 ? 'entity' : 'entities'
     const human =
       kind === undefined
         ? subjects.map((id) => `removed ${id}`)
-        : [`removed ${subjects.length} ${kind} ${subjects.length === 1 ? 'entity' : 'entities'}`]
+        : [
+            kind === 'watcher'
+              ? `removed ${subjects.length} ${noun} of the watcher ${options.watcher}`
+              : `removed ${subjects.length} ${kind} ${noun}`,
+          ]
     context.result({ json: { removed: subjects.length }, quiet: subjects, human })
   }
 }
@@ -95,10 +104,13 @@ const AHEAD_MAX_MS = 30_000
 const findOld = async (
   context: Context,
   kind: Kind,
-  { olderThan = OLDER_THAN, newerThan, search }: RemoveOptions,
+  { olderThan, newerThan, search, watcher }: RemoveOptions,
 ): Promise<{ readonly subjects: readonly Subject[]; readonly newestMs: number }> => {
   const nowMs = context.nowMs()
-  const latestMs = nowMs - durationMs(olderThan)
+  const latestMs =
+    kind === 'watcher' && olderThan === undefined
+      ? Number.POSITIVE_INFINITY
+      : nowMs - durationMs(olderThan ?? OLDER_THAN)
   const earliestMs = newerThan === undefined ? 0 : nowMs - durationMs(newerThan)
   const text = search === undefined ? undefined : foldText(search)
   const matching = new Set<string>()
@@ -107,7 +119,8 @@ const findOld = async (
   const compare = (entity: JsonObject): void => {
     const sinceMs = timeOf(entity, kind)
     const isOld = sinceMs !== undefined && sinceMs <= latestMs && sinceMs >= earliestMs
-    const isWanted = isOld && (text === undefined || wordsOf(entity).includes(text))
+    const isOfWatcher = watcher === undefined || foldText(String(entity.observed_by ?? '')) === foldText(watcher.trim())
+    const isWanted = isOld && isOfWatcher && (text === undefined || wordsOf(entity).includes(text))
     ;(isWanted ? matching : others).add(String(entity.entity_id))
     if (isWanted) newestMs = Math.max(newestMs, ...CHANGES.map((field) => Date.parse(String(entity[field])) || 0))
   }
@@ -128,6 +141,11 @@ const CHANGES = ['registered_at', 'updated_at', 'deregistered_at']
 const timeOf = (entity: JsonObject, kind: Kind): number | undefined => {
   if (kind === 'deregistered') return Date.parse(String(entity.deregistered_at))
   const lastBeat = entity.last_heartbeat
+  // The entries of a watcher that was killed are suspect at once, but stay active for minutes.
+  if (kind === 'watcher')
+    return entity.status === 'active' && entity.suspect !== true
+      ? undefined
+      : Date.parse(String(lastBeat ?? entity.registered_at))
   if (kind === 'unused') return lastBeat === null ? Date.parse(String(entity.registered_at)) : undefined
   return typeof lastBeat === 'string' && entity.status === 'inactive' ? Date.parse(lastBeat) : undefined
 }

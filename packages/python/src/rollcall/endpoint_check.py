@@ -9,7 +9,7 @@ from urllib.error import HTTPError
 from urllib.parse import urlsplit
 from urllib.request import ProxyHandler, build_opener
 
-from .mcp_check import mcp_problem
+from .mcp_check import McpCheck
 
 INTERVAL_SECONDS = 10.0
 TIMEOUT_SECONDS = 5.0
@@ -30,11 +30,11 @@ class EndpointCheck:
         """`on_change` is called with the first result and with each change: whether the agent answers, and why not."""
         if kind not in ("http", "mcp"):
             raise ValueError(f"invalid kind of check: {kind!r}; expected http or mcp")
-        self._kind = kind
         url = url.strip() if "://" in url else f"http://{url.strip()}"
         if "@" in urlsplit(url).netloc:
             raise ValueError("invalid check: the URL has a user name or password, which the registry would publish")
         self._url = url
+        self._mcp = McpCheck(_opener, url, TIMEOUT_SECONDS) if kind == "mcp" else None
         self._on_change = on_change
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run, name="rollcall-endpoint-check", daemon=True)
@@ -63,8 +63,8 @@ class EndpointCheck:
     def _problem(self) -> str | None:
         """Returns the reason why the agent does not answer, or None if it does."""
         try:
-            if self._kind == "mcp":
-                return mcp_problem(_opener, self._url, TIMEOUT_SECONDS)
+            if self._mcp is not None:
+                return self._mcp.problem()
             with _opener.open(self._url, timeout=TIMEOUT_SECONDS):
                 return None
         except HTTPError as error:

@@ -1,4 +1,4 @@
-"""Asks if a URL is an MCP server of any generation and transport. Reads a bounded amount and leaves no session."""
+"""Checks an MCP server of any generation and transport. Reads a bounded amount, and opens no session if it can."""
 
 from __future__ import annotations
 
@@ -19,6 +19,8 @@ REDIRECTS_MAX = 5
 _CLIENT = {"name": "rollcall", "version": "1"}
 _META = {"io.modelcontextprotocol/protocolVersion": VERSION, "io.modelcontextprotocol/clientCapabilities": {}}
 _POST = {"Accept": "application/json, text/event-stream", "Content-Type": "application/json"}
+#: Python's server opens a session for every request that names none, also for one that it rejects.
+_NO_SESSION = {"Mcp-Session-Id": "00000000-0000-4000-8000-000000000000"}
 
 
 def _message(method: str, params: dict[str, Any]) -> bytes:
@@ -29,7 +31,7 @@ def _message(method: str, params: dict[str, Any]) -> bytes:
 _GREETINGS: tuple[tuple[bytes | None, dict[str, str], str], ...] = (
     (
         _message("server/discover", {"_meta": _META}),
-        {**_POST, "MCP-Protocol-Version": VERSION, "Mcp-Method": "server/discover"},
+        {**_POST, "MCP-Protocol-Version": VERSION, "Mcp-Method": "server/discover", **_NO_SESSION},
         "supportedVersions",
     ),
     (
@@ -39,6 +41,62 @@ _GREETINGS: tuple[tuple[bytes | None, dict[str, str], str], ...] = (
     ),
     (None, {"Accept": "text/event-stream"}, ""),
 )
+#: Requests that open no session. A bridge without sessions starts a process for every POST, so the GET comes first.
+_GET: tuple[bytes | None, dict[str, str]] = (None, {"Accept": "application/json", **_NO_SESSION})
+_PING: tuple[bytes | None, dict[str, str]] = (_message("ping", {}), {**_POST, **_NO_SESSION})
+#: Several libraries refuse an unknown session in plain words. A web page is longer.
+REFUSAL_BYTES_MAX = 300
+#: What a proxy answers for a server that is gone.
+PROXY_ERRORS = (502, 503, 504)
+
+
+class McpCheck:
+    """Sends a request that the server refuses or answers by itself. Any JSON-RPC answer proves life, also an error."""
+
+    def __init__(self, opener: OpenerDirector, url: str, timeout: float) -> None:
+        self._opener, self._url, self._timeout = opener, url, timeout
+        self._asks = [_GET, _PING]
+        #: Of a server without a JSON-RPC answer: status and media type of its answer right after a handshake.
+        self._usual: tuple[int, str] | None = None
+
+    def problem(self) -> str | None:
+        """Like `mcp_problem`. Greets only a server whose answers tell nothing without a session."""
+        shape = self._ask()
+        if shape is None or shape == self._usual:
+            return None
+        if shape[0] in PROXY_ERRORS:
+            return f"{self._url} answered {shape[0]}"
+        problem = mcp_problem(self._opener, self._url, self._timeout)
+        if problem is None:
+            self._asks, self._usual = [_PING], shape
+        return problem
+
+    def _ask(self) -> tuple[int, str] | None:
+        """Returns None if the answer proves life, and otherwise its status and media type."""
+        shape = None
+        for body, headers in self._asks:
+            deadline = time.monotonic() + self._timeout
+            with _open(self._opener, Request(self._url, body, headers), self._timeout) as response:
+                if response.status in (401, 403):
+                    return None
+                if _is_of_server(response, body is not None, deadline):
+                    self._asks = [(body, headers)]
+                    return None
+                shape = (response.status, response.headers.get_content_type())
+        return shape
+
+
+def _is_of_server(response: Any, is_post: bool, deadline: float) -> bool:
+    if response.headers.get_content_type() == "text/event-stream":
+        return is_post
+    text = b"".join(_chunks(response, deadline))
+    if response.status in (400, 404) and len(text) <= REFUSAL_BYTES_MAX and b"session" in text.lower():
+        return True
+    try:
+        message = json.loads(text)
+        return message["jsonrpc"] == "2.0" and ("result" in message or "error" in message)
+    except (ValueError, TypeError, KeyError, RecursionError):
+        return False
 
 
 def mcp_problem(opener: OpenerDirector, url: str, timeout: float) -> str | None:
@@ -52,8 +110,8 @@ def mcp_problem(opener: OpenerDirector, url: str, timeout: float) -> str | None:
                 if response.status in (401, 403) or _is_mcp(response, proof, deadline):
                     return None
         finally:
-            # Some servers open a session even for a request that they reject.
-            if session := response.headers.get("Mcp-Session-Id"):
+            # The session that a refusal names may be that of a user.
+            if response.status < 300 and (session := response.headers.get("Mcp-Session-Id")):
                 with suppress(OSError, HTTPException):
                     _open(opener, Request(url, headers={"Mcp-Session-Id": session}, method="DELETE"), timeout).close()
         statuses.append(response.status)

@@ -1,93 +1,94 @@
-/** The entries of one source of one watcher. The registry is its only memory: a label finds them, and keys are derived. */
-import { createHmac } from 'node:crypto'
+/** The entries of one source. It adds, changes and deregisters them as the source says. */
 import { setMaxListeners } from 'node:events'
-import { RollcallError, type SearchHit } from '@rollcall/client'
-import { nativeSigner } from '@rollcall/identity/node'
-import { entityIdOf, foldText, type Signer } from '@rollcall/protocol'
-import { ID_LABEL, keyOf, type Service, WATCH_LABEL } from '../sources/service.ts'
-import { type Surroundings, Watched } from './watched.ts'
+import { RollcallError } from '@rollcall/client'
+import { entityIdOf } from '@rollcall/protocol'
+import { keyOf, type Target } from '../target.ts'
+import { Entry } from './entry.ts'
+import type { FleetKeys } from './fleet-keys.ts'
+import { isScoped, LocalNames } from './local-names.ts'
+import { OwnRecord } from './own-record.ts'
+import type { RecordRules } from './record-writer.ts'
+import { messageOf, type Shared } from './shared.ts'
 
-export interface FleetInit extends Omit<Surroundings, 'marked' | 'intervalMs'> {
-  readonly seed: Uint8Array
-  readonly watcher: string
-  /** Path of the file, or `docker`. A fleet never deregisters the entries of another source. */
-  readonly source: string
-}
-
-const INTERVAL_MS = 10_000
-/** The default interval grows so that a large fleet makes one check in this time. */
-const PER_CHECK_MS = 30
 /** A node that was cut off may bring entries that an earlier sweep did not see. */
 const SWEEP_MS = 600_000
 const SWEEP_RETRY_MS = 10_000
-const PAGE = 100
 
 export class Fleet {
-  readonly #init: FleetInit
-  readonly #mark: string
-  readonly #around: Surroundings
-  readonly #members = new Map<string, Watched>()
+  readonly #source: string
+  readonly #keys: FleetKeys | undefined
+  readonly #shared: Shared
+  readonly #names = new LocalNames()
+  readonly #entries = new Map<string, Entry>()
   readonly #leaving = new Map<string, Promise<void>>()
   readonly #end = new AbortController()
-  #sweepTimer: NodeJS.Timeout | undefined
+  /** Targets that wait for the first sweep, because their names depend on what an earlier run has listed. */
+  #waiting: readonly Target[] | undefined
+  #wasSwept = false
+  #cancelSweep: (() => void) | undefined
 
-  constructor(init: FleetInit) {
-    this.#init = init
+  /** @param keys absent if all targets report on themselves. */
+  constructor(source: string, keys: FleetKeys | undefined, shared: Shared) {
+    this.#source = source
+    this.#keys = keys
+    this.#shared = shared
     // Many deregistrations wait on this signal.
     setMaxListeners(0, this.#end.signal)
-    this.#mark = this.#derive('source', init.source).toString('hex', 0, 8)
-    this.#around = {
-      ...init,
-      marked: (fields) => ({
-        ...fields,
-        observed_by: init.watcher,
-        labels: { ...fields.labels, [WATCH_LABEL]: this.#mark },
-      }),
-      intervalMs: () => Math.max(INTERVAL_MS, this.#members.size * PER_CHECK_MS),
-    }
   }
 
-  /** Makes these the only entries. Nothing is deregistered before the first call. */
-  apply(services: readonly Service[]): void {
+  get size(): number {
+    return this.#entries.size
+  }
+
+  want(targets: readonly Target[]): void {
     if (this.#end.signal.aborted) return
-    const wanted = new Map(services.map((service) => [keyOf(service), service]))
-    for (const [key, member] of this.#members) {
-      if (wanted.has(key)) continue
-      this.#members.delete(key)
-      this.#init.sessions.drop(member)
-      this.#deregister(key, member.service.name, member.stop())
-    }
-    for (const [key, service] of wanted) {
-      const member = this.#members.get(key)
-      if (member !== undefined) member.change(service)
-      else this.#members.set(key, new Watched(service, this.#signerOf(key), this.#around, this.#leaving.get(key)))
-    }
-    if (this.#sweepTimer === undefined) this.#sweepIn(0)
+    this.#waiting = !this.#wasSwept && targets.some(isScoped) ? targets : undefined
+    if (this.#waiting === undefined) this.#apply(targets, new Set())
+    if (this.#cancelSweep === undefined) this.#sweepIn(0)
+  }
+
+  onReconnect(): void {
+    for (const { publisher } of this.#entries.values()) publisher.onReconnect()
+    // A restore brings back entries that were removed after the backup.
+    if (this.#cancelSweep !== undefined) this.#sweepIn(SWEEP_RETRY_MS)
   }
 
   async stop(): Promise<void> {
     this.#end.abort()
-    clearTimeout(this.#sweepTimer)
-    await Promise.all([...this.#members.values()].map((member) => member.stop()))
+    this.#cancelSweep?.()
+    await Promise.all([...[...this.#entries.values()].map((entry) => entry.stop()), ...this.#leaving.values()])
   }
 
-  #derive(purpose: string, name: string): Buffer {
-    const parts = ['rollcall watcher 1', purpose, foldText(this.#init.watcher), name]
-    return createHmac('sha256', this.#init.seed).update(JSON.stringify(parts)).digest()
+  #apply(targets: readonly Target[], listed: ReadonlySet<string>): void {
+    const wanted = new Map(this.#names.resolve(targets, listed).map((target) => [keyOf(target), target]))
+    for (const [key, entry] of this.#entries) {
+      if (wanted.has(key)) continue
+      this.#entries.delete(key)
+      this.#shared.sessions.drop(entry.publisher)
+      this.#deregister(key, entry.name, entry.stop())
+    }
+    for (const [key, target] of wanted) {
+      const entry = this.#entries.get(key)
+      if (entry !== undefined) entry.change(target)
+      else this.#entries.set(key, new Entry(target, this.#rulesOf(key, target), this.#shared, this.#leaving.get(key)))
+    }
   }
 
-  #signerOf(key: string): Signer {
-    return nativeSigner(this.#derive('service', key))
+  #rulesOf(key: string, { self }: Target): RecordRules {
+    if (self !== undefined) return new OwnRecord(self, this.#shared.registry)
+    if (this.#keys === undefined) throw new Error('a watcher without an identity lists only targets with a key')
+    return this.#keys.rulesOf(key, this.#source)
   }
 
   #deregister(key: string, name: string, after?: Promise<void>): void {
+    if (this.#keys === undefined) return
     const { signal } = this.#end
-    const signer = this.#signerOf(key)
+    const signer = this.#keys.signerOf(key)
     const id = entityIdOf('agent', signer.publicKey)
     const done: Promise<void> = Promise.resolve(after)
-      .then(() => this.#init.write(signer, (client) => client.deregister(id, { signal })))
+      .then(() => this.#shared.registry.ask(signer, (client) => client.deregister(id, { signal })))
       .then(
-        () => this.#init.tell({ kind: 'deregistered', name, entity_id: id }),
+        () => this.#shared.emit({ kind: 'deregistered', name, entity_id: id }),
         (error: unknown) => {
           if (!(error instanceof RollcallError && error.code === 'entity_deregistered')) this.#sweepFailed(error)
         },
@@ -97,32 +98,37 @@ export class Fleet {
   }
 
   #sweepIn(ms: number): void {
-    clearTimeout(this.#sweepTimer)
-    this.#sweepTimer = setTimeout(() => {
+    const keys = this.#keys
+    if (keys === undefined || this.#end.signal.aborted) return
+    this.#cancelSweep?.()
+    this.#cancelSweep = this.#shared.clock.schedule(ms, () => {
       this.#sweepIn(SWEEP_MS)
-      this.#sweep().catch((error: unknown) => this.#sweepFailed(error))
-    }, ms)
-  }
-
-  /** Deregisters the entries that were removed while the watcher or the registry was down. */
-  async #sweep(): Promise<void> {
-    const query = { labels: { [WATCH_LABEL]: this.#mark }, status: 'any', limit: PAGE } as const
-    await this.#init.write(undefined, async (client) => {
-      for await (const hit of client.searchAll(query, { signal: this.#end.signal })) this.#removeIfLeftOver(hit)
+      this.#sweep(keys).catch((error: unknown) => {
+        // A registry that does not let this watcher search will not tell later either.
+        if (!(error instanceof RollcallError && error.retryable)) this.#onListed([])
+        this.#sweepFailed(error)
+      })
     })
   }
 
-  #removeIfLeftOver({ name = '', labels, entity_id: id }: SearchHit): void {
-    const key = keyOf({ name, id: labels?.[ID_LABEL] ?? '' })
-    if (this.#members.has(key) || this.#leaving.has(key)) return
-    // Anybody can copy the label.
-    if (entityIdOf('agent', this.#signerOf(key).publicKey) === id) this.#deregister(key, name)
+  /** Deregisters the entries that were removed while the watcher or the registry was down. */
+  async #sweep(keys: FleetKeys): Promise<void> {
+    const listed = await keys.listed(this.#shared.registry, this.#source, this.#end.signal)
+    this.#onListed(listed.map(({ key }) => key))
+    for (const { key, name } of listed)
+      if (!this.#entries.has(key) && !this.#leaving.has(key)) this.#deregister(key, name)
+  }
+
+  #onListed(keys: readonly string[]): void {
+    if (this.#waiting !== undefined && !this.#end.signal.aborted) this.#apply(this.#waiting, new Set(keys))
+    this.#waiting = undefined
+    this.#wasSwept = true
   }
 
   #sweepFailed(error: unknown): void {
     if (this.#end.signal.aborted) return
-    const reason = error instanceof Error ? error.message : String(error)
-    this.#init.tell({ kind: 'problem', detail: `cannot deregister removed services yet: ${reason}` })
-    this.#sweepIn(SWEEP_RETRY_MS)
+    const what = this.#waiting === undefined ? 'deregister removed services' : 'list the services'
+    this.#shared.emit({ kind: 'problem', detail: `cannot ${what} yet: ${messageOf(error)}` })
+    this.#sweepIn(this.#waiting === undefined ? SWEEP_RETRY_MS : SWEEP_RETRY_MS / 5)
   }
 }

@@ -1,100 +1,153 @@
 /** Spreads the heartbeats of many entities over few sessions. */
-import { CLIENT_VERSION, HeartbeatSession } from '@rollcall/client'
+import { CLIENT_VERSION, HeartbeatSession, type Refusal } from '@rollcall/client'
 import { nodeWebSocket } from '@rollcall/client/node'
 import { type EntityId, type GoodbyeReason, type JsonObject, LIMITS, type Signer } from '@rollcall/protocol'
+import type { Self } from '../target.ts'
 
-export interface Beater {
+/** An entity whose heartbeats are sent. */
+export interface Member {
   readonly id: EntityId
   readonly signer: Signer
-  health(): JsonObject
-  /** The node does not accept its heartbeats until it is set again. */
-  onRejected(code: string): void
+  readonly self: Self | undefined
+  health(): JsonObject | undefined
+  /** A node has accepted it on a new connection, and has its record as of this time. */
+  onServed(updatedAtMs: number | undefined, url: string): void
+  /** A node does not accept its heartbeats until it is set again. */
+  onRefused(refusal: Refusal): void
 }
 
-interface Shared {
+export interface SessionsInit {
+  readonly registries: () => readonly string[]
+  readonly warn: (problem: string) => void
+  /** A session is connected again, perhaps to a registry that has lost what it was told. */
+  readonly onReconnect: () => void
+}
+
+interface Open {
   readonly session: HeartbeatSession
   /** A node counts every entity that a connection has ever named, so a seat is never given to another. */
-  readonly seats: Map<EntityId, Beater | undefined>
+  readonly seats: Map<EntityId, Member | undefined>
+  isWaiting: boolean
 }
 
 /** Changes wait this long for others, so that they share a hello. */
 const GATHER_MS = 100
-const REJECTIONS: readonly string[] = ['entity_not_found', 'entity_deregistered', 'superseded', 'removed']
+/** One session of a fleet stands for many clients, so it may come back sooner than one of them would. */
+const RECONNECT_MS_MAX = 10_000
 
 export class Sessions {
-  readonly #registries: () => readonly string[]
-  readonly #log: (line: string) => void
-  readonly #all = new Set<Shared>()
-  readonly #changes = new Map<Beater, GoodbyeReason | undefined>()
+  readonly #init: SessionsInit
+  readonly #all = new Set<Open>()
+  readonly #changes = new Map<Member, GoodbyeReason | undefined>()
   #timer: NodeJS.Timeout | undefined
+  #isStopped = false
 
-  constructor(registries: () => readonly string[], log: (line: string) => void) {
-    this.#registries = registries
-    this.#log = log
+  constructor(init: SessionsInit) {
+    this.#init = init
   }
 
   /** Starts the heartbeats of an entity, or says goodbye for it if there is a reason. */
-  set(beater: Beater, goodbye?: GoodbyeReason): void {
-    this.#changes.set(beater, goodbye)
-    this.#timer ??= setTimeout(() => this.#flush(), GATHER_MS)
+  set(member: Member, goodbye?: GoodbyeReason): void {
+    if (this.#isStopped) return
+    this.#changes.set(member, goodbye)
+    if (member.self !== undefined) this.#flush()
+    else this.#timer ??= setTimeout(() => this.#flush(), GATHER_MS)
+  }
+
+  /** Ends the pause of a session that a node has closed because it did not know this entity. */
+  hurry({ id }: Member): void {
+    const open = this.#seatOf(id)
+    if (open?.isWaiting !== true) return
+    open.isWaiting = false
+    open.session.beatNow()
   }
 
   /** Says goodbye for an entity that does not come back. */
-  drop(beater: Beater): void {
-    this.#changes.delete(beater)
-    const shared = this.#seatOf(beater.id)
-    shared?.seats.set(beater.id, undefined)
-    if (shared?.session.entityIds.includes(beater.id))
-      shared.session.change([{ signer: beater.signer, goodbye: 'stopped' }])
+  drop(member: Member): void {
+    this.#changes.delete(member)
+    const open = this.#seatOf(member.id)
+    open?.seats.set(member.id, undefined)
+    if (open?.session.entityIds.includes(member.id)) open.session.change([{ ...entityOf(member), goodbye: 'stopped' }])
   }
 
-  async stop(): Promise<void> {
+  async stop(reason: GoodbyeReason): Promise<void> {
+    this.#isStopped = true
     clearTimeout(this.#timer)
-    await Promise.all([...this.#all].map(({ session }) => session.stop()))
+    await Promise.all([...this.#all].map(({ session }) => session.stop({ reason })))
   }
 
-  #seatOf(id: EntityId): Shared | undefined {
+  #seatOf(id: EntityId): Open | undefined {
     return [...this.#all].find(({ seats }) => seats.has(id))
   }
 
   #flush(): void {
+    clearTimeout(this.#timer)
     this.#timer = undefined
-    const groups = new Map<Shared, Beater[]>()
-    for (const beater of this.#changes.keys()) {
-      const shared =
-        this.#seatOf(beater.id) ??
+    const changes = new Map(this.#changes)
+    this.#changes.clear()
+    const groups = new Map<Open, Member[]>()
+    for (const member of changes.keys()) {
+      const open =
+        this.#seatOf(member.id) ??
         [...this.#all].find(({ seats }) => seats.size < LIMITS.sessionEntitiesMax) ??
-        this.#open(beater)
-      shared.seats.set(beater.id, beater)
-      groups.set(shared, [...(groups.get(shared) ?? []), beater])
+        this.#open(member)
+      open.seats.set(member.id, member)
+      groups.set(open, [...(groups.get(open) ?? []), member])
     }
-    for (const [{ session }, beaters] of groups) {
-      session.change(beaters.map((beater) => ({ signer: beater.signer, goodbye: this.#changes.get(beater) })))
+    for (const [{ session }, members] of groups) {
+      session.change(members.map((member) => ({ ...entityOf(member), goodbye: changes.get(member) })))
       session.start()
     }
-    this.#changes.clear()
   }
 
-  #open(first: Beater): Shared {
-    const seats: Shared['seats'] = new Map()
+  #open(first: Member): Open {
+    const seats: Open['seats'] = new Map()
     const session = new HeartbeatSession({
-      registries: this.#registries(),
-      entities: [{ signer: first.signer }],
+      registries: this.#init.registries(),
+      entities: [entityOf(first)],
       client: `rollcall-cli/${CLIENT_VERSION}`,
       WebSocket: nodeWebSocket,
       health: (id) => seats.get(id)?.health(),
     })
-    const shared = { session, seats }
-    this.#all.add(shared)
-    session.on('closed', ({ url, reason }) => this.#log(`lost the connection to ${url}: ${reason || 'closed'}`))
-    session.on('error', ({ code, message, entityId }) => {
-      if (entityId !== undefined && REJECTIONS.includes(code)) seats.get(entityId)?.onRejected(code)
-      else this.#log(`heartbeats: ${code}: ${message}`)
+    const open: Open = { session, seats, isWaiting: false }
+    this.#all.add(open)
+    // An entity that reports on itself gets all events, and needs no warnings about them.
+    const warn = first.self === undefined ? this.#init.warn : () => undefined
+    first.self?.listener.onSession(session)
+    let reconnect: NodeJS.Timeout | undefined
+    let wasConnected = false
+    session.on('connected', () => {
+      open.isWaiting = false
+      clearTimeout(reconnect)
+      if (wasConnected) this.#init.onReconnect()
+      wasConnected = true
+    })
+    session.on('served', ({ entityId, updatedAtMs, url }) => seats.get(entityId)?.onServed(updatedAtMs, url))
+    session.on('closed', ({ url, reason, retryInMs }) => {
+      open.isWaiting = true
+      warn(`lost the connection to ${url}: ${reason || 'closed'}`)
+      clearTimeout(reconnect)
+      if (seats.size > 1 && retryInMs > RECONNECT_MS_MAX)
+        reconnect = setTimeout(() => session.beatNow(), RECONNECT_MS_MAX)
+    })
+    session.on('error', (error) => {
+      const { code, message, entityId, final } = error
+      if (entityId !== undefined && (final || code === 'entity_not_found')) seats.get(entityId)?.onRefused(error)
+      else warn(`heartbeats: ${code}: ${message}`)
     })
     session.on('stopped', ({ error }) => {
-      this.#all.delete(shared)
-      if (error !== undefined) for (const id of session.entityIds) seats.get(id)?.onRejected(error.code)
+      this.#all.delete(open)
+      clearTimeout(reconnect)
+      if (error === undefined) return
+      for (const id of session.entityIds) seats.get(id)?.onRefused({ code: ERROR_OF_CLOSE[error.code] ?? error.code })
     })
-    return shared
+    return open
   }
 }
+
+const ERROR_OF_CLOSE: Readonly<Record<string, string>> = {
+  revoked: 'secret_revoked',
+  deregistered: 'entity_deregistered',
+}
+
+const entityOf = ({ signer, self }: Member) => ({ signer, type: self?.register.type ?? 'agent' }) as const

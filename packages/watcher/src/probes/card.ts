@@ -37,7 +37,7 @@ export const findCard = async (request: EndpointRequest, isCard: (json: JsonObje
 
 const SKILL_MEMBERS = ['id', 'name', 'description', 'tags', 'examples', 'inputModes', 'outputModes']
 
-export const describeCard = (card: JsonObject, url: string): Detection => ({
+export const describeCard = (card: JsonObject): Detection => ({
   ...ANSWERS,
   kind: 'a2a',
   name: textIn(card.name),
@@ -48,5 +48,4 @@ export const describeCard = (card: JsonObject, url: string): Detection => ({
       .filter(isJsonObject)
       .map((skill) => pick({ ...skill, name: textIn(skill.name) ?? skill.id }, SKILL_MEMBERS)),
   ),
-  target: { kind: 'a2a', url },
 })

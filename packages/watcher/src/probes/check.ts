@@ -1,35 +1,46 @@
-/** The periodic check of an endpoint. It needs no MCP library, and one request where the target is known. */
+/** The checks that need no knowledge of the server: one request or one connection. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { asksForLogin, type EndpointRequest, greetMcp, type McpGreeting } from '@rollcall/client'
+import { asksForLogin } from '@rollcall/client'
 import { findCard } from './card.ts'
-import { ANSWERS, failed, probe, resultOfStatus } from './requests.ts'
+import { ANSWERS, failed, type ProbeRequest, probe, redirectOf, resultOfStatus, shown } from './requests.ts'
 import type { CheckResult, CheckTarget, ProbeOptions } from './types.ts'
 
-const TIMEOUT_MS = 5_000
-
-export const check = (target: CheckTarget, options: ProbeOptions = {}): Promise<CheckResult> =>
-  probe(target.url, { ...options, timeoutMs: options.timeoutMs ?? TIMEOUT_MS }, async (request) => {
-    if (target.kind === 'tcp') return checkTcp(request)
-    if (target.kind === 'http') return checkHttp(request)
-    if (target.kind === 'a2a') return (await findCard(request, () => true)).result
-    const known = target.dialect ?? (target.transport === 'sse' ? 'sse' : undefined)
-    return resultOfGreeting(target.url, await greetMcp(request, known))
-  })
-
-export const resultOfGreeting = (url: string, { dialect, status }: McpGreeting): CheckResult => {
-  if (dialect !== undefined) return ANSWERS
-  if (asksForLogin(status) || status >= 500 || status === 429) return resultOfStatus(url, status)
-  return failed('not_mcp', url, `is not an MCP server (HTTP ${status})`)
+const CHECKS: Readonly<Record<CheckTarget['kind'], (request: ProbeRequest) => Promise<CheckResult>>> = {
+  tcp: (request) => checkTcp(request),
+  http: (request) => checkHttp(request),
+  a2a: async (request) => (await findCard(request, () => true)).result,
 }
 
-export const checkHttp = async ({ url, fetch, signal }: EndpointRequest): Promise<CheckResult> => {
-  const response = await fetch(url, { signal })
+export const check = ({ kind, url }: CheckTarget, options: ProbeOptions = {}): Promise<CheckResult> =>
+  probe(url, options, CHECKS[kind])
+
+/** For an answer that is not that of an MCP server. */
+export const resultOfOther = (url: string, status: number): CheckResult =>
+  asksForLogin(status) || status >= 500 || status === 429
+    ? resultOfStatus(url, status)
+    : { ...failed('not_mcp', url, `is not an MCP server (HTTP ${status})`), status }
+
+const LOGIN_WORD =
+  /(?:^|[^a-z])(?:log-?in|log-?on|sign[-_]?in|o?auth\d?|authorize|authenticate|sso|saml\d?|oidc)(?![a-z])/i
+const LOGIN_PARAMETERS = ['client_id', 'redirect_uri', 'SAMLRequest', 'rd']
+
+const looksLikeLogin = ({ hostname, pathname, searchParams }: URL): boolean =>
+  LOGIN_WORD.test(hostname + pathname) || LOGIN_PARAMETERS.some((name) => searchParams.has(name))
+
+/** The answer of another site says nothing about the service, so a redirect to one is not followed. */
+export const checkHttp = async ({ url, fetchWithinSite, signal }: ProbeRequest): Promise<CheckResult> => {
+  const response = await fetchWithinSite(url, { signal })
   await response.body?.cancel()
-  return resultOfStatus(url, response.status)
+  const { status } = response
+  const target = redirectOf(response, url)
+  if (target === undefined) return resultOfStatus(url, status)
+  return looksLikeLogin(target)
+    ? { ...failed('needs_login', url, `redirects to the login at ${shown(target.href)}`), status }
+    : { ...failed('unreachable', url, `redirects to another site, ${shown(target.href)}`), status }
 }
 
-const checkTcp = async ({ url, signal }: EndpointRequest): Promise<CheckResult> => {
+const checkTcp = async ({ url, signal }: ProbeRequest): Promise<CheckResult> => {
   const { hostname, port, protocol } = new URL(url)
   const socket = connect(Number(port || (protocol === 'https:' ? 443 : 80)), hostname.replace(/^\[|\]$/g, ''))
   try {

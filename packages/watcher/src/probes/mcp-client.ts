@@ -9,6 +9,8 @@ import type { Detection } from './types.ts'
 export const LIST_BYTES_MAX = 8 * 1024 * 1024
 const PAGES_MAX = 1_000
 const READS_MAX = 3
+/** The probe has a time limit of its own. That of the client is a minute. */
+export const PATIENT = { timeout: 2 ** 31 - 1 }
 /** An older local server may ignore the request that asks for its generation. */
 const SILENCE_MS = 10_000
 export const TOOL_MEMBERS = ['name', 'title', 'description', 'inputSchema', 'outputSchema', 'annotations']
@@ -33,7 +35,7 @@ export const describeServer = (client: Client): Pick<Detection, 'name' | 'descri
   return { name: textIn(name) ?? textIn(title), description: textIn(description), version: textIn(version) }
 }
 
-export interface Listed extends Pick<Detection, 'tools' | 'instructions' | 'problem'> {
+export interface Listed extends Pick<Detection, 'tools' | 'offersTools' | 'instructions' | 'problem'> {
   /** The server says that other callers may get another list. */
   readonly isPrivate: boolean
 }
@@ -47,7 +49,7 @@ export const listTools = async (client: Client, signal: AbortSignal, onList?: ()
   for (let reads = 0; reads < READS_MAX; reads++) {
     onList?.()
     const { tools, pages, isPrivate } = await readPages(client, signal)
-    const listed = { ...fittingTools(tools), instructions, isPrivate }
+    const listed = { ...fittingTools(tools), offersTools: true, instructions, isPrivate }
     if (pages === 1) return listed
     const text = JSON.stringify(listed)
     if (text === previous) return listed
@@ -65,7 +67,7 @@ const readPages = async (client: Client, signal: AbortSignal) => {
   const tools: JsonObject[] = []
   let [bytes, isPrivate, params] = [0, false, {}]
   for (let pages = 1; pages <= PAGES_MAX; pages++) {
-    const page = await untilAborted(signal, client.request({ method: 'tools/list', params }, AS_SENT))
+    const page = await untilAborted(signal, client.request({ method: 'tools/list', params }, AS_SENT, PATIENT))
     if (!Array.isArray(page.tools)) throw new EndpointFault('answered tools/list without a list')
     bytes += JSON.stringify(page).length
     if (bytes > LIST_BYTES_MAX) throw tooMuch()

@@ -1,37 +1,31 @@
 /** Connections to an MCP server over HTTP. Each has a limit of bytes, and ends the sessions that it opened. */
-import { once } from 'node:events'
 import { type Client, SSEClientTransport, StreamableHTTPClientTransport } from '@modelcontextprotocol/client'
-import {
-  asksForLogin,
-  EndpointFault,
-  type EndpointRequest,
-  endMcpSession,
-  type McpDialect,
-  reasonOf,
-} from '@rollcall/client'
-import {
-  describeServer,
-  LIST_BYTES_MAX,
-  listTools,
-  newClient,
-  reportsChanges,
-  subscribe,
-  tooMuch,
-  untilAborted,
-} from './mcp-client.ts'
-import { ANSWERS, fetchWith, resultOfStatus } from './requests.ts'
-import type { CheckTarget, Detection, DetectOptions, ProbeOptions } from './types.ts'
+import { asksForLogin, EndpointFault, type EndpointRequest, endMcpSession, type McpOpening } from '@rollcall/client'
+import { parseJsonObject } from '@rollcall/protocol'
+import { LIST_BYTES_MAX, newClient, PATIENT, tooMuch, untilAborted } from './mcp-client.ts'
+import type { Transport } from './types.ts'
 
-const CONNECT_MS = 20_000
+/** Follows the stream in which a server with a handshake sends its notifications. */
+export interface StreamListener {
+  /** Asked before the stream of Streamable HTTP is opened. */
+  wantsStream(): boolean
+  onOpen(): void
+  /** `isClean`: the server ended it, and it did not break. */
+  onClose(isClean: boolean): void
+  /** The server has answered the request for the stream with an error, or not at all. */
+  onRefusal(status: number | undefined): void
+}
 
+/** Goes on where a greeting has stopped, so that greeting and reading take one session. */
 export class Connection {
   readonly client: Client
-  readonly #request: EndpointRequest
-  readonly #dialect: McpDialect
+  readonly #opening: McpOpening
+  readonly #listener: StreamListener | undefined
   readonly #end = new AbortController()
   readonly #sessions = new Set<string>()
-  /** Called when the stream of notifications opens. Without it, Streamable HTTP opens none. */
-  readonly #onStream: (() => void) | undefined
+  #request: EndpointRequest
+  #isGreeted = false
+  #closed: Promise<void> | undefined
   bytes = 0
   bytesMax = LIST_BYTES_MAX
   /** Status with which the server asked for a login. */
@@ -39,47 +33,91 @@ export class Connection {
   readonly end = (reason?: unknown): void => this.#end.abort(reason)
   readonly #follow = (): void => this.end(this.#request.signal.reason)
 
-  constructor(request: EndpointRequest, dialect: McpDialect, onStream?: () => void) {
+  constructor(request: EndpointRequest, opening: McpOpening, listener?: StreamListener) {
     this.#request = request
-    this.#dialect = dialect
-    this.#onStream = onStream
-    this.client = newClient(dialect === 'stateless' ? 'auto' : 'legacy')
-    request.signal.addEventListener('abort', this.#follow)
-    if (request.signal.aborted) this.#follow()
+    this.#opening = opening
+    this.#listener = listener
+    this.client = newClient(opening.dialect === 'stateless' ? 'auto' : 'legacy')
+    if (opening.session !== undefined) this.#sessions.add(opening.session)
+    this.use(request)
   }
 
   get signal(): AbortSignal {
     return this.#end.signal
   }
 
+  get transport(): Transport {
+    return this.#opening.dialect === 'sse' ? 'sse' : 'streamable-http'
+  }
+
+  /** The server keeps something for this connection, of which it may have only one. */
+  get hasSession(): boolean {
+    return this.#sessions.size > 0 || this.#opening.dialect === 'sse'
+  }
+
+  /** Sends further requests as part of this one, and ends when its signal aborts. */
+  use(request: EndpointRequest): void {
+    this.#request.signal.removeEventListener('abort', this.#follow)
+    this.#request = request
+    request.signal.addEventListener('abort', this.#follow)
+    if (request.signal.aborted) this.#follow()
+  }
+
   open(): Promise<void> {
-    const Transport = this.#dialect === 'sse' ? SSEClientTransport : StreamableHTTPClientTransport
-    const transport = new Transport(new URL(this.#request.url), {
+    const Kind = this.#opening.dialect === 'sse' ? SSEClientTransport : StreamableHTTPClientTransport
+    const transport = new Kind(new URL(this.#request.url), {
       fetch: (url, init) => this.#fetch(String(url), init ?? {}),
     })
     // The client does not close a transport that is still connecting.
     this.signal.addEventListener('abort', () => void transport.close())
-    return untilAborted(this.signal, this.client.connect(transport))
+    return untilAborted(this.signal, this.client.connect(transport, PATIENT))
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    this.#closed ??= this.#close()
+    return this.#closed
+  }
+
+  async #close(): Promise<void> {
     const { url, fetch, signal } = this.#request
     signal.removeEventListener('abort', this.#follow)
     this.end()
-    await Promise.allSettled([this.client.close(), ...[...this.#sessions].map((id) => endMcpSession(url, fetch, id))])
+    await Promise.allSettled([
+      this.client.close(),
+      this.#isGreeted || this.#opening.stream?.body?.cancel(),
+      ...[...this.#sessions].map((id) => endMcpSession(url, fetch, id)),
+    ])
+  }
+
+  /** The first request of the client is the one that the server has already answered. */
+  #greetingAgain({ body }: RequestInit): Response | undefined {
+    if (this.#isGreeted) return undefined
+    this.#isGreeted = true
+    const { stream, result, session } = this.#opening
+    if (result === undefined) return stream
+    const headers = session === undefined ? {} : { 'mcp-session-id': session }
+    return Response.json({ jsonrpc: '2.0', id: parseJsonObject(String(body))?.id, result }, { headers })
   }
 
   async #fetch(url: string, init: RequestInit): Promise<Response> {
-    const isStream = (init.method ?? 'GET') === 'GET'
-    const resumes = new Headers(init.headers).has('last-event-id')
-    if (isStream && !resumes && this.#dialect !== 'sse' && this.#onStream === undefined)
+    const isSse = this.#opening.dialect === 'sse'
+    const isGet = (init.method ?? 'GET') === 'GET'
+    const isStream = isGet && (isSse || this.#listener?.wantsStream() === true)
+    // The other kind of GET resumes the answer to a POST.
+    if (isGet && !isStream && !new Headers(init.headers).has('last-event-id'))
       return new Response(null, { status: 405 })
-    const response = await this.#request.fetch(url, init)
+    const response =
+      this.#greetingAgain(init) ??
+      (await this.#request.fetch(url, init).catch((error: unknown) => {
+        if (isStream) this.#listener?.onRefusal(undefined)
+        throw error
+      }))
     const { status, headers, body } = response
     const session = headers.get('mcp-session-id')
-    if (session !== null) this.#sessions.add(session)
-    if (asksForLogin(status)) this.loginStatus = status
-    if (isStream && response.ok) this.#onStream?.()
+    if (session !== null && response.ok && !this.hasSession) this.#sessions.add(session)
+    if (asksForLogin(status) && (isSse || !isStream)) this.loginStatus = status
+    if (isStream && response.ok) this.#listener?.onOpen()
+    else if (isStream) this.#listener?.onRefusal(status)
     if (body === null) return response
     const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>({
       transform: (chunk, stream) => {
@@ -88,68 +126,12 @@ export class Connection {
         else stream.enqueue(chunk)
       },
     })
-    void Promise.allSettled([body.pipeTo(writable, { signal: this.signal })]).then(() => {
-      const isNeeded = this.#dialect === 'sse' || this.#onStream !== undefined
-      if (isStream && response.ok && isNeeded) this.end(new EndpointFault('closed its stream'))
+    void Promise.allSettled([body.pipeTo(writable, { signal: this.signal })]).then(([{ status: how }]) => {
+      if (!isStream || !response.ok || this.signal.aborted) return
+      this.#listener?.onClose(how === 'fulfilled')
+      // The client opens the stream of Streamable HTTP again, in the same session.
+      if (isSse) this.end(new EndpointFault('closed its stream'))
     })
     return new Response(readable, { status, headers })
-  }
-}
-
-const PRIVATE = 'the tools are private to this login and not listed; --publish-private-tools lists them for all'
-
-export const readMcp = async (
-  request: EndpointRequest,
-  dialect: McpDialect,
-  options: DetectOptions,
-  learn: (part: Partial<Detection>) => void,
-): Promise<Omit<Detection, 'target'>> => {
-  const connection = new Connection(request, dialect)
-  const { client, signal } = connection
-  try {
-    await connection.open()
-    learn({ ...describeServer(client), reportsChanges: reportsChanges(client) })
-    const { isPrivate, ...listed } = await listTools(client, signal, () => {
-      connection.bytes = 0
-    })
-    // Libraries mark every list as private by default. Without a login, it is the list that anyone gets.
-    const hasLogin = options.isSecretUrl === true || Object.keys(options.headers ?? {}).length > 0
-    if (isPrivate && hasLogin && !options.publishesPrivateTools) return { ...ANSWERS, tools: [], problem: PRIVATE }
-    return { ...ANSWERS, ...listed }
-  } catch (error) {
-    if (connection.loginStatus !== undefined) return resultOfStatus(request.url, connection.loginStatus)
-    if (signal.aborted) throw signal.reason
-    throw error instanceof EndpointFault ? error : new EndpointFault(`cannot be read: ${reasonOf(error)}`)
-  } finally {
-    await connection.close()
-  }
-}
-
-/**
- * Calls `onChange` when the server reports new tools, and once the stream is open, since earlier reports are lost.
- * Resolves when the stream has ended or cannot be opened.
- */
-export const listenToMcp = async (
-  { url, dialect = 'stateless' }: CheckTarget,
-  { headers, signal }: ProbeOptions & { readonly signal: AbortSignal },
-  onChange: () => void,
-): Promise<void> => {
-  const connection = new Connection({ url, fetch: fetchWith(url, headers), signal }, dialect, onChange)
-  const timer = setTimeout(connection.end, CONNECT_MS)
-  const isOpen = (): void => {
-    clearTimeout(timer)
-    onChange()
-  }
-  try {
-    await connection.open()
-    await untilAborted(connection.signal, subscribe(connection.client, onChange, connection.end))
-    isOpen()
-    if (!connection.signal.aborted) await once(connection.signal, 'abort')
-  } catch {
-    // The periodic check and the refresh report what is wrong with the server.
-    connection.end()
-  } finally {
-    clearTimeout(timer)
-    await connection.close()
   }
 }

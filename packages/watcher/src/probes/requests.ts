@@ -1,39 +1,42 @@
 /** What all probes share: the owner's headers, a time limit, and causes that may be published. */
-import { asksForLogin, EndpointFault, type EndpointRequest, type Fetch, reasonOf } from '@rollcall/client'
+import { asksForLogin, EndpointFault, type EndpointRequest, reasonOf } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
+import { plainFetch } from './plain-fetch.ts'
 import type { CheckResult, Outcome, ProbeOptions } from './types.ts'
 
 export const ANSWERS: CheckResult = { outcome: 'answers', cause: 'ok' }
+export const TIMEOUT_MS = 20_000
 
 const REDIRECTS = new Set([301, 302, 303, 307, 308])
 const REDIRECTS_MAX = 5
+/** A probe with many requests ends after this many timeouts, even if each answer came in time. */
+const TIMEOUTS_MAX = 10
 /** Two such texts fit into the health data of a heartbeat in any script. */
 const CAUSE_BYTES_MAX = 400
 
-/** Returns a `fetch` that adds the headers for the origin of `home` only, also after redirects. */
-export const fetchWith =
-  (home: string, secrets: ProbeOptions['headers'] = {}): Fetch =>
-  async (first, init) => {
-    let url = new URL(first)
-    for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-      const headers = new Headers(init.headers)
-      if (url.origin === new URL(home).origin)
-        for (const [name, value] of Object.entries(secrets)) headers.set(name, value)
-      const response = await fetch(url, { ...init, headers, redirect: 'manual' })
-      const location = response.headers.get('location')
-      if (!REDIRECTS.has(response.status) || location === null) return response
-      await response.body?.cancel()
-      url = new URL(location, url)
-    }
-    throw new EndpointFault(`redirects more than ${REDIRECTS_MAX} times`)
-  }
+export interface ProbeRequest extends EndpointRequest {
+  /** Like `fetch`, but returns a redirect that leads to another site. */
+  readonly fetchWithinSite: EndpointRequest['fetch']
+}
+
+/** Returns where a response redirects to. */
+export const redirectOf = ({ status, headers }: Response, from: URL | string): URL | undefined => {
+  const location = headers.get('location')
+  return REDIRECTS.has(status) && location !== null ? new URL(location, from) : undefined
+}
+
+/** The change to TLS, and that to or from `www`, stay within a site. */
+const isSameSite = (from: URL, to: URL): boolean => {
+  const [first, second] = [from, to].map(({ hostname }) => hostname.replace(/^www\./, ''))
+  return first === second && (from.port === to.port || (from.protocol === 'http:' && to.protocol === 'https:'))
+}
 
 /** The probe runs on the machine of the agent, where the address on which it listens is also a destination. */
 export const dialable = (url: string): string =>
   url.replace(/(?<=^|\/\/)0\.0\.0\.0\b/, '127.0.0.1').replace('//[::]', '//[::1]')
 
 /** A URL without its password and query, either of which may be a secret. */
-const shown = (url: string): string => cutText(url.replace(/[?#].*/s, '').replace(/\/\/[^/]*@/, '//'), 150)
+export const shown = (url: string): string => cutText(url.replace(/[?#].*/s, '').replace(/\/\/[^/]*@/, '//'), 150)
 
 export const failed = (outcome: Outcome, url: string, what: string): CheckResult => ({
   outcome,
@@ -41,50 +44,77 @@ export const failed = (outcome: Outcome, url: string, what: string): CheckResult
 })
 
 export const resultOfStatus = (url: string, status: number): CheckResult => {
-  if (asksForLogin(status)) return failed('needs_login', url, `needs a login (HTTP ${status})`)
+  if (asksForLogin(status)) return { ...failed('needs_login', url, `needs a login (HTTP ${status})`), status }
   // 405: the path exists, but only for other methods.
-  return status < 300 || status === 405 ? ANSWERS : failed('unreachable', url, `answered ${status}`)
+  return status < 300 || status === 405 ? ANSWERS : { ...failed('unreachable', url, `answered ${status}`), status }
 }
 
 /** Errors may quote what a server sent, and a server may repeat a header. */
 export const publishable = (text: string, { headers = {} }: ProbeOptions): string => {
-  const secrets = Object.values(headers).flatMap((value) => [
-    value,
-    ...value.split(/[\s;,=]+/).filter((part) => part.length > 7),
-  ])
+  const secrets = Object.entries(headers)
+    .filter(([name]) => name.toLowerCase() !== 'host')
+    .flatMap(([, value]) => [value, ...value.split(/[\s;,=]+/).filter((part) => part.length > 7)])
   const hidden = secrets.filter(Boolean).reduce((rest, secret) => rest.replaceAll(secret, '…'), text)
   let line = cutText(hidden.replace(/(?<=\/\/)[^\s/]*@|\?\S+/g, '').replace(/[\s\p{Cc}]+/gu, ' '), CAUSE_BYTES_MAX)
   while (Buffer.byteLength(JSON.stringify(line)) > CAUSE_BYTES_MAX) line = cutText(line, [...line].length - 20)
   return line
 }
 
-export const resultOfError = (url: string, error: unknown): CheckResult =>
-  failed('unreachable', url, error instanceof EndpointFault ? error.message : `is unreachable: ${reasonOf(error)}`)
+/** A host with two addresses fails with one error for each. */
+const faultOf = (error: unknown): string =>
+  error instanceof EndpointFault
+    ? error.message
+    : `is unreachable: ${reasonOf(error instanceof AggregateError ? error.errors[0] : error)}`
 
-/** Runs a probe within its time limit, and turns its errors into a result. */
+/** Runs a probe, with a time limit for each of its answers, and turns its errors into a result. */
 export const probe = async <T extends CheckResult>(
   url: string,
-  options: ProbeOptions & { readonly timeoutMs: number },
-  work: (request: EndpointRequest) => Promise<T>,
+  options: ProbeOptions,
+  work: (request: ProbeRequest) => Promise<T>,
 ): Promise<T | CheckResult> => {
+  const { timeoutMs = TIMEOUT_MS, headers: secrets = {} } = options
   const limit = new AbortController()
-  const late = (): void =>
-    limit.abort(new EndpointFault(`did not finish its answer within ${options.timeoutMs / 1_000} s`))
-  const timer = setTimeout(late, options.timeoutMs)
+  const late = (): void => limit.abort(new EndpointFault(`did not finish its answer within ${timeoutMs / 1_000} s`))
   const stop = (): void => limit.abort(new EndpointFault('is no longer checked'))
+  const timer = setTimeout(late, timeoutMs)
+  // A connection that stays open uses `fetch` after the probe has ended.
+  let refreshUntilMs = performance.now() + (TIMEOUTS_MAX - 1) * timeoutMs
+  let warning: string | undefined
+  const home = dialable(url)
+
+  const send = async (first: string, init: RequestInit, leavesSite: boolean): Promise<Response> => {
+    if (performance.now() < refreshUntilMs) timer.refresh()
+    const start = new URL(home)
+    let at = new URL(first)
+    for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
+      const headers = new Headers(init.headers)
+      if (at.origin === start.origin) for (const [name, value] of Object.entries(secrets)) headers.set(name, value)
+      else if (Object.keys(secrets).length > 0) warning = `redirects to ${at.origin}, which does not get its headers`
+      const response = await plainFetch(at, { ...init, headers })
+      const next = redirectOf(response, at)
+      if (next === undefined || !(leavesSite || isSameSite(start, next))) return response
+      await response.body?.cancel()
+      at = next
+    }
+    throw new EndpointFault(`redirects more than ${REDIRECTS_MAX} times`)
+  }
+
   if (options.signal?.aborted) stop()
   options.signal?.addEventListener('abort', stop)
   try {
     const result = await work({
-      url: dialable(url),
-      fetch: fetchWith(dialable(url), options.headers),
+      url: home,
+      fetch: (to, init) => send(to, init, true),
+      fetchWithinSite: (to, init) => send(to, init, false),
       signal: limit.signal,
     })
-    return result.cause === ANSWERS.cause ? result : { ...result, cause: publishable(result.cause, options) }
+    const cause = result.cause === ANSWERS.cause ? result.cause : publishable(result.cause, options)
+    return { ...result, cause, ...(warning && { warning: `${shown(url)} ${warning}` }) }
   } catch (error) {
-    const { outcome, cause } = resultOfError(url, limit.signal.aborted ? limit.signal.reason : error)
+    const { outcome, cause } = failed('unreachable', url, faultOf(limit.signal.aborted ? limit.signal.reason : error))
     return { outcome, cause: publishable(cause, options) }
   } finally {
+    refreshUntilMs = 0
     clearTimeout(timer)
     options.signal?.removeEventListener('abort', stop)
   }

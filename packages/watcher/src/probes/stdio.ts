@@ -1,26 +1,24 @@
-/** A local MCP server. It runs from the first `detect` until `close`, and the next `detect` starts it again after a failure. */
+/** A local MCP server. It runs from the first reading until `close`, and the next reading starts it again after a failure. */
 import { randomUUID } from 'node:crypto'
 import { basename } from 'node:path'
 import type { Client } from '@modelcontextprotocol/client'
 import { EndpointFault, reasonOf } from '@rollcall/client'
 import type { Environment } from '../input.ts'
 import { Descendants, RUN_VARIABLE } from '../process/descendants.ts'
-import { ANSWERS, probe } from './requests.ts'
-import type { CheckResult, Detection, ProbeOptions } from './types.ts'
+import { ANSWERS, failed, probe } from './requests.ts'
+import type { CheckResult, Detection, Probe, ProbeListener, ProbeOptions } from './types.ts'
 
-export interface StdioOptions extends Pick<ProbeOptions, 'signal' | 'timeoutMs'> {
+export interface StdioOptions extends Pick<ProbeOptions, 'timeoutMs'> {
   /** Default: that of this process. The server gets none of rollcall's own variables, which hold secrets. */
   readonly env?: Environment | undefined
   readonly cwd?: string | undefined
-  /** Called when the server reports new tools, or exits. */
-  readonly onChange?: () => void
+  readonly listener?: ProbeListener | undefined
 }
 
 /** `npx` and `uvx` may have to download the server first. */
 const START_MS = 60_000
-const CHECK_MS = 5_000
 
-export class StdioServer {
+export class StdioServer implements Probe {
   readonly #command: readonly string[]
   readonly #options: StdioOptions
   /** Arguments may be secrets, so only this is published. */
@@ -34,27 +32,27 @@ export class StdioServer {
     this.#program = basename(command[0] ?? '')
   }
 
-  async detect(): Promise<Detection> {
-    const result = await this.#ask(this.#options.timeoutMs ?? START_MS, async (signal) => {
+  async read(stop?: AbortSignal): Promise<Detection> {
+    const { timeoutMs = this.#running?.client.transport === undefined ? START_MS : undefined } = this.#options
+    const result = await this.#ask({ timeoutMs, signal: stop }, async (signal) => {
       const { describeServer, listTools } = await import('./mcp-client.ts')
       const client = this.#running?.client.transport === undefined ? await this.#start(signal) : this.#running.client
       const { isPrivate: _, ...listed } = await listTools(client, signal)
       return { ...ANSWERS, ...describeServer(client), ...listed }
     })
-    return { kind: 'mcp', transport: 'stdio', target: { kind: 'mcp', url: '', transport: 'stdio' }, ...result }
+    return { kind: 'mcp', transport: 'stdio', ...result }
   }
 
-  check(): Promise<CheckResult> {
-    return this.#ask(CHECK_MS, async (signal) => {
-      const client = this.#running?.client
-      if (client?.transport === undefined) throw new EndpointFault('has exited')
+  async check(stop?: AbortSignal): Promise<CheckResult> {
+    const client = this.#running?.client
+    if (client?.transport === undefined) return failed('not_mcp', this.#program, 'has exited')
+    return this.#ask({ timeoutMs: this.#options.timeoutMs, signal: stop }, async (signal) => {
       const { ProtocolError } = await import('@modelcontextprotocol/client')
-      await (client.getProtocolEra() === 'modern' ? client.discover({ signal }) : client.ping({ signal })).catch(
-        (error) => {
-          // A server that rejects the request still answers.
-          if (!(error instanceof ProtocolError)) throw error
-        },
-      )
+      const options = { ...(await import('./mcp-client.ts')).PATIENT, signal }
+      await (client.getProtocolEra() === 'modern' ? client.discover(options) : client.ping(options)).catch((error) => {
+        // A server that rejects the request still answers.
+        if (!(error instanceof ProtocolError)) throw error
+      })
       return ANSWERS
     })
   }
@@ -75,10 +73,10 @@ export class StdioServer {
   }
 
   async #ask<T extends CheckResult>(
-    timeoutMs: number,
+    options: ProbeOptions,
     work: (signal: AbortSignal) => Promise<T>,
   ): Promise<T | CheckResult> {
-    return probe(this.#program, { signal: this.#options.signal, timeoutMs }, ({ signal }) =>
+    return probe(this.#program, options, ({ signal }) =>
       work(signal).catch((error: unknown) => {
         if (error instanceof EndpointFault) throw error
         const isMissing = /\bENOENT\b/.test(String(error))
@@ -92,8 +90,10 @@ export class StdioServer {
   async #start(signal: AbortSignal): Promise<Client> {
     await this.close()
     const { StdioClientTransport } = await import('@modelcontextprotocol/client/stdio')
-    const { LIST_BYTES_MAX, newClient, reportsChanges, subscribe, untilAborted } = await import('./mcp-client.ts')
-    const { env: given = process.env, cwd = process.cwd(), onChange } = this.#options
+    const { LIST_BYTES_MAX, newClient, PATIENT, reportsChanges, subscribe, untilAborted } = await import(
+      './mcp-client.ts'
+    )
+    const { env: given = process.env, cwd = process.cwd(), listener } = this.#options
     const env: Record<string, string> = {}
     for (const [name, value] of Object.entries(given))
       if (value !== undefined && !name.startsWith('ROLLCALL_')) env[name] = value
@@ -102,17 +102,31 @@ export class StdioServer {
     const transport = new StdioClientTransport({ command, args, env, cwd, maxBufferSize: LIST_BYTES_MAX })
     const client = newClient('auto')
     this.#running = { client, close: () => transport.close() }
-    await untilAborted(signal, client.connect(transport))
-    if (onChange === undefined) return client
-    client.onclose = onChange
+    await untilAborted(signal, client.connect(transport, PATIENT))
+    if (listener === undefined) return client
+    client.onclose = () => this.#running?.client === client && listener.onLoss(false)
     // Without the subscription, the refresh still finds changes.
     if (reportsChanges(client))
       await Promise.allSettled([
         untilAborted(
           signal,
-          subscribe(client, onChange, () => undefined),
+          subscribe(
+            client,
+            () => listener.onChange(),
+            () => undefined,
+          ),
         ),
       ])
     return client
+  }
+}
+
+/** Starts a local MCP server, reads it and ends it. */
+export const detectStdio = async (command: readonly string[], options: StdioOptions = {}): Promise<Detection> => {
+  const server = new StdioServer(command, options)
+  try {
+    return await server.read()
+  } finally {
+    await server.close()
   }
 }

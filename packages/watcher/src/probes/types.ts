@@ -1,5 +1,4 @@
-/** What `detect` and `check` learn about an endpoint. Neither rejects because of anything that the endpoint does. */
-import type { McpDialect } from '@rollcall/client'
+/** What probes learn about an endpoint. None rejects because of anything that the endpoint does. */
 import type { Tool } from '@rollcall/protocol'
 
 /** `not_mcp` and `not_a2a`: a server answers, but speaks something else. `unreachable` includes errors and hangs. */
@@ -9,6 +8,10 @@ export interface CheckResult {
   readonly outcome: Outcome
   /** `ok`, or what is wrong. Short enough for health data, and free of the values of headers and queries. */
   readonly cause: string
+  /** Status of the answer that failed. */
+  readonly status?: number | undefined
+  /** How the request differed from the configured one. */
+  readonly warning?: string | undefined
 }
 
 export const isAlive = ({ outcome }: CheckResult): boolean => outcome === 'answers' || outcome === 'needs_login'
@@ -20,7 +23,7 @@ export interface ProbeOptions {
   /** Sent to the origin of the URL only. */
   readonly headers?: Readonly<Record<string, string>> | undefined
   readonly signal?: AbortSignal | undefined
-  /** For the whole call. Default: 5 s for `check`, 20 s for `detect`. */
+  /** For each answer. Default: 20 s. */
   readonly timeoutMs?: number | undefined
 }
 
@@ -34,17 +37,15 @@ export interface DetectOptions extends ProbeOptions {
 }
 
 export interface CheckTarget {
-  readonly kind: Kind | 'tcp'
+  readonly kind: 'http' | 'a2a' | 'tcp'
   /** `tcp://HOST:PORT` for tcp. For a2a, the URL of the agent or of its card. */
   readonly url: string
-  /** Saves requests if known. */
-  readonly transport?: Transport | undefined
-  readonly dialect?: McpDialect | undefined
 }
 
 export interface Detection extends CheckResult {
   /** Undefined if the answer does not tell, for example without the login. Detect again later. */
   readonly kind?: Kind | undefined
+  /** Present once an MCP server has answered the handshake. */
   readonly transport?: Transport | undefined
   readonly name?: string | undefined
   readonly description?: string | undefined
@@ -52,10 +53,36 @@ export interface Detection extends CheckResult {
   readonly instructions?: string | undefined
   /** Tools or skills, sorted by name. Undefined if they could not be read: keep the last ones. */
   readonly tools?: readonly Tool[] | undefined
+  /** The server says that it has tools, even if it lists none. */
+  readonly offersTools?: boolean | undefined
+  /** The tools are left out, because the server shows them only to this login. */
+  readonly hasPrivateTools?: boolean | undefined
   /** What a living endpoint did not tell, and why. For the log and the health data. */
   readonly problem?: string | undefined
-  /** An MCP server offers to report changes of its tools. */
-  readonly reportsChanges?: boolean | undefined
-  /** The cheapest way to check this endpoint from now on. */
-  readonly target: CheckTarget
+  /** The URL itself answers 404, and this path below it stands in for it. */
+  readonly guessedPath?: '/mcp' | '/health' | undefined
+}
+
+/** Reads and checks one endpoint. Calls do not overlap. */
+export interface Probe {
+  /** Reads the description. That may open a session, or start a local server. */
+  read(signal: AbortSignal): Promise<Detection>
+  /** Leaves no trace at the endpoint. Needs an earlier reading that found it alive. */
+  check(signal: AbortSignal): Promise<CheckResult>
+  /** Ends what a reading has left open. The next reading starts anew. */
+  close(): Promise<void>
+}
+
+/** What a probe hears between two calls. */
+export interface ProbeListener {
+  /** The endpoint has reported new tools, or reports may have been missed. */
+  onChange(): void
+  /** The connection has ended. `wantsReading`: the next one can be opened without harm to a user of the server. */
+  onLoss(wantsReading: boolean): void
+}
+
+/** Permission to keep a connection open, and who is told what happens to it. */
+export interface Streams extends ProbeListener {
+  /** Returns the function that gives the permission back, or undefined if too many streams are open. */
+  take(): (() => void) | undefined
 }

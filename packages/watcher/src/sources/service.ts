@@ -2,7 +2,6 @@
 import type { EntityFields } from '@rollcall/client'
 import {
   FIELDS,
-  foldText,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -15,33 +14,8 @@ import {
   type Tool,
 } from '@rollcall/protocol'
 import type { Environment } from '../input.ts'
-import type { CheckTarget, Kind } from '../probes/types.ts'
-
-export interface Service {
-  readonly name: string
-  /** Tells instances of one name apart. */
-  readonly id: string
-  /** What the owner says. It wins over what is detected. */
-  readonly fields: EntityFields
-  /** Listed until the server tells its own. */
-  readonly tools: readonly Tool[] | undefined
-  /** Where the watcher reaches the service. May contain secrets. */
-  readonly address: string | undefined
-  /** The address has a path or query that the public URL lacks, which is taken for a login. */
-  readonly isSecretUrl: boolean
-  readonly protocol: Kind | undefined
-  /** Undefined: the check follows from the detection. */
-  readonly check: CheckTarget | 'none' | undefined
-  readonly headers: Readonly<Record<string, string>>
-  readonly publishesPrivateTools: boolean
-  readonly intervalMs: number | undefined
-  readonly timeoutMs: number | undefined
-  readonly refreshMs: number | undefined
-  /** Names of the variables that it needs in vain. */
-  readonly unset: readonly string[]
-  /** Why it is down, if that is known without a check. */
-  readonly down?: string | undefined
-}
+import { ID_LABEL, type OptionNames, type Target, WATCH_LABEL } from '../target.ts'
+import { idleMembers } from './idle-members.ts'
 
 /** An invalid value. The message never quotes a value that may be secret. */
 export class ServiceError extends Error {
@@ -53,11 +27,17 @@ export class ServiceError extends Error {
   }
 }
 
-/** Marks the entries of one source of one watcher, so that it finds them after a restart. */
-export const WATCH_LABEL = 'rollcall.watch'
-export const ID_LABEL = 'rollcall.id'
+/** How a source spells the members of a service. */
+export interface Spelling {
+  /** Goes before the name of each member. */
+  readonly prefix: string
+  readonly optionNames: OptionNames
+}
 
-export const keyOf = ({ name, id }: Pick<Service, 'name' | 'id'>): string => JSON.stringify([foldText(name), id])
+const IN_FILE: Spelling = {
+  prefix: '',
+  optionNames: { name: 'name', path: 'url', check: 'check', headers: 'headers', privateTools: 'private_tools: true' },
+}
 
 const RECORD_MEMBERS = ['summary', 'category', 'tags', 'version', 'labels', 'transport', 'server_json'] as const
 const MEMBERS: readonly string[] = [
@@ -81,8 +61,16 @@ const KINDS = ['mcp', 'a2a', 'http'] as const
 const VARIABLE = /\$\{(\w+)(?::-([^}]*))?\}/g
 const PERIOD_MS = { min: 100, max: 86_400_000 }
 
-/** @throws ServiceError */
-export const parseService = (written: JsonObject, environment: Environment): Service => {
+/**
+ * @param environment undefined to leave variables as they are.
+ * @param own the members that the service sets itself. Defaults for many services are expected not to suit all.
+ * @throws ServiceError
+ */
+export const parseService = (
+  written: JsonObject,
+  environment: Environment | undefined,
+  { spelling = IN_FILE, own = written }: { readonly spelling?: Spelling; readonly own?: JsonObject } = {},
+): Target => {
   const entry = new Entry(written, environment)
   const unknown = Object.keys(written).find((member) => !MEMBERS.includes(member) && !member.startsWith('x-'))
   if (unknown !== undefined)
@@ -101,7 +89,7 @@ export const parseService = (written: JsonObject, environment: Environment): Ser
   const checked = KINDS.find((kind) => kind !== 'http' && kind === entry.text('check')?.toLowerCase())
   const protocol = entry.choice('protocol', KINDS) ?? checked ?? (isMcp ? 'mcp' : undefined)
   const headers = headersOf(entry)
-  return {
+  const target = {
     name,
     id,
     fields: fieldsOf(entry, { name, id, url, protocol }),
@@ -114,10 +102,12 @@ export const parseService = (written: JsonObject, environment: Environment): Ser
     publishesPrivateTools: entry.choice('private_tools', ['true', 'false']) === 'true',
     intervalMs: entry.period('interval'),
     timeoutMs: entry.period('timeout'),
-    refreshMs: entry.period('refresh'),
-    unset: [...entry.unset],
+    refreshMs: entry.text('refresh')?.toLowerCase() === 'never' ? Number.POSITIVE_INFINITY : entry.period('refresh'),
+    optionNames: spelling.optionNames,
     down: address === undefined && entry.text('connect') !== undefined ? 'its address is not set' : undefined,
   }
+  const unset = [...entry.unset].map((variable) => `the variable ${variable} is not set; checks go without it`)
+  return { ...target, warnings: [...unset, ...idleMembers(own, target, spelling.prefix)] }
 }
 
 const valid = (field: ProfileField, value: Json, member: string = field): Json => {
@@ -128,7 +118,7 @@ const valid = (field: ProfileField, value: Json, member: string = field): Json =
 
 const fieldsOf = (
   entry: Entry,
-  { name, id, url, protocol }: Pick<Service, 'name' | 'id' | 'protocol'> & { readonly url: string | undefined },
+  { name, id, url, protocol }: Pick<Target, 'name' | 'id' | 'protocol'> & { readonly url: string | undefined },
 ): EntityFields => {
   const { tags, server_json: server } = entry.written
   if (server !== undefined && server !== null && !(isJsonObject(server) && typeof server.name === 'string'))
@@ -162,7 +152,7 @@ const fieldsOf = (
   }
 }
 
-const checkOf = (entry: Entry, address: string | undefined): Service['check'] => {
+const checkOf = (entry: Entry, address: string | undefined): Target['check'] => {
   const text = entry.text('check')
   const word = text?.toLowerCase()
   if (text === undefined || word === undefined) return address === undefined ? 'none' : undefined
@@ -202,9 +192,9 @@ const headersOf = (entry: Entry): Readonly<Record<string, string>> =>
 class Entry {
   readonly written: JsonObject
   readonly unset = new Set<string>()
-  readonly #environment: Environment
+  readonly #environment: Environment | undefined
 
-  constructor(written: JsonObject, environment: Environment) {
+  constructor(written: JsonObject, environment: Environment | undefined) {
     this.written = written
     this.#environment = environment
   }
@@ -233,7 +223,11 @@ class Entry {
     if (text === undefined) return undefined
     const ms = parseDuration(text, { defaultUnit: 's' })
     if (ms.ok && ms.value >= PERIOD_MS.min && ms.value <= PERIOD_MS.max) return ms.value
-    throw new ServiceError(member, `${member} is ${quoteText(text)}; expected a time from 100ms to 24h, such as 30s`)
+    const other = member === 'refresh' ? ', or never' : ''
+    throw new ServiceError(
+      member,
+      `${member} is ${quoteText(text)}; expected a time from 100ms to 24h, such as 30s${other}`,
+    )
   }
 
   url(member: string): string | undefined {
@@ -249,9 +243,11 @@ class Entry {
 
   /** Replaces variables with their values. Returns undefined if one is unset. */
   expand(text: string): string | undefined {
+    const environment = this.#environment
+    if (environment === undefined) return text
     let isWhole = true
     const expanded = text.replace(VARIABLE, (_, name: string, fallback: string | undefined) => {
-      const value = this.#environment[name]?.trim() || fallback
+      const value = environment[name]?.trim() || fallback
       if (value === undefined) this.unset.add(name)
       isWhole &&= value !== undefined
       return value ?? ''

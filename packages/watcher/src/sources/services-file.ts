@@ -5,7 +5,8 @@ import { isJsonObject, type Json, type JsonObject, quoteText } from '@rollcall/p
 import { type Document, isCollection, isMap, isNode, isPair, isScalar, LineCounter, parseDocument, visit } from 'yaml'
 import type { Environment } from '../input.ts'
 import { UsageError } from '../input.ts'
-import { keyOf, parseService, type Service, ServiceError } from './service.ts'
+import { keyOf, type Target } from '../target.ts'
+import { parseService, ServiceError } from './service.ts'
 
 const FILE_MIB_MAX = 64
 /** Each service of a large file may use several anchors. */
@@ -34,7 +35,7 @@ export const readLargeText = (path: string): string => {
 }
 
 /** @throws UsageError with line and column. */
-export const parseServices = (text: string, file: string, environment: Environment): readonly Service[] => {
+export const parseServices = (text: string, file: string, environment: Environment): readonly Target[] => {
   const { entries, errorAt } = parseServicesFile(text, file)
   const keys = new Set<string>()
   return entries.map(({ written, path }) => {

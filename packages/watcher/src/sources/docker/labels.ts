@@ -3,7 +3,8 @@ import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../../input.ts'
-import { parseService, type Service, ServiceError } from '../service.ts'
+import type { Target } from '../../target.ts'
+import { parseService, ServiceError, type Spelling } from '../service.ts'
 
 const PREFIX = 'rollcall.'
 const COMPOSE = 'com.docker.compose.'
@@ -11,6 +12,16 @@ const COMPOSE = 'com.docker.compose.'
 const VARIABLE_PREFIX = 'CHECK_'
 /** Stands for the address that a stopped container no longer has. */
 const NO_ADDRESS = 'http://stopped.invalid'
+const IN_LABELS: Spelling = {
+  prefix: PREFIX,
+  optionNames: {
+    name: `${PREFIX}name`,
+    path: `${PREFIX}path`,
+    check: `${PREFIX}check`,
+    headers: `${PREFIX}headers.NAME`,
+    privateTools: `${PREFIX}private_tools=true`,
+  },
+}
 
 const objectIn = (value: Json | undefined): JsonObject => (isJsonObject(value) ? value : {})
 
@@ -34,7 +45,7 @@ export const stableName = (container: JsonObject): string => {
 }
 
 /** Returns undefined for a container that is not to be listed. @throws ServiceError */
-export const serviceOfContainer = (container: JsonObject, environment: Environment): Service | undefined => {
+export const serviceOfContainer = (container: JsonObject, environment: Environment): Target | undefined => {
   const all = objectIn(container.Labels)
   const own = below(all, PREFIX)
   const compose = below(all, COMPOSE)
@@ -54,7 +65,13 @@ export const serviceOfContainer = (container: JsonObject, environment: Environme
     headers: below(own, 'headers.'),
   }
   const variables = Object.entries(environment).filter(([name]) => name.startsWith(VARIABLE_PREFIX))
-  const service = parseService(written, Object.fromEntries(variables))
+  const isLocalName = rest.name === undefined && compose.service !== undefined && compose.project !== undefined
+  const service = {
+    ...parseService(written, Object.fromEntries(variables), { spelling: IN_LABELS }),
+    ...(isLocalName && {
+      scope: { name: String(compose.project), createdAtMs: 1_000 * Number(container.Created ?? 0) },
+    }),
+  }
   if (isRunning) {
     const health = /\((?:health: )?(unhealthy|starting)\)/.exec(String(container.Status))?.[1]
     return health === undefined ? service : { ...service, down: `the container is ${health}` }

@@ -2,17 +2,10 @@
 import { backoffMs, pause, systemClock } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../../input.ts'
-import { keyOf, type Service, ServiceError } from '../service.ts'
+import { keyOf, type Source, type SourceListener, type Target } from '../../target.ts'
+import { ServiceError } from '../service.ts'
 import type { DockerEngine } from './engine.ts'
 import { serviceOfContainer, stableName } from './labels.ts'
-
-export interface DockerWatch {
-  readonly engine: DockerEngine
-  readonly environment: Environment
-  readonly apply: (services: readonly Service[]) => void
-  readonly report: (problem: string) => void
-  readonly signal: AbortSignal
-}
 
 /** A stream can also break in silence. */
 const LIST_MS = 15_000
@@ -21,9 +14,18 @@ const GATHER_MS = 200
 const GRACE_MS = 30_000
 const RECONNECT = { baseMs: 500, capMs: 5_000 }
 
-/** Runs until the signal aborts. While the engine does not answer, the last services stay. */
-export const followDocker = async ({ engine, environment, apply, report, signal }: DockerWatch): Promise<void> => {
-  const known = new Containers(environment, report)
+/** While the engine does not answer, the last targets stay. */
+export const dockerSource = (engine: DockerEngine, environment: Environment): Source => ({
+  name: 'docker',
+  follow: (listener, signal) => follow(engine, new Containers(environment, listener.warn), listener, signal),
+})
+
+const follow = async (
+  engine: DockerEngine,
+  known: Containers,
+  to: SourceListener,
+  signal: AbortSignal,
+): Promise<void> => {
   for (let failures = 0; !signal.aborted; failures++) {
     const connection = new AbortController()
     let changed = new AbortController()
@@ -40,7 +42,7 @@ export const followDocker = async ({ engine, environment, apply, report, signal 
       events.on('error', end).on('close', end)
       while (!connection.signal.aborted) {
         changed = new AbortController()
-        apply(known.update(await engine.containers(connection.signal), performance.now()))
+        to.want(known.update(await engine.containers(connection.signal), performance.now()))
         failures = 0
         await pause(systemClock, LIST_MS, changed.signal)
         await pause(systemClock, GATHER_MS, connection.signal)
@@ -48,7 +50,7 @@ export const followDocker = async ({ engine, environment, apply, report, signal 
       throw new Error('the stream of events ended')
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error)
-      if (!signal.aborted) report(`lost the watch of ${engine.host}: ${reason}; all entries stay`)
+      if (!signal.aborted) to.warn(`lost the watch of ${engine.host}: ${reason}; all entries stay`)
     } finally {
       end()
       signal.removeEventListener('abort', end)
@@ -61,15 +63,15 @@ export const followDocker = async ({ engine, environment, apply, report, signal 
 export class Containers {
   readonly #environment: Environment
   readonly #report: (problem: string) => void
-  readonly #known = new Map<string, { readonly service: Service; readonly goneAtMs?: number }>()
+  readonly #known = new Map<string, { readonly service: Target; readonly goneAtMs?: number }>()
 
   constructor(environment: Environment, report: (problem: string) => void) {
     this.#environment = environment
     this.#report = report
   }
 
-  update(containers: readonly JsonObject[], nowMs: number): readonly Service[] {
-    const present = new Map<string, Service>()
+  update(containers: readonly JsonObject[], nowMs: number): readonly Target[] {
+    const present = new Map<string, Target>()
     const invalid = new Set<string>()
     for (const container of containers) {
       try {

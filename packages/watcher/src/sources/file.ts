@@ -3,37 +3,39 @@
  * the symbolic links of Kubernetes, and network file systems.
  */
 import { statSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { pause, systemClock } from '@rollcall/client'
 import type { Environment } from '../input.ts'
 import { UsageError } from '../input.ts'
-import { keyOf, type Service } from './service.ts'
+import { keyOf, type Source, type SourceListener, type Target } from '../target.ts'
 import { parseServices, readLargeText } from './services-file.ts'
 
 const POLL_MS = 500
 /** The first half of a file is often valid. A version that looks like one must stay this long. */
 const DOUBT_MS = 3_000
 
-export class FollowedFile {
+export class FileSource implements Source {
+  readonly name: string
   readonly #path: string
   readonly #environment: Environment
   #stamp: string
-  #services: readonly Service[]
+  #services: readonly Target[]
 
   /** @throws UsageError if the file is missing or invalid. */
   constructor(path: string, environment: Environment) {
+    this.name = resolve(path)
     this.#path = path
     this.#environment = environment
     this.#stamp = stampOf(path)
     this.#services = this.#read().services
   }
 
-  /** Reports the services now and after each change, until the signal aborts. */
   async follow(
-    to: { readonly apply: (services: readonly Service[]) => void; readonly report: (problem: string) => void },
+    to: SourceListener,
     signal: AbortSignal,
     wait: (ms: number) => Promise<void> = (ms) => pause(systemClock, ms, signal),
   ): Promise<void> {
-    to.apply(this.#services)
+    to.want(this.#services)
     while (!signal.aborted) {
       await wait(POLL_MS)
       const stamp = stampOf(this.#path)
@@ -48,16 +50,16 @@ export class FollowedFile {
         const seemsWhole = endsLine && this.#services.every((service) => keys.has(keyOf(service)))
         if (!(await staysFor(seemsWhole ? 0 : DOUBT_MS))) continue
         this.#services = services
-        to.apply(services)
+        to.want(services)
       } catch (error) {
         if (!(error instanceof UsageError)) throw error
-        to.report(`${error.message}; nothing was changed`)
+        to.warn(`${error.message}; nothing was changed`)
       }
       this.#stamp = stamp
     }
   }
 
-  #read(): { readonly services: readonly Service[]; readonly endsLine: boolean } {
+  #read(): { readonly services: readonly Target[]; readonly endsLine: boolean } {
     try {
       const text = readLargeText(this.#path)
       return { services: parseServices(text, this.#path, this.#environment), endsLine: text.endsWith('\n') }

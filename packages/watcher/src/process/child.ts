@@ -1,5 +1,5 @@
 /**
- * Child process of `rollcall run`. It inherits our streams, receives our signals and determines our exit code.
+ * The command that a wrapper runs. It inherits our streams, receives our signals and determines our exit code.
  *
  * It runs in a session of its own, so that Ctrl-C and signals to our process group reach it only through us.
  */
@@ -8,9 +8,9 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 import { pause, systemClock } from '@rollcall/client'
-import { Descendants, RUN_VARIABLE } from '@rollcall/watcher/command'
-import type { Environment } from '../local/home.ts'
-import { hasTerminal } from '../program/signals.ts'
+import type { Environment } from '../input.ts'
+import { Descendants, RUN_VARIABLE } from './descendants.ts'
+import { hasTerminal } from './signals.ts'
 
 export interface ChildInit {
   readonly command: readonly string[]

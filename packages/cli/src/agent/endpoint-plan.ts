@@ -1,0 +1,70 @@
+/** Turns the options of `rollcall run` into how its endpoint is read and checked. */
+import type { EntityFields } from '@rollcall/client'
+import { parseHttpUrl } from '@rollcall/protocol'
+import { dialable, type Kind, type Self, type Target } from '@rollcall/watcher/command'
+import type { Environment } from '../local/home.ts'
+import { UsageError } from '../program/failure.ts'
+import type { EndpointOptions } from './endpoint-options.ts'
+import { parseHeaders } from './headers.ts'
+
+export interface EndpointPlan {
+  readonly target: Omit<Target, 'name' | 'id' | 'fields' | 'self'>
+  /** `isChecked`: the options ask for a check of the endpoint from the start. */
+  readonly self: Pick<Self, 'publishes' | 'isChecked' | 'needsOnlyHandshake'>
+}
+
+const OPTION_NAMES = {
+  name: '--name',
+  path: '--url',
+  check: '--check',
+  headers: '--header',
+  privateTools: '--publish-private-tools',
+}
+
+/** @throws UsageError */
+export const endpointPlan = (
+  options: EndpointOptions & { readonly expose?: string },
+  { entity_url: url }: EntityFields,
+  words: readonly string[],
+  environment: Environment,
+): EndpointPlan => {
+  const { check, stdio, header, refresh, detect = true } = options
+  const word = check?.trim().toLowerCase()
+  const kind = word === 'a2a' || word === 'mcp' ? word : undefined
+  const checksOwn = kind !== undefined || word === 'auto'
+  if (stdio && words.length === 0) throw new UsageError('--stdio needs the command of the server after --.')
+  if (stdio && (url ?? check ?? header) !== undefined)
+    throw new UsageError('a server with --stdio has no URL: omit --url, --check and --header.')
+  if (check !== undefined && !/[.:]/.test((checksOwn ? url : check) ?? ''))
+    throw new UsageError('invalid --check: expected a URL, or a2a or mcp together with --url')
+  const checkUrl = check === undefined || checksOwn ? undefined : urlToCheck(check)
+  if (!url && !stdio && (refresh !== undefined || (header !== undefined && checkUrl === undefined)))
+    throw new UsageError('--header and --refresh need --url.')
+  const address = url && (detect || checksOwn) ? urlToCheck(url) : undefined
+  const isAsked = address !== undefined && (checksOwn || (header ?? refresh) !== undefined)
+  return {
+    target: {
+      address,
+      command: stdio ? words : undefined,
+      protocol: stdio ? undefined : (kind ?? (options.protocol as Kind | undefined)),
+      check: checkUrl === undefined ? undefined : { kind: 'http', url: checkUrl },
+      headers: parseHeaders(header ?? [], environment),
+      publishesPrivateTools: options.publishPrivateTools,
+      timeoutMs: options.timeout,
+      refreshMs: detect ? refresh : Number.POSITIVE_INFINITY,
+      warnings: [],
+      optionNames: options.expose === undefined ? OPTION_NAMES : { ...OPTION_NAMES, path: '--expose PORT/PATH' },
+    },
+    self: {
+      publishes: detect,
+      isChecked: isAsked || checkUrl !== undefined || stdio === true,
+      needsOnlyHandshake: kind === 'mcp',
+    },
+  }
+}
+
+const urlToCheck = (text: string): string => {
+  const parsed = parseHttpUrl(dialable(text), { defaultScheme: 'http', field: 'invalid --check: the URL' })
+  if (parsed.ok) return parsed.value.href
+  throw new UsageError(parsed.message)
+}

@@ -1,0 +1,100 @@
+/** What `rollcall run` prints about one entity. */
+import {
+  describeEvent,
+  errorSpec,
+  type HeartbeatSession,
+  type Refusal,
+  type RollcallError,
+  type SessionEvent,
+} from '@rollcall/client'
+import { CLOSE_CODES, type CloseReason, type EntityId, type Signer } from '@rollcall/protocol'
+import type { Detection, SelfListener, WatcherEvent } from '@rollcall/watcher/command'
+import type { Context } from '../program/context.ts'
+import { reportFirstHeartbeat } from './first-heartbeat.ts'
+
+interface Entity {
+  readonly id: EntityId
+  readonly signer: Signer
+  /** A wrapped command uses the standard output. */
+  readonly hasChild: boolean
+}
+
+const SESSION_EVENTS = ['connected', 'acked', 'error', 'moved', 'closed', 'stopped'] as const
+
+/** The ends of an entity, by the names that the close codes of its session have for them. */
+const END_OF_ERROR: Readonly<Record<string, CloseReason>> = {
+  entity_deregistered: 'deregistered',
+  superseded: 'superseded',
+  removed: 'removed',
+  banned: 'removed',
+}
+
+export class RunOutput implements SelfListener {
+  readonly #context: Context
+  readonly #entity: Entity
+  /** Refusals since the last accepted heartbeat. Each is printed once. */
+  readonly #refusals = new Set<string>()
+  #isAdmitted = false
+
+  constructor(context: Context, entity: Entity) {
+    this.#context = context
+    this.#entity = entity
+  }
+
+  readonly log = (line: string): void => {
+    const context = this.#context
+    if (this.#entity.hasChild || context.json || context.quiet) context.note(line)
+    else context.line(line)
+  }
+
+  /** With --json, standard error is reserved for the report of a failure. */
+  warn(detail: string): void {
+    if (this.#context.json) this.#context.jsonLine({ kind: 'problem', detail })
+    else this.#context.printError(`rollcall: warning: ${detail}`)
+  }
+
+  readonly onEvent = ({ kind, name, detail = '' }: WatcherEvent): void => {
+    const { id } = this.#entity
+    if (kind === 'problem') this.warn(detail)
+    else if (kind === 'up') this.log('the endpoint answers')
+    else if (kind === 'down')
+      this.log(
+        `${this.#isAdmitted ? 'no heartbeats until the endpoint answers' : 'waiting for the endpoint'}: ${detail}`,
+      )
+    else if (!this.#isAdmitted) this.log(`${kind} ${name} as ${id}`)
+    else this.log(kind === 'updated' ? `updated ${name} with what the endpoint says` : `${kind} ${name} as ${id} again`)
+  }
+
+  readonly onAdmitted = (): void => {
+    this.#isAdmitted = true
+  }
+
+  readonly onRetry = (error: RollcallError, retryInMs: number): void =>
+    this.#context.printError(`not registered yet: ${error.message}; next try in ${(retryInMs / 1000).toFixed(1)} s`)
+
+  readonly onFound = ({ kind, transport, tools = [] }: Detection): void => {
+    const [what, thing] = kind === 'mcp' ? [`an MCP server (${transport})`, 'tool'] : ['an A2A agent', 'skill']
+    this.log(`found ${what} with ${tools.length} ${thing}${tools.length === 1 ? '' : 's'}`)
+  }
+
+  readonly onSession = (session: HeartbeatSession): void => {
+    for (const kind of SESSION_EVENTS) session.on(kind, (event) => this.#print(event))
+    if (!this.#context.json) reportFirstHeartbeat(this.#context, { session, signer: this.#entity.signer }, this.log)
+  }
+
+  readonly onEnd = (end: { readonly error: unknown } | { readonly refusal: Refusal }): void => {
+    if (!('refusal' in end)) return
+    const reason = END_OF_ERROR[end.refusal.code] ?? 'revoked'
+    const { meaning, code } = CLOSE_CODES[reason]
+    const remedy = reason === 'revoked' ? ` ${errorSpec('secret_revoked').remedy}` : ''
+    this.#context.printError(`rollcall: ${reason}: ${meaning}${remedy} (close code ${code})`)
+  }
+
+  #print(event: SessionEvent): void {
+    if (this.#context.json) return this.#context.jsonLine(event)
+    if (event.kind === 'acked') this.#refusals.clear()
+    if (event.kind === 'error' && this.#refusals.size === this.#refusals.add(event.code).size) return
+    const line = describeEvent(event)
+    if (line !== undefined) this.log(line)
+  }
+}

@@ -1,0 +1,69 @@
+/** `rollcall run` for one entity: turns the options into a target, and the end of the loop into an exit code. */
+import { RollcallError } from '@rollcall/client'
+import { entityIdOf } from '@rollcall/protocol'
+import { Wrapper } from '@rollcall/watcher/command'
+import { registrationToken } from '../credentials/admin-token.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT, UsageError } from '../program/failure.ts'
+import type { EndpointOptions } from './endpoint-options.ts'
+import { endpointPlan } from './endpoint-plan.ts'
+import { type ExposeFlags, exposedUrl, prepareTunnel } from './expose.ts'
+import { nameOf } from './first-heartbeat.ts'
+import { idleOptions } from './idle-options.ts'
+import { type ProfileOptions, profileFields } from './profile-options.ts'
+import { runIdentity } from './run-identity.ts'
+import { RunOutput } from './run-output.ts'
+
+export interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags {
+  readonly key?: string
+  /** In milliseconds. */
+  readonly drain?: number
+  readonly foreground?: boolean
+}
+
+const DRAIN_MS = 2_000
+
+export const runOne = async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
+  const localUrl = await exposedUrl(options)
+  const local = localUrl === undefined ? options : { ...options, url: localUrl }
+  const plan = endpointPlan(options, profileFields(local), words, context.environment)
+  const hasChild = words.length > 0 && !options.stdio
+  const { urls } = context.registries
+  const token = registrationToken(context)
+  const endpoint = plan.self.publishes ? (plan.target.command ?? plan.target.address) : undefined
+  const { signer, fields, proof, isNamed } = await runIdentity(context, local, endpoint)
+  const { type = 'agent', expose, allow } = options
+  const id = entityIdOf(type, signer.publicKey)
+  const output = new RunOutput(context, { id, signer, hasChild })
+  for (const detail of idleOptions(options, plan, hasChild, context.environment)) output.warn(detail)
+  const client = context.clientOptions(urls)
+  const tunnel =
+    expose === undefined
+      ? undefined
+      : await prepareTunnel({ ...client, signer, type, expose, allow, log: output.log }, output.onRetry)
+  const variables = async () => ({
+    ROLLCALL_SERVICE: undefined,
+    ROLLCALL_ENTITY_ID: id,
+    ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, { id, signer })),
+    ...(tunnel && { ROLLCALL_RELAY_URL: tunnel.url }),
+  })
+  const wrapper = new Wrapper({
+    registry: { ...client, ...token },
+    onEvent: output.onEvent,
+    listener: output,
+    target: { ...plan.target, name: fields.name ?? id, id: '', fields },
+    self: { ...plan.self, signer, register: { type, ...proof }, isNamed, isChecked: plan.self.isChecked || !isNamed },
+    tunnel,
+    child: hasChild
+      ? { command: words, variables: await variables(), isForeground: options.foreground === true }
+      : undefined,
+    drainMs: hasChild ? (options.drain ?? DRAIN_MS) : tunnel === undefined ? 0 : (options.drain ?? 0),
+  })
+  const end = await wrapper.run().catch((error: unknown) => {
+    const isUnknown = error instanceof RollcallError && /^entity_(?:not_found|deregistered)$/.test(error.code)
+    if (!isUnknown || fields.name !== undefined || !isNamed) throw error
+    throw new UsageError(`${id} is not registered; pass --name and --url to register it.`)
+  })
+  if ('exit' in end) return end.exit
+  return end.refusal.code === 'entity_deregistered' ? EXIT.notFound : EXIT.rejected
+}

@@ -1,0 +1,28 @@
+/** `rollcall deregister --watcher`. */
+import { hostname } from 'node:os'
+import { retire, savedNames, watcherName } from '@rollcall/watcher/command'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+
+/** @param given true for the watcher whose name is saved beside the key. */
+export const retireWatcher = async (context: Context, given: string | true): Promise<void> => {
+  const { seed } = await context.key()
+  const name = given === true ? await savedName(context) : watcherName(given, '--watcher')
+  const registry = context.clientOptions(context.registries.urls)
+  const ids = await context.progress('deregistering', retire(registry, { seed, name }))
+  if (ids.length === 0) {
+    const message = `no entry has the watcher ${name} and this key; without its key, use \`rollcall remove --watcher\``
+    throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message })
+  }
+  context.result({
+    json: { watcher: name, deregistered: ids },
+    quiet: ids,
+    human: [`deregistered ${ids.length} ${ids.length === 1 ? 'entry' : 'entries'} of the watcher ${name}`],
+  })
+}
+
+const savedName = async (context: Context): Promise<string> => {
+  const [name = hostname(), ...others] = await savedNames(context.keyPath)
+  if (others.length === 0) return name
+  throw new UsageError(`several watchers have this key; give --watcher one of ${[name, ...others].join(', ')}.`)
+}

@@ -1,0 +1,68 @@
+/** Reads what an endpoint sends, up to a limit. */
+import { type JsonObject, LIMITS, parseJsonObject } from '@rollcall/protocol'
+import { chunksOf } from '../http/exchange.ts'
+import { SseParser } from '../http/sse.ts'
+
+/** A server that answers, but not in a usable way. The message continues a sentence that starts with its URL. */
+export class EndpointFault extends Error {}
+
+const BYTES_MAX = 2 * LIMITS.contentBytesMax
+
+export const mediaTypeOf = ({ headers }: Response): string =>
+  headers.get('content-type')?.split(';')[0]?.trim().toLowerCase() ?? ''
+
+export const isEventStream = (response: Response): boolean => mediaTypeOf(response) === 'text/event-stream'
+
+async function* piecesOf({ body }: Pick<Response, 'body'>, signal: AbortSignal): AsyncGenerator<string> {
+  if (body === null) return
+  const decoder = new TextDecoder()
+  let bytes = 0
+  for await (const chunk of chunksOf(body, signal)) {
+    bytes += chunk.length
+    if (bytes > BYTES_MAX) throw new EndpointFault(`sent more than ${BYTES_MAX / 2 ** 20} MiB`)
+    yield decoder.decode(chunk, { stream: true })
+  }
+}
+
+/** Reads a body. @throws EndpointFault if it is far larger than any card or greeting. */
+export const boundedText = async (response: Response, signal: AbortSignal): Promise<string> => {
+  let text = ''
+  for await (const piece of piecesOf(response, signal)) text += piece
+  return text
+}
+
+/** Returns the JSON object of a body, or the first JSON-RPC answer in a stream of events. */
+export const answerIn = async (response: Response, signal: AbortSignal): Promise<JsonObject | undefined> => {
+  if (mediaTypeOf(response).includes('json')) return parseJsonObject(await boundedText(response, signal))
+  if (!isEventStream(response)) return undefined
+  const parser = new SseParser()
+  for await (const piece of piecesOf(response, signal)) {
+    for (const { event, data } of parser.push(piece)) {
+      // The SSE transport answers in another stream, whatever the method of the request.
+      if (event === 'endpoint') return undefined
+      const message = parseJsonObject(data)
+      if ((message?.result ?? message?.error) !== undefined) return message
+    }
+  }
+  return undefined
+}
+
+/** Returns the whole response again if it is the stream of MCP's SSE transport, whose first event is `endpoint`. */
+export const sseTransportOf = async (response: Response, signal: AbortSignal): Promise<Response | undefined> => {
+  if (!isEventStream(response) || response.body === null) return undefined
+  const [whole, start] = response.body.tee()
+  const parser = new SseParser()
+  let isTransport = false
+  const pieces = piecesOf({ body: start }, signal)
+  try {
+    for (let next = await pieces.next(); !next.done; next = await pieces.next()) {
+      const [first] = parser.push(next.value)
+      isTransport = first?.event === 'endpoint'
+      if (first !== undefined) break
+    }
+    return isTransport ? new Response(whole, response) : undefined
+  } finally {
+    // Canceling one branch settles only when the other has ended too.
+    void Promise.allSettled([pieces.return(undefined), isTransport || whole.cancel()])
+  }
+}

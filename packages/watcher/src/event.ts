@@ -1,0 +1,16 @@
+/** What a watcher reports. `rollcall run --json` prints these for a fleet. */
+export interface WatcherEvent {
+  readonly kind: 'registered' | 'updated' | 'deregistered' | 'up' | 'down' | 'problem'
+  /** Absent if a problem concerns no single entry. */
+  readonly name?: string
+  readonly entity_id?: string
+  readonly detail?: string
+}
+
+export interface RunningWatcher {
+  readonly name: string
+  /** Resolves after `stop`. Rejects with the error of a source that has failed. */
+  readonly ended: Promise<void>
+  /** Says goodbye for all entries. They stay listed as inactive, and the next start takes them up again. */
+  stop(): Promise<void>
+}

@@ -1,0 +1,37 @@
+/** What the owner of a target is told about the results of its probes. */
+import type { CheckResult, Detection } from '../probes/types.ts'
+import type { Target } from '../target.ts'
+
+const hasLogin = ({ headers, isSecretUrl }: Target): boolean => isSecretUrl === true || Object.keys(headers).length > 0
+
+/** Returns what a record lacks although its endpoint is alive. It is published. */
+export const gapOf = ({ problem, hasPrivateTools }: Detection, { optionNames }: Target): string | undefined =>
+  hasPrivateTools
+    ? `the tools are private to this login and not listed; ${optionNames.privateTools} lists them for all`
+    : problem
+
+export const adviceOnReading = (detection: Detection, target: Target): string | undefined => {
+  const { outcome, cause, status, guessedPath, warning } = detection
+  const { path, check, headers } = target.optionNames
+  if (guessedPath === '/mcp') return `its root answers 404, so it is listed with the path /mcp; ${path} sets the path`
+  if (guessedPath === '/health') return `its root answers 404, so /health is checked; ${check} sets what is checked`
+  if (outcome === 'needs_login' && hasLogin(target)) return adviceOnCheck(detection, target)
+  if (outcome === 'needs_login' && target.protocol !== 'http') return `${cause}; ${headers} lets its tools be read`
+  const isJudged = target.check === undefined && target.self?.isChecked !== false
+  if (status === 404 && isJudged) return `${cause}; ${path} sets the path, and ${check} what is checked`
+  return warning
+}
+
+export const adviceOnCheck = ({ outcome, cause, warning }: CheckResult, target: Target): string | undefined =>
+  warning ??
+  (outcome === 'needs_login' && hasLogin(target) ? `${cause}, although it is sent one; has that expired?` : undefined)
+
+/** Causes are published, and the path of a private address may be a secret. */
+export const withoutAddress = (text: string, { address, check, fields, self }: Target): string => {
+  const urls = self === undefined ? [address, typeof check === 'object' ? check.url : undefined] : []
+  const paths = urls.flatMap((url) => (url === undefined || url === fields.entity_url ? [] : [new URL(url).pathname]))
+  if (paths.length === 0) return text
+  // A cause may have only the start of a long URL, and a server may quote the path alone.
+  const rest = text.replace(/(?<=\/\/[^\s/]+)\/\S+/g, '/…')
+  return paths.reduce((all, path) => (path.length > 1 ? all.replaceAll(path, '/…') : all), rest)
+}

@@ -1,0 +1,165 @@
+/** Joins the two halves of the loop for one target: what the observer sees is what the publisher tells the registry. */
+import type { JsonObject } from '@rollcall/protocol'
+import type { WatcherEvent } from '../event.ts'
+import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
+import type { Target } from '../target.ts'
+import { adviceOnCheck, adviceOnReading, gapOf, withoutAddress } from './advice.ts'
+import { Description } from './description.ts'
+import { Observer, observedPart } from './observer.ts'
+import { Publisher } from './publisher.ts'
+import type { RecordRules, Written } from './record-writer.ts'
+import type { Shared } from './shared.ts'
+import { Verdict } from './verdict.ts'
+
+/** A server that is still starting has this long to tell its name before it is listed under its address. */
+const NAME_WAIT_MS = 10_000
+
+/** Kinds of problems. The same text is reported again only after its kind had none. */
+type Topic = 'reading' | 'check' | 'gap' | 'registry'
+
+export class Entry {
+  readonly publisher: Publisher
+  readonly #shared: Shared
+  readonly #verdict = new Verdict()
+  readonly #problems: Partial<Record<Topic, string | undefined>> = {}
+  readonly #startMs: number
+  #target: Target
+  #observer: Observer
+  #description = new Description()
+  #name: string
+  #cause: string | undefined
+  #isUp: boolean | undefined
+  #isChecked: boolean
+  /** The endpoint had its chance to describe itself, so that one write suffices. */
+  #isReady: boolean
+  #isStale = true
+
+  /** @param after the deregistration of an earlier entry with this key. */
+  constructor(target: Target, rules: RecordRules, shared: Shared, after?: Promise<void>) {
+    this.#target = target
+    this.#shared = shared
+    this.#name = target.name
+    this.#startMs = shared.clock.monotonicMs()
+    this.#isChecked = target.self?.isChecked ?? true
+    this.#isUp = this.#isChecked ? undefined : true
+    this.#isReady = target.self?.isNamed ?? false
+    this.publisher = new Publisher(
+      rules,
+      shared,
+      {
+        target: () => this.#target,
+        described: () => this.#description.value,
+        isUp: () => this.#isUp,
+        health: () => this.#health(),
+        onWritten: (written) => this.#onWritten(written),
+        warn: (problem) => this.#emit('problem', problem),
+      },
+      after,
+    )
+    this.#observer = this.#observe()
+    for (const warning of target.warnings) this.#emit('problem', warning)
+    this.#publish()
+  }
+
+  get name(): string {
+    return this.#name
+  }
+
+  change(target: Target): void {
+    const before = this.#target
+    this.#target = target
+    for (const warning of target.warnings) if (!before.warnings.includes(warning)) this.#emit('problem', warning)
+    this.#isStale ||= JSON.stringify([target.fields, target.tools]) !== JSON.stringify([before.fields, before.tools])
+    if (observedPart(target) === observedPart(before)) this.#observer.change(target)
+    else {
+      this.#description = new Description()
+      this.#isReady = false
+      this.#isStale = true
+      this.#observer = this.#observe(this.#observer.stop())
+    }
+    this.#publish()
+  }
+
+  /** Resolves when no request is under way. */
+  async stop(): Promise<void> {
+    await Promise.all([this.#observer.stop(), this.publisher.stop()])
+  }
+
+  #observe(after?: Promise<void>): Observer {
+    const listener = {
+      onReading: (detection: Detection) => this.#onReading(detection),
+      onResult: (result: CheckResult) => this.#onResult(result),
+      onVisited: () => {
+        const waitedMs = this.#shared.clock.monotonicMs() - this.#startMs
+        this.#isReady ||= this.#target.self === undefined || waitedMs > NAME_WAIT_MS
+        this.#publish()
+      },
+    }
+    return new Observer(this.#target, this.#shared, this.#verdict, listener, after)
+  }
+
+  /** Heartbeats wait for a pending write, so that nobody is sent to an address that was just replaced. */
+  #publish(): void {
+    if (!this.#isReady) return
+    if (this.#isStale) this.publisher.write()
+    else this.publisher.announce()
+    this.#isStale = false
+  }
+
+  #health(): JsonObject | undefined {
+    const { self, address, command, check } = this.#target
+    const problem = this.#problems.registry ?? this.#problems.gap
+    if (this.#cause === undefined || (self !== undefined && (address ?? command ?? check) === undefined))
+      return undefined
+    return {
+      [this.#isChecked ? 'check' : 'detection']: this.#cause,
+      ...(problem && { [self === undefined ? 'problem' : 'tools']: problem }),
+    }
+  }
+
+  #onReading(detection: Detection): void {
+    const target = this.#target
+    const { self } = target
+    const { kind, outcome, tools } = detection
+    this.#note('reading', adviceOnReading(detection, target))
+    if (outcome === 'answers') this.#note('gap', gapOf(detection, target))
+    this.#isReady ||= self !== undefined && (isAlive(detection) || kind !== undefined)
+    if (!isAlive(detection)) return
+    this.#isChecked ||= kind === 'mcp' || kind === 'a2a'
+    if (self?.publishes === false) return
+    const hasChanged = this.#description.add(detection)
+    if (hasChanged && tools !== undefined) self?.listener.onFound(detection)
+    this.#isStale ||= hasChanged || this.#problems.registry !== undefined
+  }
+
+  #onResult(result: CheckResult): void {
+    const advice = adviceOnCheck(result, this.#target)
+    if (advice === undefined || withoutAddress(advice, this.#target) !== this.#problems.reading)
+      this.#note('check', advice)
+    this.#cause = withoutAddress(result.cause, this.#target)
+    const isUp = this.#verdict.isUp === true || !this.#isChecked
+    if (isUp !== (this.#isUp ?? true)) this.#emit(isUp ? 'up' : 'down', isUp ? undefined : this.#cause)
+    this.#isUp = isUp
+    // Neither a reading that follows nor a write that fails may delay a goodbye.
+    if (isUp) this.#publish()
+    else this.publisher.announce()
+  }
+
+  #onWritten({ outcome, name, problem }: Written): void {
+    this.#name = name ?? this.#name
+    if (outcome !== 'unchanged') this.#emit(outcome)
+    this.#note('registry', problem)
+  }
+
+  #note(topic: Topic, text: string | undefined): void {
+    const problem = text && withoutAddress(text, this.#target)
+    if (problem !== undefined && problem !== this.#problems[topic]) this.#emit('problem', problem)
+    this.#problems[topic] = problem
+  }
+
+  #emit(kind: WatcherEvent['kind'], detail?: string): void {
+    const { id } = this.#target
+    const name = id === '' ? this.#name : `${this.#name} (${id})`
+    this.#shared.emit({ kind, name, entity_id: this.publisher.id, ...(detail === undefined ? {} : { detail }) })
+  }
+}

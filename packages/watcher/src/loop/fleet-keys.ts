@@ -1,0 +1,96 @@
+/** The entries of a fleet. The registry is their only memory: a label finds them, and their keys are derived. */
+import { createHmac } from 'node:crypto'
+import type { EntityFields, SearchHit } from '@rollcall/client'
+import { developerProof } from '@rollcall/identity'
+import { nativeSigner } from '@rollcall/identity/node'
+import { entityIdOf, foldText, type Signer } from '@rollcall/protocol'
+import { ID_LABEL, keyOf, WATCH_LABEL } from '../target.ts'
+import { withOwners } from './description.ts'
+import type { RecordRules } from './record-writer.ts'
+import type { Registry } from './registry.ts'
+
+export interface FleetIdentity {
+  readonly seed: Uint8Array
+  /** Name of the watcher. */
+  readonly name: string
+  /** Signs a developer proof for each entry. */
+  readonly developer?: Signer | undefined
+}
+
+/** An entry that the registry has. */
+export interface Listed {
+  /** `keyOf` its target. */
+  readonly key: string
+  readonly name: string
+  readonly isActive: boolean
+}
+
+const PAGE = 100
+/** Values of the fields that neither owner nor server sets. */
+const BLANK: EntityFields = {
+  summary: '',
+  version: null,
+  tools: null,
+  instructions: null,
+  transport: null,
+  capability_summary: null,
+}
+
+export class FleetKeys {
+  readonly #identity: FleetIdentity
+
+  constructor(identity: FleetIdentity) {
+    this.#identity = identity
+  }
+
+  signerOf(key: string): Signer {
+    return nativeSigner(this.#derive('service', key))
+  }
+
+  rulesOf(key: string, source: string): RecordRules {
+    const { name: watcher, developer } = this.#identity
+    const signer = this.signerOf(key)
+    const mark = this.#markOf(source)
+    return {
+      signer,
+      register: developer === undefined ? {} : { developerProof: developerProof(developer, signer.publicKey, 0) },
+      // What only the server knows is left out while it does not tell, so that the registry keeps it.
+      fieldsOf: async (target, { fields, isWhole, path }) => {
+        const isSilent = target.protocol === 'http' || (target.address === undefined && target.down === undefined)
+        const blank = isSilent || isWhole ? { ...BLANK, tools: target.tools ?? null } : {}
+        const labels = { ...target.fields.labels, [WATCH_LABEL]: mark }
+        return { ...withOwners({ ...blank, ...fields }, target.fields, path), observed_by: watcher, labels }
+      },
+      afterWrite: ({ tools }, written, entity) =>
+        tools !== undefined && written.tools === undefined && !entity.tools_count ? { tools } : undefined,
+    }
+  }
+
+  /** Returns the entries of one source, or of all. @throws RollcallError */
+  listed(registry: Registry, source: string | undefined, signal?: AbortSignal): Promise<readonly Listed[]> {
+    const label = source === undefined ? WATCH_LABEL : `${WATCH_LABEL}:${this.#markOf(source)}`
+    return registry.ask(undefined, async (client) => {
+      const found: Listed[] = []
+      for await (const hit of client.searchAll({ labels: [label], status: 'any', limit: PAGE }, signal && { signal }))
+        found.push(...this.#own(hit))
+      return found
+    })
+  }
+
+  /** Anybody can copy the label. */
+  #own({ name = '', labels, observed_by: watcher, entity_id: id, status, suspect }: SearchHit): Listed[] {
+    if (foldText(watcher ?? '') !== foldText(this.#identity.name)) return []
+    const key = keyOf({ name, id: labels?.[ID_LABEL] ?? '' })
+    const isOwn = entityIdOf('agent', this.signerOf(key).publicKey) === id
+    return isOwn ? [{ key, name, isActive: status === 'active' && suspect !== true }] : []
+  }
+
+  #markOf(source: string): string {
+    return this.#derive('source', source).toString('hex', 0, 8)
+  }
+
+  #derive(purpose: string, name: string): Buffer {
+    const parts = ['rollcall watcher 1', purpose, foldText(this.#identity.name), name]
+    return createHmac('sha256', this.#identity.seed).update(JSON.stringify(parts)).digest()
+  }
+}

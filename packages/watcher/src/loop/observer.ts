@@ -1,0 +1,199 @@
+/** Visits one target again and again: checks it, and reads its description when that is due. It knows no registry. */
+import { backoffCeilingMs, pause } from '@rollcall/client'
+import { check } from '../probes/check.ts'
+import { ANSWERS } from '../probes/requests.ts'
+import { StdioServer } from '../probes/stdio.ts'
+import { type CheckResult, type Detection, isAlive, type Probe, type ProbeListener } from '../probes/types.ts'
+import { UrlProbe } from '../probes/url-probe.ts'
+import type { Target } from '../target.ts'
+import { ReadingTimes } from './reading-times.ts'
+import type { Shared } from './shared.ts'
+import type { Verdict } from './verdict.ts'
+
+export interface ObserverListener {
+  onReading(detection: Detection): void
+  /** The verdict has a further result. */
+  onResult(result: CheckResult): void
+  onVisited(): void
+}
+
+/** A failure is confirmed sooner than the next regular check. */
+const CONFIRM_MS = 2_000
+/** For a server at which each failed reading has opened a session or started a process. */
+const COSTLY_RETRY = { baseMs: 1_000, capMs: 60_000 }
+/** A server that reports changes without pause is visited this often. */
+const GAP_MS = 1_000
+const NOT_CHECKED: CheckResult = { outcome: 'answers', cause: 'not checked' }
+
+/** Equal for two targets that one observer can serve, so that an edit of the others costs the server no reading. */
+export const observedPart = (target: Target): string => {
+  const { address, command, isSecretUrl, protocol, check, headers, publishesPrivateTools, timeoutMs, refreshMs } =
+    target
+  const reading = [address, command, isSecretUrl, protocol, headers, publishesPrivateTools, String(refreshMs)]
+  return JSON.stringify([...reading, check, timeoutMs])
+}
+
+export class Observer {
+  readonly #shared: Shared
+  readonly #verdict: Verdict
+  readonly #listener: ObserverListener
+  readonly #times: ReadingTimes
+  readonly #probe: Probe | undefined
+  readonly #stop = new AbortController()
+  readonly #running: Promise<void>
+  #target: Target
+  #wake = new AbortController()
+  /** The last reading, if the server demanded a login. */
+  #login: { readonly result: CheckResult; readonly isOnlyForTools: boolean } | undefined
+  #wasCostly = false
+
+  /** @param after the end of an earlier observer of this entry. */
+  constructor(target: Target, shared: Shared, verdict: Verdict, listener: ObserverListener, after?: Promise<void>) {
+    this.#target = target
+    this.#shared = shared
+    this.#verdict = verdict
+    this.#listener = listener
+    this.#times = new ReadingTimes(shared.clock, target.refreshMs ?? shared.defaults.refreshMs)
+    if (verdict.isUp === false) this.#times.onFailure()
+    this.#probe = this.#probeOf(target)
+    this.#running = Promise.resolve(after).then(() => this.#run())
+  }
+
+  /** Takes a target with the same `observedPart`. */
+  change(target: Target): void {
+    const isUrgent = target.down !== this.#target.down || target.intervalMs !== this.#target.intervalMs
+    this.#target = target
+    if (isUrgent) this.#wake.abort()
+  }
+
+  /** Resolves when no session and no local server is left. */
+  stop(): Promise<void> {
+    this.#stop.abort()
+    this.#wake.abort()
+    return this.#running
+  }
+
+  get #timeoutMs(): number | undefined {
+    return this.#target.timeoutMs ?? this.#shared.defaults.timeoutMs
+  }
+
+  #probeOf(target: Target): Probe | undefined {
+    const { address, command, protocol, check, headers, isSecretUrl, publishesPrivateTools, self } = target
+    const { readsOnce } = this.#times
+    const listener: ProbeListener = {
+      onChange: () => {
+        if (readsOnce) return
+        this.#times.onChange()
+        this.#wake.abort()
+      },
+      onLoss: (wantsReading) => {
+        if (wantsReading) this.#times.onLoss()
+        this.#wake.abort()
+      },
+    }
+    if (command !== undefined) return new StdioServer(command, { timeoutMs: this.#timeoutMs, listener })
+    if (address === undefined || (protocol === 'http' && check !== undefined)) return undefined
+    return new UrlProbe(address, {
+      kind: protocol,
+      headers,
+      isSecretUrl,
+      publishesPrivateTools,
+      timeoutMs: this.#timeoutMs,
+      // A guess must not change an entry that is active without it.
+      guessesPath: check === undefined && self?.isChecked !== false,
+      streams: readsOnce || self?.publishes === false ? undefined : { ...listener, take: this.#shared.takeStream },
+    })
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stop
+    const { clock } = this.#shared
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      this.#wake = new AbortController()
+      await this.#visit(signal)
+      if (signal.aborted) break
+      this.#listener.onVisited()
+      const startMs = clock.monotonicMs()
+      const delayMs = this.#delayMs(isFirst)
+      await pause(clock, delayMs, this.#wake.signal)
+      const gapMs = startMs + Math.min(delayMs, GAP_MS) - clock.monotonicMs()
+      if (this.#wake.signal.aborted && this.#target.down === undefined && gapMs > 0) await pause(clock, gapMs, signal)
+    }
+    await this.#probe?.close()
+  }
+
+  #delayMs(isFirst: boolean): number {
+    const { failures, isUp } = this.#verdict
+    const intervalMs = this.#target.intervalMs ?? this.#shared.defaults.intervalMs()
+    if (this.#target.down !== undefined) return intervalMs
+    if (failures > 0 && isUp) return Math.min(intervalMs, CONFIRM_MS)
+    if (failures > 0 && this.#wasCostly) return backoffCeilingMs(this.#times.failures - 1, COSTLY_RETRY)
+    // A server that has just been started soon answers.
+    const soon = { baseMs: Math.max(250, Math.min(intervalMs / 40, 1_000)), capMs: intervalMs }
+    if (failures > 0) return backoffCeilingMs((failures - 1) / 2, soon)
+    // The second visit comes at a random time, which spreads all later ones.
+    const nextMs = intervalMs * (isFirst ? Math.random() : 1)
+    return this.#probe === undefined ? nextMs : Math.min(nextMs, this.#times.dueInMs)
+  }
+
+  async #visit(signal: AbortSignal): Promise<void> {
+    const { down, check: own, headers } = this.#target
+    const [probe, times] = [this.#probe, this.#times]
+    this.#wasCostly = false
+    if (down !== undefined) return this.#judge({ outcome: 'unreachable', cause: down }, { isCertain: true })
+    if (own === undefined && probe !== undefined) return this.#askEndpoint(probe, signal)
+    if (typeof own !== 'object') await this.#judge(NOT_CHECKED)
+    else await this.#judge(...(await this.#timed(() => check(own, { headers, timeoutMs: this.#timeoutMs, signal }))))
+    const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
+    if (probe !== undefined && isDue) await this.#read(probe, signal)
+  }
+
+  /** The endpoint itself decides about its health. */
+  async #askEndpoint(probe: Probe, signal: AbortSignal): Promise<void> {
+    const times = this.#times
+    if (times.wasRead && (times.dueInMs > 0 || this.#verdict.failures > 0)) {
+      const [result, how] = await this.#timed(() => probe.check(signal))
+      const login = this.#login
+      const isAdmittedNow = result.outcome === 'answers' && login?.isOnlyForTools === false
+      const needsReading = isAlive(result)
+        ? times.isOutdated || isAdmittedNow
+        : result.outcome !== 'unreachable' || (result.status === 404 && times.dueInMs === 0)
+      if (!needsReading) return this.#judge(isAlive(result) && login?.isOnlyForTools ? login.result : result, how)
+    }
+    await this.#judge(await this.#read(probe, signal))
+  }
+
+  #timed(check: () => Promise<CheckResult>): Promise<[CheckResult, { silentMs: number }]> {
+    return this.#shared.checks.pass(async () => {
+      const startMs = performance.now()
+      const result = await check()
+      // Timers can fire a moment before their time.
+      return [result, { silentMs: Math.ceil(performance.now() - startMs) + 1 }]
+    })
+  }
+
+  async #read(probe: Probe, signal: AbortSignal): Promise<Detection> {
+    this.#times.onStart()
+    let found = await this.#shared.readings.pass(() => probe.read(signal))
+    if (signal.aborted) return found
+    const isGreeted = found.transport !== undefined
+    if (!isAlive(found)) await probe.close()
+    if (this.#target.self?.needsOnlyHandshake && found.outcome === 'unreachable' && isGreeted)
+      found = { ...found, ...ANSWERS, problem: found.cause }
+    const { outcome, cause, name } = found
+    this.#wasCostly = isGreeted && !isAlive(found) && this.#target.check === undefined
+    if (isAlive(found))
+      this.#login = outcome === 'needs_login' ? { result: { outcome, cause }, isOnlyForTools: !!name } : undefined
+    this.#listener.onReading(this.#times.onResult(found))
+    return found
+  }
+
+  async #judge(result: CheckResult, how?: Parameters<Verdict['add']>[1]): Promise<void> {
+    if (this.#stop.signal.aborted) return
+    this.#verdict.add(result, how)
+    if (!isAlive(result)) this.#times.onFailure()
+    this.#listener.onResult(result)
+    // A local server that hangs is started again by the next reading.
+    if (this.#verdict.isUp === false && this.#target.check === undefined) await this.#probe?.close()
+  }
+}

@@ -1,0 +1,83 @@
+/** Writes the record of one entry: what its owner says, joined with what its endpoint says. */
+import {
+  type Ensured,
+  type Entity,
+  type EntityFields,
+  type KeptRecord,
+  type RegisterOptions,
+  RollcallError,
+} from '@rollcall/client'
+import { cutText, type Signer } from '@rollcall/protocol'
+import type { Target } from '../target.ts'
+import type { Described } from './description.ts'
+import type { Registry } from './registry.ts'
+import { messageOf } from './shared.ts'
+
+/** The part in which the entries of a fleet and entities that report on themselves differ. */
+export interface RecordRules {
+  readonly signer: Signer
+  readonly register: Omit<RegisterOptions, 'signal'>
+  fieldsOf(target: Target, described: Described, signal: AbortSignal): Promise<EntityFields>
+  /** Returns true if `fieldsOf` now gives fields to which this refusal does not apply. */
+  avoids?(error: RollcallError): boolean
+  /** Returns fields to write next, now that the record is known. */
+  afterWrite?(target: Target, written: EntityFields, entity: Entity): EntityFields | undefined
+}
+
+export interface Written {
+  readonly outcome: Ensured
+  readonly name: string | undefined
+  /** Why the record lacks what the endpoint says. */
+  readonly problem: string | undefined
+}
+
+const SHORT_SUMMARY_CHARS = 200
+
+export class RecordWriter {
+  readonly #registry: Registry
+  readonly #rules: RecordRules
+  record: KeptRecord
+
+  constructor(registry: Registry, rules: RecordRules) {
+    this.#registry = registry
+    this.#rules = rules
+    this.record = registry.recordOf(rules.signer, rules.register)
+  }
+
+  /** Makes the next write the first one again, which also undoes a deregistration. */
+  reset(): void {
+    this.record = this.#registry.recordOf(this.#rules.signer, this.#rules.register)
+  }
+
+  /** @param described called when it is the turn of this entry, so that waiting entries hold no tools. @throws RollcallError */
+  write(
+    target: Target,
+    described: () => Described,
+    options: { readonly signal: AbortSignal; readonly at?: string },
+  ): Promise<Written> {
+    const { record } = this
+    const rules = this.#rules
+    const attempt = async (what: Described, problem?: string): Promise<Written> => {
+      const fields = await rules.fieldsOf(target, what, options.signal)
+      try {
+        const { outcome, entity } = await record.write(fields, options)
+        const further = rules.afterWrite?.(target, fields, entity)
+        if (further !== undefined) await record.write({ ...fields, ...further }, options)
+        return { outcome, name: entity.name, problem }
+      } catch (error) {
+        if (!(error instanceof RollcallError) || error.retryable || record.isEnd(error)) throw error
+        if (rules.avoids?.(error)) return attempt(what, problem)
+        // Older nodes and quotas reject long values. The entity is listed without them.
+        const { tools, instructions, summary, ...short } = what.fields
+        if (problem !== undefined || !(tools ?? instructions ?? summary)) throw error
+        const rest = { ...short, ...(summary !== undefined && { summary: cutText(summary, SHORT_SUMMARY_CHARS) }) }
+        const why = cutText(`the tools are not listed: ${messageOf(error)}`, 180)
+        return attempt({ ...what, fields: rest, isWhole: false }, why)
+      }
+    }
+    return this.#registry.pass(record, () => {
+      options.signal.throwIfAborted()
+      return attempt(described())
+    })
+  }
+}

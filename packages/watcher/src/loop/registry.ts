@@ -1,0 +1,54 @@
+/** The requests of one watcher to the registry: a few at a time, and first to the node that answered last. */
+import {
+  type ClientOptions,
+  KeptRecord,
+  type RegisterOptions,
+  RollcallClient,
+  type TokenOptions,
+} from '@rollcall/client'
+import type { Signer } from '@rollcall/protocol'
+import { Gate } from './gate.ts'
+
+export type RegistryOptions = Omit<ClientOptions, 'signer' | 'clock'> & Pick<TokenOptions, 'adminToken'>
+
+const REQUESTS_MAX = 16
+
+export class Registry {
+  readonly #options: RegistryOptions
+  readonly #gate = new Gate(REQUESTS_MAX)
+  #urls: readonly string[]
+
+  constructor(options: RegistryOptions) {
+    this.#options = options
+    this.#urls = options.registries
+  }
+
+  /** Gossip may not have told the other nodes yet what the first one knows. */
+  readonly urls = (): readonly string[] => this.#urls
+
+  recordOf(signer: Signer, register: Omit<RegisterOptions, 'signal'>): KeptRecord {
+    const { adminToken, ...options } = this.#options
+    const token = adminToken === undefined ? {} : { adminToken }
+    return new KeptRecord({ ...options, signer, registries: this.urls, register: { ...token, ...register } })
+  }
+
+  clientOf(signer: Signer | undefined): RollcallClient {
+    return new RollcallClient({ ...this.#options, registries: this.#urls, ...(signer && { signer }) })
+  }
+
+  ask<T>(signer: Signer | undefined, requests: (client: RollcallClient) => Promise<T>): Promise<T> {
+    const client = this.clientOf(signer)
+    return this.pass(client, () => requests(client))
+  }
+
+  /** Runs the requests when it is their turn. */
+  pass<T>(sender: { readonly registry: string }, requests: () => Promise<T>): Promise<T> {
+    return this.#gate.pass(async () => {
+      const result = await requests()
+      const { registries } = this.#options
+      // A token must not go to a URL that a node has announced.
+      if (registries.includes(sender.registry)) this.#urls = [...new Set([sender.registry, ...registries])]
+      return result
+    })
+  }
+}

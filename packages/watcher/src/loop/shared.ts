@@ -1,0 +1,26 @@
+/** What the entries of one watcher share. */
+import type { Clock } from '@rollcall/client'
+import type { WatcherEvent } from '../event.ts'
+import type { Gate } from './gate.ts'
+import type { Registry } from './registry.ts'
+import type { Sessions } from './sessions.ts'
+
+export interface Shared {
+  /** Times visits and retries. Requests and heartbeats use the clock of the system. */
+  readonly clock: Clock
+  readonly registry: Registry
+  readonly sessions: Sessions
+  readonly readings: Gate
+  readonly checks: Gate
+  /** Returns the function that gives the permission for a stream back, or undefined if too many are open. */
+  readonly takeStream: () => (() => void) | undefined
+  /** For targets that set none. */
+  readonly defaults: {
+    readonly intervalMs: () => number
+    readonly refreshMs: number
+    readonly timeoutMs: number | undefined
+  }
+  readonly emit: (event: WatcherEvent) => void
+}
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

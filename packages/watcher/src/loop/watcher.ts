@@ -1,0 +1,139 @@
+/**
+ * The loop. It keeps the registry equal to what the probes see of the targets that the sources want.
+ *
+ *     source ─► fleet ─► entry ─┬─ observer ─► probe ─► endpoint
+ *                               └─ publisher ─► record and heartbeats ─► registry
+ */
+import { type Clock, systemClock, watchToken } from '@rollcall/client'
+import type { GoodbyeReason } from '@rollcall/protocol'
+import type { WatcherEvent } from '../event.ts'
+import type { Source } from '../target.ts'
+import { Fleet } from './fleet.ts'
+import { type FleetIdentity, FleetKeys } from './fleet-keys.ts'
+import { Gate } from './gate.ts'
+import { REFRESH_MS } from './reading-times.ts'
+import { Registry, type RegistryOptions } from './registry.ts'
+import { Sessions } from './sessions.ts'
+import type { Shared } from './shared.ts'
+
+export interface WatcherInit {
+  readonly registry: RegistryOptions
+  readonly sources: readonly Source[]
+  /** Absent if all targets report on themselves. */
+  readonly identity?: FleetIdentity
+  /** For targets that set none. */
+  readonly refreshMs?: number | undefined
+  readonly timeoutMs?: number | undefined
+  readonly onEvent: (event: WatcherEvent) => void
+  /** Called when the number of targets of a source changes. */
+  readonly onCount?: (source: string, count: number) => void
+  readonly clock?: Clock
+}
+
+const INTERVAL_MS = 10_000
+/** The default interval grows so that a large fleet makes one check in this time. */
+const PER_CHECK_MS = 30
+const READINGS_MAX = 8
+const CHECKS_MAX = 32
+const PATIENCE_MS = 500
+/** Each costs a connection, a session at the server, and memory. Further servers are read at each refresh. */
+const STREAMS_MAX = 64
+/** A problem of the whole watcher that lasts is reported once in this time. */
+const REPEAT_MS = 300_000
+
+export class Watcher {
+  /** Resolves after `stop`. Rejects with the error of a source, after the goodbye. */
+  readonly ended: Promise<void>
+  readonly #init: WatcherInit
+  readonly #shared: Shared
+  readonly #fleets: Fleet[] = []
+  readonly #end = new AbortController()
+  readonly #reported = new Set<string | undefined>()
+  #forgetAtMs = 0
+  #streams = 0
+  #reason: GoodbyeReason = 'stopped'
+
+  /** Starts the loop. */
+  constructor(init: WatcherInit) {
+    this.#init = init
+    const registry = new Registry(init.registry)
+    const size = (): number => this.#fleets.reduce((sum, fleet) => sum + fleet.size, 0)
+    this.#shared = {
+      clock: init.clock ?? systemClock,
+      registry,
+      sessions: new Sessions({
+        registries: registry.urls,
+        warn: this.#warn,
+        onReconnect: () => this.#fleets.map((fleet) => fleet.onReconnect()),
+      }),
+      readings: new Gate(READINGS_MAX, PATIENCE_MS),
+      checks: new Gate(CHECKS_MAX, PATIENCE_MS),
+      takeStream: () => this.#takeStream(),
+      defaults: {
+        intervalMs: () => Math.max(INTERVAL_MS, size() * PER_CHECK_MS),
+        refreshMs: init.refreshMs ?? REFRESH_MS,
+        timeoutMs: init.timeoutMs,
+      },
+      emit: (event) => (event.name === undefined && event.detail ? this.#warn(event.detail) : init.onEvent(event)),
+    }
+    this.ended = this.#run()
+  }
+
+  /** Says goodbye for all entries, and ends all sessions at their servers. Never rejects. */
+  async stop(reason: GoodbyeReason = 'stopped'): Promise<void> {
+    if (!this.#end.signal.aborted) this.#reason = reason
+    this.#end.abort()
+    await Promise.allSettled([this.ended])
+  }
+
+  async #run(): Promise<void> {
+    const { sources, identity, registry } = this.#init
+    const { signal } = this.#end
+    const keys = identity && new FleetKeys(identity)
+    const stopped = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()))
+    const tasks = [
+      watchToken({ ...registry, warn: this.#warn, signal }),
+      ...sources.map((source) => this.#follow(source, keys)),
+    ]
+    try {
+      await Promise.race([stopped, Promise.all([stopped, ...tasks])])
+    } finally {
+      this.#end.abort()
+      await Promise.all([this.#shared.sessions.stop(this.#reason), ...this.#fleets.map((fleet) => fleet.stop())])
+    }
+  }
+
+  async #follow(source: Source, keys: FleetKeys | undefined): Promise<void> {
+    const fleet = new Fleet(source.name, keys, this.#shared)
+    this.#fleets.push(fleet)
+    let count: number | undefined
+    await source.follow(
+      {
+        want: (targets) => {
+          if (count !== targets.length) this.#init.onCount?.(source.name, targets.length)
+          count = targets.length
+          fleet.want(targets)
+        },
+        warn: this.#warn,
+      },
+      this.#end.signal,
+    )
+  }
+
+  #takeStream(): (() => void) | undefined {
+    if (this.#streams === STREAMS_MAX) return undefined
+    this.#streams++
+    return () => this.#streams--
+  }
+
+  readonly #warn = (detail: string): void => {
+    const nowMs = this.#shared.clock.monotonicMs()
+    if (nowMs > this.#forgetAtMs) {
+      this.#reported.clear()
+      this.#forgetAtMs = nowMs + REPEAT_MS
+    }
+    if (this.#reported.has(detail)) return
+    this.#reported.add(detail)
+    this.#init.onEvent({ kind: 'problem', detail })
+  }
+}

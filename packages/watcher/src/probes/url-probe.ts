@@ -1,0 +1,153 @@
+/** Finds out what answers at a URL and what it says about itself, and from then on checks it in the cheapest way. */
+import { asksForLogin, McpCheck, type McpOpening, openMcp } from '@rollcall/client'
+import { describeCard, findCard, looksLikeCard } from './card.ts'
+import { check, checkHttp, resultOfOther } from './check.ts'
+import type { McpReader } from './mcp-reader.ts'
+import { ANSWERS, type ProbeRequest, probe, publishable } from './requests.ts'
+import {
+  type CheckResult,
+  type CheckTarget,
+  type Detection,
+  type DetectOptions,
+  isAlive,
+  type Kind,
+  type Probe,
+  type Streams,
+} from './types.ts'
+
+export interface UrlProbeOptions extends Omit<DetectOptions, 'signal'> {
+  /** If the URL is a root that answers 404, tries the usual paths below it. */
+  readonly guessesPath?: boolean | undefined
+  /** Lets the connection of a reading stay open for reports of changes. */
+  readonly streams?: Streams | undefined
+}
+
+const UNKNOWN_METHOD = -32601
+
+export class UrlProbe implements Probe {
+  readonly #url: string
+  readonly #options: UrlProbeOptions
+  /** The error page of a proxy does not turn an MCP server into a web site. */
+  #kind: Kind | undefined
+  #guessedPath: Detection['guessedPath']
+  #check: CheckTarget | McpCheck
+  /** Tried first, so that a reading sends no request that the server is known to refuse. */
+  #dialect: McpOpening['dialect']
+  #reader: McpReader | undefined
+
+  constructor(url: string, options: UrlProbeOptions = {}) {
+    this.#url = url
+    this.#options = options
+    this.#kind = options.kind
+    this.#check = { kind: 'http', url }
+  }
+
+  /** Where the MCP server or the agent is. */
+  get #endpoint(): string {
+    return this.#guessedPath === '/mcp' ? below(this.#url, '/mcp') : this.#url
+  }
+
+  async read(signal?: AbortSignal): Promise<Detection> {
+    const options = { ...this.#options, signal }
+    // What was learned before a failure still counts.
+    const known: Partial<Detection> = {}
+    const result = await probe(this.#endpoint, options, async (request) => {
+      const found = (await this.#reader?.readAgain(request)) ?? (await this.#detect(request, this.#kind, known))
+      return found.status === 404 ? ((await this.#guess(request, known)) ?? found) : found
+    })
+    const detection: Detection = { ...known, ...result, guessedPath: this.#guessedPath }
+    if (detection.kind !== 'http') this.#kind ??= detection.kind
+    const { problem } = detection
+    return { ...detection, kind: detection.kind ?? this.#kind, problem: problem && publishable(problem, options) }
+  }
+
+  async check(signal?: AbortSignal): Promise<CheckResult> {
+    const [how, options] = [this.#check, { ...this.#options, signal }]
+    if (!(how instanceof McpCheck)) return check(how, options)
+    return probe(this.#endpoint, options, async (request) => {
+      const { isAlive, status } = await how.run(request)
+      return isAlive && !asksForLogin(status) ? ANSWERS : resultOfOther(request.url, status)
+    })
+  }
+
+  async close(): Promise<void> {
+    await this.#reader?.close()
+  }
+
+  async #detect(request: ProbeRequest, wanted: Kind | undefined, known: Partial<Detection>): Promise<Detection> {
+    const { url } = request
+    const kind = wanted ?? (new URL(url).pathname.endsWith('.json') ? 'a2a' : undefined)
+    const opening = kind === undefined || kind === 'mcp' ? await openMcp(request, this.#dialect) : undefined
+    if (opening?.dialect !== undefined) return this.#readMcp(request, opening, known)
+    const refusal = opening && refusalOf(opening, kind)
+    const asMcp = opening && resultOfOther(url, opening.status)
+    if (refusal !== undefined)
+      return this.#checkedByPost({ ...ANSWERS, kind: 'mcp', problem: `the server refuses another session: ${refusal}` })
+    if (asMcp !== undefined && kind === 'mcp')
+      return asMcp.outcome === 'needs_login' ? this.#checkedByPost(asMcp) : asMcp
+    if (kind !== 'http') {
+      const { result, found } = await findCard(request, wanted === 'a2a' ? () => true : looksLikeCard)
+      if (found !== undefined || wanted === 'a2a') this.#check = { kind: 'a2a', url: found?.url ?? url }
+      if (found !== undefined) return describeCard(found.card)
+      if (wanted === 'a2a') return result
+    }
+    if (asMcp?.outcome === 'needs_login' && opening?.namesMetadata)
+      return this.#checkedByPost({ ...asMcp, kind: 'mcp' })
+    const asHttp = await checkHttp(request)
+    // Many web applications answer any POST with 403, and many MCP servers any GET with an error.
+    const isRefused = (asHttp.status ?? 0) >= 400
+    if (asMcp?.outcome === 'needs_login' && (isRefused || (opening?.status === 401 && asHttp.outcome === 'answers')))
+      return this.#checkedByPost(asMcp)
+    if (isAlive(asHttp)) this.#check = { kind: 'http', url }
+    return asHttp.outcome === 'answers' ? { ...asHttp, kind: 'http' } : asHttp
+  }
+
+  /** Reads in the session of the greeting. */
+  async #readMcp(request: ProbeRequest, opening: McpOpening, known: Partial<Detection>): Promise<Detection> {
+    this.#dialect = opening.dialect
+    // Loading the official client is slow.
+    const { McpReader } = await import('./mcp-reader.ts')
+    this.#reader ??= new McpReader(this.#options)
+    const found = await this.#reader.read(request, opening, (part) => Object.assign(known, part))
+    if (found.outcome === 'needs_login') return this.#checkedByPost(found)
+    const how = new McpCheck({ dialect: opening.dialect, onlyPosts: opening.session !== undefined })
+    this.#check = how
+    await how.learn(request)
+    return found
+  }
+
+  /** For a server that has refused a POST. Its answer to a GET may not show when it stops doing so. */
+  #checkedByPost(detection: Detection): Detection {
+    this.#check = new McpCheck({ onlyPosts: true })
+    return detection
+  }
+
+  async #guess(request: ProbeRequest, known: Partial<Detection>): Promise<Detection | undefined> {
+    const { guessesPath, kind } = this.#options
+    if (!guessesPath || kind === 'a2a' || new URL(request.url).pathname !== '/') return undefined
+    if (kind !== 'http') {
+      const url = below(request.url, '/mcp')
+      const opening = await openMcp({ ...request, url })
+      if (opening.dialect !== undefined || opening.namesMetadata) this.#guessedPath = '/mcp'
+      if (opening.dialect !== undefined) return this.#readMcp({ ...request, url }, opening, known)
+      if (opening.namesMetadata) return this.#detect({ ...request, url }, 'mcp', known)
+    }
+    if (kind === 'mcp') return undefined
+    const url = below(request.url, '/health')
+    const result = await checkHttp({ ...request, url })
+    if (result.status === 404) return undefined
+    this.#guessedPath = '/health'
+    this.#check = { kind: 'http', url }
+    return result.outcome === 'answers' ? { ...result, kind: 'http' } : result
+  }
+}
+
+/** Returns the URL with a path appended to its own. */
+export const below = (url: string, path: string): string => url.replace(/\/?(?=[?#]|$)/, path)
+
+/** Returns why an MCP server refused the handshake. Other JSON-RPC servers, such as A2A agents, refuse it too. */
+const refusalOf = ({ refusal, status }: McpOpening, kind: Kind | undefined): string | undefined => {
+  if (typeof refusal?.code !== 'number' || refusal.code === UNKNOWN_METHOD || asksForLogin(status)) return undefined
+  const message = String(refusal.message)
+  return (kind === 'mcp' && status < 500) || /already initialized/i.test(message) ? message : undefined
+}

@@ -1,0 +1,34 @@
+/** Finds the members of a service that have no effect beside its others. */
+import type { JsonObject } from '@rollcall/protocol'
+import type { Target } from '../target.ts'
+
+/** Returns a reason for each such member. @param prefix goes before the names of members, as in labels. */
+export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, prefix: string): readonly string[] => {
+  const { address, protocol, check, isSecretUrl, headers } = target
+  const isRead = address !== undefined && protocol !== 'http'
+  const isAsked = isRead || (check === undefined ? address !== undefined : check !== 'none')
+  const sendsRequests = isRead || (isAsked && (typeof check !== 'object' || check.kind !== 'tcp'))
+  const hasLogin = isSecretUrl === true || Object.keys(own.headers ?? headers).length > 0
+  const word = String(own.check).trim().toLowerCase()
+  const unread = address === undefined ? 'the service has no address' : 'nothing is read of plain HTTP'
+  const reasons: Readonly<Record<string, string | false>> = {
+    headers: !sendsRequests && 'no HTTP request is sent',
+    timeout: !isAsked && 'nothing is checked or read',
+    interval: check === 'none' && 'nothing is checked',
+    refresh: !isRead && unread,
+    private_tools: isRead ? !hasLogin && 'the service has no login' : unread,
+    check:
+      word !== 'none' &&
+      (check === 'none'
+        ? 'the service has no address'
+        : (word === 'mcp' || word === 'a2a') && word !== protocol && `the protocol is ${protocol}`),
+  }
+  // A missing variable has a warning of its own.
+  if (target.down !== undefined) return []
+  return Object.entries(reasons).flatMap(([member, reason]) =>
+    reason && isSet(own[member]) ? [`${prefix}${member} has no effect: ${reason}`] : [],
+  )
+}
+
+const isSet = (value: unknown): boolean =>
+  typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : (value ?? '') !== '' && String(value) !== 'false'

@@ -1,0 +1,56 @@
+/** Services that a program describes, with the members of the file. */
+import { isJsonObject, type JsonObject, quoteText, type Tool } from '@rollcall/protocol'
+import { UsageError } from '../input.ts'
+import { keyOf, type Target } from '../target.ts'
+import { parseService, ServiceError } from './service.ts'
+
+/** A number of seconds, or a text such as `500ms` or `5m`. */
+type Duration = number | string
+
+/** docs/fleet.md describes each member. */
+export interface ServiceOptions {
+  readonly name: string
+  readonly url?: string
+  readonly id?: string
+  readonly protocol?: 'mcp' | 'a2a' | 'http'
+  readonly check?: string
+  readonly headers?: Readonly<Record<string, string>>
+  readonly connect?: string
+  readonly interval?: Duration
+  readonly timeout?: Duration
+  readonly refresh?: Duration
+  readonly summary?: string
+  readonly category?: string
+  readonly tags?: readonly string[]
+  readonly version?: string
+  readonly labels?: Readonly<Record<string, string>>
+  readonly transport?: 'streamable-http' | 'sse' | 'stdio'
+  readonly server_json?: JsonObject
+  readonly tools?: readonly Tool[]
+  readonly private_tools?: boolean
+}
+
+/**
+ * Validates a service. It replaces no variables: a source may describe services with the words of strangers.
+ * @throws UsageError
+ */
+export const targetOf = (service: ServiceOptions): Target => {
+  // Drops members that are undefined, and keeps later changes of the object out.
+  const written: unknown = JSON.parse(JSON.stringify(service ?? null))
+  if (!isJsonObject(written)) throw new UsageError('expected a service with name and url')
+  try {
+    return parseService(written, undefined)
+  } catch (error) {
+    if (!(error instanceof ServiceError)) throw error
+    throw new UsageError(`service ${quoteText(String(written.name ?? ''))}: ${error.message}`)
+  }
+}
+
+/** @throws UsageError */
+export const targetsOf = (services: readonly ServiceOptions[]): readonly Target[] => {
+  const keys = new Set<string>()
+  return services.map(targetOf).map((target) => {
+    if (keys.size < keys.add(keyOf(target)).size) return target
+    throw new UsageError(`${quoteText(target.name)} is listed twice; give each instance its own id`)
+  })
+}

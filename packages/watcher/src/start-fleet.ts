@@ -1,0 +1,47 @@
+/** Starts a watcher of many targets under a name that outlives the host name. */
+import { hostname } from 'node:os'
+import { FIELDS, type Signer } from '@rollcall/protocol'
+import type { RunningWatcher } from './event.ts'
+import { holdName } from './identity/saved-name.ts'
+import { UsageError } from './input.ts'
+import { Watcher, type WatcherInit } from './loop/watcher.ts'
+
+export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount'> {
+  readonly key: { readonly path: string; readonly seed: Uint8Array }
+  /** The name that the owner has chosen. */
+  readonly name: string | undefined
+  /** Default: the host name. */
+  readonly host?: string | undefined
+  readonly developer?: Signer | undefined
+  readonly onCount?: (watcher: string, source: string, count: number) => void
+}
+
+/** @throws UsageError if this is no valid name. */
+export const watcherName = (name: string, option: string): string => {
+  const problem = FIELDS.name.type.problem(name, option)
+  if (problem !== undefined) throw new UsageError(problem.message)
+  return name.trim()
+}
+
+export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
+  const { key, sources, developer, onEvent, onCount } = init
+  const { name, release } =
+    init.name === undefined
+      ? await holdName({
+          keyPath: key.path,
+          host: init.host ?? hostname(),
+          sources: sources.map((source) => source.name),
+          warn: (detail) => onEvent({ kind: 'problem', detail }),
+        })
+      : { name: init.name, release: async () => undefined }
+  const watcher = new Watcher({
+    ...init,
+    identity: { seed: key.seed, name, developer },
+    onCount: (source, count) => onCount?.(name, source, count),
+  })
+  const ended = watcher.ended.finally(release)
+  const stop = async (): Promise<void> => {
+    await Promise.allSettled([watcher.stop(), ended])
+  }
+  return { name, ended, stop }
+}

@@ -1,0 +1,96 @@
+/** What sources tell the loop. */
+import type { EntityFields, HeartbeatSession, Refusal, RegisterOptions, RollcallError } from '@rollcall/client'
+import { foldText, type Signer, type Tool } from '@rollcall/protocol'
+import type { CheckTarget, Detection, Kind } from './probes/types.ts'
+
+/** Tells which targets are wanted, and when that changes. */
+export interface Source {
+  /** Must be the same at each start. A watcher removes only those entries that a source of this name has listed. */
+  readonly name: string
+  /** Runs until the signal aborts, or returns if nothing will change. A rejection ends the watcher. */
+  follow(listener: SourceListener, signal: AbortSignal): Promise<void>
+}
+
+export interface SourceListener {
+  /** Makes these the only entries of the source. Nothing is removed before the first call, so do not call it in doubt. */
+  want(targets: readonly Target[]): void
+  /** Reports a problem. One that lasts may be reported again and again. */
+  warn(problem: string): void
+}
+
+/** One thing to check and to list. */
+export interface Target {
+  readonly name: string
+  /** Tells instances of one name apart. */
+  readonly id: string
+  /** Present if nobody chose the name for the registry, so that it is unique only in a project or namespace. */
+  readonly scope?: Scope | undefined
+  /** What the owner says. It wins over what is detected. */
+  readonly fields: EntityFields
+  /** Listed until the server tells its own. */
+  readonly tools?: readonly Tool[] | undefined
+  /** Where the watcher reaches the service. May contain secrets. */
+  readonly address?: string | undefined
+  /** Instead of an address: the command of a local MCP server, which the watcher runs. */
+  readonly command?: readonly string[] | undefined
+  /** The address has a path or query that the public URL lacks, which is taken for a login. */
+  readonly isSecretUrl?: boolean | undefined
+  readonly protocol?: Kind | undefined
+  /** Undefined: the check follows from the detection. */
+  readonly check?: CheckTarget | 'none' | undefined
+  readonly headers: Readonly<Record<string, string>>
+  readonly publishesPrivateTools?: boolean | undefined
+  readonly intervalMs?: number | undefined
+  readonly timeoutMs?: number | undefined
+  /** Infinite: the description is read once. */
+  readonly refreshMs?: number | undefined
+  /** Why it is down, if that is known without a check. */
+  readonly down?: string | undefined
+  /** What the owner has set in vain, and why. */
+  readonly warnings: readonly string[]
+  readonly optionNames: OptionNames
+  /** Present for an entity that reports on itself, with a key of its own. */
+  readonly self?: Self | undefined
+}
+
+export interface Scope {
+  readonly name: string
+  /** Decides which of two scopes gets a name that neither has yet: the earlier one. */
+  readonly createdAtMs: number
+}
+
+/** How the owner sets things in the source, for the advice in warnings. */
+export type OptionNames = Readonly<Record<'name' | 'path' | 'check' | 'headers' | 'privateTools', string>>
+
+export interface Self {
+  readonly signer: Signer
+  readonly register: Omit<RegisterOptions, 'signal'>
+  /** The owner has registered or named the entity. Otherwise the endpoint provides the name, too. */
+  readonly isNamed: boolean
+  /** False: the endpoint is only checked. */
+  readonly publishes: boolean
+  /** False: the entity is active until the endpoint has answered as an MCP server or A2A agent, and is checked from then on. */
+  readonly isChecked: boolean
+  /** An MCP server whose tools cannot be read still counts as up. */
+  readonly needsOnlyHandshake: boolean
+  readonly listener: SelfListener
+}
+
+export interface SelfListener {
+  /** The registry has the record, for the first time in this run. */
+  onAdmitted(): void
+  /** A write has failed before that, and is repeated. */
+  onRetry(error: RollcallError, retryInMs: number): void
+  /** The endpoint has told its tools, for the first time or with a change. */
+  onFound(detection: Detection): void
+  /** Called before the session starts. */
+  onSession(session: HeartbeatSession): void
+  /** Nothing more is sent. `error`: the entity was never admitted. `refusal`: the registry has shown that it was ended. */
+  onEnd(end: { readonly error: unknown } | { readonly refusal: Refusal }): void
+}
+
+/** Marks the entries of one source of one watcher, so that it finds them after a restart. */
+export const WATCH_LABEL = 'rollcall.watch'
+export const ID_LABEL = 'rollcall.id'
+
+export const keyOf = ({ name, id }: Pick<Target, 'name' | 'id'>): string => JSON.stringify([foldText(name), id])
