@@ -6,10 +6,11 @@ import { pathToFileURL } from 'node:url'
 const read = (path: string): string => readFileSync(path, 'utf8')
 
 /** Lists values and methods of the loaded entries of the package in `folder`, and types as their source declares them. */
-export const javascriptSurface = async (folder: string): Promise<string[]> => {
+export const javascriptSurface = async (folder: string, published?: readonly string[]): Promise<string[]> => {
   const entries: Record<string, Record<string, string>> = JSON.parse(read(join(folder, 'package.json'))).exports
   const names: string[] = []
   for (const [entry, { '@rollcall/source': source = '' }] of Object.entries(entries)) {
+    if (published?.includes(entry) === false) continue
     const file = join(folder, source)
     for (const [name, value] of Object.entries(await import(pathToFileURL(file).href))) {
       names.push(`client ${entry} ${name}`)

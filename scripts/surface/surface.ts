@@ -24,6 +24,9 @@ export const currentSurface = async (): Promise<ReadonlySet<string>> =>
     ...BEAT_OUTCOMES.map((outcome) => `outcome ${outcome}`),
     ...(await metricNames()),
     ...(await javascriptSurface(join(repoRoot, 'packages/client'))),
+    ...(await javascriptSurface(join(repoRoot, 'packages/watcher'), ['.'])).map((name) =>
+      name.replace(/^client/, 'watcher'),
+    ),
     ...pythonSurface(join(repoRoot, 'packages/python/src/rollcall')),
   ])
 

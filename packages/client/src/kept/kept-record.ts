@@ -151,8 +151,10 @@ export class KeptRecord {
     if (held === undefined) {
       written = { outcome: 'registered', entity: await client.register(fields, { ...this.#init.register, ...call }) }
     } else {
+      const isSent = (field: string): boolean =>
+        due.has(field) && !this.#written.isInherited(field, due.get(field), held)
+      const changes = Object.fromEntries(Object.entries(fields).filter(([field]) => isSent(field)))
       this.#written.forget(due)
-      const changes = Object.fromEntries(Object.entries(fields).filter(([field]) => due.has(field)))
       written = await this.#update(client, held, changes, call)
     }
     this.#written.remember(due, written.entity)

@@ -33,7 +33,7 @@ export class WrittenFields {
 
   /** Makes fields due whatever their next value is. A write whose answer is lost must not pass for one of the owner. */
   forget(hashes: FieldHashes): void {
-    for (const field of hashes.keys()) this.#fields.delete(field)
+    for (const field of hashes.keys()) this.#fields.set(field, { hash: '', timeMs: 0 })
   }
 
   /** Returns the wanted fields that have changed since their last write, or that `held` has lost. */
@@ -41,6 +41,11 @@ export class WrittenFields {
     return new Map(
       [...wanted].filter(([field, hash]) => this.#fields.get(field)?.hash !== hash || this.#isLost(field, held)),
     )
+  }
+
+  /** Returns true for a field that this client has never written, and whose wanted value the record already has. */
+  isInherited(field: string, hash: string | undefined, held: Entity): boolean {
+    return !this.#fields.has(field) && hashOf(field, held[field]) === hash
   }
 
   /** Returns true if `held` has lost a written field that is not among the wanted ones. */
