@@ -1,36 +1,15 @@
 /** Reads a service from the labels of a container. */
 import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
+import type { Json, JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../../input.ts'
 import type { Target } from '../../target.ts'
-import { parseService, ServiceError, type Spelling } from '../service.ts'
+import { below, objectIn, objectsIn, ownKeys, type Place, PREFIX, targetOfKeys } from '../keys.ts'
+import { ServiceError } from '../service.ts'
 
-const PREFIX = 'rollcall.'
 const COMPOSE = 'com.docker.compose.'
-/** Images bring labels of their own. They must not make the watcher send its other variables to them. */
-const VARIABLE_PREFIX = 'CHECK_'
 /** Stands for the address that a stopped container no longer has. */
 const NO_ADDRESS = 'http://stopped.invalid'
-const IN_LABELS: Spelling = {
-  prefix: PREFIX,
-  optionNames: {
-    name: `${PREFIX}name`,
-    path: `${PREFIX}path`,
-    check: `${PREFIX}check`,
-    headers: `${PREFIX}headers.NAME`,
-    privateTools: `${PREFIX}private_tools=true`,
-  },
-}
-
-const objectIn = (value: Json | undefined): JsonObject => (isJsonObject(value) ? value : {})
-
-const below = (labels: JsonObject, prefix: string): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    Object.entries(labels).flatMap(([key, value]) =>
-      key.startsWith(prefix) ? [[key.slice(prefix.length), String(value).trim()]] : [],
-    ),
-  )
 
 /** Returns a name that the replacement of the container also has. */
 export const stableName = (container: JsonObject): string => {
@@ -47,41 +26,30 @@ export const stableName = (container: JsonObject): string => {
 /** Returns undefined for a container that is not to be listed. @throws ServiceError */
 export const serviceOfContainer = (container: JsonObject, environment: Environment): Target | undefined => {
   const all = objectIn(container.Labels)
-  const own = below(all, PREFIX)
-  const compose = below(all, COMPOSE)
-  const { enable = 'true', port, path = '', network, ...rest } = own
-  if (Object.keys(own).length === 0 || /^(?:false|no|off|0)$/i.test(enable) || compose.oneoff === 'True')
-    return undefined
+  const own = ownKeys(all)
+  const { project, service: name, oneoff } = below(all, COMPOSE)
+  if (own === undefined || oneoff === 'True') return undefined
   const id = stableName(container)
   const isRunning = container.State === 'running'
-  const origin = (): string => `http://${hostOf(container, network)}:${port ?? portOf(container)}`
-  const url = rest.url ?? (isRunning ? origin() + path.replace(/^(?=[^/])/, '/') : NO_ADDRESS)
-  const written = {
-    name: compose.service ?? all['com.docker.swarm.service.name'] ?? id,
+  const createdAtMs = 1_000 * Number(container.Created ?? 0)
+  const place: Place = {
+    name: name ?? String(all['com.docker.swarm.service.name'] ?? id),
     id,
-    ...Object.fromEntries(Object.entries(rest).filter(([key]) => !/^(?:labels|headers)\./.test(key))),
-    url,
-    labels: below(own, 'labels.'),
-    headers: below(own, 'headers.'),
+    scope: name === undefined || project === undefined ? undefined : { name: project, createdAtMs },
+    origin: (port, network) =>
+      isRunning ? `http://${hostOf(container, network)}:${port ?? portOf(container)}` : NO_ADDRESS,
   }
-  const variables = Object.entries(environment).filter(([name]) => name.startsWith(VARIABLE_PREFIX))
-  const isLocalName = rest.name === undefined && compose.service !== undefined && compose.project !== undefined
-  const service = {
-    ...parseService(written, Object.fromEntries(variables), { spelling: IN_LABELS }),
-    ...(isLocalName && {
-      scope: { name: String(compose.project), createdAtMs: 1_000 * Number(container.Created ?? 0) },
-    }),
-  }
+  const service = targetOfKeys(own, place, environment)
   if (isRunning) {
     const health = /\((?:health: )?(unhealthy|starting)\)/.exec(String(container.Status))?.[1]
     return health === undefined ? service : { ...service, down: `the container is ${health}` }
   }
   const { entity_url: _, ...fields } = service.fields
-  return { ...service, ...(url === NO_ADDRESS ? { fields } : {}), down: `the container is ${container.State}` }
+  return { ...service, ...(own.url === undefined ? { fields } : {}), down: `the container is ${container.State}` }
 }
 
 const portOf = ({ Ports: ports }: JsonObject): Json | undefined => {
-  const exposed = (Array.isArray(ports) ? ports : []).map(objectIn).filter(({ Type: type }) => type === 'tcp')
+  const exposed = objectsIn(ports).filter(({ Type: type }) => type === 'tcp')
   const numbers = [...new Set(exposed.map(({ PrivatePort: number }) => number))]
   if (numbers.length === 1) return numbers[0]
   throw new ServiceError('port', `it exposes ${numbers.length} ports; add the label ${PREFIX}port`)

@@ -1,0 +1,71 @@
+/** Reads a service from the `rollcall.*` keys of something that runs: labels of a container, annotations of a Service. */
+import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
+import type { Environment } from '../input.ts'
+import type { Scope, Target } from '../target.ts'
+import { parseService, type Spelling } from './service.ts'
+
+export const PREFIX = 'rollcall.'
+/** Others write these keys. They must not make the watcher send its other variables to them. */
+const VARIABLE_PREFIX = 'CHECK_'
+const IN_KEYS: Spelling = {
+  prefix: PREFIX,
+  optionNames: {
+    name: `${PREFIX}name`,
+    path: `${PREFIX}path`,
+    check: `${PREFIX}check`,
+    headers: `${PREFIX}headers.NAME`,
+    privateTools: `${PREFIX}private_tools=true`,
+  },
+}
+
+export type Keys = Readonly<Record<string, string>>
+
+/** What the platform knows about the thing that has the keys. */
+export interface Place {
+  readonly name: string
+  readonly id: string
+  /** Where the name is unique. */
+  readonly scope: Scope | undefined
+  /** Called only if no key gives the URL. @throws ServiceError */
+  origin(port: string | undefined, network: string | undefined): string
+}
+
+export const objectIn = (value: Json | undefined): JsonObject => (isJsonObject(value) ? value : {})
+
+export const objectsIn = (value: Json | undefined): readonly JsonObject[] =>
+  Array.isArray(value) ? value.filter(isJsonObject) : []
+
+/** Returns the keys that have this prefix, without it. */
+export const below = (all: JsonObject, prefix: string): Keys =>
+  Object.fromEntries(
+    Object.entries(all).flatMap(([key, value]) =>
+      key.startsWith(prefix) ? [[key.slice(prefix.length), String(value).trim()]] : [],
+    ),
+  )
+
+/** Returns our keys without their prefix, or undefined if the thing is not to be listed. */
+export const ownKeys = (all: JsonObject): Keys | undefined => {
+  const own = below(all, PREFIX)
+  return Object.keys(own).length === 0 || /^(?:false|no|off|0)$/i.test(own.enable ?? '') ? undefined : own
+}
+
+/** @throws ServiceError */
+export const targetOfKeys = (own: Keys, place: Place, environment: Environment): Target => {
+  const { enable: _, port, path = '', network, ...rest } = own
+  const written = {
+    name: place.name,
+    id: place.id,
+    ...Object.fromEntries(Object.entries(rest).filter(([key]) => !/^(?:labels|headers)\./.test(key))),
+    url: rest.url ?? place.origin(port, network) + path.replace(/^(?=[^/])/, '/'),
+    labels: below(own, 'labels.'),
+    headers: below(own, 'headers.'),
+  }
+  const variables = Object.entries(environment).filter(([name]) => name.startsWith(VARIABLE_PREFIX))
+  const target = parseService(written, Object.fromEntries(variables), { spelling: IN_KEYS })
+  const idle = rest.url === undefined ? [] : ['port', 'path', 'network'].filter((key) => own[key])
+  return {
+    ...target,
+    scope: rest.name === undefined ? place.scope : undefined,
+    warnings: [...target.warnings, ...idle.map((key) => `${PREFIX}${key} has no effect beside ${PREFIX}url`)],
+  }
+}
