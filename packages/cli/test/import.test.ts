@@ -48,7 +48,10 @@ test('variables stand for the secrets in URLs and headers', () =>
     ]) {
       const { services, report } = await imported(desk, 'f', { servers: { a: { url, headers: { 'X-Id': 'hush' } } } })
       const [{ url: written, connect, headers }] = services
-      assert.deepEqual([written, connect, headers], [open, variable('A_URL'), { 'X-Id': variable('A_X_ID') }])
+      assert.deepEqual(
+        [written, connect, headers],
+        [open, variable('ROLLCALL_IMPORT_A_URL'), { 'X-Id': variable('ROLLCALL_IMPORT_A_X_ID') }],
+      )
       assert.match(report, /A_URL\n.*A_X_ID\n/)
     }
     const { services } = await imported(desk, 'f', { servers: { a: { url: 'http://ada:hush@a.example/v1/mcp' } } })

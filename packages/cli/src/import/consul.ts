@@ -1,34 +1,43 @@
 /** Reads service definitions of Consul's configuration files and of its HTTP API. */
 import { FIELDS, type Json, type JsonObject } from '@rollcall/protocol'
-import { type Draft, type NewDraft, objectsIn, textIn, wordsIn } from './found.ts'
-import { checkUrl, mayBeSecret, setHeaders } from './secrets.ts'
+import { folded, merged, readChecks } from './consul-check.ts'
+import { type Draft, objectIn, objectsIn, type Reading, textIn, wordsIn } from './found.ts'
+import { mayBeSecret } from './secrets.ts'
 
-const READ = ['name', 'id', 'address', 'port', 'tags', 'meta', 'check', 'checks']
-const READ_OF_CHECK = ['id', 'checkid', 'name', 'notes', 'http', 'tcp', 'interval', 'header']
-
-/** Consul ignores the case of members. */
-const folded = (source: JsonObject): JsonObject =>
-  Object.fromEntries(Object.entries(source).map(([member, value]) => [member.toLowerCase(), value]))
-
-/** A block of HCL arrives as a list of objects. */
-const merged = (value: Json | undefined): JsonObject => Object.assign({}, ...objectsIn(value))
+const READ = ['name', 'id', 'address', 'port', 'ports', 'tags', 'meta', 'check', 'checks', 'service']
 
 /** Returns undefined for a file of another kind. */
-export const fromConsul = (written: JsonObject, newDraft: NewDraft): readonly Draft[] | undefined => {
+export const fromConsul = (written: JsonObject, reading: Reading): readonly Draft[] | undefined => {
   const top = folded(written)
   const listed = [...objectsIn(top.service), ...objectsIn(top.services)].map(folded)
-  const services = (listed.length === 0 && top.port !== undefined ? [top] : listed).filter(
+  const services = (listed.length === 0 && (top.port ?? top.ports) !== undefined ? [top] : listed).filter(
     (service) => textIn(service.name ?? service.service) !== undefined,
   )
   if (services.length === 0) return undefined
-  return services.map((service) => read(newDraft(String(service.name ?? service.service)), service))
+  // A check beside the services names its service by the id, which defaults to the name.
+  const beside = new Map<Json | undefined, JsonObject[]>()
+  for (const check of listed.length === 0 ? [] : checksIn(top)) {
+    const id = check.service_id ?? check.serviceid
+    beside.set(id, [...(beside.get(id) ?? []), check])
+  }
+  if (top.enable_agent_tls_for_checks === true)
+    reading.notes.add('left out enable_agent_tls_for_checks: the watcher has neither the CA nor the key of the agent')
+  // In the catalog, a service without an address has that of its node.
+  const nodeAddress = textIn(folded(objectIn(top.node)).address ?? top.address)
+  return services.map((service) => {
+    const name = String(service.name ?? service.service)
+    const checks = [...checksIn(service), ...(beside.get(textIn(service.id) ?? name) ?? [])]
+    return read(reading.draft(name), { ...service, address: textIn(service.address) ?? nodeAddress ?? null }, checks)
+  })
 }
 
-const read = (draft: Draft, service: JsonObject): Draft => {
-  const checks = [...objectsIn(service.check), ...objectsIn(service.checks)].map(folded)
-  const check = checks.find(({ http }) => textIn(http)) ?? checks.find(({ tcp }) => textIn(tcp))
-  const [http, tcp, address, id] = [check?.http, check?.tcp, service.address, service.id].map(textIn)
-  const port = Number(service.port)
+const checksIn = ({ check, checks }: JsonObject): readonly JsonObject[] =>
+  [...objectsIn(check), ...objectsIn(checks)].map(folded)
+
+const read = (draft: Draft, service: JsonObject, checks: readonly JsonObject[]): Draft => {
+  const [address, id] = [service.address, service.id].map(textIn)
+  const ports = objectsIn(service.ports).map(folded)
+  const port = Number(service.port || (ports.find((one) => one.default === true) ?? ports[0])?.port)
   if (!(port > 0)) {
     draft.skipped = 'it has no port'
     return draft
@@ -36,7 +45,8 @@ const read = (draft: Draft, service: JsonObject): Draft => {
   if (address === undefined)
     draft.notes.push('has no address, and got 127.0.0.1; change url for callers on other machines')
   const host = address?.includes(':') && !address.startsWith('[') ? `[${address}]` : (address ?? '127.0.0.1')
-  const isSecure = port === 443 || new RegExp(`^https://[^/]*:${port}(?:/|$)`).test(http ?? '')
+  const secure = new RegExp(`^https://[^/]*:${port}(?:/|$)`)
+  const isSecure = port === 443 || checks.some(({ http }) => secure.test(textIn(http) ?? ''))
   const tags = wordsIn(service.tags)
   const labels = Object.entries(merged(service.meta)).map(([key, value]): [string, string] => [key, String(value)])
   const keptTags = tags.filter(
@@ -52,18 +62,14 @@ const read = (draft: Draft, service: JsonObject): Draft => {
     id: id === draft.name ? undefined : id,
     url: `${isSecure ? 'https' : 'http'}://${host}:${port}`,
     protocol: 'http',
-    check:
-      (http === undefined ? undefined : checkUrl(draft, http)) ??
-      (tcp === undefined ? 'tcp' : `tcp://${tcp.replace(/^:/, '127.0.0.1:')}`),
-    interval: textIn(check?.interval),
+  })
+  readChecks(draft, checks, host)
+  Object.assign(draft.members, {
     tags: keptTags.length === 0 ? undefined : keptTags,
     labels: kept.length === 0 ? undefined : Object.fromEntries(kept),
   })
-  setHeaders(draft, merged(check?.header), {})
-  draft.noteUnread(service, [...READ, 'service'])
-  if (check !== undefined) draft.noteUnread(check, READ_OF_CHECK)
-  const others = checks.length - (check === undefined ? 0 : 1)
-  if (others > 0) draft.notes.push(`left out ${others} of ${checks.length} checks: a service has one, by HTTP or TCP`)
+  draft.noteUnread(service, READ)
+  if (ports.length > 1) draft.notes.push(`left out its ports other than ${port}`)
   if (keptTags.length < tags.length)
     draft.notes.push(`left out ${tags.length - keptTags.length} of its tags: secret or too long`)
   for (const label of labels)

@@ -1,16 +1,57 @@
 /** What the readers of the formats have in common. */
 import { cutText, isJsonObject, type Json, type JsonObject, LIMITS } from '@rollcall/protocol'
+import type { Environment } from '../local/home.ts'
+import type { VariableNames } from './variable-names.ts'
 
 /** A local MCP server. Its words and variables may be secret, and are never written. */
 export interface Program {
   readonly command: readonly string[]
-  readonly environment: Readonly<Record<string, string>>
-  readonly folder: string | undefined
+  readonly environment: Environment
+  readonly folder: string
+  /** Returns false for a tool that the editor hides. */
+  readonly offers: (tool: string) => boolean
+}
+
+/** One version of a server in an MCP registry. */
+export interface Release {
+  readonly name: string
+  readonly version: string
+  readonly isLatest: Json | undefined
+  readonly publishedAt: string
+}
+
+export interface Origin {
+  /** Absolute. */
+  readonly file: string
+  /** The folder of a project of Claude Code. */
+  readonly project: string | undefined
+}
+
+/** One file while it is read. */
+export class Reading {
+  /** Absolute. */
+  readonly file: string
+  readonly environment: Environment
+  /** Sentences about the whole file. */
+  readonly notes = new Set<string>()
+  readonly #names: VariableNames
+
+  constructor(file: string, environment: Environment, names: VariableNames) {
+    this.file = file
+    this.environment = environment
+    this.#names = names
+  }
+
+  draft(name: string): Draft {
+    return new Draft(name, this.file, this.#names)
+  }
 }
 
 /** One service while it is read. */
-export class Draft {
+export class Draft implements Origin {
   readonly name: string
+  readonly file: string
+  project: string | undefined
   /** Members for the file of the watcher. */
   readonly members: Record<string, Json | undefined> = {}
   /** What was left out, as sentences without a secret. */
@@ -18,27 +59,24 @@ export class Draft {
   /** Values of the variables that stand for secrets. */
   readonly secrets: Record<string, string> = {}
   program: Program | undefined
+  release: Release | undefined
+  /** Tells servers of equal name and `url` apart. It may be secret, and is never written. */
+  identity: string | undefined
   /** Why the whole service is left out. */
   skipped: string | undefined
-  readonly #variables: Set<string>
+  readonly #names: VariableNames
 
-  /** @param variables names that other services use. */
-  constructor(name: string, variables: Set<string>) {
+  constructor(name: string, file: string, names: VariableNames) {
     this.name = cutText(name.trim(), LIMITS.nameCharsMax)
-    this.#variables = variables
+    this.file = file
+    this.#names = names
     if (this.name !== name.trim())
       this.notes.push(`left out the end of a name of over ${LIMITS.nameCharsMax} characters`)
   }
 
   /** Returns a reference to a new variable that stands for a value. */
   variableFor(what: string, suffix: string, value: string | undefined): string {
-    const stem = `${this.name.replace(/^.*\//, '')}_${suffix}`
-      .toUpperCase()
-      .replace(/[^A-Z0-9]+/g, '_')
-      .replace(/^(?=[\d_])_?/, 'SERVICE_')
-    let name = stem
-    for (let number = 2; this.#variables.has(name); number++) name = `${stem}_${number}`
-    this.#variables.add(name)
+    const name = this.#names.next(`${this.name.slice(this.name.lastIndexOf('/') + 1)}_${suffix}`, value)
     if (value !== undefined) this.secrets[name] = value
     this.notes.push(`left out ${what}; the watcher reads it from ${name}`)
     return `\${${name}}`
@@ -49,8 +87,6 @@ export class Draft {
     if (unread.length > 0) this.notes.push(`left out ${unread.join(', ')}`)
   }
 }
-
-export type NewDraft = (name: string) => Draft
 
 export const objectIn = (value: Json | undefined): JsonObject => (isJsonObject(value) ? value : {})
 

@@ -1,13 +1,17 @@
 /** Turns the files of other programs into the file of a watcher. */
 import { existsSync, realpathSync, renameSync, statSync, writeFileSync } from 'node:fs'
-import { foldText, type JsonObject } from '@rollcall/protocol'
-import { keyOf, parseService, parseServicesFile, readLargeText, ServiceError } from '@rollcall/watcher/file'
-import { isMap, isSeq, parseDocument } from 'yaml'
+import { resolve } from 'node:path'
+import type { JsonObject } from '@rollcall/protocol'
+import { parseService, readLargeText, ServiceError } from '@rollcall/watcher/file'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { Draft, textIn } from './found.ts'
+import { type Draft, Reading } from './found.ts'
+import { type Entry, Listed } from './listed.ts'
 import { readLocalTools } from './local-tools.ts'
+import { Output } from './output.ts'
 import { readSource } from './read-source.ts'
+import { VariableNames } from './variable-names.ts'
+import { keepLatest } from './versions.ts'
 
 export interface ImportOptions {
   readonly out: string
@@ -17,14 +21,17 @@ export interface ImportOptions {
 interface Imported {
   readonly text: string
   readonly added: readonly string[]
+  /** Services that were listed, and have gained their tools. */
+  readonly completed: readonly string[]
   readonly leftOut: readonly { readonly name: string; readonly what: string }[]
   /** The secrets that the text refers to. */
   readonly variables: Readonly<Record<string, string>>
 }
 
-const EMPTY = '# Services for `rollcall run --file`, which follows changes of this file.\nservices: []\n'
 /** Order of the members in the file. The others follow. */
 const FIRST = { name: undefined, id: undefined, url: undefined, connect: undefined, protocol: undefined }
+/** Members that a local server tells once it runs. */
+const TOLD = ['summary', 'version', 'tools']
 
 export const importToFile = async (
   context: Context,
@@ -33,17 +40,23 @@ export const importToFile = async (
 ): Promise<void> => {
   const out = options.out === '-' ? undefined : context.path(options.out, '--out')
   const before = out !== undefined && existsSync(out) ? readLargeText(out) : ''
-  const { text, added, leftOut } = await imported(context, files, options, { text: before, file: out ?? '' })
+  const { text, added, completed, leftOut } = await imported(context, files, options, {
+    text: before,
+    file: out === undefined ? '' : resolve(out),
+  })
   if (!context.json || out === undefined) report(context, leftOut)
   if (out === undefined) {
     for (const line of text.trimEnd().split('\n')) context.line(line)
     return
   }
-  if (added.length > 0) replace(out, text)
+  if (added.length + completed.length > 0) replace(out, text)
   context.result({
-    json: { file: out, added, left_out: leftOut },
-    quiet: added,
-    human: [`added ${added.length} ${added.length === 1 ? 'service' : 'services'} to ${out}`],
+    json: { file: out, added, completed, left_out: leftOut },
+    quiet: [...added, ...completed],
+    human: [
+      `added ${added.length} ${added.length === 1 ? 'service' : 'services'} to ${out}`,
+      ...completed.map((name) => `added the tools of ${name}`),
+    ],
     notes: existsSync(out) ? [`to list them: rollcall run --file ${options.out}`] : [],
   })
 }
@@ -74,36 +87,56 @@ const imported = async (
   { start = false }: Pick<ImportOptions, 'start'>,
   before: { readonly text: string; readonly file: string },
 ): Promise<Imported> => {
-  const text = before.text.trim() === '' ? EMPTY : before.text
-  const listed = parseServicesFile(text, before.file).entries.map(({ written }) => written)
-  const variables = new Set(Array.from(text.matchAll(/\$\{(\w+)/g), ([, name = '']) => name))
-  const drafts: Draft[] = []
-  for (const file of files)
-    drafts.push(
-      ...(await readSource(context.path(file, 'FILE'), (name) => new Draft(name, variables), context.environment)),
-    )
-  const entryOf = ({ name, members }: Draft): JsonObject => JSON.parse(JSON.stringify({ ...FIRST, ...members, name }))
+  const output = new Output(before.text, before.file)
+  const names = new VariableNames(before.text, context.environment)
+  const readings = files.map((file) => new Reading(resolve(context.path(file, 'FILE')), context.environment, names))
+  let drafts: readonly Draft[] = []
+  for (const reading of readings) drafts = drafts.concat(await readSource(reading))
+  keepLatest(drafts)
   const isKept = (draft: Draft): boolean => draft.skipped === undefined
   const validate = (draft: Draft): void => {
-    draft.skipped ??= problemOf(entryOf(draft))
+    draft.skipped ??= problemOf(output.before.withDefaults(entryOf(draft)))
   }
+  const listed = await Listed.of(output, context.environment)
+  const toolless = new Map<Draft, Entry>()
+  const claimed = new Set<Entry>()
   for (const draft of drafts) {
     validate(draft)
-    if (isKept(draft)) place(draft, listed)
-    if (isKept(draft)) listed.push(entryOf(draft))
+    if (!isKept(draft)) continue
+    const entry = listed.find(draft)
+    if (entry === undefined) listed.add(draft)
+    else if (draft.program !== undefined && !claimed.has(entry) && lacksTools(entry, output)) {
+      toolless.set(draft, entry)
+      claimed.add(entry)
+    } else draft.skipped = 'it is already listed; remove its entry to import it again'
   }
   await readLocalTools(context, drafts.filter(isKept), start)
   drafts.forEach(validate)
-  const kept = drafts.filter(isKept)
+  const added = drafts.filter((draft) => isKept(draft) && !toolless.has(draft))
+  for (const draft of added) output.add(entryOf(draft), draft.identity === undefined ? undefined : draft)
+  const completed = [...toolless].filter(([draft]) => isKept(draft) && draft.members.tools !== undefined)
+  for (const [draft, { key = '', written }] of completed) {
+    const told = Object.entries(entryOf(draft)).filter(([member]) => TOLD.includes(member))
+    output.change(key, Object.fromEntries(told.filter(([member]) => (written[member] ?? null) === null)))
+  }
   return {
-    text: withEntries(text, kept.map(entryOf)),
-    added: kept.map(({ name }) => name),
-    leftOut: drafts.flatMap(({ name, skipped, notes }) =>
-      (skipped === undefined ? notes : [`left out, because ${skipped}`]).map((what) => ({ name, what })),
-    ),
-    variables: Object.assign({}, ...kept.map(({ secrets }) => secrets)),
+    text: output.text(),
+    added: added.map(({ name }) => name),
+    completed: completed.map(([{ name }]) => name),
+    leftOut: [
+      ...drafts.flatMap(({ name, skipped, notes }) =>
+        (skipped === undefined ? notes : [`left out, because ${skipped}`]).map((what) => ({ name, what })),
+      ),
+      ...readings.flatMap(({ file, notes }) => Array.from(notes, (what) => ({ name: file, what }))),
+    ],
+    variables: Object.fromEntries(added.flatMap(({ secrets }) => Object.entries(secrets))),
   }
 }
+
+const entryOf = ({ name, members }: Draft): JsonObject => JSON.parse(JSON.stringify({ ...FIRST, ...members, name }))
+
+const lacksTools = ({ key, written }: Entry, output: Output): boolean =>
+  key !== undefined && written.transport === 'stdio' && (written.tools ?? null) === null && output.canChange(key)
 
 const problemOf = (entry: JsonObject): string | undefined => {
   try {
@@ -113,30 +146,6 @@ const problemOf = (entry: JsonObject): string | undefined => {
     if (!(error instanceof ServiceError)) throw error
     return error.message
   }
-}
-
-/** Skips a service that is listed, and gives an id to another one of the same name. */
-const place = (draft: Draft, listed: readonly JsonObject[]): void => {
-  const { name, members } = draft
-  const namesakes = listed.filter((entry) => foldText(String(entry.name)) === foldText(name))
-  const isSame = ({ url, id }: JsonObject): boolean =>
-    url === members.url && (members.id === undefined || id === members.id)
-  if (namesakes.some(isSame)) draft.skipped = 'it is already listed; remove its entry to import it again'
-  const taken = new Set(namesakes.map(({ id }) => keyOf({ name, id: textIn(id) ?? '' })))
-  for (let number = 2; taken.has(keyOf({ name, id: textIn(members.id) ?? '' })); number++) members.id = String(number)
-}
-
-/** Keeps the entries and comments of the text. */
-const withEntries = (text: string, entries: readonly JsonObject[]): string => {
-  const document = parseDocument(text, { merge: true })
-  const services = document.get('services')
-  if (!isSeq(services) && !isMap(services)) throw new UsageError('cannot add to services, because it is an alias.')
-  services.flow &&= entries.length === 0
-  for (const entry of entries) {
-    if (isSeq(services)) services.add(document.createNode(entry))
-    else services.set(document.createNode([entry.name, entry.id ?? []].flat().join(' ')), document.createNode(entry))
-  }
-  return document.toString({ lineWidth: 0 })
 }
 
 /** A watcher never sees half of the file. */

@@ -36,20 +36,21 @@ const isAllowed = async (context: Context, name: string, { command, environment 
   }
 }
 
-const readTools = async (context: Context, draft: Draft, { command, environment, folder }: Program): Promise<void> => {
+const readTools = async (context: Context, draft: Draft, program: Program): Promise<void> => {
+  const { command, environment, folder, offers } = program
   const env = { ...context.environment, ...environment }
   context.note(`starting ${draft.name} …`)
   const detection = await detectStdio(command, { env, cwd: folder, timeoutMs: START_MS })
   const { summary, version, tools } = detectedFields(detection)
   // A server may repeat its arguments or variables, as in the default of a parameter.
   const secrets = [...command.slice(1).map((word) => word.replace(/^--?[\w-]+=/, '')), ...Object.values(environment)]
-  const hidden = secrets.filter((text) => text.length >= 12 && /\d/.test(text))
+  const hidden = secrets.flatMap((text = '') => (text.length >= 12 && /\d/.test(text) ? [text] : []))
   const clean = (_: string, value: unknown): unknown =>
     typeof value === 'string' ? hidden.reduce((text, secret) => text.replaceAll(secret, '…'), value) : value
   const told = {
     summary: draft.members.summary ?? summary,
     version,
-    tools,
+    tools: tools?.filter(({ name }) => offers(name)),
     cause: detection.problem ?? detection.cause,
   }
   const { cause, ...members } = JSON.parse(JSON.stringify(told, clean))

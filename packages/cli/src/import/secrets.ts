@@ -1,8 +1,8 @@
 /** Keeps secrets out of what `import` writes. In doubt a value is secret: a variable then stands for it. */
 import { unescape as unescaped } from 'node:querystring'
 import type { Json, JsonObject } from '@rollcall/protocol'
-import type { Environment } from '../local/home.ts'
 import type { Draft } from './found.ts'
+import { Variables } from './variables.ts'
 
 export const isSecretName = (name: string): boolean =>
   /secret|passw|passphrase|credential|api_?key|(?:^|[^a-z])(?:\w*token|key|pat|pwd|pass|auth|authorization|bearer|cookie|sig|signature|dsn|jwt)$/i.test(
@@ -22,57 +22,50 @@ const looksRandom = (word: string): boolean =>
 export const mayBeSecret = (name: string, value: string): boolean =>
   isSecretName(name) || KNOWN_TOKEN.test(value) || /\/\/[^/\s]*:[^/\s]*@/.test(value)
 
-/** References as editors write them: NAME, env:NAME or input:NAME in braces after a dollar sign, and a default. */
-const REFERENCE = /\$\{(?:(\w+):(?!-))?([\w.-]+)(?::-([^}]*))?\}/g
-const ONLY_REFERENCE = /^((?:Bearer|Basic|Token) +)?\$(?:\{(?:env:)?(\w+)\}|([A-Z_][A-Z\d_]*))$/
 /** Parameters that select what a server offers. */
 const PLAIN_PARAMETER = /^(?:transport|tools|toolsets?|features|read_?only|(?:api-)?version)=[\w,.-]*$/i
-const PLAIN_HEADER = /^(?:accept|content-type|user-agent|x-mcp-(?:toolsets|tools|readonly))$/i
+const PLAIN_HEADER = /^(?:accept|host|connection|content-type|user-agent|x-mcp-(?:toolsets|tools|readonly))$/i
 
-/** Returns the text as the editor would use it, or undefined if only the editor knows a part. */
-export const resolved = (text: string, environment: Environment): string | undefined => {
-  let isWhole = true
-  const value = text.replace(REFERENCE, (_, scope: string | undefined, name: string, fallback: string | undefined) => {
-    const part = scope === undefined || scope === 'env' ? (environment[name] ?? fallback) : undefined
-    isWhole &&= part !== undefined
-    return part ?? ''
+export const setHeaders = (draft: Draft, headers: JsonObject, variables: Variables = Variables.NONE): void => {
+  const entries = Object.entries(headers).map(([name, given]) => {
+    const text = [given ?? ''].flat().join(', ').trim()
+    const [, scheme = '', rest = ''] = /^((?:Bearer|Basic|Token) +)?(.*)$/s.exec(text) ?? []
+    const variable = variables.nameIn(rest)
+    if (variable !== undefined) return [name, `${scheme}\${${variable}}`]
+    if (PLAIN_HEADER.test(name) && !/[${]/.test(text)) return [name, text]
+    return [name, draft.variableFor(`the value of the header ${name}`, name, variables.resolved(text) || undefined)]
   })
-  return isWhole ? value : undefined
+  if (entries.length > 0)
+    draft.members.headers = { ...(draft.members.headers as JsonObject | undefined), ...Object.fromEntries(entries) }
 }
 
-export const setHeaders = (draft: Draft, headers: JsonObject, environment: Environment): void => {
-  for (const [name, given] of Object.entries(headers)) {
-    const text = String(given ?? '').trim()
-    const [, scheme = '', braced, bare] = ONLY_REFERENCE.exec(text) ?? []
-    const variable = braced ?? bare
-    const hidden = (): string =>
-      draft.variableFor(`the value of the header ${name}`, name, resolved(text, environment) || undefined)
-    const value = variable === undefined ? (PLAIN_HEADER.test(name) ? text : hidden()) : `${scheme}\${${variable}}`
-    draft.members.headers = { ...(draft.members.headers as JsonObject | undefined), [name]: value }
-  }
+/** @param login as a URL has it. */
+const setLogin = (draft: Draft, login: string | undefined, variables: Variables): void => {
+  if (login === undefined) return
+  const known = variables.resolved(login.includes(':') ? login : `${login}:`)
+  const value = known === undefined ? undefined : `Basic ${Buffer.from(unescaped(known)).toString('base64')}`
+  const Authorization = draft.variableFor('the value of the header Authorization', 'Authorization', value)
+  draft.members.headers = { Authorization }
 }
 
 /** Sets `url` to the public part of a URL. If that is not all, `connect` names a variable for the whole. */
-export const setUrl = (draft: Draft, text: string, environment: Environment): void => {
+export const setUrl = (draft: Draft, text: string, variables: Variables = Variables.NONE): void => {
   const parts = partsOf(text)
   if (parts === undefined) {
     draft.skipped = 'its URL is no http or https URL'
     return
   }
   draft.members.url = parts.open
-  if (parts.login !== undefined) setHeaders(draft, { Authorization: `Basic ${parts.login}` }, environment)
-  if (!parts.isWhole)
-    draft.members.connect = draft.variableFor(
-      'the whole URL, which may hold a secret',
-      'URL',
-      resolved(parts.whole, environment),
-    )
+  setLogin(draft, parts.login, variables)
+  const whole = variables.resolved(parts.whole)
+  draft.identity = parts.isWhole ? undefined : (whole ?? parts.whole)
+  if (!parts.isWhole) draft.members.connect = draft.variableFor('the whole URL, which may hold a secret', 'URL', whole)
 }
 
 /** Returns the URL of a check, or a variable for it. */
 export const checkUrl = (draft: Draft, text: string): Json | undefined => {
   const parts = partsOf(text)
-  if (parts?.login !== undefined) setHeaders(draft, { Authorization: `Basic ${parts.login}` }, {})
+  setLogin(draft, parts?.login, Variables.NONE)
   return parts?.isWhole === false ? draft.variableFor('the URL of the check', 'CHECK', parts.whole) : parts?.open
 }
 
@@ -82,7 +75,6 @@ interface UrlParts {
   /** Without the login. */
   readonly whole: string
   readonly isWhole: boolean
-  /** In base64. */
   readonly login: string | undefined
 }
 
@@ -92,7 +84,7 @@ const partsOf = (text: string): UrlParts | undefined => {
   const shown = written.replace(/^\$\{\w+:-(https?:[^}]*)\}/i, '$1').replace(/:\$\{\w+:-(\d+)\}/, ':$1')
   const match = /^(https?:\/\/)(?:([^/?#]*)@)?([^/?#]*)([^?#]*)(?:\?([^#]*))?/i.exec(shown)
   if (match === null)
-    return written.startsWith('$') ? { open: undefined, whole: written, isWhole: false, login: undefined } : undefined
+    return /^[${]/.test(written) ? { open: undefined, whole: written, isWhole: false, login: undefined } : undefined
   const [, scheme = '', login, host = '', path = '', query = ''] = match
   const segments = path.split('/')
   const cut = segments.findIndex(
@@ -111,9 +103,6 @@ const partsOf = (text: string): UrlParts | undefined => {
     open: hasHost ? start + rest : undefined,
     whole: `${start}${path}${query === '' ? '' : `?${query}`}`,
     isWhole: hasHost && cut < 0 && plain.length === parameters.length,
-    login:
-      login === undefined
-        ? undefined
-        : Buffer.from(unescaped(login.includes(':') ? login : `${login}:`)).toString('base64'),
+    login,
   }
 }

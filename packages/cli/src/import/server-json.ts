@@ -1,6 +1,6 @@
 /** Reads `server.json` of the MCP registry, and pages of its API. */
 import { cutText, isJsonObject, type Json, type JsonObject, LIMITS } from '@rollcall/protocol'
-import { type Draft, type NewDraft, objectIn, objectsIn, textIn } from './found.ts'
+import { type Draft, objectIn, objectsIn, type Reading, textIn } from './found.ts'
 import { isSecretName, KNOWN_TOKEN, mayBeSecret, setUrl } from './secrets.ts'
 
 const isServerJson = (value: JsonObject): boolean =>
@@ -11,34 +11,61 @@ const isServerJson = (value: JsonObject): boolean =>
     /^[\w-]+\.[\w.-]+\/[\w.-]+$/.test(value.name))
 
 /** Returns undefined for a file of another kind. */
-export const fromServerJson = (top: JsonObject, newDraft: NewDraft): readonly Draft[] | undefined => {
+export const fromServerJson = (top: JsonObject, reading: Reading): readonly Draft[] | undefined => {
   const rows = Array.isArray(top.servers) ? objectsIn(top.servers) : [top]
-  const servers = rows.map((row) => (isJsonObject(row.server) ? row.server : row)).filter(isServerJson)
-  return servers.length === 0 ? undefined : servers.map((server) => read(newDraft(String(server.name)), server))
+  const drafts = rows.flatMap((row) => {
+    const server = isJsonObject(row.server) ? row.server : row
+    return isServerJson(server) ? [readRow(reading.draft(String(server.name)), row, server, row !== top)] : []
+  })
+  if (drafts.length === 0) return undefined
+  const { nextCursor, next_cursor } = objectIn(top.metadata)
+  if (textIn(nextCursor ?? next_cursor) !== undefined)
+    reading.notes.add(
+      'the registry has further pages; fetch them with its nextCursor as cursor, and import all at once',
+    )
+  return drafts
 }
 
-const read = (draft: Draft, written: JsonObject): Draft => {
+const readRow = (draft: Draft, row: JsonObject, server: JsonObject, isPage: boolean): Draft => {
+  const official = objectIn(objectIn(row._meta)['io.modelcontextprotocol.registry/official'])
+  const said = { ...objectIn(server.version_detail), ...server, ...official }
+  const version = cutText(textIn(said.version) ?? '', LIMITS.versionCharsMax)
+  if (said.status === 'deleted') draft.skipped = `the registry has deleted version ${version}`
+  else read(draft, server, version)
+  if (said.status === 'deprecated') draft.notes.push('is deprecated in the registry')
+  // Files of single servers with one name may describe several deployments.
+  if (isPage || row !== server)
+    draft.release = {
+      name: String(server.name),
+      version,
+      isLatest: said.isLatest ?? said.is_latest,
+      publishedAt: textIn(said.publishedAt ?? said.published_at) ?? '',
+    }
+  return draft
+}
+
+const read = (draft: Draft, written: JsonObject, version: string): void => {
   const server = objectIn(withoutSecrets(written, '', false, draft))
   const remotes = objectsIn(written.remotes)
   const remote = remotes.find((one) => /^https?:\/\/[^{]+$/.test(urlOf(one)))
-  const version = textIn(server.version ?? objectIn(server.version_detail).version)
   Object.assign(draft.members, {
     protocol: 'mcp',
     summary: textIn(server.description),
-    version: version === undefined ? undefined : cutText(version, LIMITS.versionCharsMax),
+    version: version || undefined,
     transport: remotes.length === 0 ? 'stdio' : (remote?.type ?? remote?.transport_type) === 'sse' ? 'sse' : undefined,
     server_json: server,
   })
   if (remote === undefined) {
     if (remotes.length > 0) draft.notes.push('left out its check: the URL has variables; add url to check it')
-    return draft
+    return
   }
   // A URL that lost nothing is published with the rest of the document anyway.
   const url = urlOf(remote)
   if (url === urlOf(objectsIn(server.remotes)[remotes.indexOf(remote)] ?? {})) draft.members.url = url
-  else if (url === remote.url) setUrl(draft, url, {})
+  else if (url === remote.url) setUrl(draft, url)
   else draft.notes.push('left out its check: the URL has a secret variable; add url to check it')
-  return draft
+  const headers = objectsIn(objectsIn(server.remotes)[remotes.indexOf(remote)]?.headers).map(({ name }) => textIn(name))
+  if (headers.length > 0) draft.notes.push(`left ${headers.join(', ')} out of its check; add headers to send them`)
 }
 
 const urlOf = (remote: JsonObject): string =>

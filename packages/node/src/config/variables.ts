@@ -26,9 +26,9 @@ const OTHERS = [
 const nameOf = ({ key }: { readonly key: string }): string => environmentName(key).slice(PREFIX.length)
 const SUGGESTED = [...OTHERS, ...SETTINGS.filter((setting) => !('deprecated' in setting)).map(nameOf)]
 
-/** Variables of the compose file and of the tests. */
+/** Variables of the compose file, of the tests, and of the files that `rollcall import` writes. */
 const TOOLS =
-  /^(?:TEST_|RIVAL_|DOCKER_ENGINE$|DEMO_TOKEN$|PORT_(?:RELAY_)?[ABC]$|(?:PROMETHEUS|GRAFANA)_|IMAGE$|MEMORY$|BIN$)/
+  /^(?:IMPORT_|TEST_|RIVAL_|DOCKER_ENGINE$|DEMO_TOKEN$|PORT_(?:RELAY_)?[ABC]$|(?:PROMETHEUS|GRAFANA)_|IMAGE$|MEMORY$|BIN$)/
 
 /**
  * Matches variables that Kubernetes and Docker's links set for each service. A service `rollcall-node` sets

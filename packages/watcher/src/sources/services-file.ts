@@ -20,6 +20,8 @@ export interface ServicesFile {
   readonly document: Document
   /** The services as written, with their defaults. */
   readonly entries: readonly { readonly written: JsonObject; readonly path: Path }[]
+  /** Completes a service with the defaults of the file. */
+  readonly withDefaults: (own: JsonObject) => JsonObject
   /** Returns an error that starts with file, line and column. */
   readonly errorAt: (path: Path, message: string) => UsageError
 }
@@ -84,18 +86,21 @@ export const parseServicesFile = (text: string, file: string): ServicesFile => {
     throw errorAt([unknown], `unknown member ${quoteText(unknown)}; expected services or defaults`)
   const defaults = top.defaults ?? {}
   if (!isJsonObject(defaults)) throw errorAt(['defaults'], 'defaults is not a mapping')
+  const withDefaults = (own: JsonObject): JsonObject => {
+    const both = ['labels', 'headers'].flatMap((member) => {
+      const [first, second] = [defaults[member], own[member]]
+      return isJsonObject(first) && isJsonObject(second) ? [[member, { ...first, ...second }]] : []
+    })
+    return { ...defaults, ...own, ...Object.fromEntries(both) }
+  }
   const isList = Array.isArray(top.services)
   const entries = Object.entries(top.services).map(([key, value]: [string, Json | undefined]) => {
     const path = ['services', isList ? Number(key) : key]
     const own = !isList && typeof value === 'string' ? { url: value } : value
     if (!isJsonObject(own)) throw errorAt(path, 'expected a service with name and url')
-    const both = ['labels', 'headers'].flatMap((member) => {
-      const [first, second] = [defaults[member], own[member]]
-      return isJsonObject(first) && isJsonObject(second) ? [[member, { ...first, ...second }]] : []
-    })
-    return { written: { ...defaults, ...(isList ? {} : { name: key }), ...own, ...Object.fromEntries(both) }, path }
+    return { written: withDefaults(isList ? own : { name: key, ...own }), path }
   })
-  return { document, entries, errorAt }
+  return { document, entries, withDefaults, errorAt }
 }
 
 const keyIn = (node: unknown): unknown => (isPair(node) && isScalar(node.key) ? node.key.value : undefined)

@@ -1,0 +1,100 @@
+/** Tells which editor a file belongs to, and what that editor defines for its servers. */
+import { basename, dirname, join, resolve, sep } from 'node:path'
+import { parseEnv } from 'node:util'
+import type { JsonObject } from '@rollcall/protocol'
+import { type Environment, homeOf } from '../../local/home.ts'
+import { objectsIn, textIn } from '../found.ts'
+import { type Syntax, textIfReadable, Variables } from '../variables.ts'
+
+const SYNTAXES = {
+  'claude-code': 'braces',
+  'claude-desktop': 'none',
+  codex: 'none',
+  cursor: 'braces',
+  gemini: 'shell',
+  opencode: 'opencode',
+  vscode: 'braces',
+  windsurf: 'braces',
+  zed: 'none',
+  // Five editors call their table `mcpServers`, so a copy under another name may be of any of them.
+  unknown: 'shell',
+} as const satisfies Record<string, Syntax>
+
+export type Editor = keyof typeof SYNTAXES
+
+export const TABLES = {
+  mcpServers: undefined,
+  servers: 'vscode',
+  mcp_servers: 'codex',
+  context_servers: 'zed',
+} as const
+
+const BY_PATH: readonly (readonly [RegExp, Editor])[] = [
+  [/\/claude_desktop_config\.json$/, 'claude-desktop'],
+  [/\/\.(?:mcp|claude)\.json$|\/\.claude(?:-plugin)?\/[^/]+$/, 'claude-code'],
+  [/\/(?:settings|gemini-extension)\.json$/, 'gemini'],
+  [/\/mcp_config\.json$/, 'windsurf'],
+  [/\/mcp\.json$/, 'cursor'],
+]
+
+/** Returns the editor of a table `mcpServers`. */
+export const editorOf = (top: JsonObject, file: string): Editor =>
+  BY_PATH.find(([pattern]) => pattern.test(file.replaceAll(sep, '/')))?.[1] ??
+  (top.projects === undefined ? 'unknown' : 'claude-code')
+
+const SETTINGS_FOLDER = /^\.(?:vscode|cursor|zed|codex|gemini|opencode|claude|claude-plugin|devcontainer)$/
+
+/** Returns the folder in which the editor starts the servers of a file. */
+export const workspaceOf = (top: JsonObject, file: string): string => {
+  const folder = dirname(file)
+  const first = textIn(objectsIn(top.folders)[0]?.path)
+  if (first !== undefined) return resolve(folder, first)
+  return SETTINGS_FOLDER.test(basename(folder)) ? dirname(folder) : folder
+}
+
+/** One table of servers. */
+export interface Place {
+  readonly editor: Editor
+  readonly top: JsonObject
+  /** Absolute. */
+  readonly file: string
+  readonly workspace: string
+  /** The project of Claude Code that holds the table. */
+  readonly project: JsonObject | undefined
+  readonly environment: Environment
+}
+
+/** Returns the variables that the editor adds to its own environment. Gemini CLI loads the nearest `.env`. */
+export const loadedBy = ({ editor, workspace, environment }: Place): Environment => {
+  if (editor !== 'gemini') return {}
+  const folders = [workspace]
+  for (let folder = workspace; dirname(folder) !== folder; folder = dirname(folder)) folders.push(dirname(folder))
+  for (const folder of [...folders, homeOf(environment)]) {
+    const loaded = envFileAt(join(folder, '.gemini', '.env')) ?? envFileAt(join(folder, '.env'))
+    if (loaded !== undefined)
+      return Object.fromEntries(Object.entries(loaded).filter(([name]) => environment[name] === undefined))
+  }
+  return {}
+}
+
+export const envFileAt = (path: string): Environment | undefined => {
+  const text = textIfReadable(path)
+  return text === undefined ? undefined : (parseEnv(text) as Environment)
+}
+
+export const variablesOf = ({ editor, top, file, workspace, environment }: Place): Variables => {
+  const roots = objectsIn(top.folders).map(({ name, path }) => {
+    const root = resolve(dirname(file), textIn(path) ?? '')
+    return [`workspaceFolder:${textIn(name) ?? basename(root)}`, root]
+  })
+  const folders = ['workspaceFolder', 'workspaceRoot', 'workspacePath', 'extensionPath', 'cwd']
+  const own = {
+    ...Object.fromEntries([...folders, 'CLAUDE_PLUGIN_ROOT', 'CLAUDE_PROJECT_DIR'].map((name) => [name, workspace])),
+    ...Object.fromEntries(roots),
+    workspaceFolderBasename: basename(workspace),
+    userHome: homeOf(environment),
+    pathSeparator: sep,
+    '/': sep,
+  }
+  return new Variables({ syntax: SYNTAXES[editor], environment, own, folder: dirname(file) })
+}

@@ -1,0 +1,93 @@
+/** Reads a server that an editor starts as a program. */
+import { existsSync } from 'node:fs'
+import { isAbsolute, resolve } from 'node:path'
+import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import type { Environment } from '../../local/home.ts'
+import { type Draft, objectIn, type Program, textIn, wordsIn } from '../found.ts'
+import { setHeaders, setUrl } from '../secrets.ts'
+import { type Variables, withHome } from '../variables.ts'
+import { type Bridge, bridgeIn } from './bridges.ts'
+import { envFileAt, type Place } from './editor.ts'
+
+/** A table of servers, with what its editor defines. */
+export interface Surroundings {
+  readonly place: Place
+  readonly variables: Variables
+  /** Variables that the editor passes on, besides those of its environment. */
+  readonly loaded: Environment
+}
+
+export const readLocal = (draft: Draft, server: JsonObject, { place, variables, loaded }: Surroundings): void => {
+  // Older settings of Zed nest the command.
+  const local = isJsonObject(server.command) ? { ...server.command, command: server.command.path ?? null } : server
+  const words = wordsOf(local)
+  if (words.length === 0) {
+    draft.skipped =
+      place.editor === 'zed' ? 'only an extension of Zed knows its command' : 'it has neither a URL nor a command'
+    return
+  }
+  const pathOf = (text: string): string | undefined => {
+    const path = variables.resolved(text)
+    return path === undefined ? undefined : resolve(place.workspace, withHome(path, place.environment))
+  }
+  const envFile = textIn(local.envFile)
+  const inFile = envFile === undefined ? {} : envFileAt(pathOf(envFile) ?? '')
+  const table = Object.entries(objectIn(local.env ?? local.environment))
+  const written = table.flatMap(([name, value]) => (value === null ? [] : [[name, String(value)] as const]))
+  const given = written.map(([name, text]) => [name, variables.resolved(text)] as const)
+  const own: Environment = {
+    ...inFile,
+    ...Object.fromEntries(given.filter(([, value]) => value !== undefined)),
+    // In VS Code, null removes a variable.
+    ...Object.fromEntries(table.flatMap(([name, value]) => (value === null ? [[name, undefined]] : []))),
+  }
+  const bridge = bridgeIn(words, { ...Object.fromEntries(written), ...own })
+  if (bridge !== undefined) {
+    // A variable of the entry is not one of the watcher, even if its value is unknown.
+    readBridge(draft, bridge, variables, { ...own, ...Object.fromEntries(given) })
+    return
+  }
+  draft.members.transport = 'stdio'
+  draft.notes.push('left out its command, arguments and environment')
+  const command = words.map((word) =>
+    variables.resolved(place.editor === 'vscode' ? withHome(word, place.environment) : word),
+  )
+  const folder = pathOf(textIn(local.cwd) ?? '')
+  const known = command.map((word, at) => word ?? words[at] ?? '')
+  draft.identity = JSON.stringify([known, written.sort(), inFile, dependsOnFolder(known, folder ?? '') ? folder : ''])
+  if (folder === undefined || !command.every((word) => word !== undefined))
+    draft.notes.push('left out its tools: the command needs a variable that is not set, or an input of the editor')
+  else if (inFile === undefined) draft.notes.push('left out its tools: its envFile cannot be read')
+  else if (!existsSync(folder)) draft.notes.push('left out its tools: its folder does not exist')
+  else draft.program = { command, environment: { ...loaded, ...own }, folder, offers: filterOf(server) }
+}
+
+/** OpenCode has one list. Cursor also accepts a whole command line. */
+const wordsOf = ({ command, args }: JsonObject): readonly string[] => {
+  if (Array.isArray(command)) return wordsIn(command)
+  const program = textIn(command)
+  if (program === undefined) return []
+  if (wordsIn(args).length > 0 || !/^(?:[\w.-]+\s|")/.test(program)) return [program, ...wordsIn(args)]
+  return (program.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'))
+}
+
+const readBridge = (draft: Draft, bridge: Bridge, variables: Variables, own: Environment): void => {
+  setUrl(draft, bridge.url, variables.with(own))
+  // mcp-remote replaces references in headers itself, also where the editor does not.
+  const isReplaced = bridge.name === 'mcp-remote' && Object.values(bridge.headers).some((text) => text.includes('${'))
+  setHeaders(draft, bridge.headers, variables.with(own, isReplaced ? 'braces' : undefined))
+  if (bridge.isSse) draft.members.transport = 'sse'
+  draft.notes.push(`left out ${bridge.name}, and listed the server behind it`)
+}
+
+/** `node server.js` is another server in each project, and `npx PACKAGE` is the same. */
+const dependsOnFolder = ([program = '', ...args]: readonly string[], folder: string): boolean =>
+  !(isAbsolute(program) || /^(?:npx|bunx|uvx|pipx|docker|podman)$/.test(program)) ||
+  args.some((word) => word !== '' && !isAbsolute(word) && existsSync(resolve(folder, word)))
+
+/** The members are those of Gemini CLI, Codex and Windsurf. */
+const filterOf = (server: JsonObject): Program['offers'] => {
+  const only = server.includeTools ?? server.enabled_tools
+  const hidden = wordsIn(server.excludeTools ?? server.disabled_tools ?? server.disabledTools)
+  return (tool) => !hidden.includes(tool) && (!Array.isArray(only) || only.includes(tool))
+}

@@ -1,0 +1,92 @@
+/** Reads the MCP servers of VS Code, Cursor, Claude Desktop, Claude Code, Gemini CLI, Windsurf, Zed, Codex and OpenCode. */
+import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
+import { type Draft, objectIn, type Reading, textIn } from '../found.ts'
+import { setHeaders, setUrl } from '../secrets.ts'
+import { disabledIn } from './disabled.ts'
+import { type Editor, editorOf, loadedBy, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
+import { readLocal, type Surroundings } from './local.ts'
+
+/** Gemini CLI prefers `httpUrl` to `url`. */
+const URLS = ['httpUrl', 'url', 'serverUrl']
+const READ = ['type', 'transport', 'description', 'disabled', 'enabled', 'source']
+const READ_REMOTE = [...READ, ...URLS, 'headers', 'http_headers', 'env_http_headers', 'bearer_token_env_var']
+
+const isServer = (value: Json | undefined): boolean =>
+  isJsonObject(value) && ['command', ...URLS].some((member) => value[member] !== undefined)
+
+const isOfOpenCode = (table: JsonObject): boolean =>
+  Object.values(table).some((server) => /^(?:local|remote)$/.test(String(objectIn(server).type)) && isServer(server))
+
+interface Table {
+  readonly servers: JsonObject
+  readonly editor: Editor
+  /** The folder of a project of Claude Code. */
+  readonly project?: string
+}
+
+/** Returns undefined for a file of another kind. */
+export const fromEditor = (top: JsonObject, reading: Reading): readonly Draft[] | undefined => {
+  const { file, environment } = reading
+  const tables = tablesIn(top, file)
+  if (tables.length === 0) return undefined
+  return tables.flatMap(({ servers, editor, project }) => {
+    const workspace = project ?? workspaceOf(top, file)
+    const holder = project === undefined ? undefined : objectIn(objectIn(top.projects)[project])
+    const place: Place = { editor, top, file, workspace, project: holder, environment }
+    const loaded = loadedBy(place)
+    const surroundings = { place, loaded, variables: variablesOf(place).with(loaded) }
+    const disabled = disabledIn(place, reading)
+    return Object.entries(servers).map(([name, value]) => {
+      const [draft, server] = [reading.draft(name), objectIn(value)]
+      draft.project = project
+      draft.skipped = server.disabled === true || server.enabled === false ? 'it is disabled' : disabled(name)
+      if (draft.skipped === undefined) readServer(draft, server, surroundings)
+      return draft
+    })
+  })
+}
+
+const tablesIn = (top: JsonObject, file: string): readonly Table[] => {
+  const usual = editorOf(top, file)
+  const named = (holder: Json | undefined): Table[] =>
+    Object.entries(TABLES).flatMap(([name, editor]) => {
+      const servers = objectIn(holder)[name]
+      if (!isJsonObject(servers)) return []
+      return [{ servers, editor: name === 'servers' && isOfOpenCode(servers) ? 'opencode' : (editor ?? usual) }]
+    })
+  const mcp = objectIn(top.mcp)
+  const tables: Table[] = [
+    ...[top, objectIn(top.settings).mcp, objectIn(objectIn(top.customizations).vscode).mcp].flatMap(named),
+    ...(isOfOpenCode(mcp) ? [{ servers: mcp, editor: 'opencode' as const }] : named(mcp)),
+    ...Object.entries(objectIn(top.projects)).flatMap(([project, holder]) =>
+      named(holder).map((table) => ({ ...table, project })),
+    ),
+  ]
+  // Plugins of Claude Code have the table alone.
+  const isAlone = tables.length === 0 && Object.values(top).every(isJsonObject) && Object.values(top).some(isServer)
+  return isAlone ? [{ servers: top, editor: usual }] : tables
+}
+
+const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings): void => {
+  Object.assign(draft.members, { protocol: 'mcp', summary: textIn(server.description) })
+  const url = URLS.map((member) => textIn(server[member])).find((text) => text !== undefined)
+  if (url === undefined || (server.type === 'stdio' && server.command !== undefined)) {
+    readLocal(draft, server, surroundings)
+    return
+  }
+  setUrl(draft, url, surroundings.variables)
+  setHeaders(draft, headersOf(server), surroundings.variables)
+  if (/^sse$/i.test(String(server.type ?? server.transport))) draft.members.transport = 'sse'
+  draft.noteUnread(server, READ_REMOTE)
+}
+
+const headersOf = (server: JsonObject): JsonObject => {
+  const token = textIn(server.bearer_token_env_var)
+  const named = Object.entries(objectIn(server.env_http_headers)).map(([name, variable]) => [name, `\${${variable}}`])
+  return {
+    ...objectIn(server.headers),
+    ...objectIn(server.http_headers),
+    ...Object.fromEntries(named),
+    ...(token === undefined ? {} : { Authorization: `Bearer \${${token}}` }),
+  }
+}
