@@ -26,7 +26,7 @@ test('every package imports what it declares, declares what it imports, and buil
 
 test('the build at the root knows every package', () => {
   const { references }: { references: { path: string }[] } = JSON.parse(textOf('tsconfig.json'))
-  const expected = [...folders.map((folder) => `./packages/${folder}`), './test']
+  const expected = [...folders.map((folder) => `./packages/${folder}`), './scripts']
   assert.deepEqual(references.map(({ path }) => path).sort(), expected.sort())
 })
 
