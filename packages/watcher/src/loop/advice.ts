@@ -1,4 +1,5 @@
 /** What the owner of a target is told about the results of its probes. */
+import { dialable } from '../probes/requests.ts'
 import type { CheckResult, Detection } from '../probes/types.ts'
 import type { Target } from '../target.ts'
 
@@ -29,9 +30,14 @@ export const adviceOnCheck = ({ outcome, cause, warning }: CheckResult, target: 
 /** Causes are published, and the path of a private address may be a secret. */
 export const withoutAddress = (text: string, { address, check, fields, self }: Target): string => {
   const urls = self === undefined ? [address, typeof check === 'object' ? check.url : undefined] : []
-  const paths = urls.flatMap((url) => (url === undefined || url === fields.entity_url ? [] : [new URL(url).pathname]))
-  if (paths.length === 0) return text
-  // A cause may have only the start of a long URL, and a server may quote the path alone.
-  const rest = text.replace(/(?<=\/\/[^\s/]+)\/\S+/g, '/…')
-  return paths.reduce((all, path) => (path.length > 1 ? all.replaceAll(path, '/…') : all), rest)
+  const hidden = urls.flatMap((url) => (url === undefined || url === fields.entity_url ? [] : [new URL(dialable(url))]))
+  // A cause may have only the start of a long URL, a redirect may repeat the path, and a server may quote it alone.
+  const rest = text.replace(/(?<=\/\/([^\s/]+))\/\S+/g, (path, host: string) =>
+    hidden.some((url) => isLike(url, host, path)) ? '/…' : path,
+  )
+  return hidden.reduce((all, { pathname }) => (pathname.length > 1 ? all.replaceAll(pathname, '/…') : all), rest)
 }
+
+const isLike = ({ hostname, port, pathname }: URL, host: string, path: string): boolean =>
+  (host.toLowerCase().startsWith(hostname) && host.endsWith(port)) ||
+  (pathname.length > 1 && path.includes(pathname.slice(0, 8)))

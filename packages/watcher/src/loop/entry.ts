@@ -14,6 +14,8 @@ import { Verdict } from './verdict.ts'
 /** A server that is still starting has this long to tell its name before it is listed under its address. */
 const NAME_WAIT_MS = 10_000
 
+const LACKS_DEVELOPER = '--developer-key has no effect: an entry that was registered without it keeps no developer'
+
 /** Kinds of problems. The same text is reported again only after its kind had none. */
 type Topic = 'reading' | 'check' | 'gap' | 'registry'
 
@@ -145,10 +147,11 @@ export class Entry {
     else this.publisher.announce()
   }
 
-  #onWritten({ outcome, name, problem }: Written): void {
+  #onWritten({ outcome, name, problem, lacksDeveloper }: Written): void {
     this.#name = name ?? this.#name
     if (outcome !== 'unchanged') this.#emit(outcome)
     this.#note('registry', problem)
+    if (lacksDeveloper) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
   }
 
   #note(topic: Topic, text: string | undefined): void {

@@ -29,6 +29,8 @@ export interface Written {
   readonly name: string | undefined
   /** Why the record lacks what the endpoint says. */
   readonly problem: string | undefined
+  /** Only a registration takes the proof of a developer, and this record is older. */
+  readonly lacksDeveloper: boolean
 }
 
 const SHORT_SUMMARY_CHARS = 200
@@ -63,7 +65,8 @@ export class RecordWriter {
         const { outcome, entity } = await record.write(fields, options)
         const further = rules.afterWrite?.(target, fields, entity)
         if (further !== undefined) await record.write({ ...fields, ...further }, options)
-        return { outcome, name: entity.name, problem }
+        const lacksDeveloper = rules.register.developerProof !== undefined && !entity.developer_id
+        return { outcome, name: entity.name, problem, lacksDeveloper }
       } catch (error) {
         if (!(error instanceof RollcallError) || error.retryable || record.isEnd(error)) throw error
         if (rules.avoids?.(error)) return attempt(what, problem)
