@@ -1,12 +1,12 @@
 /** Installs the Helm chart at a real API server, and loads what the server stored as the settings of a node. */
 import assert from 'node:assert/strict'
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { atDesk, type Desk, type Ended, Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
-import { type ApiServer, withApiServer } from './api-server.ts'
+import { type ApiServer, withApiServer, withoutKubernetes } from './api-server.ts'
 
 const CHART = join(repoRoot, 'deploy/helm/rollcall')
 const VALUES = `
@@ -124,9 +124,6 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
   assert.match(twice.stderr, /limits\.reads_per_address_per_minute is given twice/)
 }
 
-test('Kubernetes accepts the objects of the Helm chart, and the node its settings', (t) => {
-  const programs = { helm: 'version', etcd: '--version', 'kube-apiserver': '--version' }
-  const [missing] = Object.entries(programs).find(([name, flag]) => spawnSync(name, [flag]).status !== 0) ?? []
-  if (missing !== undefined) return t.skip(`${missing} is not installed`)
-  return atDesk((desk) => withApiServer(desk.home, (server) => checkChart(desk, server)))
-})
+test('Kubernetes accepts the objects of the Helm chart, and the node its settings', { skip: withoutKubernetes() }, () =>
+  atDesk((desk) => withApiServer(desk.home, (server) => checkChart(desk, server))),
+)

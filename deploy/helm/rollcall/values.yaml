@@ -48,3 +48,20 @@ resources:
     memory: 1Gi
   limits:
     memory: 1Gi
+
+# A watcher that lists the Services with rollcall annotations; docs/fleet.md has the annotations.
+watcher:
+  enabled: false
+  # Reads only this namespace, with a Role instead of a ClusterRole. "": all.
+  namespace: ""
+  # Secret whose keys become variables of the watcher: ROLLCALL_TOKEN, and CHECK_… for headers.
+  secret: ""
+  # Size of the volume for its key, from which the ids of its entries derive.
+  storage: 1Gi
+  # Enough for 1,000 Services.
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+    limits:
+      memory: 256Mi

@@ -4,6 +4,8 @@ import type { Command } from 'commander'
 export interface FleetOptions {
   readonly file?: string
   readonly docker?: boolean
+  /** A namespace, or true for all. */
+  readonly kubernetes?: string | true
   readonly watcher?: string
 }
 
@@ -11,6 +13,14 @@ export const withFleetOptions = (command: Command): Command =>
   command
     .option('--file <file>', 'check and list all services of this YAML file, and follow its changes')
     .option('--docker', 'check and list all containers with rollcall labels at $DOCKER_HOST or the local engine')
-    .option('--watcher <name>', 'name of the watcher of --file and --docker (default: its first host name)')
+    .option(
+      '--kubernetes [namespace]',
+      'check and list all Services with rollcall annotations (default: of all namespaces)',
+    )
+    .option(
+      '--watcher <name>',
+      'name of the watcher of --file, --docker and --kubernetes (default: its first host name)',
+    )
 
-export const isFleet = ({ file, docker, watcher }: FleetOptions): boolean => (file ?? docker ?? watcher) !== undefined
+export const isFleet = ({ file, docker, kubernetes, watcher }: FleetOptions): boolean =>
+  (file ?? docker ?? kubernetes ?? watcher) !== undefined

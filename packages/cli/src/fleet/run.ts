@@ -1,10 +1,13 @@
-/** `rollcall run --file` and `--docker`: watches services until a signal arrives. */
+/** `rollcall run --file`, `--docker` and `--kubernetes`: watches services until a signal arrives. */
 import { nativeSigner } from '@rollcall/identity/node'
 import {
   DockerEngine,
   dockerSource,
   FileSource,
+  KubernetesApi,
+  kubernetesSource,
   type Source,
+  StatusError,
   startFleet,
   type WatcherEvent,
   watcherName,
@@ -24,7 +27,18 @@ interface Options extends FleetOptions {
   readonly timeout?: number
 }
 
-const OWN_OPTIONS: readonly string[] = ['file', 'docker', 'watcher', 'token', 'developerKey', 'refresh', 'timeout']
+const OWN_OPTIONS: readonly string[] = [
+  'file',
+  'docker',
+  'kubernetes',
+  'watcher',
+  'token',
+  'developerKey',
+  'refresh',
+  'timeout',
+]
+
+const FIRST_ANSWER_MS = 10_000
 
 export const runFleet = async (context: Context, words: readonly string[], options: Options): Promise<number> => {
   checkOptions(words, options)
@@ -36,6 +50,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
   const engine = options.docker ? new DockerEngine(environment.DOCKER_HOST) : undefined
   const host = engine && (await engineName(engine, name))
   if (engine !== undefined) sources.push(dockerSource(engine, environment))
+  if (options.kubernetes !== undefined) sources.push(await cluster(options.kubernetes, context))
   const registry = { ...context.clientOptions(context.registries.urls), ...registrationToken(context) }
   const developer =
     options.developerKey === undefined ? undefined : nativeSigner((await context.key(options.developerKey)).seed)
@@ -60,14 +75,15 @@ export const runFleet = async (context: Context, words: readonly string[], optio
 }
 
 const checkOptions = (words: readonly string[], options: Options): void => {
-  if (options.file === undefined && !options.docker) throw new UsageError('--watcher needs --file or --docker.')
-  if (words.length > 0) throw new UsageError('--file and --docker run no command.')
+  const source = (['file', 'docker', 'kubernetes'] as const).find((name) => options[name] !== undefined)
+  if (source === undefined) throw new UsageError('--watcher needs --file, --docker or --kubernetes.')
+  if (words.length > 0) throw new UsageError(`--${source} runs no command.`)
   // `--no-detect` makes `detect` true by default.
   const [other] =
     Object.entries(options).find(([name, value]) => !OWN_OPTIONS.includes(name) && !(name === 'detect' && value)) ?? []
   if (other === undefined) return
   const flag = `--${other.replace(/^detect$/, 'no-detect').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
-  throw new UsageError(`${flag} describes one entity; with --file and --docker, the file or the labels describe each.`)
+  throw new UsageError(`${flag} describes one entity; with --${source}, the file, labels or annotations describe each.`)
 }
 
 /** Also fails early if the engine cannot be used: that is mostly a missing mount or group. */
@@ -84,6 +100,27 @@ const engineName = async (engine: DockerEngine, chosen: string | undefined): Pro
     const message = `cannot use the Docker engine at ${engine.host}: ${reason}; ${remedy}`
     throw new CommandError({ code: 'unreachable', exit: EXIT.unreachable, message, cause })
   }
+}
+
+/** Fails early if the API server refuses: that is mostly a missing role. One that is down is waited for. */
+const cluster = async (namespace: string | true, { environment }: Context): Promise<Source> => {
+  const api = new KubernetesApi(environment, namespace === true ? undefined : namespace)
+  const signal = AbortSignal.timeout(FIRST_ANSWER_MS)
+  const answers = await Promise.allSettled([
+    api.list('services', '', signal, 1),
+    api.list('endpointslices', '', signal, 1),
+  ])
+  for (const answer of answers) {
+    const cause: unknown = answer.status === 'rejected' ? answer.reason : undefined
+    if (!(cause instanceof StatusError && [401, 403].includes(cause.status))) continue
+    const remedy =
+      cause.status === 401
+        ? 'check the login'
+        : 'allow this user to list and watch services and endpointslices, or give --kubernetes a namespace where it may'
+    const message = `cannot use Kubernetes at ${api.name}: ${cause.message}; ${remedy}`
+    throw new CommandError({ code: 'unreachable', exit: EXIT.unreachable, message, cause })
+  }
+  return kubernetesSource(api, environment)
 }
 
 const print = (context: Context, event: WatcherEvent): void => {

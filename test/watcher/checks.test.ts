@@ -1,0 +1,99 @@
+/** A check judges the service, and a reading lists what it says. One watcher serves all cases. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { after, describe, test } from 'node:test'
+import { serve } from '../clients/support/mcp-servers.ts'
+import { until } from '../e2e/support/wait.ts'
+import { hasFailed, isActive, startRegistry } from './support/registry.ts'
+import { sdkServer, tool, withoutSdk } from './support/sdk-server.ts'
+
+describe('checks and readings', { concurrency: true, skip: withoutSdk }, async () => {
+  const { newDesk, shown } = await startRegistry()
+  const ok = (_, response) => response.writeHead(200).end()
+  const redirect = (path) => (_, response) => response.writeHead(302, { location: elsewhere.url + path }).end()
+  const elsewhere = await serve({ '/status': ok, '/login': ok })
+  const api = await serve({ '/health': ok })
+  const nothing = await serve({})
+  const seen = []
+  const web = await serve({
+    '/to-status': redirect('/status'),
+    '/to-login': redirect('/login?rd=back'),
+    '/large': (_, response) => response.writeHead(200, { 'content-security-policy': 'x'.repeat(20_000) }).end(),
+    '/exact': (request, response) => seen.push(request) && ok(request, response),
+  })
+  const [bare, slow, deep, gateway] = await Promise.all([1, 2, 3, 4].map(() => sdkServer({ announces: false })))
+  after(() => [elsewhere, api, nothing, web, bare, slow, deep, gateway].map((server) => server.close()))
+
+  const desk = await newDesk()
+  const services = {
+    status: { url: web.url, check: '/to-status', protocol: 'http' },
+    login: { url: web.url, check: '/to-login', protocol: 'http' },
+    large: { url: `${web.url}/large` },
+    exact: {
+      url: web.url,
+      check: '/exact?deep=1',
+      protocol: 'http',
+      headers: { Host: 'shop.example', Accept: 'text/x' },
+    },
+    api: { url: api.url },
+    nothing: { url: nothing.url },
+    bare: { url: bare.origin },
+    slow: { url: slow.url, interval: '100ms' },
+    deep: { url: deep.url, refresh: '1s' },
+    gateway: { url: gateway.url },
+  }
+  writeFileSync(desk.path('services.yaml'), JSON.stringify({ defaults: { interval: '500ms' }, services }))
+  const watcher = desk.start(['run', '--file', desk.path('services.yaml')])
+
+  test('a redirect to another site is named, and passes only if it leads to a login', async () => {
+    assert.match((await shown('status', hasFailed)).health.check, /redirects to another site, \S+\/status$/)
+    assert.match((await shown('login', isActive)).health.check, /redirects to the login at \S+\/login$/)
+  })
+
+  test('20 KB of response headers are an answer', () => shown('large', isActive))
+
+  test('a check sends the request that its owner configured', async () => {
+    await shown('exact', isActive)
+    const [{ url, headers }] = seen
+    assert.deepEqual([url, headers.host, headers.accept], ['/exact?deep=1', 'shop.example', 'text/x'])
+  })
+
+  test('below a root that answers 404, /mcp and /health are tried, and the option is named', async () => {
+    const { entity_url: url, tools_count: tools } = await shown('bare', isActive)
+    assert.deepEqual([url, tools], [bare.url, 1])
+    assert.equal((await shown('api', isActive)).entity_url, api.url)
+    await shown('nothing', hasFailed)
+    await watcher.printed(/bare: .* listed with the path \/mcp; url sets the path/)
+    await watcher.printed(/api: .* \/health is checked; check sets what is checked/)
+    await watcher.printed(/nothing: .* answered 404; url sets the path/)
+  })
+
+  test('a server that takes 5.5 s for each answer stays up', async () => {
+    await shown('slow', isActive)
+    slow.delayMs = 5_500
+    const before = slow.requests
+    await until(60_000, 'four checks have begun', async () => slow.requests >= before + 4)
+    assert.doesNotMatch(watcher.stdout, /slow is down/)
+  })
+
+  test('a schema that is too deep is left out with a note, and the other changes are listed', async () => {
+    await shown('deep', isActive)
+    const nested = (levels) => ({ type: 'object', properties: levels === 0 ? {} : { child: nested(levels - 1) } })
+    deep.tools = [tool('high_water', { description: 'New.' }), tool('tree', { inputSchema: nested(40) })]
+    const { tools, health } = await shown('deep', (entity) => entity.tools_count === 2 && entity.health.problem)
+    assert.deepEqual([tools[0].description, JSON.stringify(tools[1]).includes('child')], ['New.', false])
+    assert.match(health.problem, /schema.*tree|tree.*schema/)
+  })
+
+  test('a gateway that restarts without tools keeps them, and is read again soon', async () => {
+    await shown('gateway', isActive)
+    await gateway.refuse(502)
+    await shown('gateway', hasFailed)
+    gateway.tools = []
+    await gateway.refuse(0)
+    const { tools_count: kept } = await shown('gateway', isActive)
+    gateway.tools = [tool('high_water'), tool('low_water')]
+    await shown('gateway', ({ tools_count: tools }) => tools === 2)
+    assert.equal(kept, 1)
+  })
+})

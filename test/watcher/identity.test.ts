@@ -1,0 +1,75 @@
+/** A watcher keeps its entries under any host name, and they can be removed when it is gone for good. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { describe, test } from 'node:test'
+import { until } from '../e2e/support/wait.ts'
+import { isActive, startRegistry } from './support/registry.ts'
+
+const { node, newDesk, named, shown } = await startRegistry()
+
+const onHost = (name) => {
+  const patch = `import os from 'node:os'; import module from 'node:module'; os.hostname = () => '${name}'; module.syncBuiltinESMExports()`
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(patch)}` }
+}
+
+/** Returns a desk with a file of one service, and a function that starts its watcher. */
+const fleetOf = async (name) => {
+  const desk = await newDesk()
+  writeFileSync(desk.path('services.yaml'), `services: [{ name: ${name}, transport: stdio }]\n`)
+  const start = (host, ...more) => desk.start(['run', '--file', desk.path('services.yaml'), ...more], onHost(host))
+  return { desk, start }
+}
+
+const end = async (watcher, signal) => {
+  watcher.kill(signal)
+  await watcher.ended
+}
+
+const counted = (name, count) => until(60_000, `${count} of ${name}`, async () => (await named(name)).length === count)
+
+describe('the identity of a watcher', { concurrency: true }, () => {
+  for (const signal of ['SIGTERM', 'SIGKILL'])
+    test(`outlives its host name after ${signal}`, async () => {
+      const { start } = await fleetOf(signal)
+      const first = start('first')
+      const before = await shown(signal, isActive)
+      await end(first, signal)
+      await start('second').printed(/first watches 1 services/)
+      const after = await shown(signal, (entity) => isActive(entity) && !entity.suspect)
+      assert.deepEqual([after.entity_id, after.observed_by], [before.entity_id, 'first'])
+    })
+
+  test('differs from that of another one that runs with the same key file', async () => {
+    const { start } = await fleetOf('shared')
+    start('east')
+    await shown('shared', isActive)
+    start('west')
+    await counted('shared', 2)
+    assert.deepEqual((await named('shared')).map(({ observed_by: by }) => by).sort(), ['east', 'west'])
+  })
+
+  test('its key deregisters its entries, but not while it runs', async () => {
+    const { desk, start } = await fleetOf('retired')
+    const watcher = start('leaving')
+    await shown('retired', isActive)
+    assert.match((await desk.call(['deregister', '--watcher'])).stderr, /leaving still sends heartbeats/)
+    await end(watcher, 'SIGTERM')
+    await shown('retired', (entity) => !isActive(entity))
+    assert.equal((await desk.call(['deregister', '--watcher'])).stdout, 'deregistered 1 entry of the watcher leaving\n')
+    await counted('retired', 0)
+  })
+
+  test('the operator removes its entries when its machine and its key are gone', async () => {
+    const [{ start }, other, operator] = await Promise.all([fleetOf('orphan'), fleetOf('bystander'), newDesk()])
+    const [watcher, bystander] = [start('burned'), other.start('spared')]
+    await Promise.all([shown('orphan', isActive), shown('bystander', isActive)])
+    await Promise.all([end(watcher, 'SIGKILL'), end(bystander, 'SIGTERM')])
+    await shown('orphan', (entity) => entity.suspect || !isActive(entity))
+    const key = { ROLLCALL_MESH_CLUSTER_KEY_FILE: join(dirname(node.dataDir), 'cluster.key') }
+    const { stdout, stderr } = await operator.call(['remove', '--watcher', 'burned'], key)
+    assert.equal(stdout, 'removed 1 entity of the watcher burned\n', stderr)
+    await counted('orphan', 0)
+    await counted('bystander', 1)
+  })
+})
