@@ -16,6 +16,7 @@ import { type Bench, type Figure, isReached } from './bench.ts'
 import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
 import { failover } from './failover.ts'
+import { files } from './files.ts'
 import { fleet } from './fleet.ts'
 import { healing } from './heal.ts'
 import { links } from './links.ts'
@@ -52,6 +53,7 @@ const BENCHES: readonly Bench[] = [
   soak,
   churn,
   fleet,
+  files,
   crowd,
   failover,
   relay,

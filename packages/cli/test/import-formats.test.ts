@@ -331,3 +331,24 @@ test('a variable of the user is never taken for the address of a server', () =>
     assert.match(stderr, /from ROLLCALL_IMPORT_SUPABASE_URL_2/)
     assert.doesNotMatch(stderr, /unknown variable/)
   }))
+
+test('a file beyond a limit is refused, as a source and as the output', () =>
+  atDesk(async (desk) => {
+    const nested = `${'['.repeat(10_000)}${']'.repeat(10_000)}`
+    const list = `[${'1,'.repeat(60_000)}1]`
+    const source = write(desk, 'f', { mcpServers: { a: { url } } })
+    const out = write(desk, 'out.yaml', 'services:\n  a: { url: "http://a", tools: &t [*t] }\n')
+    for (const [args, refusal] of [
+      [[write(desk, 'a.json', `{"name": "a.b/c",\n"x": ${nested}}`)], /a\.json:2:\d+: more than 100 levels/],
+      [[write(desk, 'b.json', `{"name": "a.b/c",\n"x": ${list}}`)], /b\.json:2:\d+: a list or mapping has more/],
+      [[write(desk, 'a.toml', `\na = ${list}`)], /a\.toml:2:\d+: a list or mapping has more/],
+      [[write(desk, 'b.toml', `[${'a.'.repeat(20_000)}a]`)], /b\.toml: more than 100 levels/],
+      [[write(desk, 'a.hcl', '#'.repeat(5 * 2 ** 20))], /a\.hcl is larger than 4 MiB/],
+      [[source, '--out', out], /out\.yaml:2:\d+: this alias is inside/],
+    ] as const) {
+      const { code, stderr } = await desk.call(['import', '--out', '-', ...args])
+      assert.deepEqual([code, refusal.test(stderr)], [2, true], stderr)
+    }
+    const brackets = `{ // ${'['.repeat(200)}\n"mcpServers": { "a": { "url": "${url}", "x": "\\"${nested}", /* , */ }, } }`
+    assert.deepEqual((await imported(desk, 'f', brackets)).names, ['a'])
+  }))

@@ -1,7 +1,7 @@
 /** The file of the watcher while an import adds to it. Its entries and comments stay. */
 import { dirname, relative, resolve } from 'node:path'
 import type { JsonObject } from '@rollcall/protocol'
-import { parseServicesFile } from '@rollcall/watcher/file'
+import { parseServicesFile, TextError } from '@rollcall/watcher/file'
 import { type Document, isMap, isScalar, isSeq, parseDocument, visit, type YAMLMap, type YAMLSeq } from 'yaml'
 import { UsageError } from '../program/failure.ts'
 import type { Origin } from './found.ts'
@@ -23,7 +23,11 @@ export class Output {
     this.before = parseServicesFile(start, file)
     this.#file = file
     // The keys are checked above, and this check takes quadratic time.
-    this.#document = parseDocument(start, { uniqueKeys: false })
+    this.#document = parseDocument(start, { uniqueKeys: false, prettyErrors: false })
+    // A watcher has another parser, which forgives more.
+    const [problem] = this.#document.errors
+    if (problem !== undefined)
+      throw new UsageError(new TextError(problem.pos[0], problem.message).locatedIn(start, file))
     const services = this.#document.get('services')
     if (!isSeq(services) && !isMap(services)) throw new UsageError('cannot add to services, because it is an alias.')
     this.#services = services

@@ -1,7 +1,8 @@
 /** Finds out the syntax of a file, and parses it. No message quotes the file: it holds secrets. */
 import { type Json, jsonProblem } from '@rollcall/protocol'
-import { readLargeText } from '@rollcall/watcher/file'
+import { EXCESS, readLargeText } from '@rollcall/watcher/file'
 import { UsageError } from '../program/failure.ts'
+import { checkBounds, checkSize, endOfString } from './bounds.ts'
 
 const KINDS = 'MCP servers of an editor, server.json, an A2A card or service definitions of Consul'
 
@@ -27,38 +28,61 @@ export const parseSource = async (text: string, file: string): Promise<Json> => 
   throw new UsageError(`${file}: unknown kind of file; expected ${KINDS}.${advice}`)
 }
 
-const firstValueIn = (text: string): number => {
+const firstValueIn = (text: string, from = 0): number => {
   const comment = /\s*(?:\/\/.*|\/\*[\s\S]*?\*\/)/y
-  let at = 0
+  let at = from
+  comment.lastIndex = from
   while (comment.test(text)) at = comment.lastIndex
   return at + Math.max(0, text.slice(at).search(/\S|$/))
 }
 
-const STRING = String.raw`"[^"\\\n]*(?:\\.[^"\\\n]*)*"`
-const COMMENT = new RegExp(String.raw`${STRING}|(//.*|/\*[^]*?\*/)`, 'g')
-const TRAILING_COMMA = new RegExp(String.raw`${STRING}|(,)(?=\s*[}\]])`, 'g')
-/** Keeps the positions of all else. */
-const blank = (all: string, match: string | undefined): string => (match === undefined ? all : all.replace(/./g, ' '))
+/** Returns the text with spaces for its comments and trailing commas, so that all else keeps its position. */
+const withoutExtras = (text: string): string => {
+  const mark = /"|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)|,(?=\s*[}\]/])/g
+  const parts: string[] = []
+  let done = 0
+  for (let match = mark.exec(text); match !== null; match = mark.exec(text)) {
+    const [extra] = match
+    if (extra === '"') mark.lastIndex = endOfString(text, match.index)
+    else if (extra === ',' ? /[}\]]/.test(text[firstValueIn(text, mark.lastIndex)] ?? '') : isClosed(extra)) {
+      parts.push(
+        text.slice(done, match.index),
+        extra.replace(/.+/g, (line) => ' '.repeat(line.length)),
+      )
+      done = mark.lastIndex
+    }
+  }
+  return parts.join('') + text.slice(done)
+}
+
+const isClosed = (comment: string): boolean => comment.startsWith('//') || comment.endsWith('*/')
 
 /** Accepts comments and trailing commas. */
 export const parseJson = (text: string, file: string): Json => {
-  const json = text.replace(COMMENT, blank).replace(TRAILING_COMMA, blank)
+  const json = withoutExtras(text)
+  checkBounds(json, file)
   const problem = jsonProblem(json)
   if (problem !== undefined) throw new UsageError(`${file}: invalid JSON: ${problem}`)
   return JSON.parse(json)
 }
 
 const parseToml = async (text: string, file: string): Promise<Json> => {
+  checkSize(text, file, 'TOML')
+  checkBounds(text, file)
   const toml = await import('smol-toml')
   try {
     return JSON.parse(JSON.stringify(toml.parse(text)))
   } catch (error) {
+    // Dotted keys nest without brackets.
+    if (error instanceof RangeError) throw new UsageError(`${file}: ${EXCESS.depthMax}`)
     if (!(error instanceof toml.TomlError)) throw error
     throw new UsageError(`${file}:${error.line}:${error.column}: ${error.message.split('\n')[0]}`)
   }
 }
 
 const parseHcl = async (text: string, file: string): Promise<Json> => {
+  checkSize(text, file, 'HCL')
+  checkBounds(text, file)
   const hcl = await import('@cdktn/hcl2json')
   try {
     return await hcl.parse('', text)

@@ -1,25 +1,23 @@
 /** Reads the YAML file of a watcher. */
 import { readFileSync, statSync } from 'node:fs'
 import { decodeText, encodingError, readTextFile } from '@rollcall/identity/node'
-import { isJsonObject, type Json, type JsonObject, quoteText } from '@rollcall/protocol'
-import { type Document, isCollection, isMap, isNode, isPair, isScalar, LineCounter, parseDocument, visit } from 'yaml'
+import { isJsonObject, type JsonObject, quoteText } from '@rollcall/protocol'
 import type { Environment } from '../input.ts'
 import { UsageError } from '../input.ts'
 import { keyOf, type Target } from '../target.ts'
+import { BoundedYaml } from './bounded-yaml.ts'
+import { EXCESS, FILE_LIMITS, TextError } from './file-limits.ts'
 import { parseService, ServiceError } from './service.ts'
+import { isCollection, isMapping, membersOf } from './yaml-scalars.ts'
 
-const FILE_MIB_MAX = 64
-/** Each service of a large file may use several anchors. */
-const ALIASES_MAX = 100_000
-/** Members whose numbers and booleans keep their type. */
-const TYPED: readonly unknown[] = ['server_json', 'tools']
+/** Members whose defaults add to those of a service. */
+const JOINED = ['labels', 'headers']
 
 type Path = readonly (string | number)[]
 
 export interface ServicesFile {
-  readonly document: Document
-  /** The services as written, with their defaults. */
-  readonly entries: readonly { readonly written: JsonObject; readonly path: Path }[]
+  /** The services as written, with their defaults and without. */
+  readonly entries: readonly { readonly written: JsonObject; readonly own: JsonObject; readonly path: Path }[]
   /** Completes a service with the defaults of the file. */
   readonly withDefaults: (own: JsonObject) => JsonObject
   /** Returns an error that starts with file, line and column. */
@@ -30,7 +28,7 @@ export interface ServicesFile {
 export const readLargeText = (path: string): string => {
   const stats = statSync(path)
   if (!stats.isFile()) return readTextFile(path)
-  if (stats.size > FILE_MIB_MAX * 2 ** 20) throw new UsageError(`${path} is larger than ${FILE_MIB_MAX} MiB`)
+  if (stats.size > FILE_LIMITS.fileBytesMax) throw new UsageError(`${path} is ${EXCESS.fileBytesMax}`)
   const text = decodeText(readFileSync(path))
   if (text === undefined) throw encodingError(path)
   return text
@@ -40,9 +38,9 @@ export const readLargeText = (path: string): string => {
 export const parseServices = (text: string, file: string, environment: Environment): readonly Target[] => {
   const { entries, errorAt } = parseServicesFile(text, file)
   const keys = new Set<string>()
-  return entries.map(({ written, path }) => {
+  return entries.map(({ written, own, path }) => {
     try {
-      const service = parseService(written, environment)
+      const service = parseService(written, environment, { own })
       if (keys.has(keyOf(service)))
         throw new ServiceError('name', `${quoteText(service.name)} is listed twice; give each instance its own id`)
       keys.add(keyOf(service))
@@ -55,70 +53,61 @@ export const parseServices = (text: string, file: string, environment: Environme
 
 /** Checks only the outline. @throws UsageError with line and column. */
 export const parseServicesFile = (text: string, file: string): ServicesFile => {
-  const lineCounter = new LineCounter()
-  // Pretty errors quote lines, which may contain secrets.
-  const document = parseDocument(text, { lineCounter, merge: true, prettyErrors: false, logLevel: 'error' })
-  const errorIn = (offset: number, message: string): UsageError => {
-    const { line, col } = lineCounter.linePos(offset)
-    return new UsageError(`${file}:${Math.max(1, line)}:${Math.max(1, col)}: ${message}`)
+  const located = (error: TextError): UsageError => new UsageError(error.locatedIn(text, file))
+  try {
+    const yaml = new BoundedYaml(text)
+    return outlineOf(yaml, (path, message) => located(new TextError(offsetOf(yaml, path), message)))
+  } catch (error) {
+    throw error instanceof TextError ? located(error) : error
   }
-  const errorAt = (path: Path, message: string): UsageError => errorIn(offsetOf(document, path), message)
-  const [problem] = document.errors
-  if (problem !== undefined) throw errorIn(problem.pos[0], problem.message)
-  const anchors = new Set<string | undefined>()
-  visit(document, {
-    Node: (_, node) => void anchors.add(node.anchor),
-    Alias: (_, { source, range }) => {
-      if (!anchors.has(source)) throw errorIn(range?.[0] ?? 0, `no anchor &${source} precedes this alias`)
-    },
-    Scalar: (_, node, path) => {
-      anchors.add(node.anchor)
-      if (typeof node.value !== 'number' && typeof node.value !== 'boolean') return
-      // The version 1.10 is not 1.1.
-      if (!path.some((above, at) => isTyped(above, path[at - 2]))) node.value = node.source
-    },
-  })
-  const top: Json = document.toJS({ maxAliasCount: ALIASES_MAX })
-  if (!isJsonObject(top) || typeof top.services !== 'object' || top.services === null)
+}
+
+const outlineOf = (yaml: BoundedYaml, errorAt: ServicesFile['errorAt']): ServicesFile => {
+  const { top } = yaml
+  if (!isMapping(top) || !isCollection(top.services))
     throw errorAt(['services'], 'expected services: with a list; write services: [] to list nothing')
   const unknown = Object.keys(top).find((key) => !/^(?:services$|defaults$|x-)/.test(key))
   if (unknown !== undefined)
     throw errorAt([unknown], `unknown member ${quoteText(unknown)}; expected services or defaults`)
-  const defaults = top.defaults ?? {}
-  if (!isJsonObject(defaults)) throw errorAt(['defaults'], 'defaults is not a mapping')
+  const given = top.defaults ?? {}
+  if (!isMapping(given)) throw errorAt(['defaults'], 'defaults is not a mapping')
+  const isList = Array.isArray(top.services)
+  const listed = Object.entries(top.services)
+  if (yaml.sizeOf(top) + listed.length * yaml.sizeOf(given) > FILE_LIMITS.expandedCharsMax)
+    throw errorAt(['defaults'], EXCESS.expandedCharsMax)
+  const ofDefaults = listed.length * copiedOf(given).flatMap(Object.keys).length
+  if (ofDefaults > FILE_LIMITS.copiesMax) throw errorAt(['defaults'], EXCESS.copiesMax)
+  const seen = new Set<object>()
+  let copies = ofDefaults
+  const services = listed.map(([key, value]) => {
+    const path = ['services', isList ? Number(key) : key]
+    const own = isList || isCollection(value) || value === null ? value : { url: value }
+    if (!isMapping(own)) throw errorAt(path, 'expected a service with name and url')
+    for (const one of copiedOf(own)) copies += seen.size === seen.add(one).size ? Object.keys(one).length : 0
+    if (copies > FILE_LIMITS.copiesMax) throw errorAt(path, EXCESS.copiesMax)
+    return { own: isList ? own : { name: key, ...own }, path }
+  })
+  const [defaults = {}, ...owns] = membersOf([given, ...services.map(({ own }) => own)])
   const withDefaults = (own: JsonObject): JsonObject => {
-    const both = ['labels', 'headers'].flatMap((member) => {
+    const both = JOINED.flatMap((member) => {
       const [first, second] = [defaults[member], own[member]]
       return isJsonObject(first) && isJsonObject(second) ? [[member, { ...first, ...second }]] : []
     })
     return { ...defaults, ...own, ...Object.fromEntries(both) }
   }
-  const isList = Array.isArray(top.services)
-  const entries = Object.entries(top.services).map(([key, value]: [string, Json | undefined]) => {
-    const path = ['services', isList ? Number(key) : key]
-    const own = !isList && typeof value === 'string' ? { url: value } : value
-    if (!isJsonObject(own)) throw errorAt(path, 'expected a service with name and url')
-    return { written: withDefaults(isList ? own : { name: key, ...own }), path }
-  })
-  return { document, entries, withDefaults, errorAt }
+  const entries = owns.map((own, at) => ({ written: withDefaults(own), own, path: services[at]?.path ?? [] }))
+  return { entries, withDefaults, errorAt }
 }
 
-const keyIn = (node: unknown): unknown => (isPair(node) && isScalar(node.key) ? node.key.value : undefined)
-
-/** A service or a label may have the name of such a member. */
-const isTyped = (node: unknown, above: unknown): boolean =>
-  isPair(node) && isCollection(node.value) && TYPED.includes(keyIn(node)) && keyIn(above) !== 'services'
+/** Returns the mappings of which each service gets a copy, also if they come from an anchor. */
+const copiedOf = (service: Record<string, unknown>): readonly object[] =>
+  [service, ...JOINED.map((member) => service[member])].filter(isMapping)
 
 /** Returns the position of a member, of its default, or else of what encloses it. */
-const offsetOf = (document: Document, path: Path): number => {
-  const find = (steps: Path): number | undefined => {
-    const parent = steps.length === 1 ? document.contents : document.getIn(steps.slice(0, -1), true)
-    const last = steps.at(-1)
-    const node = isMap(parent)
-      ? parent.items.find(({ key }) => isScalar(key) && String(key.value) === last)?.key
-      : isCollection(parent) && parent.get(last, true)
-    return isNode(node) ? node.range?.[0] : undefined
-  }
+const offsetOf = (yaml: BoundedYaml, path: Path): number => {
   const [, , member] = path
-  return find(path) ?? (member === undefined ? 0 : (find(['defaults', member]) ?? find(path.slice(0, -1)) ?? 0))
+  return (
+    yaml.offsetOf(path) ??
+    (member === undefined ? 0 : (yaml.offsetOf(['defaults', member]) ?? yaml.offsetOf(path.slice(0, -1)) ?? 0))
+  )
 }
