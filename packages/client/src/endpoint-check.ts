@@ -10,7 +10,7 @@ import { cutText, withoutCredentials } from '@rollcall/protocol'
 import { type Clock, systemClock } from './clock.ts'
 import { asksForLogin, boundedText, EndpointFault, type EndpointRequest, greetMcp } from './endpoint-requests.ts'
 import { reasonOf } from './http/exchange.ts'
-import { type McpAnswer, McpCheck } from './mcp-check.ts'
+import { isProxyError, type McpAnswer, McpCheck } from './mcp-check.ts'
 
 /** `http`: any path that answers. `a2a`: an agent card. `mcp`: an MCP server of any generation and transport. */
 export type EndpointKind = 'http' | 'a2a' | 'mcp'
@@ -76,7 +76,7 @@ export class EndpointCheck {
   /** Greets only a server whose answers tell nothing without a session. */
   async #askMcp(request: EndpointRequest): Promise<McpAnswer> {
     const answer = await this.#mcp.run(request)
-    if (answer.isAlive || answer.status >= 500) return answer
+    if (answer.isAlive || isProxyError(answer.status)) return answer
     const { dialect, status } = await greetMcp(request)
     if (dialect === undefined) return { isAlive: asksForLogin(status), status }
     this.#mcp = new McpCheck({ dialect })

@@ -3,7 +3,7 @@
  * It sends a request that the server refuses or answers by itself. Any JSON-RPC answer proves life, also an error.
  */
 import { parseJsonObject } from '@rollcall/protocol'
-import { answerIn, boundedText, isEventStream, mediaTypeOf } from './endpoint/bodies.ts'
+import { answerIn, boundedText, isEventStream, mediaTypeOf, sseTransportOf } from './endpoint/bodies.ts'
 import { MCP_REQUESTS } from './endpoint/mcp-requests.ts'
 import { asksForLogin, type EndpointRequest, type McpDialect } from './endpoint-requests.ts'
 
@@ -17,13 +17,15 @@ export interface McpAnswer {
 interface Reply extends McpAnswer {
   /** Status and media type. */
   readonly shape: string
+  /** The GET has opened the stream of the SSE transport, which is as good as a handshake. */
+  readonly isSse: boolean
 }
 
 /** Several libraries refuse an unknown session in plain words. A web page is longer. */
 const REFUSAL_CHARS_MAX = 300
 const FIRST_ASK_MS = 2_000
 /** What a proxy answers for a server that is gone. */
-const PROXY_ERRORS: readonly number[] = [502, 503, 504]
+export const isProxyError = (status: number): boolean => [502, 503, 504].includes(status)
 
 export class McpCheck {
   #asks: { readonly first?: Ask; readonly last: Ask }
@@ -39,10 +41,7 @@ export class McpCheck {
 
   /** Call it right after a handshake. From then on, the answer that the server gives now counts as life. */
   async learn(request: EndpointRequest): Promise<void> {
-    const { isAlive, status, shape } = await this.#ask(request)
-    if (isAlive || PROXY_ERRORS.includes(status)) return
-    this.#asks = { last: this.#asks.last }
-    this.#usualShape = shape
+    this.#learnFrom(await this.#ask(request))
   }
 
   /** A server that asks for a login is alive. Rejects if there is no answer. */
@@ -61,7 +60,14 @@ export class McpCheck {
     const reply = tried.status === 'fulfilled' && tried.value.isAlive ? tried.value : await replyTo(last, request)
     const hasFirstAnswered = tried.status === 'fulfilled' && reply === tried.value
     if (reply.isAlive && !asksForLogin(reply.status)) this.#asks = { last: hasFirstAnswered ? first : last }
+    if (tried.status === 'fulfilled' && tried.value.isSse) this.#learnFrom(reply)
     return reply
+  }
+
+  #learnFrom({ isAlive, status, shape }: Reply): void {
+    if (isAlive || isProxyError(status)) return
+    this.#asks = { last: this.#asks.last }
+    this.#usualShape = shape
   }
 }
 
@@ -70,7 +76,9 @@ const replyTo = async (ask: Ask, { url, fetch, signal }: EndpointRequest): Promi
   const { status } = response
   try {
     const isAlive = asksForLogin(status) || (await isOfServer(response, ask, signal))
-    return { isAlive, status, shape: `${status} ${mediaTypeOf(response)}` }
+    const stream = ask === 'get' ? await sseTransportOf(response, signal) : undefined
+    await Promise.allSettled([stream?.body?.cancel()])
+    return { isAlive, status, shape: `${status} ${mediaTypeOf(response)}`, isSse: stream !== undefined }
   } finally {
     if (!response.bodyUsed) await Promise.allSettled([response.body?.cancel()])
   }

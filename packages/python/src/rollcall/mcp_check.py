@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 from http.client import HTTPException
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.error import HTTPError
 from urllib.parse import urljoin
 from urllib.request import OpenerDirector, Request
@@ -41,13 +41,23 @@ _GREETINGS: tuple[tuple[bytes | None, dict[str, str], str], ...] = (
     ),
     (None, {"Accept": "text/event-stream"}, ""),
 )
+#: Body and headers.
+_Ask = tuple[bytes | None, dict[str, str]]
 #: Requests that open no session. A bridge without sessions starts a process for every POST, so the GET comes first.
-_GET: tuple[bytes | None, dict[str, str]] = (None, {"Accept": "application/json", **_NO_SESSION})
-_PING: tuple[bytes | None, dict[str, str]] = (_message("ping", {}), {**_POST, **_NO_SESSION})
+_GET: _Ask = (None, {"Accept": "application/json", **_NO_SESSION})
+_PING: _Ask = (_message("ping", {}), {**_POST, **_NO_SESSION})
 #: Several libraries refuse an unknown session in plain words. A web page is longer.
 REFUSAL_BYTES_MAX = 300
 #: What a proxy answers for a server that is gone.
 PROXY_ERRORS = (502, 503, 504)
+ASKS_FOR_LOGIN = (401, 403)
+FIRST_ASK_SECONDS = 2.0
+
+
+class _Reply(NamedTuple):
+    is_alive: bool
+    #: Status and media type.
+    shape: tuple[int, str]
 
 
 class McpCheck:
@@ -55,48 +65,54 @@ class McpCheck:
 
     def __init__(self, opener: OpenerDirector, url: str, timeout: float) -> None:
         self._opener, self._url, self._timeout = opener, url, timeout
-        self._asks = [_GET, _PING]
-        #: Of a server without a JSON-RPC answer: status and media type of its answer right after a handshake.
+        #: The request that suits the server, once that is known.
+        self._ask: _Ask | None = None
+        #: Of a server without a JSON-RPC answer: the shape of its answer at a time when it proved to be an MCP server.
         self._usual: tuple[int, str] | None = None
 
     def problem(self) -> str | None:
         """Like `mcp_problem`. Greets only a server whose answers tell nothing without a session."""
-        shape = self._ask()
-        if shape is None or shape == self._usual:
-            return None
-        if shape[0] in PROXY_ERRORS:
-            return f"{self._url} answered {shape[0]}"
-        problem = mcp_problem(self._opener, self._url, self._timeout)
+        is_sse = False
+        if self._ask is None:
+            # A server that takes the GET for a stream may stay silent. The POST reports other failures.
+            with suppress(OSError, HTTPException):
+                first = self._reply(_GET, FIRST_ASK_SECONDS)
+                is_sse = first.is_alive and first.shape[1] == "text/event-stream"
+                if first.is_alive and not is_sse:
+                    return self._passed(_GET, first)
+        ask = self._ask or _PING
+        reply = self._reply(ask, self._timeout)
+        if reply.is_alive or reply.shape == self._usual:
+            return self._passed(ask, reply)
+        if reply.shape[0] in PROXY_ERRORS:
+            return f"{self._url} answered {reply.shape[0]}"
+        problem = None if is_sse else mcp_problem(self._opener, self._url, self._timeout)
         if problem is None:
-            self._asks, self._usual = [_PING], shape
+            self._ask, self._usual = _PING, (reply if ask is _PING else self._reply(_PING, self._timeout)).shape
         return problem
 
-    def _ask(self) -> tuple[int, str] | None:
-        """Returns None if the answer proves life, and otherwise its status and media type."""
-        shape = None
-        for body, headers in self._asks:
-            deadline = time.monotonic() + self._timeout
-            with _open(self._opener, Request(self._url, body, headers), self._timeout) as response:
-                if response.status in (401, 403):
-                    return None
-                if _is_of_server(response, body is not None, deadline):
-                    self._asks = [(body, headers)]
-                    return None
-                shape = (response.status, response.headers.get_content_type())
-        return shape
+    def _passed(self, ask: _Ask, reply: _Reply) -> str | None:
+        # A proxy that asks for a login does not show what the server behind it answers.
+        if reply.shape[0] not in ASKS_FOR_LOGIN:
+            self._ask = ask
+        return None
+
+    def _reply(self, ask: _Ask, timeout: float) -> _Reply:
+        deadline = time.monotonic() + timeout
+        with _open(self._opener, Request(self._url, *ask), timeout) as response:
+            is_alive = response.status in ASKS_FOR_LOGIN or _is_of_server(response, deadline)
+            return _Reply(is_alive, (response.status, response.headers.get_content_type()))
 
 
-def _is_of_server(response: Any, is_post: bool, deadline: float) -> bool:
-    if response.headers.get_content_type() == "text/event-stream":
-        return is_post
-    text = b"".join(_chunks(response, deadline))
-    if response.status in (400, 404) and len(text) <= REFUSAL_BYTES_MAX and b"session" in text.lower():
-        return True
-    try:
-        message = json.loads(text)
-        return message["jsonrpc"] == "2.0" and ("result" in message or "error" in message)
-    except (ValueError, TypeError, KeyError, RecursionError):
+def _is_of_server(response: Any, deadline: float) -> bool:
+    media_type = response.headers.get_content_type()
+    if media_type == "text/event-stream":
+        return _is_mcp(response, None, deadline)
+    if media_type == "text/html" and response.status < 300:
         return False
+    text = b"".join(_chunks(response, deadline))
+    is_refusal = response.status in (400, 404) and len(text) <= REFUSAL_BYTES_MAX and b"session" in text.lower()
+    return is_refusal or _verdict(text, None) is True
 
 
 def mcp_problem(opener: OpenerDirector, url: str, timeout: float) -> str | None:
@@ -107,7 +123,7 @@ def mcp_problem(opener: OpenerDirector, url: str, timeout: float) -> str | None:
         response = _open(opener, Request(url, body, headers), timeout)
         try:
             with response:
-                if response.status in (401, 403) or _is_mcp(response, proof, deadline):
+                if response.status in ASKS_FOR_LOGIN or _is_mcp(response, proof, deadline):
                     return None
         finally:
             # The session that a refusal names may be that of a user.
@@ -131,7 +147,7 @@ def _open(opener: OpenerDirector, request: Request, timeout: float, redirects: i
         return _open(opener, moved, timeout, redirects + 1)
 
 
-def _is_mcp(response: Any, proof: str, deadline: float) -> bool:
+def _is_mcp(response: Any, proof: str | None, deadline: float) -> bool:
     media_type = response.headers.get_content_type()
     if media_type.endswith("json"):
         return _verdict(b"".join(_chunks(response, deadline)), proof) is True
@@ -153,10 +169,12 @@ def _is_mcp(response: Any, proof: str, deadline: float) -> bool:
     return False
 
 
-def _verdict(data: bytes, proof: str) -> bool | None:
-    """Returns None if the data is no answer."""
+def _verdict(data: bytes, proof: str | None) -> bool | None:
+    """Returns None if the data is no answer. Without a `proof`, any JSON-RPC answer counts."""
     try:
         message = json.loads(data)
+        if proof is None:
+            return (message["jsonrpc"] == "2.0" and ("result" in message or "error" in message)) or None
         if "result" in message:
             return proof in message["result"]
         error = message["error"]

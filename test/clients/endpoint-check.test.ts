@@ -1,0 +1,224 @@
+/** The checks of both client libraries against real MCP servers: they open no session, end none and start no process. */
+import assert from 'node:assert/strict'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { after, type TestContext, test } from 'node:test'
+import { EndpointCheck, systemClock } from '@rollcall/client'
+import { repoRoot } from '../../scripts/repo.ts'
+import { freePort } from '../e2e/support/free-port.ts'
+import { killWithThisProcess } from '../e2e/support/node-process.ts'
+import { startPython, withoutPython } from '../e2e/support/python-sources.ts'
+import { until } from '../e2e/support/wait.ts'
+import { newServer, olderServers, type Route, serve } from './support/mcp-servers.ts'
+import { npmPackage } from './support/npm-package.ts'
+import { pypiProgram } from './support/pypi-program.ts'
+
+const BRIDGE = 'supergateway@4.0.0'
+const [sdk, bridge, pythonSdk] = await Promise.all([
+  npmPackage('@modelcontextprotocol/sdk@1.32.2'),
+  npmPackage(BRIDGE),
+  pypiProgram('mcp==1.30.0', 'python'),
+])
+const skip = [sdk, bridge, pythonSdk].flatMap((one) => ('missing' in one ? [one.missing] : []))[0] ?? withoutPython
+
+/** Runs the next check, and resolves with its detail. */
+type Check = () => Promise<string>
+
+const typescriptCheck = (url: string): Check => {
+  let next = (): void => check.start()
+  let done = (): void => undefined
+  const schedule = (_: number, work: () => void) => {
+    next = work
+    done()
+    return () => undefined
+  }
+  const check = new EndpointCheck({ url, kind: 'mcp', onChange: () => undefined, clock: { ...systemClock, schedule } })
+  return () =>
+    new Promise((resolve) => {
+      done = () => resolve(check.detail)
+      next()
+    })
+}
+
+const PYTHON = `
+import sys
+from rollcall.endpoint_check import EndpointCheck
+checks = {}
+for line in sys.stdin:
+    check = checks.setdefault(line, EndpointCheck(line.split()[1], print, "mcp"))
+    print(check._problem() or "ok", flush=True)`
+
+const python = skip ? undefined : startPython(PYTHON)
+after(() => python?.kill())
+const answers = python?.stdout ? createInterface({ input: python.stdout })[Symbol.asyncIterator]() : undefined
+let pythonChecks = 0
+
+const pythonCheck = (url: string): Check => {
+  const line = `${pythonChecks++} ${url}\n`
+  return async () => {
+    python?.stdin?.write(line)
+    return (await answers?.next())?.value
+  }
+}
+
+const LIBRARIES = { TypeScript: typescriptCheck, Python: pythonCheck }
+
+interface Server {
+  readonly url: string
+  /** Sessions or processes that it has started so far. */
+  readonly opened: () => Promise<number>
+}
+
+const served = async (t: TestContext, route: Route): Promise<string> => {
+  const { url, close } = await serve({ '/mcp': route })
+  t.after(close)
+  return `${url}/mcp`
+}
+
+/** Serves a path of version 1 of the SDK, behind `front`. */
+const older = async (t: TestContext, path: string, front = (route: Route): Route => route) => {
+  const { routes, sessions } = await olderServers('missing' in sdk ? assert.fail(sdk.missing) : sdk.load)
+  const { mock } = t.mock.method(sessions, 'set')
+  const url = await served(t, front(routes[path] ?? assert.fail(path)))
+  return { url, sessions, opened: async () => mock.callCount() }
+}
+
+const listening = async (t: TestContext, start: (port: string) => ChildProcess): Promise<string> => {
+  const port = String(await freePort())
+  const child = start(port)
+  killWithThisProcess(child)
+  t.after(() => child.kill())
+  await until(60_000, 'the server', async () => (await fetch(`http://127.0.0.1:${port}/`)).text())
+  return `http://127.0.0.1:${port}`
+}
+
+const bridged = async (t: TestContext, ...options: string[]): Promise<Server> => {
+  const folder = await mkdtemp(join(tmpdir(), 'rollcall-bridge-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const starts = join(folder, 'starts')
+  await writeFile(starts, '')
+  const program = join(repoRoot, 'node_modules/.cache', BRIDGE, 'node_modules/supergateway/dist/index.js')
+  const args = [program, '--stdio', `echo >> ${starts}`, '--outputTransport', 'streamableHttp', ...options]
+  const url = await listening(t, (port) => spawn(process.execPath, [...args, '--port', port], { stdio: 'ignore' }))
+  return { url: `${url}/mcp`, opened: async () => (await readFile(starts)).length }
+}
+
+const SERVERS: Readonly<Record<string, (t: TestContext) => Promise<Server>>> = {
+  'the SDK for TypeScript, without sessions': async (t) => {
+    const { route, close } = newServer('tides')
+    t.after(close)
+    let posts = 0
+    const url = await served(t, (request, response) => {
+      if (request.method === 'POST') posts++
+      return route(request, response)
+    })
+    return { url, opened: async () => posts }
+  },
+  'the SDK for TypeScript, with sessions': (t) => older(t, '/old'),
+  'the SDK for Python': async (t) => {
+    const program = 'missing' in pythonSdk ? assert.fail(pythonSdk.missing) : pythonSdk.program
+    const script = join(repoRoot, 'test/clients/support/mcp_server.py')
+    const url = await listening(t, (port) => spawn(program, [script, port], { stdio: 'ignore' }))
+    return { url: `${url}/mcp`, opened: async () => Number(await (await fetch(`${url}/opened`)).text()) }
+  },
+  'supergateway, without sessions': (t) => bridged(t),
+  'supergateway, with sessions': (t) => bridged(t, '--stateful'),
+}
+
+/** Runs `work` for each library as a test of its own. */
+const forLibraries = async (t: TestContext, work: (checkOf: (url: string) => Check) => Promise<void>) => {
+  for (const [name, checkOf] of Object.entries(LIBRARIES)) await t.test(name, () => work(checkOf))
+}
+
+/** Returns what three checks, which must pass, make the server start. */
+const costOf = async (check: Check, { opened }: Server): Promise<number> => {
+  const before = await opened()
+  assert.deepEqual([await check(), await check(), await check()], ['ok', 'ok', 'ok'])
+  return (await opened()) - before
+}
+
+for (const [name, start] of Object.entries(SERVERS)) {
+  test(`checks start no session or process at ${name}`, { skip }, async (t) => {
+    const server = await start(t)
+    await forLibraries(t, async (checkOf) => assert.equal(await costOf(checkOf(server.url), server), 0))
+  })
+}
+
+/** Their answers without a session prove nothing. */
+const GREETED: Readonly<Record<string, (t: TestContext) => Promise<Server & { sessions: Map<string, unknown> }>>> = {
+  'the SSE transport': (t) => older(t, '/sse'),
+  'a server that fails on an unknown session': (t) =>
+    older(
+      t,
+      '/old',
+      (route) => (request, response) =>
+        request.headers['mcp-session-id']?.includes('0000-4000')
+          ? response.writeHead(500).end('Internal Server Error')
+          : route(request, response),
+    ),
+}
+
+for (const [name, start] of Object.entries(GREETED)) {
+  test(`only the first check opens a session at ${name}, and ends it`, { skip }, async (t) => {
+    const server = await start(t)
+    await forLibraries(t, async (checkOf) => {
+      assert.equal(await costOf(checkOf(server.url), server), 1)
+      await until(10_000, 'no session', async () => server.sessions.size === 0)
+    })
+  })
+}
+
+test('the only session of a server outlives the checks', { skip }, async (t) => {
+  const server = await older(t, '/old', (route) => (request, response) => {
+    const [transport] = server.sessions.values()
+    return transport === undefined ? route(request, response) : transport.handleRequest(request, response)
+  })
+  const post = (method: string, params: object, headers = {}) =>
+    fetch(server.url, {
+      method: 'POST',
+      headers: { accept: 'application/json, text/event-stream', 'content-type': 'application/json', ...headers },
+      body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
+    })
+  const hello = { protocolVersion: '2025-06-18', capabilities: {}, clientInfo: { name: 'user', version: '1' } }
+  const session = { 'mcp-session-id': (await post('initialize', hello)).headers.get('mcp-session-id') }
+  await forLibraries(t, async (checkOf) => {
+    assert.equal(await costOf(checkOf(server.url), server), 0)
+    assert.match(await (await post('tools/list', {}, session)).text(), /high_water/)
+  })
+})
+
+test('a server that never answers a GET passes by its POST', { skip }, async (t) => {
+  const server = await older(
+    t,
+    '/old',
+    (route) => (request, response) => request.method === 'GET' || route(request, response),
+  )
+  await forLibraries(t, async (checkOf) => assert.equal(await costOf(checkOf(server.url), server), 0))
+})
+
+const NO_SERVERS: Readonly<Record<string, Route>> = {
+  'a web page': (_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<p>Hello'),
+  'another stream': (_, response) =>
+    response.writeHead(200, { 'content-type': 'text/event-stream' }).end('data: 1\n\n'),
+  'a proxy without its server': (_, response) => response.writeHead(502).end(),
+  'an error': (_, response) => response.writeHead(500).end(),
+}
+
+test('checks fail while something else answers in place of the server', { skip }, async (t) => {
+  for (const path of ['/old', '/sse']) {
+    let other: Route | undefined
+    const server = await older(t, path, (route) => (request, response) => (other ?? route)(request, response))
+    await forLibraries(t, async (checkOf) => {
+      const check = checkOf(server.url)
+      for (const [name, route] of Object.entries(NO_SERVERS)) {
+        other = undefined
+        assert.equal(await check(), 'ok')
+        other = route
+        assert.match(await check(), /is not an MCP server|answered 50\d/, name)
+      }
+    })
+  }
+})
