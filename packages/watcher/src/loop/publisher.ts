@@ -184,7 +184,8 @@ export class Publisher implements Member {
       this.#onEnd(known)
       return 0
     }
-    const detail = `not written to the registry: ${messageOf(error)}`
+    const code = known === undefined || known.retryable ? '' : ` (${known.code})`
+    const detail = `not written to the registry: ${messageOf(error)}${code}`
     // What may pass concerns all entries alike, and is reported once.
     if (known?.retryable) this.#shared.emit({ kind: 'problem', detail })
     else if (this.#lastRefusal !== (known?.code ?? detail)) this.#of.warn(`${detail}; it is tried again`)
