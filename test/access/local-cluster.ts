@@ -13,9 +13,9 @@ export class LocalCluster {
   readonly #key = `mesh.cluster_key_file=${join(this.folder, 'cluster.key')}`
 
   /** Starts a node, or an earlier one again. Resolves when it is ready. */
-  async start(name: string, settings: readonly string[]): Promise<RunningNode> {
+  async start(name: string, settings: readonly string[], http = '127.0.0.1:0'): Promise<RunningNode> {
     const set = [this.#key, 'log.level=error', ...settings]
-    const addresses = { http: '127.0.0.1:0', mesh: '/ip4/127.0.0.1/tcp/0/ws' }
+    const addresses = { http, mesh: '/ip4/127.0.0.1/tcp/0/ws' }
     const peers = this.nodes.flatMap(({ meshAddresses }) => meshAddresses)
     const loaded = loadConfig({ name, data: join(this.folder, name), ...addresses, join: peers, set }, {})
     const node = await startNode(loaded.ok ? loaded.config : assert.fail(loaded.problems.join('\n')))

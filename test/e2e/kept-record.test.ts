@@ -13,8 +13,9 @@ import {
   RollcallError,
   systemClock,
 } from '@rollcall/client'
-import { instanceKey, nodeWebSocket } from '@rollcall/client/node'
+import { instanceKey, nodeWebSocket, startEntity } from '@rollcall/client/node'
 import { LocalCluster } from '../access/local-cluster.ts'
+import { runPython, withoutPython } from './support/python-sources.ts'
 import { until } from './support/wait.ts'
 
 const [one, other] = [new LocalCluster(), new LocalCluster()]
@@ -226,4 +227,53 @@ test('O8: an instance ends when the operator removes its service', async () => {
   )
   assert.equal(code, 0, stderr)
   assert.equal(record.isEnd(await refusalAt(a)), true)
+})
+
+test('a running entity reads its fields for each write, and forgets an update that was invalid', async (t) => {
+  let fields = FIRST
+  const options = { registries: [a], signer: nobleSigner(generateSeed()), clock }
+  const entity = await startEntity(() => fields, options)
+  t.after(() => entity.stop())
+  assert.equal((await refusalOf(entity.update({ summary: '', tools: [{ name: '' }] }))).code, 'validation_failed')
+  fields = SECOND
+  const { entity_url, summary, version } = await entity.update({ version: '2' })
+  assert.deepEqual([entity_url, summary, version], [SECOND.entity_url, 'ours', '2'])
+})
+
+test('O8: Python takes only what the owner signed for this service as evidence', { skip: withoutPython }, async () => {
+  const printed = await runPython(`
+import time
+from rollcall.key_evidence import KeyEvidence
+from rollcall.service_secret import ServiceSecret
+owner = Services("${a}", Key.generate())
+def register(secret):
+    key = Key.generate()
+    proof = secret.proof(key)
+    try:
+        return proof, Client("${a}", key).ensure(secret.name, service_proof=proof, entity_url="http://a.test")
+    except RollcallError as error:
+        return proof, error.details
+ours, others = (ServiceSecret.parse(owner.create(name)) for name in ("python-ours", "python-others"))
+proof, first = register(ours)
+def ends(details, after_seconds=0):
+    evidence = KeyEvidence(proof, 0)
+    evidence.admitted(first)
+    return evidence.has_ended(details, (time.time() + after_seconds) * 1000)
+owner.rotate(ours.name, overlap_seconds=600)
+overlap = register(ours)[1]
+for secret in (ours, others):
+    owner.rotate(secret.name, overlap_seconds=0)
+rotation = register(ours)[1]
+forged = {"service_keys": {**rotation["service_keys"], "signature": first["service_keys"]["signature"]}}
+cases = {
+    "overlap": ends(overlap),
+    "after the overlap": ends(overlap, 601),
+    "rotation": ends(rotation),
+    "forged": ends(forged),
+    "other service": ends(register(others)[1]),
+    "earlier removal": ends({"removed_ms": 1}),
+    "later removal": ends({"removed_ms": round(time.time() * 1000) + 1}),
+}
+print(", ".join(name for name, is_end in cases.items() if is_end))`)
+  assert.equal(printed, 'after the overlap, rotation, later removal\n')
 })

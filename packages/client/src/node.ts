@@ -7,6 +7,7 @@ export { environmentToken } from './environment-token.ts'
 export { parseExposed } from './expose/exposed-port.ts'
 export * from './expose/tunnel.ts'
 export * from './instance.ts'
+export * from './kept/start-entity.ts'
 export { nodeWebSocket } from './node-web-socket.ts'
 export { proxyOptions } from './tunnel.ts'
 

@@ -11,6 +11,7 @@ import { DEADLINE_MS, summary } from '../http/failover.ts'
 import { registryUrls } from '../registry-urls.ts'
 import { baseUrl } from '../roster.ts'
 import type { Refusal } from '../session/events.ts'
+import { isAboutFields } from './about-fields.ts'
 import { KeyEvidence } from './key-evidence.ts'
 import { type FieldHashes, hashesOf, timeOf, WrittenFields } from './written-fields.ts'
 
@@ -26,8 +27,6 @@ interface Written {
   readonly entity: Entity
 }
 
-/** Refusals that every node would repeat. */
-const ABOUT_FIELDS = new Set(['validation_failed', 'payload_too_large', 'quota_exceeded', 'conflict_duplicate_name'])
 /** Refusals that a node gives if it has missed a change of the service. */
 const ABOUT_SERVICE = new Set(['secret_revoked', 'service_not_found'])
 const ABSENT = new Set(['entity_not_found', 'entity_deregistered'])
@@ -113,7 +112,7 @@ export class KeptRecord {
       try {
         return await this.#repair(node, fields, wanted, call)
       } catch (error) {
-        if (!(error instanceof RollcallError) || ABOUT_FIELDS.has(error.code) || this.isEnd(error)) throw error
+        if (!(error instanceof RollcallError) || isAboutFields(error) || this.isEnd(error)) throw error
         failures.push(error)
       }
     }

@@ -7,15 +7,17 @@ import logging
 import secrets
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cached_property
 from http.client import HTTPException
 from typing import Any
 from urllib.error import HTTPError
 from urllib.parse import quote, urlencode
 from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
 
-from .contents import CONTENTS_MEDIA_TYPE, ignored_fields, same_tools, split_contents
+from .contents import CONTENTS_MEDIA_TYPE, ignored_fields, same_value, split_contents
 from .errors import RollcallError, error_of_response
 from .heartbeats import Heartbeats
+from .kept_record import KeptRecord
 from .key import Key
 from .nodes import Nodes
 from .proxy import proxy_for
@@ -91,36 +93,12 @@ class Client:
 
         Raises RollcallError, for example with code `validation_failed`, and TypeError for unknown fields.
         """
-        key = self._require_key()
-        # Nodes ignore unknown fields. A misspelled one would be missing, and sent again at every start.
-        unknown = fields.keys() - FIELDS
-        if unknown:
-            raise TypeError(f"unknown fields: {', '.join(sorted(unknown))}; expected {', '.join(sorted(FIELDS))}")
-        fields = {"name": name, **fields}
-        known = self._find(key.agent_id)
-        if known is None:
-            try:
-                identity = {"entity_id": key.agent_id, "entity_type": "agent", "public_key": key.public_key}
-                proof = {} if service_proof is None else {"service_proof": service_proof}
-                entity = self._write("POST", "/v1/entities", "register", {**fields, **identity, **proof}, admin_token)
-                if proof and "service_id" not in entity:
-                    # The node ignored the proof. The agent would hold the name of the service without belonging to it.
-                    self.deregister()
-                    raise RollcallError("protocol_incompatible", "the node knows no services; upgrade it")
-                return entity
-            except RollcallError as error:
-                # The answer to an earlier attempt was lost, or another process registered the same key.
-                if error.code != "already_registered":
-                    raise
-                known = self._request("GET", _path(key.agent_id) + "?consistency=local")
-        changed = {
-            field: value
-            for field, value in fields.items()
-            if not (same_tools if field == "tools" else _same)(known.get(field), value)
-        }
-        if not changed:
-            return known
-        return self._write("PUT", _path(key.agent_id), "update", {**changed, "entity_id": key.agent_id})
+        self._require_key()
+        fields = {"name": name, **self._checked(fields)}
+        with self._record.lock:
+            entity = self._ensure(fields, admin_token, service_proof)
+            self._record.admitted(fields, entity, admin_token, service_proof)
+            return entity
 
     def register(self, name: str, **fields: Any) -> Entity:
         """The same as `ensure`."""
@@ -132,9 +110,10 @@ class Client:
         """Returns heartbeats for the agent of this key. Use them in a `with` statement.
 
         With `check`, a URL of the agent, they are sent only while the agent answers. An MCP server needs
-        `check_kind="mcp"`.
+        `check_kind="mcp"`. After `ensure`, they also repair the record if the registry loses it or some of its fields.
         """
-        return Heartbeats(self._registries, self._require_key(), health=health, check=check, check_kind=check_kind)
+        key = self._require_key()
+        return Heartbeats(self._registries, key, health=health, check=check, check_kind=check_kind, record=self._record)
 
     def deregister(self) -> None:
         """Removes the agent of this key from the registry. Has no effect if it is already deregistered."""
@@ -179,6 +158,58 @@ class Client:
                 return list(found.values())
             filters.update(cursor=cursor, offset=0)
 
+    @cached_property
+    def _record(self) -> KeptRecord:
+        """Made on demand, because its lock would keep a client that only searches from being copied or pickled."""
+        return KeptRecord(self)
+
+    @staticmethod
+    def _checked(fields: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Nodes ignore unknown fields. A misspelled one would be missing, and sent again at every start."""
+        unknown = fields.keys() - FIELDS
+        if unknown:
+            raise TypeError(f"unknown fields: {', '.join(sorted(unknown))}; expected {', '.join(sorted(FIELDS))}")
+        return fields
+
+    def _ensure(self, fields: Mapping[str, Any], admin_token: str | None, proof: Mapping[str, str] | None) -> Entity:
+        entity_id = self._require_key().agent_id
+        known = self._find(entity_id)
+        if known is None:
+            try:
+                return self._register(fields, admin_token, proof)
+            except RollcallError as error:
+                # The answer to an earlier attempt was lost, or another process registered the same key.
+                if error.code != "already_registered":
+                    raise
+                known = self._request("GET", _path(entity_id) + "?consistency=local")
+        changed = {field: value for field, value in fields.items() if not same_value(field, known.get(field), value)}
+        return self._update(changed) if changed else known
+
+    def _register(self, fields: Mapping[str, Any], admin_token: str | None, proof: Mapping[str, str] | None) -> Entity:
+        key = self._require_key()
+        body = {**fields, "entity_id": key.agent_id, "entity_type": "agent", "public_key": key.public_key}
+        if proof is not None:
+            body["service_proof"] = proof
+        entity = self._write("POST", "/v1/entities", "register", body, admin_token)
+        if proof is not None and "service_id" not in entity:
+            # The node ignored the proof. The agent would hold the name of the service without belonging to it.
+            self.deregister()
+            raise RollcallError("protocol_incompatible", "the node knows no services; upgrade it")
+        return entity
+
+    def _update(self, fields: Mapping[str, Any]) -> Entity:
+        entity_id = self._require_key().agent_id
+        return self._write("PUT", _path(entity_id), "update", {**fields, "entity_id": entity_id})
+
+    def _get_with_times(self) -> Entity:
+        # Nodes of earlier releases warn of `field_times`, about which the user can do nothing.
+        path = _path(self._require_key().agent_id) + "?federated=false&field_times=true"
+        return self._request("GET", path, logs_warnings=False)
+
+    def _at(self, url: str) -> Client:
+        """Returns a client that asks only this node."""
+        return Client(url, self._key, token=self._token)
+
     def _find(self, entity_id: str) -> Entity | None:
         try:
             entity = self.get(entity_id)
@@ -215,6 +246,7 @@ class Client:
         body: Callable[[], bytes] = lambda: b"",
         admin_token: str | None = None,
         has_contents: bool = False,
+        logs_warnings: bool = True,
     ) -> Entity:
         """Tries each node once, until one answers or rejects the request for good."""
         failures: list[RollcallError] = []
@@ -233,7 +265,7 @@ class Client:
                     continue
                 answer = _exchange(method, url + path, body(), headers, has_contents)
                 self._nodes.current = url
-                for warning in answer.get("warnings", ()):
+                for warning in answer.get("warnings", ()) if logs_warnings else ():
                     log.warning("%s", warning)
                 return answer
             except RollcallError as error:
@@ -307,8 +339,3 @@ def query_string(parameters: Mapping[str, Any]) -> str:
 
 def _path(entity_id: str) -> str:
     return f"/v1/entities/{quote(entity_id, safe=':')}"
-
-
-def _same(known: Any, wanted: Any) -> bool:
-    """Compares a field. Nodes omit unset fields, and JSON has lists only."""
-    return (known or None) == ((list(wanted) if isinstance(wanted, tuple) else wanted) or None)

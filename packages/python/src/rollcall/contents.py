@@ -43,6 +43,13 @@ def split_contents(fields: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
     return body, contents
 
 
+def same_value(field: str, known: Any, wanted: Any) -> bool:
+    """Compares a field. Nodes omit unset fields, and JSON has lists only."""
+    if field == "tools":
+        return same_tools(known, wanted)
+    return (known or None) == ((list(wanted) if isinstance(wanted, tuple) else wanted) or None)
+
+
 def same_tools(known: Any, wanted: Any) -> bool:
     """Ignores the order of the tools, which servers need not keep."""
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from typing import Any
 
 #: Codes of requests that can succeed later or on another node.
 RETRYABLE = frozenset(
@@ -29,7 +30,9 @@ class RollcallError(Exception):
     instead of the message, which can change.
     """
 
-    def __init__(self, code: str, message: str, *, status: int | None = None, request_id: str | None = None) -> None:
+    def __init__(
+        self, code: str, message: str, *, status: int | None = None, request_id: str | None = None, details: object = None
+    ) -> None:
         super().__init__(f"{code}: {message}" + ("" if request_id is None else f" (request {request_id})"))
         self.code = code
         self.message = message
@@ -37,6 +40,8 @@ class RollcallError(Exception):
         self.status = status
         #: Identifies the request in the log of the node.
         self.request_id = request_id
+        #: Further members that some codes have (docs/api.md).
+        self.details: dict[str, Any] = details if isinstance(details, dict) else {}
 
     @property
     def retryable(self) -> bool:
@@ -48,7 +53,8 @@ def error_of_response(status: int, body: bytes) -> RollcallError:
     """Converts a response other than 2xx. Proxies send bodies in other formats."""
     try:
         answer = json.loads(body)
-        return RollcallError(answer["error"], answer["message"], status=status, request_id=answer["request_id"])
+        code, message, request_id = answer["error"], answer["message"], answer["request_id"]
+        return RollcallError(code, message, status=status, request_id=request_id, details=answer.get("details"))
     except (ValueError, KeyError, TypeError):
         code = "unreachable" if status >= 500 else "malformed"
         return RollcallError(code, f"unexpected HTTP status {status}; check that this is a registry", status=status)

@@ -17,9 +17,12 @@ from websockets.sync.client import ClientConnection, connect
 
 from .endpoint_check import EndpointCheck
 from .errors import RollcallError
+from .kept_record import KeptRecord
 from .key import Key
 from .nodes import Nodes
 from .proxy import proxy_for
+from .repairs import ABOUT_RECORD, Repairs
+from .token_watch import watch_token
 
 log = logging.getLogger("rollcall")
 
@@ -31,7 +34,7 @@ GOODBYE_SECONDS = 2.0
 #: An accepted session that lasted this long resets the pause before the next attempt.
 STABLE_SECONDS = 10.0
 
-#: Errors after which the agent must not send heartbeats again, with the close codes of docs/api.md.
+#: Errors that end heartbeats without a record, with the close codes of docs/api.md.
 FINAL = {
     4403: "removed",
     4409: "superseded",
@@ -58,17 +61,19 @@ class Heartbeats:
         check: str | None = None,
         check_kind: str = "http",
         register: Callable[[], None] | None = None,
+        record: KeptRecord | None = None,
     ) -> None:
         """`health` returns up to 1 KiB of JSON, which the registry shows with the agent.
 
         `check` is a URL of the agent. Heartbeats are sent only while it answers. `register` is called if the registry
-        no longer knows the agent.
+        no longer knows the agent. `Client.heartbeats` and `instance` pass `record`.
         """
         self._nodes = Nodes(registries)
         self._key = key
         self.agent_id = key.agent_id
         self._health = health
         self._register = register
+        self._repairs_if_admitted = None if record is None else Repairs(record)
         #: True from an accepted heartbeat to an accepted goodbye.
         self._is_listed = False
         self._reason = "stopped"
@@ -84,6 +89,8 @@ class Heartbeats:
         self._up = threading.Event()
         self._check = None if check is None else EndpointCheck(check, self._checked, check_kind)
         self._latest_ms = 0
+        #: Codes of the refusals since the last accepted heartbeat. Each is worth one warning.
+        self._refusals: set[str] = set()
         #: The reason if the registry ended the heartbeats. `superseded`: another process uses the same key.
         self.error: RollcallError | None = None
 
@@ -93,6 +100,9 @@ class Heartbeats:
         else:
             self._check.start()
         self._thread.start()
+        if self._repairs is not None:
+            arguments = (self._repairs.record, self._stopping)
+            threading.Thread(target=watch_token, args=arguments, name="rollcall-token", daemon=True).start()
         return self
 
     def __exit__(self, _type: type[BaseException] | None, error: object, _trace: TracebackType | None) -> None:
@@ -116,6 +126,21 @@ class Heartbeats:
             self._thread.join(1)
         if self.error is not None:
             raise self.error
+
+    def update(self, **fields: Any) -> dict[str, Any]:
+        """Sets fields of `Client.ensure` while the program runs, and returns the entity.
+
+        Raises RollcallError. Unless the fields were the reason, they are then written later.
+        """
+        if self._repairs is None:
+            raise ValueError("update needs the heartbeats of `instance`, or those of a client after `ensure`")
+        record = self._repairs.record
+        return record.update(record.client._checked(fields))
+
+    @property
+    def _repairs(self) -> Repairs | None:
+        repairs = self._repairs_if_admitted
+        return repairs if repairs is not None and repairs.record.is_admitted else None
 
     def _checked(self, is_up: bool, detail: str) -> None:
         if is_up:
@@ -156,19 +181,23 @@ class Heartbeats:
             self._serve(url)
             return
         except _Moved as moved:
-            reason = "the node is stopping"
+            reason, level = "the node is stopping", logging.WARNING
             self._nodes.learn(moved.nodes)
             if self._accepted < math.inf:
                 self._nodes.lost(was_stable=True)
             self._nodes.failed(was_stable=True)
             self._nodes.move(moved.nodes)
         except (RollcallError, OSError, WebSocketException) as error:
-            self.error = _final(error) or self._register_again(error)
+            self.error = self._end_by(error, url)
             if self.error is not None:
                 log.error("heartbeats ended by %s: %s", url, self.error)
                 self._answered.set()
                 return
             reason = str(error) or type(error).__name__
+            code = error.code if isinstance(error, RollcallError) else None
+            level = logging.DEBUG if code in self._refusals else logging.WARNING
+            if code is not None:
+                self._refusals.add(code)
             was_stable = time.monotonic() - self._accepted > STABLE_SECONDS
             if self._accepted < math.inf:
                 self._nodes.lost(was_stable=was_stable)
@@ -176,21 +205,35 @@ class Heartbeats:
             self._nodes.advance()
         pause = self._nodes.pause()
         if not self._stopping.is_set():
-            log.warning("heartbeats to %s failed: %s; trying %s in %.1f s", url, reason, self._nodes.current, pause)
+            log.log(level, "heartbeats to %s failed: %s; trying %s in %.1f s", url, reason, self._nodes.current, pause)
         self._stopping.wait(pause)
 
-    def _register_again(self, cause: Exception) -> RollcallError | None:
-        """Registers an agent that the node does not know. Returns the error if the registry refuses it for good."""
-        if self._register is None or not isinstance(cause, RollcallError) or cause.code != "entity_not_found":
+    def _end_by(self, cause: Exception, url: str) -> RollcallError | None:
+        """Returns the error if a failure ends the heartbeats for good. Registers an agent that the node does not know."""
+        refusal, repairs = _refusal(cause), self._repairs
+        if refusal is None:
             return None
+        if repairs.record.is_end(refusal) if repairs is not None else refusal.code in FINAL.values():
+            return refusal
         try:
-            self._register()
+            is_registered = self._register_again(refusal, url)
         except RollcallError as error:
+            if repairs is not None or not error.retryable:
+                return error
             log.warning("not registered again: %s", error)
-            return None if error.retryable else error
-        self._nodes.lost(was_stable=self._is_listed)
-        self._is_listed = False
+            return None
+        if is_registered:
+            self._nodes.lost(was_stable=self._is_listed)
+            self._is_listed = False
         return None
+
+    def _register_again(self, refusal: RollcallError, url: str) -> bool:
+        if self._repairs is not None:
+            return refusal.code in ABOUT_RECORD and not self._stopping.is_set() and self._repairs.write(url)
+        if self._register is None or refusal.code != "entity_not_found":
+            return False
+        self._register()
+        return True
 
     def _serve(self, url: str) -> None:
         """Sends heartbeats to one node. Returns when it has acknowledged the goodbye."""
@@ -199,12 +242,17 @@ class Heartbeats:
             self._accepted = time.monotonic()
             interval = session.welcome["interval_seconds"]
             self._nodes.learn(session.welcome["nodes"])
+            if self._repairs is not None:
+                self._repairs.served(session.welcome.get("updated_ms", {}).get(self.agent_id))
             log.info("sending heartbeats to %s every %s s", url, interval)
             try:
                 while self._beat(session):
                     self._is_listed = session.answer() == "active"
                     if self._is_listed:
                         self._answered.set()
+                        self._refusals.clear()
+                        if self._repairs is not None:
+                            self._repairs.write_if_due(url)
                         self._is_listed = session.rest(interval) == "active"
                     if not self._is_listed:
                         return
@@ -320,15 +368,15 @@ class _Session:
             if frame["type"] == kind:
                 return frame
             if frame["type"] == "error":
-                raise RollcallError(frame["error"], frame["message"])
+                raise RollcallError(frame["error"], frame["message"], details=frame.get("details"))
             if frame["type"] == "moved":
                 raise _Moved(frame["nodes"])
 
 
-def _final(error: Exception) -> RollcallError | None:
-    """Returns the error if it ends the heartbeats for good."""
+def _refusal(error: Exception) -> RollcallError | None:
+    """Returns what the node has refused, or None for a lost connection."""
     if isinstance(error, RollcallError):
-        return error if error.code in FINAL.values() else None
+        return error
     if isinstance(error, ConnectionClosed) and error.rcvd is not None and error.rcvd.code in FINAL:
         return RollcallError(FINAL[error.rcvd.code], f"the node closed the connection with {error.rcvd.code}")
     return None

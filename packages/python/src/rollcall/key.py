@@ -8,7 +8,8 @@ import os
 from base64 import b64decode, b64encode
 from pathlib import Path
 
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
 SEED_BYTES = 32
 FILE_BYTES_MAX = 1024 * 1024
@@ -77,9 +78,22 @@ class Key:
 
     def sign(self, domain: str, *parts: str | bytes) -> str:
         """Signs a domain and parts, each preceded by its length (SPEC.md, signed bytes)."""
-        texts = [text.encode() if isinstance(text, str) else text for text in (domain, *parts)]
-        message = b"".join(len(text).to_bytes(4, "big") + text for text in texts)
-        return "ed25519:" + b64encode(self._private.sign(message)).decode()
+        return "ed25519:" + b64encode(self._private.sign(_signed_bytes(domain, *parts))).decode()
 
     def __repr__(self) -> str:
         return f"<Key {self.agent_id}>"
+
+
+def is_signed(public_key: str, signature: str, domain: str, *parts: str) -> bool:
+    """Verifies what `Key.sign` returns."""
+    try:
+        key = Ed25519PublicKey.from_public_bytes(b64decode(public_key.removeprefix("ed25519:")))
+        key.verify(b64decode(signature.removeprefix("ed25519:")), _signed_bytes(domain, *parts))
+    except (InvalidSignature, ValueError):
+        return False
+    return True
+
+
+def _signed_bytes(*parts: str | bytes) -> bytes:
+    texts = [text.encode() if isinstance(text, str) else text for text in parts]
+    return b"".join(len(text).to_bytes(4, "big") + text for text in texts)

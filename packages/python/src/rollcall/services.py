@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import time
 from collections.abc import Iterable, Mapping
@@ -14,6 +15,7 @@ from .client import Client, Token, query_string
 from .errors import RollcallError
 from .heartbeats import Health, Heartbeats
 from .key import SEED_BYTES, Key
+from .key_evidence import KeyEvidence
 from .service_secret import ServiceSecret, key_bytes, service_id
 
 Service = dict[str, Any]
@@ -36,8 +38,8 @@ def instance(
     """Registers a new instance of a service and returns its heartbeats. Use them in a `with` statement.
 
     `secret`, `registries` and `token` default to the variables ROLLCALL_SERVICE, ROLLCALL_REGISTRY_URL and
-    ROLLCALL_TOKEN or ROLLCALL_TOKEN_FILE. Fields are those of `Client.ensure`. The key exists only in memory. An
-    instance that has expired registers again.
+    ROLLCALL_TOKEN or ROLLCALL_TOKEN_FILE. Fields are those of `Client.ensure`. The key exists only in memory.
+    After the registration, trouble at the registry only causes a warning, and the record is repaired.
 
     Raises ValueError for an invalid secret, and RollcallError, such as `secret_revoked` or `service_not_found`.
     """
@@ -49,16 +51,25 @@ def instance(
     file = os.environ.get("ROLLCALL_TOKEN_FILE")
     token = token or os.environ.get("ROLLCALL_TOKEN") or (Path(file).read_text if file else None)
     client = Client(registries or os.environ.get("ROLLCALL_REGISTRY_URL") or "http://127.0.0.1:8081", key, token=token)
-    name, proof = service.name, service.proof(key)
+    refusals: list[RollcallError] = []
+    for url in client._nodes.in_order():
+        client._nodes.current = url
+        try:
+            client.ensure(service.name, service_proof=service.proof(key), entity_url=entity_url, **fields)
+        except RollcallError as error:
+            refusals.append(error)
+            # This node may have missed a change of the service.
+            if error.code in ("secret_revoked", "service_not_found") and not _shows_end(error, service.proof(key)):
+                continue
+            break
+        # Gossip may not have reached the other nodes yet, so the heartbeats start at the one that answered.
+        nodes = client._nodes.in_order()
+        return Heartbeats(nodes, key, health=health, check=check, check_kind=check_kind, record=client._record)
+    raise refusals[0]
 
-    def register() -> None:
-        client.ensure(name, service_proof=proof, entity_url=entity_url, **fields)
 
-    # Gossip may not have reached the other nodes yet, so the heartbeats start at the one that answered.
-    register()
-    return Heartbeats(
-        client._nodes.in_order(), key, health=health, check=check, check_kind=check_kind, register=register
-    )
+def _shows_end(error: RollcallError, proof: Mapping[str, str]) -> bool:
+    return KeyEvidence(proof, registered_ms=math.inf).has_ended(error.details, time.time() * 1000)
 
 
 class Services:
