@@ -17,10 +17,14 @@ export interface LabelsInit {
   readonly registry: string
 }
 
+/** Returns the address of the engine that runs the containers of the test. */
+export const engineOf = async (docker: LabelsInit['docker']): Promise<string> =>
+  (await docker(['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}'])).trim()
+
 /** The watcher reaches the engine through a relay, which the check cuts. */
 export const checkLabels = ({ docker, image, project, registry }: LabelsInit): Promise<void> =>
   atDesk(async (desk) => {
-    const engine = process.env.DOCKER_HOST?.replace('unix://', '') || '/var/run/docker.sock'
+    const engine = (await engineOf(docker)).replace('unix://', '')
     const sockets: Socket[] = []
     const relay = createServer((near) => {
       const far = connect(engine)

@@ -3,6 +3,7 @@
 import { type Compose, IMAGE } from './compose.ts'
 import { checkLabels } from './labels.ts'
 import { NODES, type NodeName } from './nodes.ts'
+import { checkProjects } from './projects.ts'
 import { startPrometheus } from './prometheus.ts'
 import type { Check } from './run-checks.ts'
 import { activeAgents, clusterOf, homeNodesOf, nodeIdOf, until } from './view.ts'
@@ -110,6 +111,15 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
       checkLabels({
         docker: (args) => compose.docker(args),
         image: IMAGE,
+        project: compose.project,
+        registry: compose.url('node-a'),
+      }),
+  },
+  {
+    name: 'a watcher keeps compose projects apart, finds /mcp, and warns of the network of the host',
+    run: () =>
+      checkProjects({
+        docker: (args) => compose.docker(args),
         project: compose.project,
         registry: compose.url('node-a'),
       }),

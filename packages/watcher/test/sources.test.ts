@@ -119,6 +119,7 @@ test('tasks that hang delay no others', async () => {
 const container = (number: number, labels: JsonObject = {}, rest: JsonObject = {}): JsonObject => ({
   Names: [`/any-${number}`],
   State: 'running',
+  Status: 'Up 1 minute (healthy)',
   Ports: [{ PrivatePort: 80, Type: 'tcp' }],
   NetworkSettings: { Networks: { net: { IPAddress: `192.0.2.${number}` } } },
   Labels: {
@@ -171,7 +172,7 @@ test('the watch subscribes before it lists, in a version that the engine has, an
     await once(server, 'listening')
     const end = new AbortController()
     const downs: unknown[] = []
-    await dockerSource(new DockerEngine(`unix://${at('engine.sock')}`), {}).follow(
+    await dockerSource(new DockerEngine({ DOCKER_HOST: `unix://${at('engine.sock')}` }), {}).follow(
       {
         want: (services) => {
           downs.push(services.map(({ down }) => down))

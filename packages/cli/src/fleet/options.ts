@@ -12,7 +12,7 @@ export interface FleetOptions {
 export const withFleetOptions = (command: Command): Command =>
   command
     .option('--file <file>', 'check and list all services of this YAML file, and follow its changes')
-    .option('--docker', 'check and list all containers with rollcall labels at $DOCKER_HOST or the local engine')
+    .option('--docker', 'check and list all containers with rollcall labels at $DOCKER_HOST or the current context')
     .option(
       '--kubernetes [namespace]',
       'check and list all Services with rollcall annotations (default: of all namespaces)',

@@ -47,7 +47,8 @@ export const runFleet = async (context: Context, words: readonly string[], optio
   const name = options.watcher === undefined ? undefined : watcherName(options.watcher, '--watcher')
   const sources: Source[] = []
   if (options.file !== undefined) sources.push(new FileSource(context.path(options.file, '--file'), environment))
-  const engine = options.docker ? new DockerEngine(environment.DOCKER_HOST) : undefined
+  const engine = options.docker ? new DockerEngine(environment) : undefined
+  for (const detail of engine?.warnings ?? []) print(context, { kind: 'problem', detail })
   const host = engine && (await engineName(engine, name))
   if (engine !== undefined) sources.push(dockerSource(engine, environment))
   if (options.kubernetes !== undefined) sources.push(await cluster(options.kubernetes, context))

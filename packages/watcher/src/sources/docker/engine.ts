@@ -1,7 +1,9 @@
 /** The few requests to a Docker engine that a watcher needs. All of them only read. */
-import { get, type IncomingMessage, type RequestOptions } from 'node:http'
+import { get, type IncomingMessage } from 'node:http'
+import { get as getSecurely } from 'node:https'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import { UsageError } from '../../input.ts'
+import type { Environment } from '../../input.ts'
+import { type EngineAddress, engineAddress } from './address.ts'
 
 /** Minor version of the API that this code was written for. Engines that do not offer it get their nearest. */
 const API_MINOR = 44
@@ -12,18 +14,16 @@ const NETWORK_EVENTS = ['connect', 'disconnect']
 
 export class DockerEngine {
   readonly host: string
-  readonly #address: RequestOptions
+  /** What the environment sets in vain. */
+  readonly warnings: readonly string[]
+  readonly #address: EngineAddress
   #prefix = ''
 
-  /** @throws UsageError for an address that needs SSH or TLS. */
-  constructor(host: string | undefined) {
-    this.host = host?.trim() || 'unix:///var/run/docker.sock'
-    const [, scheme, rest = ''] = /^(\w+):\/\/(.*)$/.exec(this.host) ?? []
-    if (scheme === 'unix' || scheme === 'npipe') this.#address = { socketPath: rest }
-    else if ((scheme === 'tcp' || scheme === 'http') && URL.canParse(this.host)) {
-      const { hostname, port } = new URL(this.host)
-      this.#address = { host: hostname.replace(/^\[|\]$/g, ''), port: port || 2375 }
-    } else throw new UsageError('invalid DOCKER_HOST: expected unix://PATH or tcp://HOST:PORT.')
+  /** @throws UsageError for an address that needs SSH, and for certificates that cannot be read. */
+  constructor(environment: Environment) {
+    this.#address = engineAddress(environment)
+    this.host = this.#address.host
+    this.warnings = this.#address.warnings
   }
 
   /** Chooses the version of the API. The engine may have been upgraded since the last call. */
@@ -51,6 +51,17 @@ export class DockerEngine {
     throw new Error('the answer is not a list of containers')
   }
 
+  /** Returns undefined for a container that was just removed. */
+  async inspect(id: string, signal: AbortSignal): Promise<JsonObject | undefined> {
+    try {
+      const details = await this.#json(`${this.#prefix}/containers/${encodeURIComponent(id)}/json`, signal)
+      return isJsonObject(details) ? details : undefined
+    } catch (error) {
+      if (error instanceof Error && error.cause === 404) return undefined
+      throw error
+    }
+  }
+
   /** Resolves once subscribed. The stream has data whenever a container changes. */
   events(signal: AbortSignal): Promise<IncomingMessage> {
     const filters = JSON.stringify({ type: ['container', 'network'], event: [...EVENTS, ...NETWORK_EVENTS] })
@@ -76,11 +87,13 @@ export class DockerEngine {
 
   #open(path: string, signal: AbortSignal): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
-      const request = get({ ...this.#address, path, signal, agent: false }, (answer) => {
+      const { options, basePath } = this.#address
+      const send = options.protocol === 'https:' ? getSecurely : get
+      const request = send({ ...options, path: basePath + path, signal, agent: false }, (answer) => {
         clearTimeout(timer)
         if (answer.statusCode === 200) return resolve(answer)
         request.destroy()
-        reject(new Error(`${path.replace(/\?.*/, '')} answered ${answer.statusCode}`))
+        reject(new Error(`${path.replace(/\?.*/, '')} answered ${answer.statusCode}`, { cause: answer.statusCode }))
       })
       const timer = setTimeout(() => request.destroy(new Error(`no answer within ${ANSWER_MS / 1000} s`)), ANSWER_MS)
       request.on('error', (error) => {

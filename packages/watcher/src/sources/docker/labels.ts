@@ -6,10 +6,14 @@ import type { Environment } from '../../input.ts'
 import type { Target } from '../../target.ts'
 import { below, objectIn, objectsIn, ownKeys, type Place, PREFIX, targetOfKeys } from '../keys.ts'
 import { ServiceError } from '../service.ts'
+import { healthOf } from './health.ts'
 
 const COMPOSE = 'com.docker.compose.'
 /** Stands for the address that a stopped container no longer has. */
 const NO_ADDRESS = 'http://stopped.invalid'
+/** Stands for the project of a container that has none. Its name is also unique only on its engine. */
+const NO_PROJECT = 'container'
+const ON_HOST = `it is on the host's network and is listed at 127.0.0.1, which only callers on that machine reach; add the label ${PREFIX}url`
 
 /** Returns a name that the replacement of the container also has. */
 export const stableName = (container: JsonObject): string => {
@@ -35,30 +39,40 @@ export const serviceOfContainer = (container: JsonObject, environment: Environme
   const place: Place = {
     name: name ?? String(all['com.docker.swarm.service.name'] ?? id),
     id,
-    scope: name === undefined || project === undefined ? undefined : { name: project, createdAtMs },
+    scope: { name: (name && project) || NO_PROJECT, createdAtMs },
     origin: (port, network) =>
       isRunning ? `http://${hostOf(container, network)}:${port ?? portOf(container)}` : NO_ADDRESS,
   }
-  const service = targetOfKeys(own, place, environment)
+  const target = targetOfKeys(own, place, environment)
+  const ofHost = [ON_HOST, ...(own.network ? [`${PREFIX}network has no effect on the host's network`] : [])]
+  const service =
+    own.url === undefined && isOnHost(container) ? { ...target, warnings: [...target.warnings, ...ofHost] } : target
   if (isRunning) {
-    const health = /\((?:health: )?(unhealthy|starting)\)/.exec(String(container.Status))?.[1]
-    return health === undefined ? service : { ...service, down: `the container is ${health}` }
+    const health = healthOf(container)
+    return health === 'unhealthy' || health === 'starting'
+      ? { ...service, down: `the container is ${health}` }
+      : service
   }
   const { entity_url: _, ...fields } = service.fields
   return { ...service, ...(own.url === undefined ? { fields } : {}), down: `the container is ${container.State}` }
 }
 
-const portOf = ({ Ports: ports }: JsonObject): Json | undefined => {
-  const exposed = objectsIn(ports).filter(({ Type: type }) => type === 'tcp')
+const portOf = (container: JsonObject): Json | undefined => {
+  const exposed = objectsIn(container.Ports).filter(({ Type: type }) => type === 'tcp')
   const numbers = [...new Set(exposed.map(({ PrivatePort: number }) => number))]
   if (numbers.length === 1) return numbers[0]
+  if (isOnHost(container))
+    throw new ServiceError('port', `it is on the host's network, so its port is unknown; add the label ${PREFIX}url`)
   throw new ServiceError('port', `it exposes ${numbers.length} ports; add the label ${PREFIX}port`)
 }
+
+const isOnHost = ({ NetworkSettings: settings, HostConfig: config }: JsonObject): boolean =>
+  objectIn(objectIn(settings).Networks).host !== undefined || objectIn(config).NetworkMode === 'host'
 
 /** Prefers a network that the watcher is in. */
 const hostOf = (container: JsonObject, wanted: string | undefined): string => {
   const networks = objectIn(objectIn(container.NetworkSettings).Networks)
-  if (networks.host !== undefined) return '127.0.0.1'
+  if (isOnHost(container)) return '127.0.0.1'
   const project = objectIn(container.Labels)[`${COMPOSE}project`]
   const addresses = Object.keys(networks)
     .sort()

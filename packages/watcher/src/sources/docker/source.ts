@@ -5,6 +5,7 @@ import type { Environment } from '../../input.ts'
 import { keyOf, type Source, type SourceListener, type Target } from '../../target.ts'
 import { ServiceError } from '../service.ts'
 import type { DockerEngine } from './engine.ts'
+import { Inspector } from './health.ts'
 import { serviceOfContainer, stableName } from './labels.ts'
 
 /** A stream can also break in silence. */
@@ -26,6 +27,7 @@ const follow = async (
   to: SourceListener,
   signal: AbortSignal,
 ): Promise<void> => {
+  const inspector = new Inspector(engine, to.warn)
   for (let failures = 0; !signal.aborted; failures++) {
     const connection = new AbortController()
     let changed = new AbortController()
@@ -38,11 +40,15 @@ const follow = async (
       await engine.negotiate(connection.signal)
       // The engine replays few events, so the subscription precedes the list.
       const events = await engine.events(connection.signal)
-      events.on('data', () => changed.abort())
+      events.on('data', (chunk) => {
+        inspector.onEvents(String(chunk))
+        changed.abort()
+      })
       events.on('error', end).on('close', end)
       while (!connection.signal.aborted) {
         changed = new AbortController()
-        to.want(known.update(await engine.containers(connection.signal), performance.now()))
+        const containers = await inspector.completed(await engine.containers(connection.signal), connection.signal)
+        to.want(known.update(containers, performance.now()))
         failures = 0
         await pause(systemClock, LIST_MS, changed.signal)
         await pause(systemClock, GATHER_MS, connection.signal)
