@@ -1,18 +1,20 @@
 /** Packs the published packages, installs them in an empty folder and runs the examples of their READMEs. */
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
 import { access, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
+import { Running } from '../../packages/cli/test/command.ts'
 import { stageReadme } from '../../scripts/pack/readme.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { freePort } from './support/free-port.ts'
 import { assertFirstRun, assertLinksWork } from './support/installed.ts'
+import { ManyServers } from './support/many-servers.ts'
 import { NodeProcess } from './support/node-process.ts'
-import { stretched } from './support/wait.ts'
+import { stretched, until } from './support/wait.ts'
 
 const execute = promisify(execFile)
 
@@ -129,6 +131,42 @@ test('the example in the README of the client keeps an agent active', async () =
   const program = await example('@rollcall/client', 'js')
   await writeFile(join(folder, 'agent.mjs'), program.replaceAll('http://127.0.0.1:8081', node?.url ?? ''))
   assert.equal((await run(process.execPath, 'agent.mjs')).stdout, 'active and found\n')
+})
+
+test('the source of docs/fleet.md lists its inventory through rollcall/watcher, and its types compile', async (t) => {
+  const servers = await new ManyServers().start()
+  t.after(() => servers.stop())
+  const [, example] = /^```js\n(.*?)^```/ms.exec(await readFile(join(repoRoot, 'docs/fleet.md'), 'utf8'))
+  const program = example
+    .replace('http://127.0.0.1:8081', node.url)
+    .replace('http://127.0.0.1:5001', `${servers.url}/mcp`)
+  await writeFile(join(folder, 'watch.mjs'), program)
+  await writeFile(join(folder, 'inventory.txt'), `berths ${servers.url}/mcp/berths\n`)
+  const env = { ROLLCALL_KEY: join(folder, 'watcher.json') }
+  const watcher = new Running(spawn(process.execPath, ['watch.mjs'], { cwd: folder, env }))
+  t.after(() => watcher.kill('SIGKILL'))
+  for (const name of ['tides', 'berths'])
+    await until(30_000, `${name} with its tools`, async () => {
+      const { results } = await (await fetch(`${node.url}/v1/search?name=${name}`)).json()
+      return results[0]?.tools_count === 10
+    })
+  watcher.kill('SIGTERM')
+  assert.deepEqual(await watcher.ended, { code: 0, stdout: '', stderr: '' })
+
+  const types = ['--types', 'node', '--typeRoots', join(repoRoot, 'node_modules/@types'), '--lib', 'es2023']
+  const options = [
+    '--noEmit',
+    '--strict',
+    '--allowJs',
+    '--checkJs',
+    '--module',
+    'nodenext',
+    '--target',
+    'es2022',
+    ...types,
+  ]
+  const compiler = join(repoRoot, 'node_modules/typescript/bin/tsc')
+  assert.equal((await run(process.execPath, compiler, ...options, 'watch.mjs').catch((error) => error)).stdout, '')
 })
 
 test('the package contains the web pages of the node', async () => {

@@ -5,7 +5,6 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { setImmediate as turn } from 'node:timers/promises'
 import { ManualClock } from '@rollcall/testkit'
 import { Running } from '../../packages/cli/test/command.ts'
 import { Watcher } from '../../packages/watcher/src/loop/watcher.ts'
@@ -42,7 +41,7 @@ const watched = async (t, service) => {
   const pass = async (ms) => {
     for (const endMs = clock.monotonicMs() + ms; clock.monotonicMs() < endMs; ) {
       // One timer is that of the sweep. The other is set when a visit has ended.
-      while (clock.pending < 2) await turn()
+      while (clock.pending < 2) await new Promise(setImmediate)
       clock.runNext(INTERVAL_MS)
     }
     assert.deepEqual(events, ['registered'])
