@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { Running } from '../../packages/cli/test/command.ts'
 import { freePort } from '../e2e/support/free-port.ts'
+import { killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 
 export interface ApiServer {
@@ -125,5 +126,7 @@ export const withApiServer = async (folder: string, work: (server: ApiServer) =>
 const start = (program: string, flags: Readonly<Record<string, string | number | boolean>>): Running => {
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
   // Fewer garbage collections save processor time.
-  return new Running(spawn(program, args, { env: { PATH: process.env.PATH, GOGC: '400' } }))
+  const child = spawn(program, args, { env: { PATH: process.env.PATH, GOGC: '400' } })
+  killWithThisProcess(child)
+  return new Running(child)
 }

@@ -90,7 +90,9 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
     await gateway.refuse(502)
     await shown('gateway', hasFailed)
     gateway.tools = []
+    const before = gateway.listings
     await gateway.refuse(0)
+    await until(60_000, 'the empty list was read', async () => gateway.listings > before)
     const { tools_count: kept } = await shown('gateway', isActive)
     gateway.tools = [tool('high_water'), tool('low_water')]
     await shown('gateway', ({ tools_count: tools }) => tools === 2)
