@@ -97,7 +97,7 @@ export class KubernetesApi {
       ca: contentOf(cluster, 'certificate-authority'),
       cert,
       key,
-      rejectUnauthorized: cluster.members['insecure-skip-tls-verify'] !== true,
+      rejectUnauthorized: !/^true$/i.test(String(cluster.members['insecure-skip-tls-verify'])),
       ...(servername ? { servername: String(servername) } : {}),
       agent: false,
       timeout,

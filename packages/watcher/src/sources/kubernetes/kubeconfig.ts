@@ -2,9 +2,10 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
-import { type JsonObject, quoteText } from '@rollcall/protocol'
-import { parse, YAMLError } from 'yaml'
+import { type Json, type JsonObject, quoteText } from '@rollcall/protocol'
 import { type Environment, UsageError } from '../../input.ts'
+import { BoundedYaml } from '../bounded-yaml.ts'
+import { TextError } from '../file-limits.ts'
 import { objectIn, objectsIn } from '../keys.ts'
 import { readLargeText } from '../services-file.ts'
 
@@ -48,13 +49,15 @@ export const contentOf = ({ members, folder }: Section, name: string): Buffer | 
 }
 
 const readFile = (path: string): Section => {
+  let text = ''
   try {
-    // Pretty errors quote lines, which may contain secrets.
-    const members = objectIn(parse(readLargeText(path), { prettyErrors: false, logLevel: 'error' }))
-    return { members, folder: dirname(resolve(path)) }
+    text = readLargeText(path)
+    return { members: objectIn(new BoundedYaml(text).top as Json), folder: dirname(resolve(path)) }
   } catch (error) {
     if (error instanceof UsageError || !(error instanceof Error)) throw error
-    throw new UsageError(`cannot read ${path}: ${error instanceof YAMLError ? 'invalid YAML: ' : ''}${error.message}`)
+    throw new UsageError(
+      error instanceof TextError ? error.locatedIn(text, path) : `cannot read ${path}: ${error.message}`,
+    )
   }
 }
 
