@@ -1,8 +1,9 @@
 /** A check judges the service, and a reading lists what it says. One watcher serves all cases. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
+import { text } from 'node:stream/consumers'
 import { after, describe, test } from 'node:test'
-import { serve } from '../clients/support/mcp-servers.ts'
+import { json, serve } from '../clients/support/mcp-servers.ts'
 import { until } from '../e2e/support/wait.ts'
 import { hasFailed, isActive, startRegistry } from './support/registry.ts'
 import { sdkServer, tool, withoutSdk } from './support/sdk-server.ts'
@@ -15,7 +16,31 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
   const api = await serve({ '/health': ok })
   const nothing = await serve({})
   const seen = []
+  const counts = {}
+  const count = (what) => (counts[what] = (counts[what] ?? 0) + 1)
+  /** A server with sessions. `onOther` answers an unknown session, and `listStatus` is that of its tools. */
+  const odd =
+    (name, { onOther, listStatus = 200 }) =>
+    async (request, response) => {
+      const { id, method } = JSON.parse((await text(request)) || '{}')
+      count(`${name} ${method ?? request.method}`)
+      const answer = (result) => json(response.setHeader('mcp-session-id', 'known'), { jsonrpc: '2.0', id, result })
+      const capabilities = { tools: { listChanged: name === 'brief' } }
+      if (method === 'initialize')
+        return answer({ protocolVersion: '2025-06-18', capabilities, serverInfo: { name, version: '1' } })
+      if (method === 'server/discover') return response.writeHead(400).end()
+      if (request.headers['mcp-session-id'] !== 'known') return onOther(response)
+      if (request.method === 'GET') return response.writeHead(200, { 'content-type': 'text/event-stream' }).end()
+      if (method !== 'tools/list') return response.writeHead(202).end()
+      return listStatus === 200 ? answer({ tools: [tool('one')] }) : response.writeHead(listStatus).end()
+    }
+  const notFound = (response) => response.writeHead(404).end('Not Found')
   const web = await serve({
+    '/guarded': odd('guarded', { onOther: notFound, listStatus: 401 }),
+    '/abrupt': odd('abrupt', { onOther: (response) => response.destroy() }),
+    '/brief': odd('brief', { onOther: notFound }),
+    '/hangs': () => count('hangs'),
+    '/beside': (request, response) => count('beside') && ok(request, response),
     '/to-status': redirect('/status'),
     '/to-login': redirect('/login?rd=back'),
     '/large': (_, response) => response.writeHead(200, { 'content-security-policy': 'x'.repeat(20_000) }).end(),
@@ -35,6 +60,10 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
       protocol: 'http',
       headers: { Host: 'shop.example', Accept: 'text/x' },
     },
+    guarded: { url: `${web.url}/guarded` },
+    abrupt: { url: `${web.url}/abrupt` },
+    brief: { url: `${web.url}/brief` },
+    beside: { url: `${web.url}/hangs`, check: '/beside', timeout: '10m' },
     api: { url: api.url },
     nothing: { url: nothing.url },
     bare: { url: bare.origin },
@@ -74,6 +103,28 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
     const before = slow.requests
     await until(60_000, 'four checks have begun', async () => slow.requests >= before + 4)
     assert.doesNotMatch(watcher.stdout, /slow is down/)
+  })
+
+  test('a server whose tools need a login gets no session from a check', async () => {
+    await until(60_000, 'five checks', async () => counts['guarded ping'] >= 5)
+    await shown('guarded', isActive)
+    assert.equal(counts['guarded initialize'], 1)
+  })
+
+  test('a server that hangs up on an unknown session is checked by its port, with a warning', async () => {
+    assert.equal((await shown('abrupt', isActive)).tools_count, 1)
+    await watcher.printed(/abrupt: .* only its port is checked/)
+  })
+
+  test('a stream that ends at once again and again is given up', async () => {
+    await until(60_000, 'the end of the session', async () => counts['brief DELETE'] === 1)
+    assert.ok(counts['brief tools/list'] <= 4, JSON.stringify(counts))
+    await shown('brief', isActive)
+  })
+
+  test('a reading that hangs delays no check of another URL', async () => {
+    await until(60_000, 'five checks', async () => counts.beside >= 5)
+    assert.equal(counts.hangs, 1)
   })
 
   test('a schema that is too deep is left out with a note, and the other changes are listed', async () => {

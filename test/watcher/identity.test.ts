@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { until } from '../e2e/support/wait.ts'
+import { mockEngine } from './support/mock-engine.ts'
 import { isActive, startRegistry } from './support/registry.ts'
 
 const { node, newDesk, named, shown } = await startRegistry()
@@ -47,6 +48,22 @@ describe('the identity of a watcher', { concurrency: true }, () => {
     start('west')
     await counted('shared', 2)
     assert.deepEqual((await named('shared')).map(({ observed_by: by }) => by).sort(), ['east', 'west'])
+  })
+
+  test('outlives the name of its Docker engine, and is not that of another engine', async (t) => {
+    const desk = await newDesk()
+    const engine = await mockEngine(desk.path('docker.sock'))
+    t.after(engine.close)
+    const nameAt = async (info) => {
+      Object.assign(engine.info, info)
+      const watcher = desk.start(['run', '--docker'], { DOCKER_HOST: engine.host })
+      await watcher.printed(/watches/)
+      await end(watcher, 'SIGTERM')
+      return /(\S+) watches/.exec(watcher.stderr)[1]
+    }
+    assert.equal(await nameAt({ Name: 'one', ID: 'first' }), 'one')
+    assert.equal(await nameAt({ Name: 'renamed', ID: 'first' }), 'one')
+    assert.equal(await nameAt({ Name: 'two', ID: 'second' }), 'two')
   })
 
   test('its key deregisters its entries, but not while it runs', async () => {

@@ -136,18 +136,23 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
       assert.equal((await shown('far', isActive)).entity_url, 'https://far.example:443')
     })
 
-    await t.test('keeps equal names of two namespaces apart, also after its restart', async () => {
-      await services.add('web', { 'rollcall.url': url })
-      await shown('web', isActive)
-      await servicesOf(api, 'wiki').add('web', { 'rollcall.url': url })
-      const { entity_id: id } = await shown('wiki-web', isActive)
-      await stop(watcher)
-      await services.remove('web')
-      watcher = desk.start(args, asAccount)
-      await watcher.printed(/deregistered web/)
-      assert.equal((await shown('wiki-web', isActive)).entity_id, id)
-      await stop(watcher)
-    })
+    await t.test(
+      'keeps equal names of two namespaces apart, and entries with a mistake, after its restart',
+      async () => {
+        await services.add('web', { 'rollcall.url': url })
+        await shown('web', isActive)
+        await servicesOf(api, 'wiki').add('web', { 'rollcall.url': url })
+        const { entity_id: id } = await shown('wiki-web', isActive)
+        await stop(watcher)
+        await services.remove('web')
+        await services.annotate('pods', { 'rollcall.intervall': '1s' })
+        watcher = desk.start(args, asAccount)
+        await watcher.printed(/deregistered web/)
+        assert.equal((await shown('wiki-web', isActive)).entity_id, id)
+        assert.equal((await named('pods')).length, 1)
+        await stop(watcher)
+      },
+    )
 
     await t.test('with a role in one namespace, lists only that, and says what it lacks for all', async () => {
       const own = await install(api, 'one', 'watcher.namespace=wiki')

@@ -57,6 +57,15 @@ describe('options of run', { concurrency: 3 }, () => {
     assert.deepEqual((await shown('both', isActive)).capability_summary, { skills: ['tides'], protocols: ['a2a'] })
   })
 
+  test('a URL that is only checked is registered at once, because it will tell no name', async () => {
+    let checks = 0
+    const local = await serve({ '/health': (_, response) => response.end(String(++checks)) })
+    after(local.close)
+    const args = ['--url', local.url, '--protocol', 'http', '--check', `${local.url}/health`]
+    await (await newDesk()).start(['run', ...args]).printed(/registered /)
+    assert.ok(checks <= 2, `${checks} checks`)
+  })
+
   test('one entity warns of each option that the others leave without effect', async () => {
     const idle = ['--drain', '1s', '--foreground', '--timeout', '1s', '--refresh', '1m', '--publish-private-tools']
     assert.deepEqual(await warningsOf(['--name', 'idle', '--url', url, '--no-detect', ...idle]), [

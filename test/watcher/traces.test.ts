@@ -49,17 +49,18 @@ const watched = async (t, service) => {
   return { pass, stop: () => watcher.stop() }
 }
 
-for (const [title, options, more] of [
-  ['that announces changes', { announces: true }, {}],
-  ['that is read once a day', { announces: false }, { refresh: '24h' }],
-])
-  test(`in an hour, the checks of a server ${title} open no session`, { skip: withoutSdk }, async (t) => {
-    const server = await sdkServer(options)
+for (const announces of [true, false])
+  test(`in an hour, the checks of a server ${announces ? 'with' : 'without'} a stream open no session`, {
+    skip: withoutSdk,
+  }, async (t) => {
+    const server = await sdkServer({ announces })
     t.after(server.close)
-    const { pass, stop } = await watched(t, { name: `hour-${options.announces}`, url: server.url, ...more })
+    const { pass, stop } = await watched(t, { name: `hour-${announces}`, url: server.url })
     await pass(HOUR_MS)
     assert.ok(server.requests > HOUR_MS / INTERVAL_MS, `${server.requests} requests`)
-    assert.equal(server.opened, 1)
+    // The tools are read every 2.5 to 5 minutes.
+    assert.ok(server.listings >= 12 && server.listings <= 26, `${server.listings} readings`)
+    assert.equal(server.opened, announces ? 1 : server.listings)
     await stop()
     assert.equal(server.sessions.size, 0)
   })

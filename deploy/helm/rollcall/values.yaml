@@ -54,7 +54,8 @@ watcher:
   enabled: false
   # Reads only this namespace, with a Role instead of a ClusterRole. "": all.
   namespace: ""
-  # Secret whose keys become variables of the watcher: ROLLCALL_TOKEN, and CHECK_… for headers.
+  # Secret whose keys become variables of the watcher: ROLLCALL_TOKEN, and CHECK_… for headers. Anybody who can
+  # annotate a Service can read the latter.
   secret: ""
   # Size of the volume for its key, from which the ids of its entries derive.
   storage: 1Gi

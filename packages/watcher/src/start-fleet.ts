@@ -10,8 +10,8 @@ export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount'> {
   readonly key: { readonly path: string; readonly seed: Uint8Array }
   /** The name that the owner has chosen. */
   readonly name: string | undefined
-  /** Default: the host name. */
-  readonly host?: string | undefined
+  /** The Docker engine, whose name replaces the host name. */
+  readonly engine?: { readonly name: string; readonly id: string | undefined } | undefined
   readonly developer?: Signer | undefined
   readonly onCount?: (watcher: string, source: string, count: number) => void
 }
@@ -29,7 +29,8 @@ export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
     init.name === undefined
       ? await holdName({
           keyPath: key.path,
-          host: init.host ?? hostname(),
+          host: init.engine?.name ?? hostname(),
+          engine: init.engine?.id,
           sources: sources.map((source) => source.name),
           warn: (detail) => onEvent({ kind: 'problem', detail }),
         })

@@ -12,8 +12,11 @@ export interface Source {
 }
 
 export interface SourceListener {
-  /** Makes these the only entries of the source. Nothing is removed before the first call, so do not call it in doubt. */
-  want(targets: readonly Target[]): void
+  /**
+   * Makes these the only entries of the source. Nothing is removed before the first call, so do not call it in doubt.
+   * @param unreadable ids of things that exist, but are described wrongly. Entries that an earlier run made of them stay.
+   */
+  want(targets: readonly Target[], unreadable?: readonly string[]): void
   /** Reports a problem. One that lasts may be reported again and again. */
   warn(problem: string): void
 }

@@ -9,19 +9,21 @@ export const mockEngine = async (at: string | { readonly basePath?: string; read
   const { basePath = '', tls } = typeof at === 'string' ? {} : at
   let containers: object[] = []
   let inspect = (_name: string): object | number => 404
+  const info = { Name: 'engine', ID: 'first' }
   const streams = new Set<ServerResponse>()
   const server = tls === undefined ? createServer() : createSecureServer(tls)
   server.on('request', ({ url = '' }, response) => {
     if (!url.startsWith(`${basePath}/v`)) return void response.writeHead(404).end()
     if (url.includes('/events')) return void streams.add(response.writeHead(200)).forEach((one) => void one.write('\n'))
     const name = /\/containers\/([^/]+)\/json/.exec(url)?.[1]
-    const listed = url.includes('/containers/json') ? containers : { ApiVersion: '1.44', Name: 'engine' }
+    const listed = url.includes('/containers/json') ? containers : { ApiVersion: '1.44', ...info }
     const answer = name === undefined ? listed : inspect(name)
     response.writeHead(typeof answer === 'number' ? answer : 200).end(JSON.stringify(answer))
   })
   await once(typeof at === 'string' ? server.listen(at) : server.listen(0, '127.0.0.1'), 'listening')
   const port = (): number => (server.address() as AddressInfo).port
   return {
+    info,
     host: typeof at === 'string' ? `unix://${at}` : `tcp://127.0.0.1:${port()}${basePath}`,
     /**
      * Runs one container for each name, with these labels.

@@ -25,11 +25,17 @@ export const idleOptions = (
     ['--foreground', options.foreground, !hasChild && noCommand],
     ['--header', header, unasked],
     ['--timeout', options.timeout, unasked],
-    ['--refresh', options.refresh, unread],
+    [
+      '--refresh',
+      options.refresh,
+      unread && hasEndpoint && !options.check ? `${unread}; --check auto turns the check on without it` : unread,
+    ],
     [
       '--publish-private-tools',
       options.publishPrivateTools,
-      unread || (header === undefined && 'without --header, all tools are listed'),
+      unread ||
+        (target.protocol === 'a2a' && 'only MCP has private tools') ||
+        (header === undefined && 'without --header, all tools are listed'),
     ],
     [
       '--no-detect',

@@ -4,6 +4,7 @@ import {
   DockerEngine,
   dockerSource,
   FileSource,
+  type FleetInit,
   KubernetesApi,
   kubernetesSource,
   type Source,
@@ -49,7 +50,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
   if (options.file !== undefined) sources.push(new FileSource(context.path(options.file, '--file'), environment))
   const engine = options.docker ? new DockerEngine(environment) : undefined
   for (const detail of engine?.warnings ?? []) print(context, { kind: 'problem', detail })
-  const host = engine && (await engineName(engine, name))
+  const identity = engine && (await identityOf(engine, name))
   if (engine !== undefined) sources.push(dockerSource(engine, environment))
   if (options.kubernetes !== undefined) sources.push(await cluster(options.kubernetes, context))
   const registry = { ...context.clientOptions(context.registries.urls), ...registrationToken(context) }
@@ -63,7 +64,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
     sources,
     key: { path: context.keyPath, seed: pair.seed },
     name,
-    host,
+    engine: identity,
     developer,
     refreshMs: options.refresh,
     timeoutMs: options.timeout,
@@ -88,11 +89,11 @@ const checkOptions = (words: readonly string[], options: Options): void => {
 }
 
 /** Also fails early if the engine cannot be used: that is mostly a missing mount or group. */
-const engineName = async (engine: DockerEngine, chosen: string | undefined): Promise<string> => {
+const identityOf = async (engine: DockerEngine, chosen: string | undefined): Promise<FleetInit['engine']> => {
   const { signal } = new AbortController()
   try {
     await engine.negotiate(signal)
-    return chosen ?? (await engine.name(signal))
+    return chosen === undefined ? await engine.identity(signal) : undefined
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause)
     const remedy = reason.includes('/info')

@@ -16,11 +16,11 @@ export interface NameRequest {
   readonly keyPath: string
   /** Name of the machine or engine, and of a watcher that has no name yet. */
   readonly host: string
+  /** Id of the Docker engine, which outlives its name. Each engine has other containers, and so another watcher. */
+  readonly engine?: string | undefined
   /** Names of the sources. A watcher of other sources is another watcher. */
   readonly sources: readonly string[]
   readonly warn: (problem: string) => void
-  /** Time between two touches. */
-  readonly touchMs?: number
 }
 
 export interface HeldName {
@@ -33,6 +33,7 @@ interface Saved {
   readonly path: string
   readonly name: string
   readonly host: string
+  readonly engine: string | undefined
   readonly sources: readonly string[]
   readonly touchedAtMs: number
 }
@@ -69,19 +70,20 @@ export const savedNames = async (keyPath: string): Promise<readonly string[]> =>
 
 /** Returns undefined if another watcher was faster. */
 const tryToHold = async (request: NameRequest): Promise<HeldName | undefined> => {
-  const { keyPath, host, sources, touchMs = TOUCH_MS } = request
+  const { keyPath, host, engine, sources } = request
   const all = await readAll(folderOf(keyPath))
   const alike = all.filter((saved) => saved.sources.some((source) => sources.includes(source)))
-  const earlier = alike.find((saved) => saved.host === host) ?? (await findUnused(alike, touchMs))
+  const earlier =
+    alike.find((saved) => saved.host === host) ?? (await findUnused(alike.filter((saved) => saved.engine === engine)))
   const name = earlier?.name ?? unusedName(all.find((saved) => saved.host === host)?.name ?? host, alike)
   const base = join(folderOf(keyPath), randomUUID())
   const path = base + HELD
-  await writeFile(base, `${JSON.stringify({ name, host, sources })}\n`)
+  await writeFile(base, `${JSON.stringify({ name, host, engine, sources })}\n`)
   const isTaken = earlier !== undefined && !(await unlessMissing(rename(earlier.path, path).then(() => true)))
   if (isTaken) return rm(base).then(() => undefined)
   await rename(base, path)
   // The file is gone if a later watcher of this host has taken it over.
-  const timer = setInterval(() => Promise.allSettled([utimes(path, new Date(), new Date())]), touchMs).unref()
+  const timer = setInterval(() => Promise.allSettled([utimes(path, new Date(), new Date())]), TOUCH_MS).unref()
   const release = async (): Promise<void> => {
     clearInterval(timer)
     await Promise.allSettled([rename(path, base + FREE)])
@@ -90,13 +92,13 @@ const tryToHold = async (request: NameRequest): Promise<HeldName | undefined> =>
 }
 
 /** Clocks differ between machines, so a recent file is watched until it is touched or too many touches are missing. */
-const findUnused = async (all: readonly Saved[], touchMs: number): Promise<Saved | undefined> => {
-  const isLongAgo = ({ touchedAtMs }: Saved): boolean => Date.now() - touchedAtMs > TOUCHES_LONG_AGO * touchMs
+const findUnused = async (all: readonly Saved[]): Promise<Saved | undefined> => {
+  const isLongAgo = ({ touchedAtMs }: Saved): boolean => Date.now() - touchedAtMs > TOUCHES_LONG_AGO * TOUCH_MS
   const unused = all.find((saved) => saved.path.endsWith(FREE) || isLongAgo(saved))
   if (unused !== undefined) return unused
   let untouched = all
   for (let step = 0; step < 10 * TOUCHES_MISSED && untouched.length > 0; step++) {
-    await pause(systemClock, touchMs / 10)
+    await pause(systemClock, TOUCH_MS / 10)
     const now = await Promise.all(untouched.map(({ path }) => unlessMissing(stat(path))))
     // Its watcher has just stopped, or another has taken it. Trying to take it starts the search again.
     const moved = untouched.find((_, at) => now[at] === undefined)
@@ -128,9 +130,18 @@ const readAll = async (folder: string): Promise<readonly Saved[]> => {
 /** Returns nothing for a damaged file. */
 const read = async (path: string): Promise<readonly Saved[]> => {
   const [text, { mtimeMs }] = await Promise.all([readFile(path, 'utf8'), stat(path)])
-  const { name, host, sources } = parseJsonObject(text) ?? {}
+  const { name, host, engine, sources } = parseJsonObject(text) ?? {}
   if (typeof name !== 'string' || typeof host !== 'string') return []
-  return [{ path, name, host, sources: textsIn(sources), touchedAtMs: mtimeMs }]
+  return [
+    {
+      path,
+      name,
+      host,
+      engine: typeof engine === 'string' ? engine : undefined,
+      sources: textsIn(sources),
+      touchedAtMs: mtimeMs,
+    },
+  ]
 }
 
 const unlessMissing = <T>(work: Promise<T>): Promise<T | undefined> =>

@@ -91,16 +91,16 @@ export class Entry {
     const listener = {
       onReading: (detection: Detection) => this.#onReading(detection),
       onResult: (result: CheckResult) => this.#onResult(result),
-      onVisited: () => {
+      onVisited: (mayDescribe: boolean) => {
         const waitedMs = this.#shared.clock.monotonicMs() - this.#startMs
-        this.#isReady ||= this.#target.self === undefined || waitedMs > NAME_WAIT_MS
+        this.#isReady ||= this.#target.self === undefined || !mayDescribe || waitedMs > NAME_WAIT_MS
         this.#publish()
       },
     }
     return new Observer(this.#target, this.#shared, this.#verdict, listener, after)
   }
 
-  /** Heartbeats wait for a pending write, so that nobody is sent to an address that was just replaced. */
+  /** A write ends with an announcement, so that a changed address is listed before its first heartbeat. */
   #publish(): void {
     if (!this.#isReady) return
     if (this.#isStale) this.publisher.write()

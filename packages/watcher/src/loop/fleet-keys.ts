@@ -22,6 +22,8 @@ export interface Listed {
   /** `keyOf` its target. */
   readonly key: string
   readonly name: string
+  /** The id of its target. */
+  readonly id: string
   readonly isActive: boolean
 }
 
@@ -78,11 +80,12 @@ export class FleetKeys {
   }
 
   /** Anybody can copy the label. */
-  #own({ name = '', labels, observed_by: watcher, entity_id: id, status, suspect }: SearchHit): Listed[] {
+  #own({ name = '', labels, observed_by: watcher, entity_id: entityId, status, suspect }: SearchHit): Listed[] {
     if (foldText(watcher ?? '') !== foldText(this.#identity.name)) return []
-    const key = keyOf({ name, id: labels?.[ID_LABEL] ?? '' })
-    const isOwn = entityIdOf('agent', this.signerOf(key).publicKey) === id
-    return isOwn ? [{ key, name, isActive: status === 'active' && suspect !== true }] : []
+    const id = labels?.[ID_LABEL] ?? ''
+    const key = keyOf({ name, id })
+    const isOwn = entityIdOf('agent', this.signerOf(key).publicKey) === entityId
+    return isOwn ? [{ key, name, id, isActive: status === 'active' && suspect !== true }] : []
   }
 
   #markOf(source: string): string {

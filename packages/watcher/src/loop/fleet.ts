@@ -24,6 +24,7 @@ export class Fleet {
   readonly #end = new AbortController()
   /** Targets that wait for the first sweep, because their names depend on what an earlier run has listed. */
   #waiting: readonly Target[] | undefined
+  #unreadable: readonly string[] = []
   #wasSwept = false
   #cancelSweep: (() => void) | undefined
 
@@ -40,8 +41,9 @@ export class Fleet {
     return this.#entries.size
   }
 
-  want(targets: readonly Target[]): void {
+  want(targets: readonly Target[], unreadable: readonly string[]): void {
     if (this.#end.signal.aborted) return
+    this.#unreadable = unreadable
     this.#waiting = !this.#wasSwept && targets.some(isScoped) ? targets : undefined
     if (this.#waiting === undefined) this.#apply(targets, new Set())
     if (this.#cancelSweep === undefined) this.#sweepIn(0)
@@ -115,8 +117,9 @@ export class Fleet {
   async #sweep(keys: FleetKeys): Promise<void> {
     const listed = await keys.listed(this.#shared.registry, this.#source, this.#end.signal)
     this.#onListed(listed.map(({ key }) => key))
-    for (const { key, name } of listed)
-      if (!this.#entries.has(key) && !this.#leaving.has(key)) this.#deregister(key, name)
+    for (const { key, name, id } of listed)
+      if (!this.#entries.has(key) && !this.#leaving.has(key) && !this.#unreadable.includes(id))
+        this.#deregister(key, name)
   }
 
   #onListed(keys: readonly string[]): void {

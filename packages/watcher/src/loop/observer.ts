@@ -14,7 +14,8 @@ export interface ObserverListener {
   onReading(detection: Detection): void
   /** The verdict has a further result. */
   onResult(result: CheckResult): void
-  onVisited(): void
+  /** No request is under way. @param mayDescribe a later visit may still tell what the endpoint is. */
+  onVisited(mayDescribe: boolean): void
 }
 
 /** A failure is confirmed sooner than the next regular check. */
@@ -46,6 +47,8 @@ export class Observer {
   /** The last reading, if the server demanded a login. */
   #login: { readonly result: CheckResult; readonly isOnlyForTools: boolean } | undefined
   #wasCostly = false
+  /** A reading that runs beside the owner's check. */
+  #reading: Promise<void> | undefined
 
   /** @param after the end of an earlier observer of this entry. */
   constructor(target: Target, shared: Shared, verdict: Verdict, listener: ObserverListener, after?: Promise<void>) {
@@ -53,7 +56,7 @@ export class Observer {
     this.#shared = shared
     this.#verdict = verdict
     this.#listener = listener
-    this.#times = new ReadingTimes(shared.clock, target.refreshMs ?? shared.defaults.refreshMs)
+    this.#times = new ReadingTimes(shared.clock, target.refreshMs, shared.defaults.refreshMs)
     if (verdict.isUp === false) this.#times.onFailure()
     this.#probe = this.#probeOf(target)
     this.#running = Promise.resolve(after).then(() => this.#run())
@@ -112,13 +115,14 @@ export class Observer {
       this.#wake = new AbortController()
       await this.#visit(signal)
       if (signal.aborted) break
-      this.#listener.onVisited()
+      if (this.#reading === undefined) this.#listener.onVisited(this.#probe !== undefined)
       const startMs = clock.monotonicMs()
       const delayMs = this.#delayMs(isFirst)
       await pause(clock, delayMs, this.#wake.signal)
       const gapMs = startMs + Math.min(delayMs, GAP_MS) - clock.monotonicMs()
       if (this.#wake.signal.aborted && this.#target.down === undefined && gapMs > 0) await pause(clock, gapMs, signal)
     }
+    await this.#reading
     await this.#probe?.close()
   }
 
@@ -145,7 +149,22 @@ export class Observer {
     if (typeof own !== 'object') await this.#judge(NOT_CHECKED)
     else await this.#judge(...(await this.#timed(() => check(own, { headers, timeoutMs: this.#timeoutMs, signal }))))
     const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
-    if (probe !== undefined && isDue) await this.#read(probe, signal)
+    if (probe !== undefined && isDue && this.#reading === undefined) await this.#readBesideChecks(probe, signal)
+  }
+
+  /** An endpoint that hangs must not delay a check of something else. */
+  async #readBesideChecks(probe: Probe, signal: AbortSignal): Promise<void> {
+    const done = new AbortController()
+    let isLate = false
+    this.#reading = this.#read(probe, signal).then(() => {
+      this.#reading = undefined
+      done.abort()
+      if (!isLate || signal.aborted) return
+      this.#listener.onVisited(true)
+      this.#wake.abort()
+    })
+    await pause(this.#shared.clock, CONFIRM_MS, done.signal)
+    isLate = true
   }
 
   /** The endpoint itself decides about its health. */

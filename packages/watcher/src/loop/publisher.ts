@@ -135,10 +135,11 @@ export class Publisher implements Member {
       }
       this.#wake = new AbortController()
       const error = await this.#writeOnce(signal)
+      const retryInMs = error === undefined || signal.aborted ? undefined : this.#onFailure(error, failures)
+      failures = error === undefined ? 0 : failures + 1
       // Heartbeats need no token, so a node may accept them although it refuses a write.
       this.announce()
-      if (error === undefined) failures = 0
-      else if (!signal.aborted) await pause(clock, this.#onFailure(error, failures++), this.#wake.signal)
+      if (retryInMs !== undefined) await pause(clock, retryInMs, this.#wake.signal)
     }
     this.#writing = undefined
   }

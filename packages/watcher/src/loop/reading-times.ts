@@ -3,7 +3,7 @@ import { backoffCeilingMs, type Clock } from '@rollcall/client'
 import { type Detection, isAlive } from '../probes/types.ts'
 
 export const REFRESH_MS = 300_000
-/** A plain server has no tools to read. It is detected again after this time, or after a failure. */
+/** A plain server has no tools to read. By default it is detected again after this time, or after a failure. */
 const PLAIN_MS = 3_600_000
 /** A gateway that has just started may still be collecting its tools, and need not report when it has them all. */
 const AFTER_START_MS = 10_000
@@ -16,6 +16,7 @@ const AFTER_LOSS = { baseMs: 1_000, capMs: 60_000 }
 export class ReadingTimes {
   readonly #clock: Clock
   readonly #refreshMs: number
+  readonly #plainMs: number
   #dueAtMs = 0
   /** A reading has found the endpoint alive. */
   #wasRead = false
@@ -27,10 +28,11 @@ export class ReadingTimes {
   #losses = 0
   #lostAtMs = 0
 
-  /** @param refreshMs infinite to read only until that has succeeded once. */
-  constructor(clock: Clock, refreshMs: number) {
+  /** @param ownMs the target's time between readings; infinite to read only until that has succeeded once. */
+  constructor(clock: Clock, ownMs: number | undefined, defaultMs: number) {
     this.#clock = clock
-    this.#refreshMs = refreshMs
+    this.#refreshMs = ownMs ?? defaultMs
+    this.#plainMs = ownMs ?? Math.max(defaultMs, PLAIN_MS)
   }
 
   get wasRead(): boolean {
@@ -91,7 +93,7 @@ export class ReadingTimes {
     const { kind, tools, offersTools, hasPrivateTools } = detection
     if (this.readsOnce) return detection
     // The random part spreads the readings of a fleet.
-    this.#readWithin(Math.max(this.#refreshMs, kind === 'http' ? PLAIN_MS : 0) * (1 - Math.random() / 2))
+    this.#readWithin((kind === 'http' ? this.#plainMs : this.#refreshMs) * (1 - Math.random() / 2))
     if (kind !== 'mcp' || tools === undefined || hasPrivateTools) return detection
     if (hasStarted) this.#readWithin(AFTER_START_MS)
     const isEmpty = tools.length === 0 && (offersTools === true || this.#hadTools)

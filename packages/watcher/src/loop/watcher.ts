@@ -109,10 +109,10 @@ export class Watcher {
     let count: number | undefined
     await source.follow(
       {
-        want: (targets) => {
+        want: (targets, unreadable = []) => {
           if (count !== targets.length) this.#init.onCount?.(source.name, targets.length)
           count = targets.length
-          fleet.want(targets)
+          fleet.want(targets, unreadable)
         },
         warn: this.#warn,
       },

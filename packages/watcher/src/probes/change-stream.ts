@@ -3,6 +3,10 @@ import { reportsChanges, subscribe, untilAborted } from './mcp-client.ts'
 import type { Connection, StreamListener } from './mcp-http.ts'
 import type { Streams } from './types.ts'
 
+/** The client opens an ended stream again after a second, and each opening costs a listing. */
+const SHORT_LIFE_MS = 5_000
+const SHORT_LIVES_MAX = 3
+
 export class ChangeStream implements StreamListener {
   readonly #streams: Streams | undefined
   readonly #connection: () => Connection
@@ -13,6 +17,8 @@ export class ChangeStream implements StreamListener {
   #wasEndedByServer = false
   #isListing = false
   #isKept = false
+  #openedAtMs = 0
+  #shortLives = 0
 
   constructor(streams: Streams | undefined, connection: () => Connection) {
     this.#streams = streams
@@ -44,6 +50,7 @@ export class ChangeStream implements StreamListener {
 
   onOpen(): void {
     this.#wasOpen = true
+    this.#openedAtMs = performance.now()
     // Reports from before are lost.
     if (this.#isListing) this.#streams?.onChange()
   }
@@ -52,6 +59,11 @@ export class ChangeStream implements StreamListener {
     this.#wasEndedByServer = isClean
     // The end of the stream is often the first sign that the server has ended.
     if (this.#isWanted) this.#streams?.onLoss(false)
+    this.#shortLives = performance.now() - this.#openedAtMs < SHORT_LIFE_MS ? this.#shortLives + 1 : 0
+    if (this.#shortLives < SHORT_LIVES_MAX) return
+    // Such a server has no stream to lose. The refresh finds its changes.
+    this.#wasOpen = false
+    this.onRefusal(undefined)
   }
 
   onRefusal(status: number | undefined): void {

@@ -23,6 +23,7 @@ export interface UrlProbeOptions extends Omit<DetectOptions, 'signal'> {
 }
 
 const UNKNOWN_METHOD = -32601
+const ONLY_PORT = 'it answers no request without a session, so only its port is checked between two readings'
 
 export class UrlProbe implements Probe {
   readonly #url: string
@@ -81,8 +82,10 @@ export class UrlProbe implements Probe {
     if (opening?.dialect !== undefined) return this.#readMcp(request, opening, known)
     const refusal = opening && refusalOf(opening, kind)
     const asMcp = opening && resultOfOther(url, opening.status)
-    if (refusal !== undefined)
-      return this.#checkedByPost({ ...ANSWERS, kind: 'mcp', problem: `the server refuses another session: ${refusal}` })
+    if (refusal !== undefined) {
+      const found: Detection = { ...ANSWERS, kind: 'mcp', problem: `the server refuses another session: ${refusal}` }
+      return this.#checkedBy(new McpCheck({ onlyPosts: true }), request, found)
+    }
     if (asMcp !== undefined && kind === 'mcp')
       return asMcp.outcome === 'needs_login' ? this.#checkedByPost(asMcp) : asMcp
     if (kind !== 'http') {
@@ -109,11 +112,15 @@ export class UrlProbe implements Probe {
     const { McpReader } = await import('./mcp-reader.ts')
     this.#reader ??= new McpReader(this.#options)
     const found = await this.#reader.read(request, opening, (part) => Object.assign(known, part))
-    if (found.outcome === 'needs_login') return this.#checkedByPost(found)
-    const how = new McpCheck({ dialect: opening.dialect, onlyPosts: opening.session !== undefined })
-    this.#check = how
-    await how.learn(request)
-    return found
+    const onlyPosts = opening.session !== undefined || found.outcome === 'needs_login'
+    return this.#checkedBy(new McpCheck({ dialect: opening.dialect, onlyPosts }), request, found)
+  }
+
+  /** Tries the check on a server that has just answered. One that fails now would fail a healthy server later. */
+  async #checkedBy(how: McpCheck, request: ProbeRequest, found: Detection): Promise<Detection> {
+    const [learned] = await Promise.allSettled([how.learn(request)])
+    this.#check = learned.status === 'fulfilled' ? how : { kind: 'tcp', url: request.url }
+    return learned.status === 'fulfilled' ? found : { ...found, warning: ONLY_PORT }
   }
 
   /** For a server that has refused a POST. Its answer to a GET may not show when it stops doing so. */

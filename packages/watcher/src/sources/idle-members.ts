@@ -16,7 +16,9 @@ export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, p
     timeout: !isAsked && 'nothing is checked or read',
     interval: check === 'none' && 'nothing is checked',
     refresh: !isRead && unread,
-    private_tools: isRead ? !hasLogin && 'the service has no login' : unread,
+    private_tools: isRead
+      ? (protocol === 'a2a' && 'only MCP has private tools') || (!hasLogin && 'the service has no login')
+      : unread,
     check:
       word !== 'none' &&
       (check === 'none'

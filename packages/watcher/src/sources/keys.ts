@@ -36,7 +36,7 @@ export const objectsIn = (value: Json | undefined): readonly JsonObject[] =>
   Array.isArray(value) ? value.filter(isJsonObject) : []
 
 /** Returns the keys that have this prefix, without it. */
-export const below = (all: JsonObject, prefix: string): Keys =>
+export const keysBelow = (all: JsonObject, prefix: string): Keys =>
   Object.fromEntries(
     Object.entries(all).flatMap(([key, value]) =>
       key.startsWith(prefix) ? [[key.slice(prefix.length), String(value).trim()]] : [],
@@ -45,7 +45,7 @@ export const below = (all: JsonObject, prefix: string): Keys =>
 
 /** Returns our keys without their prefix, or undefined if the thing is not to be listed. */
 export const ownKeys = (all: JsonObject): Keys | undefined => {
-  const own = below(all, PREFIX)
+  const own = keysBelow(all, PREFIX)
   return Object.keys(own).length === 0 || /^(?:false|no|off|0)$/i.test(own.enable ?? '') ? undefined : own
 }
 
@@ -57,8 +57,8 @@ export const targetOfKeys = (own: Keys, place: Place, environment: Environment):
     id: place.id,
     ...Object.fromEntries(Object.entries(rest).filter(([key]) => !/^(?:labels|headers)\./.test(key))),
     url: rest.url ?? place.origin(port, network) + path.replace(/^(?=[^/])/, '/'),
-    labels: below(own, 'labels.'),
-    headers: below(own, 'headers.'),
+    labels: keysBelow(own, 'labels.'),
+    headers: keysBelow(own, 'headers.'),
   }
   const variables = Object.entries(environment).filter(([name]) => name.startsWith(VARIABLE_PREFIX))
   const target = parseService(written, Object.fromEntries(variables), { spelling: IN_KEYS })

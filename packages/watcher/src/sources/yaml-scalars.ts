@@ -42,7 +42,7 @@ export const SCHEMA = FAILSAFE_SCHEMA.extend({
     scalar('null', /^(?:~|null|Null|NULL|)$/, () => null),
     scalar('bool', /^(?:true|True|TRUE|false|False|FALSE)$/, literal),
     scalar('int', /^(?:[-+]?\d+|0o[0-7]+|0x[\da-fA-F]+)$/, literal),
-    scalar('float', /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?$/, literal),
+    scalar('float', /^[-+]?(?:(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?|\.inf|\.nan)$/i, literal),
     scalar('merge', /^<<$/, (text) => text),
   ],
   explicit: (['scalar', 'sequence', 'mapping'] as const).map((kind) => new Type('', { kind, multi: true })),

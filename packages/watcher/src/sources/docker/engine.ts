@@ -38,10 +38,11 @@ export class DockerEngine {
       newest === undefined ? '' : `/v1.${Math.max(minor('MinAPIVersion') ?? 0, Math.min(newest, API_MINOR))}`
   }
 
-  /** Returns the host name of the engine, which outlives the container of a watcher. */
-  async name(signal: AbortSignal): Promise<string> {
+  /** Returns host name and id of the engine, which outlive the container of a watcher. */
+  async identity(signal: AbortSignal): Promise<{ readonly name: string; readonly id: string | undefined }> {
     const info = await this.#json(`${this.#prefix}/info`, signal)
-    if (isJsonObject(info) && typeof info.Name === 'string' && info.Name !== '') return info.Name
+    if (isJsonObject(info) && typeof info.Name === 'string' && info.Name !== '')
+      return { name: info.Name, id: typeof info.ID === 'string' ? info.ID : undefined }
     throw new Error('the engine has no name')
   }
 

@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os'
 import type { Json, JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../../input.ts'
 import type { Target } from '../../target.ts'
-import { below, objectIn, objectsIn, ownKeys, type Place, PREFIX, targetOfKeys } from '../keys.ts'
+import { keysBelow, objectIn, objectsIn, ownKeys, type Place, PREFIX, targetOfKeys } from '../keys.ts'
 import { ServiceError } from '../service.ts'
 import { healthOf } from './health.ts'
 
@@ -18,7 +18,7 @@ const ON_HOST = `it is on the host's network and is listed at 127.0.0.1, which o
 /** Returns a name that the replacement of the container also has. */
 export const stableName = (container: JsonObject): string => {
   const labels = objectIn(container.Labels)
-  const { project, service, 'container-number': number } = below(labels, COMPOSE)
+  const { project, service, 'container-number': number } = keysBelow(labels, COMPOSE)
   if (project !== undefined && service !== undefined && number !== undefined) return `${project}-${service}-${number}`
   const task = labels['com.docker.swarm.task.name']
   if (typeof task === 'string') return task.replace(/\.[^.]*$/, '')
@@ -31,7 +31,7 @@ export const stableName = (container: JsonObject): string => {
 export const serviceOfContainer = (container: JsonObject, environment: Environment): Target | undefined => {
   const all = objectIn(container.Labels)
   const own = ownKeys(all)
-  const { project, service: name, oneoff } = below(all, COMPOSE)
+  const { project, service: name, oneoff } = keysBelow(all, COMPOSE)
   if (own === undefined || oneoff === 'True') return undefined
   const id = stableName(container)
   const isRunning = container.State === 'running'

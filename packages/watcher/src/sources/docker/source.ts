@@ -48,7 +48,7 @@ const follow = async (
       while (!connection.signal.aborted) {
         changed = new AbortController()
         const containers = await inspector.completed(await engine.containers(connection.signal), connection.signal)
-        to.want(known.update(containers, performance.now()))
+        to.want(known.update(containers, performance.now()), known.unreadable)
         failures = 0
         await pause(systemClock, LIST_MS, changed.signal)
         await pause(systemClock, GATHER_MS, connection.signal)
@@ -67,6 +67,8 @@ const follow = async (
 
 /** The services of the containers that exist or were just removed. */
 export class Containers {
+  /** Names of the containers whose labels are invalid. */
+  unreadable: readonly string[] = []
   readonly #environment: Environment
   readonly #report: (problem: string) => void
   readonly #known = new Map<string, { readonly service: Target; readonly goneAtMs?: number }>()
@@ -98,6 +100,7 @@ export class Containers {
       if (nowMs - goneAtMs >= GRACE_MS) this.#known.delete(key)
       else this.#known.set(key, { service: { ...service, down: 'the container was removed' }, goneAtMs })
     }
+    this.unreadable = [...invalid]
     for (const [key, service] of present) this.#known.set(key, { service })
     return [...this.#known.values()].map(({ service }) => service)
   }

@@ -29,7 +29,8 @@ export const kubernetesSource = (api: KubernetesApi, environment: Environment): 
         changed = new AbortController()
         if (services.items !== undefined && slices.items !== undefined) {
           valid = lastValid(services.items, valid, to)
-          to.want(targetsOf(valid, new Set(slices.items.values()), to))
+          const unreadable = [...services.items.keys()].filter((id) => !valid.has(id))
+          to.want(targetsOf(valid, new Set(slices.items.values()), to), unreadable)
         }
         await new Promise((resolve) => changed.signal.addEventListener('abort', resolve))
         await pause(systemClock, GATHER_MS, signal)
