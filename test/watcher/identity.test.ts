@@ -36,7 +36,7 @@ describe('the identity of a watcher', { concurrency: true }, () => {
       const first = start('first')
       const before = await shown(signal, isActive)
       await end(first, signal)
-      await start('second').printed(/first watches 1 services/)
+      await start('second').printed(/first watches 1 service/)
       const after = await shown(signal, (entity) => isActive(entity) && !entity.suspect)
       assert.deepEqual([after.entity_id, after.observed_by], [before.entity_id, 'first'])
     })
@@ -48,6 +48,17 @@ describe('the identity of a watcher', { concurrency: true }, () => {
     start('west')
     await counted('shared', 2)
     assert.deepEqual((await named('shared')).map(({ observed_by: by }) => by).sort(), ['east', 'west'])
+  })
+
+  test('returns to the first process when a second one, started by mistake, ends', async () => {
+    const { start } = await fleetOf('twice')
+    const first = start('same')
+    await shown('twice', isActive)
+    const second = start('same')
+    await first.printed(/another watcher has this key and name/)
+    await end(second, 'SIGINT')
+    await shown('twice', (entity) => !isActive(entity))
+    await shown('twice', isActive)
   })
 
   test('outlives the name of its Docker engine, and is not that of another engine', async (t) => {

@@ -160,10 +160,10 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
       const exec = { command: process.execPath, args: ['-e', program], env: [{ name: 'TOKEN', value: own.token }] }
       const byProgram = kubeconfig('program', cluster, { exec })
       const { code, stderr } = await desk.run(['run', '--kubernetes'], byProgram)
-      assert.notEqual(code, 0)
+      assert.equal(code, 4)
       assert.match(stderr, /403: services is forbidden.*give --kubernetes a namespace/)
       const one = desk.start(own.args, byProgram)
-      await one.printed(/watches 1 services of kubernetes at \S+\/namespaces\/wiki/)
+      await one.printed(/watches 1 service of kubernetes at \S+\/namespaces\/wiki/)
       await stop(one)
     })
 
@@ -197,7 +197,7 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
         await counted(501)
         assert.ok(proxy.expired > 0, 'the server has answered 410')
 
-        await api.restart(() => watcher.printed(/lost the watch of .*; all entries stay/))
+        await api.restart(() => watcher.printed(/cannot watch .*; all entries stay/))
         await add(502)
         await counted(502)
         assert.deepEqual(watcher.stdout.match(/deregistered \S+/g), ['deregistered many-0'])

@@ -61,7 +61,7 @@ describe('options of run', { concurrency: 3 }, () => {
     let checks = 0
     const local = await serve({ '/health': (_, response) => response.end(String(++checks)) })
     after(local.close)
-    const args = ['--url', local.url, '--protocol', 'http', '--check', `${local.url}/health`]
+    const args = ['--url', local.url, '--protocol', 'http', '--check', '/health']
     await (await newDesk()).start(['run', ...args]).printed(/registered /)
     assert.ok(checks <= 2, `${checks} checks`)
   })

@@ -19,7 +19,7 @@ import { UsageError } from './input.ts'
 import { fixedSource } from './sources/fixed.ts'
 import { type ServiceOptions, targetsOf } from './sources/program.ts'
 import { startFleet, watcherName } from './start-fleet.ts'
-import type { Source } from './target.ts'
+import type { Source, SourceListener } from './target.ts'
 
 export type { RunningWatcher, WatcherEvent } from './event.ts'
 export { UsageError } from './input.ts'
@@ -51,7 +51,7 @@ export const watch = async (options: WatchOptions): Promise<RunningWatcher> => {
   const registries = registryUrls(options.registries)
   // Programs that share the default key must not remove each other's entries.
   const program = `services of ${process.argv[1] ?? process.cwd()}`
-  const sources = services === undefined ? own : [fixedSource(program, targetsOf(services)), ...own]
+  const sources = [...(services === undefined ? [] : [fixedSource(program, targetsOf(services))]), ...own.map(guarded)]
   if (sources.length === 0) throw new UsageError('nothing to watch: pass services or sources')
   if (new Set(sources.map(({ name }) => name)).size < sources.length)
     throw new UsageError('two sources have the same name, and would remove the entries of each other')
@@ -60,6 +60,19 @@ export const watch = async (options: WatchOptions): Promise<RunningWatcher> => {
   const registry = { registries, ...(token === undefined ? environmentToken() : { token }) }
   return startFleet({ registry, sources, name, onEvent, key: { path, seed: await seedOf(path) } })
 }
+
+/** Programs without types may pass what `services` takes. */
+const guarded = (source: Source): Source => ({
+  name: source.name,
+  follow: ({ want, warn }, signal) => {
+    const wantTargets: SourceListener['want'] = (targets, unreadable) => {
+      if (!targets.every((target) => target?.optionNames))
+        throw new UsageError(`the source ${source.name} wants something that is no target; pass it through targetOf`)
+      want(targets, unreadable)
+    }
+    return source.follow({ want: wantTargets, warn }, signal)
+  },
+})
 
 const seedOf = async (path: string): Promise<Uint8Array> => {
   // If another process creates the file first, both use its key.

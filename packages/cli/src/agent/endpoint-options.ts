@@ -33,7 +33,7 @@ export const withEndpointOptions = (command: Command): Command =>
   command
     .option(
       '--check <url>',
-      'send heartbeats only while this URL answers; auto, a2a or mcp checks the URL of the entity',
+      'send heartbeats only while this URL or path answers; auto, a2a or mcp checks the URL of the entity',
     )
     .option('--stdio', 'the command is a local MCP server: list it with its tools')
     .option(

@@ -28,7 +28,8 @@ export const endpointPlan = (
   words: readonly string[],
   environment: Environment,
 ): EndpointPlan => {
-  const { check, stdio, header, refresh, detect = true } = options
+  const { stdio, header, refresh, detect = true } = options
+  const check = url && options.check?.startsWith('/') ? new URL(urlToCheck(url)).origin + options.check : options.check
   const word = check?.trim().toLowerCase()
   const kind = word === 'a2a' || word === 'mcp' ? word : undefined
   const checksOwn = kind !== undefined || word === 'auto'
@@ -36,7 +37,7 @@ export const endpointPlan = (
   if (stdio && (url ?? check ?? header) !== undefined)
     throw new UsageError('a server with --stdio has no URL: omit --url, --check and --header.')
   if (check !== undefined && !/[.:]/.test((checksOwn ? url : check) ?? ''))
-    throw new UsageError('invalid --check: expected a URL, or a2a or mcp together with --url')
+    throw new UsageError('invalid --check: expected a URL; or a path, auto, a2a or mcp together with --url')
   const checkUrl = check === undefined || checksOwn ? undefined : urlToCheck(check)
   if (!url && !stdio && (refresh !== undefined || (header !== undefined && checkUrl === undefined)))
     throw new UsageError('--header and --refresh need --url.')

@@ -69,7 +69,8 @@ export const runFleet = async (context: Context, words: readonly string[], optio
     refreshMs: options.refresh,
     timeoutMs: options.timeout,
     onEvent: (event) => print(context, event),
-    onCount: (own, source, count) => context.note(`${own} watches ${count} services of ${source}`),
+    onCount: (own, source, count) =>
+      context.note(`${own} watches ${count} service${count === 1 ? '' : 's'} of ${source}`),
   })
   const release = onStopSignal(() => void watcher.stop())
   await watcher.ended.finally(release)
@@ -120,7 +121,8 @@ const cluster = async (namespace: string | true, { environment }: Context): Prom
         ? 'check the login'
         : 'allow this user to list and watch services and endpointslices, or give --kubernetes a namespace where it may'
     const message = `cannot use Kubernetes at ${api.name}: ${cause.message}; ${remedy}`
-    throw new CommandError({ code: 'unreachable', exit: EXIT.unreachable, message, cause })
+    const code = cause.status === 401 ? 'unauthenticated' : 'forbidden'
+    throw new CommandError({ code, exit: EXIT.rejected, message, cause })
   }
   return kubernetesSource(api, environment)
 }

@@ -17,9 +17,9 @@ export const adviceOnReading = (detection: Detection, target: Target): string | 
   if (guessedPath === '/mcp') return `its root answers 404, so it is listed with the path /mcp; ${path} sets the path`
   if (guessedPath === '/health') return `its root answers 404, so /health is checked; ${check} sets what is checked`
   if (outcome === 'needs_login' && hasLogin(target)) return adviceOnCheck(detection, target)
-  if (outcome === 'needs_login' && target.protocol !== 'http') return `${cause}; ${headers} lets its tools be read`
+  if (outcome === 'needs_login' && target.protocol !== 'http') return `${cause}; to have its tools read, set ${headers}`
   const isJudged = target.check === undefined && target.self?.isChecked !== false
-  if (status === 404 && isJudged) return `${cause}; ${path} sets the path, and ${check} what is checked`
+  if (status === 404 && isJudged) return `${cause}; ${path} sets the path, and ${check} sets what is checked`
   return warning
 }
 

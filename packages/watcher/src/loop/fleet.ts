@@ -52,6 +52,10 @@ export class Fleet {
   onReconnect(): void {
     for (const { publisher } of this.#entries.values()) publisher.onReconnect()
     // A restore brings back entries that were removed after the backup.
+    this.sweepSoon()
+  }
+
+  sweepSoon(): void {
     if (this.#cancelSweep !== undefined) this.#sweepIn(SWEEP_RETRY_MS)
   }
 
@@ -113,13 +117,16 @@ export class Fleet {
     })
   }
 
-  /** Deregisters the entries that were removed while the watcher or the registry was down. */
+  /** Deregisters the entries that were removed while the watcher or the registry was down, and takes back abandoned ones. */
   async #sweep(keys: FleetKeys): Promise<void> {
     const listed = await keys.listed(this.#shared.registry, this.#source, this.#end.signal)
     this.#onListed(listed.map(({ key }) => key))
     for (const { key, name, id } of listed)
       if (!this.#entries.has(key) && !this.#leaving.has(key) && !this.#unreadable.includes(id))
         this.#deregister(key, name)
+    const active = new Set(listed.filter(({ isActive }) => isActive).map(({ key }) => key))
+    for (const [key, { publisher }] of this.#entries) if (!active.has(key)) publisher.onAbandoned()
+    if ([...this.#entries.values()].some(({ publisher }) => publisher.isYielding)) this.sweepSoon()
   }
 
   #onListed(keys: readonly string[]): void {
@@ -130,7 +137,7 @@ export class Fleet {
 
   #sweepFailed(error: unknown): void {
     if (this.#end.signal.aborted) return
-    const what = this.#waiting === undefined ? 'deregister removed services' : 'list the services'
+    const what = this.#waiting === undefined ? 'look for entries to remove' : 'list the services'
     this.#shared.emit({ kind: 'problem', detail: `cannot ${what} yet: ${messageOf(error)}` })
     this.#sweepIn(this.#waiting === undefined ? SWEEP_RETRY_MS : SWEEP_RETRY_MS / 5)
   }

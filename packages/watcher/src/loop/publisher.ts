@@ -18,7 +18,7 @@ export interface Publication {
   warn(problem: string): void
 }
 
-/** Time for which an entry is left to another process with the same key. */
+/** Longest time for which an entry is left to another process with the same key. */
 const YIELD_MS = 300_000
 const RETURN_MS = 2_000
 
@@ -38,6 +38,7 @@ export class Publisher implements Member {
   #at: string | undefined
   #notBeforeMs = 0
   #refusals = 0
+  #yieldsUntilMs = 0
   /** The state that the session was last given. */
   #announced: string | undefined
   #lastRefusal: string | undefined
@@ -82,6 +83,19 @@ export class Publisher implements Member {
     this.announce()
   }
 
+  /** Another process has taken the entry over. */
+  get isYielding(): boolean {
+    return this.#shared.clock.monotonicMs() < this.#yieldsUntilMs
+  }
+
+  /** Nobody sends heartbeats for the entry, so the other process has ended. */
+  onAbandoned(): void {
+    if (!this.isYielding || this.#of.isUp() !== true) return
+    this.#yieldsUntilMs = 0
+    this.#holdBack(0)
+    this.write()
+  }
+
   onServed(updatedAtMs: number | undefined, url: string): void {
     this.#refusals = 0
     if (this.#writer.record.isCurrent(updatedAtMs)) return
@@ -117,10 +131,13 @@ export class Publisher implements Member {
       return this.self.listener.onEnd({ refusal })
     }
     const isTaken = refusal.code === 'superseded'
-    if (isTaken) this.#of.warn('another watcher has this key and name; give each its own --watcher')
     this.#writer.reset()
     this.#announced = undefined
     this.#holdBack(isTaken ? YIELD_MS : RETURN_MS * (0.5 + Math.random()))
+    if (!isTaken) return
+    this.#yieldsUntilMs = this.#notBeforeMs
+    this.#of.warn('another watcher has this key and name; give each its own --watcher')
+    this.#shared.onYield()
   }
 
   async #writeWhileDue(): Promise<void> {
@@ -128,12 +145,12 @@ export class Publisher implements Member {
     const { clock } = this.#shared
     await this.#after
     for (let failures = 0; this.#isDue && !signal.aborted; ) {
+      this.#wake = new AbortController()
       const heldMs = this.#notBeforeMs - clock.monotonicMs()
       if (heldMs > 0) {
-        await pause(clock, heldMs, signal)
+        await pause(clock, heldMs, this.#wake.signal)
         continue
       }
-      this.#wake = new AbortController()
       const error = await this.#writeOnce(signal)
       const retryInMs = error === undefined || signal.aborted ? undefined : this.#onFailure(error, failures)
       failures = error === undefined ? 0 : failures + 1

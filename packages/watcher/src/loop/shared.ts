@@ -20,6 +20,8 @@ export interface Shared {
     readonly refreshMs: number
     readonly timeoutMs: number | undefined
   }
+  /** An entry was taken over by another process. */
+  readonly onYield: () => void
   readonly emit: (event: WatcherEvent) => void
 }
 

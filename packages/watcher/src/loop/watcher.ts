@@ -74,6 +74,7 @@ export class Watcher {
         refreshMs: init.refreshMs ?? REFRESH_MS,
         timeoutMs: init.timeoutMs,
       },
+      onYield: () => this.#fleets.map((fleet) => fleet.sweepSoon()),
       emit: (event) => (event.name === undefined && event.detail ? this.#warn(event.detail) : init.onEvent(event)),
     }
     this.ended = this.#run()

@@ -5,10 +5,11 @@ import type { Scope, Target } from '../target.ts'
 import { parseService, type Spelling } from './service.ts'
 
 export const PREFIX = 'rollcall.'
-/** Others write these keys. They must not make the watcher send its other variables to them. */
-const VARIABLE_PREFIX = 'CHECK_'
 const IN_KEYS: Spelling = {
   prefix: PREFIX,
+  others: ['enable', 'port', 'path', 'network'],
+  // Others write these keys. They must not make the watcher send its other variables to them.
+  variablePrefix: 'CHECK_',
   optionNames: {
     name: `${PREFIX}name`,
     path: `${PREFIX}path`,
@@ -60,8 +61,7 @@ export const targetOfKeys = (own: Keys, place: Place, environment: Environment):
     labels: keysBelow(own, 'labels.'),
     headers: keysBelow(own, 'headers.'),
   }
-  const variables = Object.entries(environment).filter(([name]) => name.startsWith(VARIABLE_PREFIX))
-  const target = parseService(written, Object.fromEntries(variables), { spelling: IN_KEYS })
+  const target = parseService(written, environment, { spelling: IN_KEYS })
   const idle = rest.url === undefined ? [] : ['port', 'path', 'network'].filter((key) => own[key])
   return {
     ...target,

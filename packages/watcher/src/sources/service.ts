@@ -32,6 +32,10 @@ export interface Spelling {
   /** Goes before the name of each member. */
   readonly prefix: string
   readonly optionNames: OptionNames
+  /** Members that the source has read itself. */
+  readonly others?: readonly string[]
+  /** Other variables are withheld. */
+  readonly variablePrefix?: string
 }
 
 const IN_FILE: Spelling = {
@@ -71,15 +75,18 @@ export const parseService = (
   environment: Environment | undefined,
   { spelling = IN_FILE, own = written }: { readonly spelling?: Spelling; readonly own?: JsonObject } = {},
 ): Target => {
-  const entry = new Entry(written, environment)
+  const entry = new Entry(written, environment, spelling.variablePrefix ?? '')
   const unknown = Object.keys(written).find((member) => !MEMBERS.includes(member) && !member.startsWith('x-'))
   if (unknown !== undefined)
-    throw new ServiceError(unknown, `unknown member ${quoteText(unknown)}; expected one of ${MEMBERS.join(', ')}`)
+    throw new ServiceError(
+      unknown,
+      `unknown member ${quoteText(unknown)}; expected one of ${[...(spelling.others ?? []), ...MEMBERS].join(', ')}`,
+    )
   const name = entry.text('name')
   if (name === undefined) throw new ServiceError('name', 'name is missing')
   const id = entry.text('id') ?? ''
   const url = entry.url('url')
-  if (entry.unset.size > 0) throw new ServiceError('url', `url needs the variable ${[...entry.unset].join(', ')}`)
+  if (entry.unset.size > 0) throw new ServiceError('url', `url needs a value: ${[...entry.unset].join('; ')}`)
   const isLocal = entry.choice('transport', ['streamable-http', 'sse', 'stdio']) === 'stdio'
   if ((url ?? entry.text('connect') ?? written.server_json ?? undefined) === undefined && !isLocal)
     throw new ServiceError('url', `${quoteText(name)} has no url`)
@@ -106,8 +113,9 @@ export const parseService = (
     optionNames: spelling.optionNames,
     down: address === undefined && entry.text('connect') !== undefined ? 'its address is not set' : undefined,
   }
-  const unset = [...entry.unset].map((variable) => `the variable ${variable} is not set; checks go without it`)
-  return { ...target, warnings: [...unset, ...idleMembers(own, target, spelling.prefix)] }
+  const unset = [...entry.unset].map((reason) => `${reason}; checks go without it`)
+  const bare = [...entry.bare].map((name) => `$${name} is sent as it is; write \${${name}} for the variable`)
+  return { ...target, warnings: [...unset, ...bare, ...idleMembers(own, target, spelling.prefix)] }
 }
 
 const valid = (field: ProfileField, value: Json, member: string = field): Json => {
@@ -191,11 +199,16 @@ const headersOf = (entry: Entry): Readonly<Record<string, string>> =>
 /** Reads the members of a service as written. */
 class Entry {
   readonly written: JsonObject
+  /** Why variables have no value. */
   readonly unset = new Set<string>()
+  /** Variables that exist, and are named without braces. */
+  readonly bare = new Set<string>()
+  readonly #prefix: string
   readonly #environment: Environment | undefined
 
-  constructor(written: JsonObject, environment: Environment | undefined) {
+  constructor(written: JsonObject, environment: Environment | undefined, prefix: string) {
     this.written = written
+    this.#prefix = prefix
     this.#environment = environment
   }
 
@@ -245,10 +258,14 @@ class Entry {
   expand(text: string): string | undefined {
     const environment = this.#environment
     if (environment === undefined) return text
+    for (const [, name = ''] of text.matchAll(/\$(\w+)/g))
+      if (name.startsWith(this.#prefix) && Object.hasOwn(environment, name)) this.bare.add(name)
     let isWhole = true
     const expanded = text.replace(VARIABLE, (_, name: string, fallback: string | undefined) => {
-      const value = environment[name]?.trim() || fallback
-      if (value === undefined) this.unset.add(name)
+      const isAllowed = name.startsWith(this.#prefix)
+      const value = (isAllowed && environment[name]?.trim()) || fallback
+      const why = isAllowed ? 'is not set' : `does not start with ${this.#prefix}`
+      if (value === undefined) this.unset.add(`the variable ${name} ${why}`)
       isWhole &&= value !== undefined
       return value ?? ''
     })

@@ -21,7 +21,7 @@ export const kubernetesSource = (api: KubernetesApi, environment: Environment): 
     let changed = new AbortController()
     const listener = {
       onChange: () => changed.abort(),
-      onError: (error: unknown) => to.warn(`lost the watch of ${api.name}: ${messageOf(error)}; all entries stay`),
+      onError: (error: unknown) => to.warn(`cannot watch ${api.name}: ${messageOf(error)}; all entries stay`),
     }
     const tell = async (): Promise<void> => {
       let valid: ReadonlyMap<string, Valid> = new Map()
