@@ -57,10 +57,7 @@ export class RunOutput implements SelfListener {
     const { id } = this.#entity
     if (kind === 'problem') this.warn(detail)
     else if (kind === 'up') this.log('the endpoint answers')
-    else if (kind === 'down')
-      this.log(
-        `${this.#isAdmitted ? 'no heartbeats until the endpoint answers' : 'waiting for the endpoint'}: ${detail}`,
-      )
+    else if (kind === 'down') this.log(`no heartbeats until the endpoint answers: ${detail}`)
     else if (!this.#isAdmitted) this.log(`${kind} ${name} as ${id}`)
     else this.log(kind === 'updated' ? `updated ${name} with what the endpoint says` : `${kind} ${name} as ${id} again`)
   }
