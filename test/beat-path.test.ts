@@ -9,7 +9,7 @@ import type { Log, LogFields } from '@rollcall/core'
 import { createGateway } from '@rollcall/gateway'
 import { nativeSigner } from '@rollcall/identity/node'
 import { type BeatOutcome, nodeIdOf, type Verifier } from '@rollcall/protocol'
-import { createRuntime, EVERYONE, guardRegistry } from '@rollcall/runtime'
+import { createRuntime } from '@rollcall/runtime'
 import {
   CountingMetrics,
   inlineVerifier,
@@ -77,7 +77,7 @@ const startNode = async (t: TestContext) => {
   await runtime.start()
   await runtime.buildIndex()
   const info = { name: 'node', version: 'test', url: '' }
-  const registry = guardRegistry(runtime.registry, EVERYONE)
+  const registry = runtime.registry
   const gateway = createGateway({ ...common, signer, verifier, registry, settings: {}, info })
   const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })
   t.after(async () => {

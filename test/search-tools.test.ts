@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RollcallClient, systemClock, systemRandom } from '@rollcall/client'
-import { discoveryRoutes, InstanceIndexes } from '@rollcall/discovery'
+import { discoveryRoutes, InstanceIndex } from '@rollcall/discovery'
 import { createGateway } from '@rollcall/gateway'
 import { nativeSigner } from '@rollcall/identity/node'
 import { nodeIdOf } from '@rollcall/protocol'
-import { createRuntime, EVERYONE, guardRegistry } from '@rollcall/runtime'
+import { createRuntime } from '@rollcall/runtime'
 import {
   CountingMetrics,
   inlineVerifier,
@@ -36,9 +36,9 @@ test('F1g, F1h: the API, the command and MCP name the tool, and say when nothing
   await runtime.buildIndex()
   const gateway = createGateway({
     ...common,
-    registry: guardRegistry(runtime.registry, EVERYONE),
+    registry: runtime.registry,
     info: { name: 'node', version: 'test', url: '' },
-    extension: discoveryRoutes(new InstanceIndexes(systemClock)),
+    extension: discoveryRoutes(new InstanceIndex(runtime.registry, systemClock)),
   })
   const url = `http://127.0.0.1:${(await gateway.start({ host: '127.0.0.1', port: 0 })).port}`
   t.after(async () => {

@@ -5,7 +5,6 @@ import { systemClock, systemRandom } from '@rollcall/client'
 import type { Session } from '@rollcall/core'
 import { createGateway } from '@rollcall/gateway'
 import type { JsonObject, Result } from '@rollcall/protocol'
-import { EVERYONE, guardRegistry } from '@rollcall/runtime'
 import { CountingMetrics, inlineVerifier } from '@rollcall/testkit'
 import { atDesk } from '../packages/cli/test/command.ts'
 import { LinesLog } from '../packages/gateway/test/support/harness.ts'
@@ -63,7 +62,7 @@ before(async () => {
   sessions.get(4)?.close()
   await cluster.pass(3_000)
   const gateway = createGateway({
-    registry: guardRegistry(node.registry, EVERYONE),
+    registry: node.registry,
     clock: systemClock,
     random: systemRandom,
     log: new LinesLog(),

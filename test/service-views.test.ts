@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { systemClock, systemRandom } from '@rollcall/client'
-import { ANONYMOUS } from '@rollcall/core'
-import { discoveryRoutes, InstanceIndexes, startDns } from '@rollcall/discovery'
+import { discoveryRoutes, InstanceIndex, startDns } from '@rollcall/discovery'
 import { createGateway } from '@rollcall/gateway'
 import { developerProof } from '@rollcall/identity'
 import { nativeSigner } from '@rollcall/identity/node'
@@ -17,7 +16,7 @@ import {
   serviceIdOf,
   serviceProofJson,
 } from '@rollcall/protocol'
-import { createRuntime, EVERYONE, guardRegistry } from '@rollcall/runtime'
+import { createRuntime } from '@rollcall/runtime'
 import {
   CountingMetrics,
   inlineVerifier,
@@ -48,14 +47,14 @@ const start = async (t: TestContext) => {
   await runtime.buildIndex()
   const parts = {
     ...common,
-    registry: guardRegistry(runtime.registry, EVERYONE),
-    indexes: new InstanceIndexes(systemClock),
+    registry: runtime.registry,
+    instances: new InstanceIndex(runtime.registry, systemClock),
   }
   const info = { name: 'node', version: 'test', url: '' }
-  const gateway = createGateway({ ...parts, info, extension: discoveryRoutes(parts.indexes) })
+  const gateway = createGateway({ ...parts, info, extension: discoveryRoutes(parts.instances) })
   const loopback = { host: '127.0.0.1', port: 0 }
   const url = `http://127.0.0.1:${(await gateway.start(loopback)).port}`
-  const dns = await startDns({ ...parts, ...loopback, domain: 'rollcall.internal', principal: ANONYMOUS })
+  const dns = await startDns({ ...parts, ...loopback, domain: 'rollcall.internal' })
   t.after(async () => {
     for (const part of [dns, gateway, runtime]) await part.stop()
     await store.close()

@@ -7,11 +7,11 @@ import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { type EntityFields, RollcallClient, systemClock, systemRandom } from '@rollcall/client'
 import { holder } from '@rollcall/core'
-import { discoveryRoutes, InstanceIndexes } from '@rollcall/discovery'
+import { discoveryRoutes, InstanceIndex } from '@rollcall/discovery'
 import { Authenticator, createGateway, type GatewaySettings } from '@rollcall/gateway'
 import { nativeSigner } from '@rollcall/identity/node'
 import { type DeveloperId, nodeIdOf, ok } from '@rollcall/protocol'
-import { createRuntime, EVERYONE, guardRegistry } from '@rollcall/runtime'
+import { createRuntime } from '@rollcall/runtime'
 import {
   CountingMetrics,
   inlineVerifier,
@@ -65,10 +65,10 @@ export const startRegistry = async (name: string, settings: Partial<GatewaySetti
   await runtime.buildIndex()
   const gateway = createGateway({
     ...common,
-    registry: guardRegistry(runtime.registry, EVERYONE),
+    registry: runtime.registry,
     info: { name, version: 'test', url: '' },
     authenticator: new Authenticator({ sources: [{ check }], clock: systemClock }),
-    extension: discoveryRoutes(new InstanceIndexes(systemClock)),
+    extension: discoveryRoutes(new InstanceIndex(runtime.registry, systemClock)),
     settings: { linkRefreshMs: 50, linkTimeoutMs: 60_000, writesPerAddressPerMinute: 0, ...settings },
   })
   const url = `http://127.0.0.1:${(await gateway.start({ host: '127.0.0.1', port: 0 })).port}`

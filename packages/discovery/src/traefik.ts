@@ -24,10 +24,10 @@ import { domainOf } from './host.ts'
 import { endpointOf } from './instances/address.ts'
 import type { ServiceCatalog } from './instances/catalog.ts'
 import { isOwnGroup } from './instances/groups.ts'
-import type { InstanceIndexes } from './instances/instance-index.ts'
+import type { InstanceIndex } from './instances/instance-index.ts'
 import { SELECTION, selectorIn } from './selection.ts'
 
-export const traefikRoutes = (indexes: InstanceIndexes): readonly Route[] => [
+export const traefikRoutes = (instances: InstanceIndex): readonly Route[] => [
   route({
     id: 'getTraefikConfiguration',
     endpoint: 'GET /v1/discovery/traefik',
@@ -41,7 +41,7 @@ export const traefikRoutes = (indexes: InstanceIndexes): readonly Route[] => [
       const { registry, settings } = context
       const paid = payForList(context, request.callerAddress, countOf(registry))
       if (!paid.ok) return paid
-      const catalog = await indexes.of(registry).catalog()
+      const catalog = await instances.catalog()
       const isListed = await acceptsActive(registry, listFilterOf(query))
       const selector = selectorIn(query)
       const accepts: Accepts = (entity) => isListed(entity) && isSelected(entity.record.profile, selector)

@@ -8,7 +8,7 @@ import { answer, edgeStarter, hang } from '../../gateway/test/support/edge.ts'
 import { ScriptedRegistry, WALL_MS } from '../../gateway/test/support/scripted-registry.ts'
 import { until, within } from '../../gateway/test/support/within.ts'
 import { BlockingQueries } from '../src/consul/blocking-queries.ts'
-import { InstanceIndexes } from '../src/index.ts'
+import { InstanceIndex } from '../src/index.ts'
 import { addEntity, change, startGateway } from './harness.ts'
 
 const startEdge = edgeStarter(startGateway)
@@ -189,7 +189,7 @@ test('the index of the list rises only if the names or tags of active services c
 
 test('waiting requests are limited per address', async () => {
   const clock = new ManualClock()
-  const catalog = await new InstanceIndexes(clock).of(new ScriptedRegistry()).catalog()
+  const catalog = await new InstanceIndex(new ScriptedRegistry(), clock).catalog()
   const metrics = new CountingMetrics()
   const queries = new BlockingQueries({ clock, metrics, random: new SeededRandom(1), isStopping: () => false })
   const wait = (address: string) => {

@@ -2,19 +2,19 @@
 import assert from 'node:assert/strict'
 import { Resolver } from 'node:dns/promises'
 import type { TestContext } from 'node:test'
-import { ANONYMOUS, type EntityView } from '@rollcall/core'
+import type { EntityView } from '@rollcall/core'
 import type { GatewaySettings } from '@rollcall/gateway'
 import type { EntityId, EntityRecord, JsonObject, Profile } from '@rollcall/protocol'
 import { SeededRandom } from '@rollcall/testkit'
 import * as gateway from '../../gateway/test/support/harness.ts'
 import { type ScriptedRegistry, WALL_MS } from '../../gateway/test/support/scripted-registry.ts'
-import { discoveryRoutes, InstanceIndexes, startDns } from '../src/index.ts'
+import { discoveryRoutes, InstanceIndex, startDns } from '../src/index.ts'
 
 export { addEntity, postJson } from '../../gateway/test/support/harness.ts'
 
 export const startGateway: typeof gateway.startGateway = (t, settings, change = {}) => {
-  const indexes = new InstanceIndexes(change.clock ?? gateway.systemClock)
-  return gateway.startGateway(t, settings, { extension: discoveryRoutes(indexes), ...change })
+  const extension = (context) => discoveryRoutes(new InstanceIndex(context.registry, context.clock))(context)
+  return gateway.startGateway(t, settings, { extension, ...change })
 }
 
 /** Changes an entity and reports it as the registry does. */
@@ -33,10 +33,14 @@ interface TraefikConfiguration {
 /** Starts all views of one registry. An entity has its seed as its port, and claims its name at that time. */
 export const startViews = async (t: TestContext, settings: Partial<GatewaySettings> = {}) => {
   const clock = gateway.systemClock
-  const indexes = new InstanceIndexes(clock)
-  const harness = await gateway.startGateway(t, settings, { extension: discoveryRoutes(indexes) })
+  let instances: InstanceIndex | undefined
+  const extension = (context) => {
+    instances = new InstanceIndex(context.registry, clock)
+    return discoveryRoutes(instances)(context)
+  }
+  const harness = await gateway.startGateway(t, settings, { extension })
   const { registry, url, log, metrics } = harness
-  const parts = { registry, indexes, clock, log, metrics, random: new SeededRandom(1), principal: ANONYMOUS }
+  const parts = { registry, instances, clock, log, metrics, random: new SeededRandom(1) }
   const dns = await startDns({ ...parts, host: '127.0.0.1', port: 0, domain: 'rollcall.internal' })
   t.after(dns.stop)
   /** `stored` is not validated, like the fields of a record that an earlier release stored. */

@@ -1,6 +1,6 @@
 /** Dependencies of routes and sockets. */
 
-import type { Clock, GuardedRegistry, Log, Metrics, Principal, Random, Registry } from '@rollcall/core'
+import type { Clock, Log, Metrics, Random, Registry } from '@rollcall/core'
 import type { Verifier } from '@rollcall/protocol'
 import { TokenBuckets } from '@rollcall/utils'
 import { Authenticator } from './access/authenticator.ts'
@@ -12,11 +12,12 @@ import { Cards } from './cards/cards.ts'
 import { HourlyCount } from './hourly-count.ts'
 import { Links } from './links/links.ts'
 import type { Login } from './login/login.ts'
-import { perRegistry } from './per-registry.ts'
 import { type GatewaySettings, gatewaySettings } from './settings.ts'
 
-/** Parts that are the same for all callers. None of them reads the registry. */
-export interface SharedContext {
+export interface GatewayContext {
+  readonly registry: Registry
+  readonly lookup: Lookup
+  readonly activity: ActivityBus
   readonly settings: GatewaySettings
   readonly clock: Clock
   readonly random: Random
@@ -35,15 +36,6 @@ export interface SharedContext {
   isStopping: () => boolean
 }
 
-/** Adds the registry as one principal sees it, and the parts that keep or publish what they read from it. */
-export interface GatewayContext extends SharedContext {
-  readonly registry: Registry
-  readonly lookup: Lookup
-  readonly activity: ActivityBus
-}
-
-export type ContextOf = (principal: Principal) => GatewayContext
-
 /** Description of this node in `GET /v1/info` and in the OpenAPI document. */
 export interface GatewayInfo {
   readonly name: string
@@ -52,7 +44,7 @@ export interface GatewayInfo {
   readonly url: string
 }
 
-type ContextInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics' | 'info' | 'login'> & {
+type ContextInit = Pick<GatewayContext, 'registry' | 'clock' | 'random' | 'log' | 'metrics' | 'info' | 'login'> & {
   readonly settings?: Partial<GatewaySettings>
   readonly verifier: Verifier
   readonly relay?: RelayPort | undefined
@@ -69,8 +61,8 @@ export interface RequestLimits {
 
 const DAY_MS = 86_400_000
 
-export const makeSharedContext = (init: ContextInit, isStopping: () => boolean): SharedContext => {
-  const { clock, metrics } = init
+export const makeContext = (init: ContextInit, isStopping: () => boolean): GatewayContext => {
+  const { registry, clock, metrics } = init
   const settings = gatewaySettings(init.settings ?? {})
   const buckets = (size: number, periodMs = 60_000): TokenBuckets =>
     new TokenBuckets(
@@ -80,6 +72,9 @@ export const makeSharedContext = (init: ContextInit, isStopping: () => boolean):
       periodMs,
     )
   return {
+    registry,
+    lookup: new Lookup(registry, clock),
+    activity: new ActivityBus({ clock, registry, metrics }),
     settings,
     clock,
     random: init.random,
@@ -101,16 +96,4 @@ export const makeSharedContext = (init: ContextInit, isStopping: () => boolean):
     hourly: { searches: new HourlyCount(clock), transitions: new HourlyCount(clock) },
     isStopping,
   }
-}
-
-/** Returns one context for all principals that see the same. */
-export const makeContexts = (shared: SharedContext, guarded: GuardedRegistry): ContextOf => {
-  const { clock, metrics } = shared
-  const contextOf = perRegistry((registry) => ({
-    ...shared,
-    registry,
-    lookup: new Lookup(registry, clock),
-    activity: new ActivityBus({ clock, registry, metrics }),
-  }))
-  return (principal) => contextOf(guarded.as(principal))
 }

@@ -6,9 +6,8 @@
  * requests in progress.
  */
 
-import { ANONYMOUS, type Registry } from '@rollcall/core'
 import type { FastifyInstance } from 'fastify'
-import { makeContexts, makeSharedContext } from './context.ts'
+import { makeContext } from './context.ts'
 import { EventFeeds } from './feeds/event-feeds.ts'
 import { Forwarder } from './forward/forwarder.ts'
 import { makeApp } from './http/app.ts'
@@ -32,11 +31,8 @@ const BACKLOG = 4_096
 /** Creates a gateway. Throws a RangeError if the settings contradict one another (L11). */
 export const createGateway = (init: GatewayInit): Gateway => {
   let isStopping = false
-  const shared = makeSharedContext(init, () => isStopping)
-  const { settings, clock, metrics } = shared
-  const contextOf = makeContexts(shared, init.registry)
-  // Only for the statistics, the members and their URLs.
-  const { registry } = contextOf(ANONYMOUS)
+  const shared = makeContext(init, () => isStopping)
+  const { registry, settings, clock, metrics } = shared
   const transport = makeTransport(shared, { ...init, cluster: registry.cluster })
   const forwarder =
     init.fullNodeUrls && new Forwarder({ ...shared, signer: init.signer, fullNodeUrls: init.fullNodeUrls })
@@ -52,13 +48,10 @@ export const createGateway = (init: GatewayInit): Gateway => {
     await describeRoutes(scope, shared)
     scope.register(async (described) => {
       for (const declared of routes)
-        mountRoute(described, declared, { shared, contextOf, forwarder, isNative: native.includes(declared) })
+        mountRoute(described, declared, { shared, forwarder, isNative: native.includes(declared) })
     })
   })
-  const upgrades = new UpgradeHandler(
-    { ...transport, contextOf, routes, feeds, table, sweeper, relay: init.relay },
-    app.server,
-  )
+  const upgrades = new UpgradeHandler({ ...transport, routes, feeds, table, sweeper, relay: init.relay }, app.server)
 
   let endCounting: (() => void) | undefined
   let endRenewals: (() => void) | undefined
@@ -81,7 +74,7 @@ export const createGateway = (init: GatewayInit): Gateway => {
       return { host: address.address, port: address.port }
     },
     stop() {
-      stopped ??= stopGateway(app, { ...transport, registry, table, sweeper, feeds, upgrades, forwarder }, () => {
+      stopped ??= stopGateway(app, { ...transport, table, sweeper, feeds, upgrades, forwarder }, () => {
         isStopping = true
         endCounting?.()
         endRenewals?.()
@@ -93,7 +86,6 @@ export const createGateway = (init: GatewayInit): Gateway => {
 }
 
 interface Running extends Transport {
-  readonly registry: Registry
   readonly table: SocketTable
   readonly sweeper: Sweeper
   readonly feeds: EventFeeds

@@ -17,7 +17,7 @@ export { entityInPath, FILTER_CHARS_MAX, LIST_FILTERS, listFilterOf } from './ap
 export { SELECTOR_FIELDS, selectorOf } from './api/selector.ts'
 export { Cards } from './cards/cards.ts'
 export { type EntityProtocol, type HeldCards, protocolOf, protocolsSpokenBy } from './cards/protocols.ts'
-export type { GatewayContext, GatewayInfo, SharedContext } from './context.ts'
+export type { GatewayContext, GatewayInfo } from './context.ts'
 export { withDeadline } from './deadline.ts'
 export { createGateway } from './gateway.ts'
 export { bodyText } from './http/body.ts'

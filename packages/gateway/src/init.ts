@@ -1,18 +1,18 @@
 /** Dependencies of a gateway, and its interface to the node. */
 
-import type { Alerts, Clock, GuardedRegistry, Log, Metrics, Random } from '@rollcall/core'
+import type { Alerts, Clock, Log, Metrics, Random, Registry } from '@rollcall/core'
 import type { NodeId, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { InjectOptions, LightMyRequestResponse } from 'fastify'
 import type { Authenticator } from './access/authenticator.ts'
 import type { ReadAccess } from './access/read-access.ts'
 import type { RelayPort } from './api/relay.ts'
-import type { GatewayInfo, SharedContext } from './context.ts'
+import type { GatewayContext, GatewayInfo } from './context.ts'
 import type { Login } from './login/login.ts'
 import type { Route } from './routing/route.ts'
 import type { GatewaySettings } from './settings.ts'
 
 export interface GatewayInit {
-  readonly registry: GuardedRegistry
+  readonly registry: Registry
   /** Overrides of `GATEWAY_DEFAULTS`. */
   readonly settings?: Partial<GatewaySettings>
   readonly clock: Clock
@@ -50,7 +50,7 @@ export interface GatewayInit {
   /** If absent, the node accepts no tunnels. */
   readonly relay?: RelayPort | undefined
   /** Creates further routes. */
-  readonly extension?: (shared: SharedContext) => Extension
+  readonly extension?: (shared: GatewayContext) => Extension
 }
 
 export interface Extension {

@@ -2,7 +2,7 @@
 
 import { type EntityId, type Operation, ok, type Result } from '@rollcall/protocol'
 import { limitKeyOf } from './address.ts'
-import type { GatewayContext, SharedContext } from './context.ts'
+import type { GatewayContext } from './context.ts'
 import { rateLimited } from './http/errors.ts'
 
 /** Reading 50 entities of a list takes about as long as another request. */
@@ -12,7 +12,7 @@ const BYTES_PER_WRITE = 4 * 1024
 /** Contents are hashed and parsed once, and a signed text at every later change. */
 const CONTENT_BYTES_PER_WRITE = 128 * 1024
 
-type Limited = Pick<SharedContext, 'limits' | 'metrics'>
+type Limited = Pick<GatewayContext, 'limits' | 'metrics'>
 
 /** Counts the entities of a list as reads of the caller. Fails if they exceed the limit of the address. */
 export const payForList = (context: Limited, address: string, entities: number): Result<undefined> =>

@@ -21,7 +21,7 @@ import { socketRoutes } from './api/sockets.ts'
 import { tokenRoutes } from './api/tokens.ts'
 import { tombstoneRoutes } from './api/tombstones.ts'
 import { toolRoutes } from './api/tools.ts'
-import type { SharedContext } from './context.ts'
+import type { GatewayContext } from './context.ts'
 import type { EventFeeds } from './feeds/event-feeds.ts'
 import type { UnreadBytes } from './http/unread-bytes.ts'
 import type { GatewayInit } from './init.ts'
@@ -39,7 +39,7 @@ import { taxonomyRoutes } from './zynd/taxonomy-routes.ts'
 
 export interface RoutesInit {
   readonly init: GatewayInit
-  readonly shared: SharedContext
+  readonly shared: GatewayContext
   readonly feeds: EventFeeds
   readonly unread: UnreadBytes
 }

@@ -11,12 +11,12 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AlertService } from '@rollcall/alerts'
 import { ANONYMOUS, type Log, type Principal, type Registry, type Store } from '@rollcall/core'
-import { type DnsInit, discoveryRoutes, domainOf, InstanceIndexes, startDns } from '@rollcall/discovery'
+import { type DnsInit, discoveryRoutes, domainOf, InstanceIndex, startDns } from '@rollcall/discovery'
 import { Authenticator, createGateway, type Route } from '@rollcall/gateway'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import type { Verifier } from '@rollcall/protocol'
 import { type HostPort, parseHostPort } from '@rollcall/protocol'
-import { createRuntime, EVERYONE, guardRegistry, type Runtime, type RuntimeInit } from '@rollcall/runtime'
+import { createRuntime, type Runtime, type RuntimeInit } from '@rollcall/runtime'
 import { addPeer } from './add-peer.ts'
 import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { backupHeader, encodeBackup } from './backup/index.ts'
@@ -164,8 +164,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const login = openLogin(config, { runtime, signer: key.signer, clock, log, stack })
   const sources = [clusterTokens(runtime.registry.cluster, clock), tokens, ...(login ? [login.tokens] : [])]
   const authenticator = new Authenticator({ sources, clock })
-  const registry = guardRegistry(runtime.registry, EVERYONE)
-  const indexes = new InstanceIndexes(clock)
+  const { registry } = runtime
+  const instances = new InstanceIndex(registry, clock)
   const mayRead = (principal: Principal): boolean => gateway.readAccess.admits(principal)
   const logCall = log.record.bind(log)
   const relay =
@@ -174,7 +174,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     ...common,
     relay,
     registry,
-    extension: discoveryRoutes(indexes),
+    extension: discoveryRoutes(instances),
     signer: key.signer,
     settings: gatewaySettings(config),
     info: { name, version: VERSION, url },
@@ -201,7 +201,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   metrics.gauge('build_info', 1, { ...about, nodejs_version: process.version, node: name, mode: config.node.mode })
   await openMetrics(config, { log, stack, metrics, at })
   const mayAsk = (address: string): boolean => gateway.readAccess.denial(ANONYMOUS, address, 'dns') === undefined
-  await openDns(config, { ...common, registry, mayAsk, principal: ANONYMOUS, indexes, stack, at })
+  await openDns(config, { ...common, registry, mayAsk, instances, stack, at })
   log.info(`node ${name} started: API ${url}, mesh ${mesh.addresses().join(' ')}`, about)
   const stop = once(() => {
     runtime.drain()

@@ -1,12 +1,12 @@
 /** Dependencies and settings of a relay. */
 import type { Duplex } from 'node:stream'
-import type { Clock, GuardedRegistry, Log, LogFields, Metrics, Principal, Random } from '@rollcall/core'
+import type { Clock, Log, LogFields, Metrics, Principal, Random, Registry } from '@rollcall/core'
 import type { Authenticator, TlsSource } from '@rollcall/gateway'
 import type { NodeId, RelayAddress, Verifier } from '@rollcall/protocol'
 
 export interface RelayInit {
   readonly settings: RelaySettings
-  readonly registry: GuardedRegistry
+  readonly registry: Registry
   readonly authenticator: Authenticator
   /** Returns true if the principal may learn which entities exist. */
   readonly mayRead: (principal: Principal) => boolean

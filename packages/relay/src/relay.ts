@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { ANONYMOUS, type Registry } from '@rollcall/core'
+import type { Registry } from '@rollcall/core'
 import { followRenewals, type RelayedAnswer, type RelayPort } from '@rollcall/gateway'
 import {
   type EntityId,
@@ -50,7 +50,7 @@ export class Relay implements RelayPort {
     const { isEdge, address } = init.settings
     this.address = address
     this.#init = init
-    this.#registry = init.registry.as(ANONYMOUS)
+    this.#registry = init.registry
     const self = this.#registry.cluster.nodeId
     const tunnels = new Tunnels(init, (id, openedMs) => this.#peerServer.announce(id, openedMs))
     const links = new PeerLinks(init, this.#directory)

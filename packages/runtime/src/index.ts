@@ -1,4 +1,3 @@
-export { EVERYONE, guardRegistry, type ReadPolicy } from './api/guard.ts'
 export { createRuntime, type Runtime, type RuntimeInit, type RuntimeInside } from './runtime.ts'
 export type { SavedIndex, SavedIndexPart } from './search/saved-index.ts'
 export type { RuntimeSettings } from './settings.ts'

@@ -4,7 +4,6 @@ import { test } from 'node:test'
 import { HISTORY_MS, type Session, uptimeOf } from '@rollcall/core'
 import { type EntityId, fromUtf8, type GoodbyeReason } from '@rollcall/protocol'
 import { ManualClock, MemoryStore } from '@rollcall/testkit'
-import { restricted } from '../src/api/restricted.ts'
 import { CHANGES_MAX, changeOf, timeOf } from '../src/uptime/track.ts'
 import { TrackStore } from '../src/uptime/track-store.ts'
 import { Agent } from './support/agent.ts'
@@ -104,8 +103,6 @@ test('each end has its own cause, and a service is up while one instance is heal
         [28, 62],
       )
       assert.equal(upMs + downMs + unknownMs, HISTORY_MS)
-      const hidden = restricted(node.registry, () => false).history
-      assert.deepEqual([await hidden.periods(moody.id, 0), hidden.summary(checkout.id)], [undefined, undefined])
     },
     FAST,
   ))

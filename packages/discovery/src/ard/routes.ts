@@ -9,13 +9,13 @@ import {
   type Call,
   field,
   filtersInQuery,
+  type GatewayContext,
   inBody,
   inPath,
   mapResult,
   type Route,
   type RouteDocs,
   route,
-  type SharedContext,
   type Values,
   withoutEmpty,
 } from '@rollcall/gateway'
@@ -69,7 +69,7 @@ const docsOf = (summary: string): RouteDocs => ({
   error: ArdError,
 })
 
-const catalogOf = ({ info, settings, cards }: SharedContext): Catalog => ({
+const catalogOf = ({ info, settings, cards }: GatewayContext): Catalog => ({
   url: info.url.replace(/\/$/, ''),
   domain: domainOf(settings.registryHost),
   cards,

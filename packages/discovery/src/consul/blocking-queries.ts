@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http'
-import { AddressCounts, rateLimited, type SharedContext } from '@rollcall/gateway'
+import { AddressCounts, type GatewayContext, rateLimited } from '@rollcall/gateway'
 import type { Failure } from '@rollcall/protocol'
 import type { ServiceCatalog } from '../instances/catalog.ts'
 
@@ -13,7 +13,7 @@ const PAUSE_MS = 100
 /** Additional time per entry of the answer. Bounds the work for clients that wait for long answers. */
 const PAUSE_PER_ENTRY_MS = 0.05
 
-type QueriesContext = Pick<SharedContext, 'clock' | 'random' | 'metrics' | 'isStopping'>
+type QueriesContext = Pick<GatewayContext, 'clock' | 'random' | 'metrics' | 'isStopping'>
 
 export interface BlockingQuery {
   readonly catalog: ServiceCatalog

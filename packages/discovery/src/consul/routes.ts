@@ -17,7 +17,7 @@ import {
 import { isSelected, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { ALL_INSTANCES, ALL_SERVICES, type ServiceCatalog } from '../instances/catalog.ts'
-import type { InstanceIndexes } from '../instances/instance-index.ts'
+import type { InstanceIndex } from '../instances/instance-index.ts'
 import { SELECTION, selectorIn, selectsAll } from '../selection.ts'
 import type { BlockingQueries } from './blocking-queries.ts'
 import { catalogEntry, checkEntry, healthEntry, type Shown } from './entry.ts'
@@ -73,13 +73,13 @@ interface Listing {
   readonly members: (catalog: ServiceCatalog, watched: string) => AsyncIterable<readonly string[]>
 }
 
-export const consulRoutes = (indexes: InstanceIndexes, queries: BlockingQueries): readonly Route[] => {
+export const consulRoutes = (instanceIndex: InstanceIndex, queries: BlockingQueries): readonly Route[] => {
   /** Sends a list, after a change if the client waits for one. */
   const answer = async (
     { context, request, reply, query }: Call<unknown, Values<typeof COMMON>>,
     { watched, brackets, members }: Listing,
   ): Promise<Result<unknown>> => {
-    const catalog = await indexes.of(context.registry).catalog()
+    const catalog = await instanceIndex.catalog()
     const service = watched(catalog)
     const { callerAddress: address } = request
     const paid = payForList(context, address, catalog.sizeOf(service))

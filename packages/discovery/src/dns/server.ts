@@ -1,5 +1,5 @@
-import type { Clock, Log, Metrics, Principal, Random } from '@rollcall/core'
-import type { InstanceIndexes } from '../instances/instance-index.ts'
+import type { Clock, Log, Metrics, Random } from '@rollcall/core'
+import type { InstanceIndex } from '../instances/instance-index.ts'
 import type { Respond } from './listener.ts'
 import { type Reply, readQuery, writeResponse } from './message.ts'
 import { listenTcp } from './tcp.ts'
@@ -12,12 +12,10 @@ export interface DnsInit {
   readonly port: number
   /** Name of the zone, such as `rollcall.internal`. */
   readonly domain: string
-  readonly registry: { as(principal: Principal): DnsRegistry }
-  /** Queries do not identify their sender, so all of them see what this principal sees. */
-  readonly principal: Principal
+  readonly registry: DnsRegistry
   /** Queries of other addresses are refused. Default: all may ask. */
   readonly mayAsk?: (address: string) => boolean
-  readonly indexes: InstanceIndexes
+  readonly instances: InstanceIndex
   readonly clock: Clock
   readonly random: Random
   readonly log: Log
@@ -32,9 +30,8 @@ export interface DnsServer {
 
 /** Starts a DNS server on one port over UDP and TCP. Rejects if either is unavailable. */
 export const startDns = async (init: DnsInit): Promise<DnsServer> => {
-  const registry = init.registry.as(init.principal)
-  const instances = init.indexes.of(registry)
-  const respond = responder(new Zone({ ...init, registry, instances }), init)
+  const { instances } = init
+  const respond = responder(new Zone(init), init)
   const parts: { stop(): void | Promise<void> }[] = [instances]
   const stop = async (): Promise<void> => {
     for (const part of parts) await part.stop()

@@ -114,23 +114,3 @@ export class InstanceIndex {
     this.#catalog?.value.replace(id, entity)
   }
 }
-
-/** Keeps one index for each view of the registry. Principals that see the same share it, whichever protocol they use. */
-export class InstanceIndexes {
-  readonly #clock: Clock
-  readonly #indexes = new Map<InstanceRegistry, InstanceIndex>()
-
-  constructor(clock: Clock) {
-    this.#clock = clock
-  }
-
-  of(registry: InstanceRegistry): InstanceIndex {
-    const index = this.#indexes.get(registry) ?? new InstanceIndex(registry, this.#clock)
-    this.#indexes.set(registry, index)
-    return index
-  }
-
-  stop(): void {
-    for (const index of this.#indexes.values()) index.stop()
-  }
-}

@@ -20,7 +20,7 @@ import { Type } from '@sinclair/typebox'
 import { PAGE_CURSOR } from '../find.ts'
 import { SELECTION, selectorIn } from '../selection.ts'
 import { deletedOf, hasVersion, listedOf, releasesOf, removedByName } from './releases.ts'
-import type { ServerIndex, ServerIndexes } from './server-index.ts'
+import type { LazyServerIndex } from './server-index.ts'
 import { itemOf, serverOf } from './server-json.ts'
 import { listServers } from './server-list.ts'
 
@@ -67,7 +67,7 @@ const LIST_FIELDS = {
   ...SELECTION,
 }
 
-export const mcpRegistryRoutes = (indexes: ServerIndexes): readonly Route[] => [
+export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] => [
   route({
     id: 'listMcpServers',
     endpoint: 'GET /v0.1/servers',
@@ -76,7 +76,7 @@ export const mcpRegistryRoutes = (indexes: ServerIndexes): readonly Route[] => [
     query: filtersInQuery(LIST_FIELDS),
     docs: docsOf('List MCP servers, as the MCP registry does'),
     handler: async ({ context, request, reply, query }) => {
-      const page = await listServers(context, await indexOf(indexes, context), {
+      const page = await listServers(context, await servers.get(), {
         ...query,
         caller: request.callerAddress,
         selector: { ...selectorIn(query), version: undefined },
@@ -95,7 +95,7 @@ export const mcpRegistryRoutes = (indexes: ServerIndexes): readonly Route[] => [
     query: filtersInQuery(DELETED),
     docs: docsOf('List the versions of an MCP server'),
     handler: async ({ context, reply, params, query }) => {
-      const { releases, deleted } = await named(indexes, context, { ...params, ...query })
+      const { releases, deleted } = await named(servers, context, { ...params, ...query })
       const listed = listedOf(releases)
       const shown = [...(listed.length > 0 ? listed : releases), ...deleted]
       const items = shown.map((one) => itemOf(one, context.settings.registryHost))
@@ -111,7 +111,7 @@ export const mcpRegistryRoutes = (indexes: ServerIndexes): readonly Route[] => [
     query: filtersInQuery(DELETED),
     docs: docsOf('Get an MCP server by name, also while it is down'),
     handler: async ({ context, reply, params, query }) => {
-      const { releases, deleted } = await named(indexes, context, { ...params, ...query })
+      const { releases, deleted } = await named(servers, context, { ...params, ...query })
       const release = [...releases, ...deleted].find((one) => hasVersion(one, params.version))
       return release === undefined ? notFound(reply) : ok(itemOf(release, context.settings.registryHost))
     },
@@ -128,7 +128,7 @@ export const mcpRegistryRoutes = (indexes: ServerIndexes): readonly Route[] => [
       const entity = await context.lookup.find(params.id, 'local')
       if (!entity.ok) return entity
       if (!declaredProtocols(entity.value.record.profile).includes('mcp')) return notFound(reply)
-      const [release] = releasesOf([entity.value], await indexOf(indexes, context))
+      const [release] = releasesOf([entity.value], await servers.get())
       const card = { ...(release && serverOf(release, context.settings.registryHost)), $schema: CARD_SCHEMA }
       return jsonAnswer(reply, JSON.stringify(card), 'application/mcp-server-card+json')
     },
@@ -141,15 +141,12 @@ const notFound = (reply: Call['reply']): Result<object> => {
   return ok({ error: 'Server not found' })
 }
 
-const indexOf = (indexes: ServerIndexes, { registry, settings }: GatewayContext): Promise<ServerIndex> =>
-  indexes.of(registry, settings.registryHost)
-
 const named = async (
-  indexes: ServerIndexes,
+  servers: LazyServerIndex,
   context: GatewayContext,
   asked: { readonly name: string; readonly include_deleted: boolean },
 ) => {
-  const [index, name] = [await indexOf(indexes, context), foldText(asked.name)]
+  const [index, name] = [await servers.get(), foldText(asked.name)]
   const releases = releasesOf(index.entitiesOf(name), index)
   const removed = asked.include_deleted ? context.registry.tools.removedServers() : []
   return {

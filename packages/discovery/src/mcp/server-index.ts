@@ -190,18 +190,22 @@ export class ServerIndex {
   }
 }
 
-/** Keeps one index for each view of the registry. */
-export class ServerIndexes {
-  readonly #indexes = new Map<Registry, ServerIndex>()
+/** Builds the index when it is first asked for, because most nodes have no client of the MCP registry. */
+export class LazyServerIndex {
+  readonly #create: () => ServerIndex
+  #index: ServerIndex | undefined
 
-  async of(registry: Registry, registryHost: string): Promise<ServerIndex> {
-    const index = this.#indexes.get(registry) ?? new ServerIndex(registry, registryHost)
-    this.#indexes.set(registry, index)
-    await index.built
-    return index
+  constructor(registry: Registry, registryHost: string) {
+    this.#create = () => new ServerIndex(registry, registryHost)
+  }
+
+  async get(): Promise<ServerIndex> {
+    this.#index ??= this.#create()
+    await this.#index.built
+    return this.#index
   }
 
   stop(): void {
-    for (const index of this.#indexes.values()) index.stop()
+    this.#index?.stop()
   }
 }

@@ -1,12 +1,12 @@
 /** Registry with a few entities, and a DNS server in front of it. */
 import type { TestContext } from 'node:test'
-import { ANONYMOUS, type EntityView, type Log, type RegistryEvent } from '@rollcall/core'
+import type { EntityView, Log, RegistryEvent } from '@rollcall/core'
 import { type EntityId, type EntityType, entityIdOf, type Profile, type Status } from '@rollcall/protocol'
 import { CountingMetrics, ManualClock } from '@rollcall/testkit'
 import { decode, encode, type Packet, type Question } from 'dns-packet'
 import { startDns } from '../../src/dns/server.ts'
 import type { DnsRegistry } from '../../src/dns/zone.ts'
-import { InstanceIndexes } from '../../src/index.ts'
+import { InstanceIndex } from '../../src/index.ts'
 
 export const DOMAIN = 'rollcall.internal'
 
@@ -37,10 +37,6 @@ export class FakeRegistry implements DnsRegistry {
   readonly names: DnsRegistry['names'] = { resolve: () => undefined, holderOf: () => undefined }
   readonly services: DnsRegistry['services'] = { find: () => undefined }
   readonly cluster: DnsRegistry['cluster'] = { readiness: () => this.ready }
-
-  as(): DnsRegistry {
-    return this
-  }
 
   get listeners(): number {
     return this.#listeners.size
@@ -123,8 +119,8 @@ const random = { next: () => 0, bytes: (length: number) => new Uint8Array(length
 export const serverParts = (registry: FakeRegistry) => {
   const clock = new ManualClock()
   const metrics = new CountingMetrics()
-  const reader = { principal: ANONYMOUS, indexes: new InstanceIndexes(clock) }
-  return { ...reader, host: '127.0.0.1', port: 0, domain: DOMAIN, registry, clock, random, metrics, log: silentLog }
+  const instances = new InstanceIndex(registry, clock)
+  return { instances, host: '127.0.0.1', port: 0, domain: DOMAIN, registry, clock, random, metrics, log: silentLog }
 }
 
 export const startServer = async (t: TestContext, registry = new FakeRegistry()) => {

@@ -10,8 +10,7 @@ const hex = (id: EntityId): string => id.slice(-32)
 
 /** Returns a function that answers questions from this registry. */
 const zoneOf = async (registry: FakeRegistry) => {
-  const { indexes, random } = serverParts(registry)
-  const instances = indexes.of(registry)
+  const { instances, random } = serverParts(registry)
   await instances.load()
   const zone = new Zone({ domain: DOMAIN, registry, instances, random })
   return (name: string, type = 'A', more: Partial<Question> = {}): Reply =>

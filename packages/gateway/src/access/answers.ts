@@ -1,7 +1,7 @@
 /** Fits the answer of a route to what its caller may read. */
 import { type Failure, fail, type Result } from '@rollcall/protocol'
 import type { FastifyReply } from 'fastify'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { sendFailure } from '../http/errors.ts'
 import { loginParameters } from '../login/resource.ts'
@@ -11,7 +11,7 @@ import { concealed } from './conceal.ts'
 import { readDenial } from './gate.ts'
 
 export const sendDenial = (
-  shared: SharedContext,
+  shared: GatewayContext,
   reply: FastifyReply,
   declared: RouteRules,
   denial: Failure,
@@ -26,7 +26,7 @@ export const sendDenial = (
   return sendFailure(reply, denial)
 }
 
-const setChallenge = ({ login, info }: SharedContext, reply: FastifyReply, denial: Failure): void => {
+const setChallenge = ({ login, info }: GatewayContext, reply: FastifyReply, denial: Failure): void => {
   const { principal, headers, declared } = reply.request
   const dialed = { headers, nodeUrl: info.url, path: declared?.endpoint === 'POST /mcp' ? '/mcp' : '' } as const
   const challenge = challengeOf(denial, principal, login && loginParameters(login.settings, dialed))
@@ -34,14 +34,18 @@ const setChallenge = ({ login, info }: SharedContext, reply: FastifyReply, denia
 }
 
 /** Closes a stream when the token of its reader is revoked or expires. */
-export const endWithToken = ({ authenticator }: SharedContext, { raw, request }: FastifyReply): void => {
+export const endWithToken = ({ authenticator }: GatewayContext, { raw, request }: FastifyReply): void => {
   raw.once(
     'close',
     authenticator.watch(request.principal, () => raw.destroy()),
   )
 }
 
-export const shownToCaller = (shared: SharedContext, reply: FastifyReply, result: Result<unknown>): Result<unknown> => {
+export const shownToCaller = (
+  shared: GatewayContext,
+  reply: FastifyReply,
+  result: Result<unknown>,
+): Result<unknown> => {
   const { request } = reply
   if (!result.ok && result.code === 'unauthenticated') setChallenge(shared, reply, result)
   if (shared.readAccess.isPrivate && !reply.sent) {

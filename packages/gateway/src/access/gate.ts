@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Principal } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import { denialOf } from '../routing/access.ts'
 import type { RouteRules } from '../routing/route.ts'
 import { type Caller, ownAddress } from './caller.ts'
@@ -15,7 +15,7 @@ export interface Arrival {
   readonly forwarded: Caller | undefined
 }
 
-type Gate = Pick<SharedContext, 'readAccess' | 'settings'>
+type Gate = Pick<GatewayContext, 'readAccess' | 'settings'>
 
 /** Returns the failure for a caller that may not read this view, by default the API. */
 export const readDenial = (gate: Gate, arrival: Arrival, view: RouteRules['view'] = 'api'): Failure | undefined => {

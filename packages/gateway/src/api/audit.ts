@@ -3,7 +3,7 @@
 import type { AuditChain, AuditLink, AuditReport, Clock } from '@rollcall/core'
 import { base16, ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import { field } from '../routing/fields.ts'
 import { inQuery } from '../routing/input.ts'
 import { type Route, route } from '../routing/route.ts'
@@ -65,7 +65,7 @@ const sharedVerification = (clock: Clock): ((audit: AuditChain) => Promise<Audit
   }
 }
 
-export const auditRoutes = ({ clock }: SharedContext): readonly Route[] => {
+export const auditRoutes = ({ clock }: GatewayContext): readonly Route[] => {
   const verify = sharedVerification(clock)
   return [
     route({

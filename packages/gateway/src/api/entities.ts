@@ -14,7 +14,7 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { FastifyReply } from 'fastify'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { sendFailure } from '../http/errors.ts'
 import { readListPage } from '../paging/list-page.ts'
@@ -71,7 +71,7 @@ const registration = signedInput('register', (request, { settings }) => {
 
 const { entity_type: ENTITY_TYPE, ...OTHER_FILTERS } = LIST_FILTERS
 
-export const entitiesRoutes = ({ settings }: SharedContext): readonly Route[] => [
+export const entitiesRoutes = ({ settings }: GatewayContext): readonly Route[] => [
   route({
     id: 'registerEntity',
     endpoint: 'POST /v1/entities',

@@ -47,7 +47,7 @@ export const eventsRoutes = (feeds: EventFeeds, unread: UnreadBytes): readonly R
       produces: 'text/event-stream',
       responses: { 200: Type.String() },
     },
-    handler: ({ context: { registry }, request, reply, query: { since, cluster } }) => {
+    handler: ({ request, reply, query: { since, cluster } }) => {
       const rejection = feeds.limitFailure(request.callerAddress)
       if (rejection !== undefined) return rejection
       unread.add(request.raw.socket, request.callerAddress)
@@ -59,7 +59,7 @@ export const eventsRoutes = (feeds: EventFeeds, unread: UnreadBytes): readonly R
       raw.setHeader('cache-control', 'no-cache, no-transform')
       raw.setHeader('x-accel-buffering', 'no')
       raw.writeHead(200)
-      feeds.open(raw, { registry, since, hasCluster: cluster, ...requestContext(request) })
+      feeds.open(raw, { since, hasCluster: cluster, ...requestContext(request) })
       return ok(undefined)
     },
   }),

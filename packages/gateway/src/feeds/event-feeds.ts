@@ -8,12 +8,12 @@ import type { Clock, Log, Metrics, Registry, RegistryEvent } from '@rollcall/cor
 import type { Failure } from '@rollcall/protocol'
 import { AddressCounts } from '../address-counts.ts'
 import { rateLimited } from '../http/errors.ts'
-import { perRegistry } from '../per-registry.ts'
 import { FEED_COMMENT_MS, type GatewaySettings } from '../settings.ts'
 import { eventJson } from '../views/event-view.ts'
 import { clusterJson } from '../views/node-view.ts'
 
 interface FeedsInit {
+  readonly registry: Registry
   readonly clock: Clock
   readonly log: Log
   readonly metrics: Metrics
@@ -27,8 +27,6 @@ const RETRY_SECONDS = 30
 const CLUSTER_MS = 2_000
 
 export interface FeedStart {
-  /** The registry as the client may see it. */
-  readonly registry: Registry
   /** Address of the client. */
   readonly address: string
   readonly since: string | undefined
@@ -77,7 +75,7 @@ export class EventFeeds {
     feed.subscribe()
     this.#cancelTick ??= this.#init.clock.schedule(FEED_COMMENT_MS, () => this.#tick())
     if (!start.hasCluster) return
-    feed.send(clusterMessage(start.registry))
+    feed.send(clusterMessage(this.#init.registry))
     this.#cancelCluster ??= this.#init.clock.schedule(CLUSTER_MS, () => this.#sendCluster())
   }
 
@@ -89,13 +87,13 @@ export class EventFeeds {
     for (const feed of this.#feeds) feed.end()
   }
 
-  /** Sends the cluster state to all clients that requested it. The message is serialized once for each view. */
+  /** Sends the cluster state to all clients that requested it. */
   #sendCluster(): void {
     this.#cancelCluster = undefined
     const readers = [...this.#feeds].filter((feed) => feed.hasCluster)
     if (readers.length === 0) return
-    const messageFor = perRegistry(clusterMessage)
-    for (const reader of readers) reader.send(messageFor(reader.registry))
+    const message = clusterMessage(this.#init.registry)
+    for (const reader of readers) reader.send(message)
     this.#cancelCluster = this.#init.clock.schedule(CLUSTER_MS, () => this.#sendCluster())
   }
 
@@ -134,10 +132,6 @@ class EventFeed {
     response.on('error', (error) => init.log.debug('event feed failed', { requestId: start.requestId, error }))
   }
 
-  get registry(): Registry {
-    return this.#start.registry
-  }
-
   get hasCluster(): boolean {
     return this.#start.hasCluster && !this.#hasEnded
   }
@@ -146,9 +140,9 @@ class EventFeed {
     const { since } = this.#start
     this.#response.write(': connected\n\n')
     // An id without data is not an event. It lets a client that disconnects before the first event resume from here.
-    if (since === undefined) this.#response.write(`id: ${this.#start.registry.events.cursor}\n\n`)
+    if (since === undefined) this.#response.write(`id: ${this.#init.registry.events.cursor}\n\n`)
     const listener = (event: RegistryEvent): void => this.#write(event)
-    this.#unsubscribe = this.#start.registry.events.subscribe(since === undefined ? { listener } : { since, listener })
+    this.#unsubscribe = this.#init.registry.events.subscribe(since === undefined ? { listener } : { since, listener })
     // `subscribe` delivers the first past events synchronously, which can close the feed.
     if (this.#hasEnded) this.#unsubscribe()
   }

@@ -13,7 +13,7 @@ import { type Caller, ownAddress } from '../access/caller.ts'
 import { statementWriter } from '../access/forwarded-caller.ts'
 import { readDenial } from '../access/gate.ts'
 import { AddressCounts } from '../address-counts.ts'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import { bodyText } from '../http/body.ts'
 import { sendFailure } from '../http/errors.ts'
 import { Connections, type ForwardedRequest } from './connections.ts'
@@ -29,7 +29,7 @@ const RUNNING_MAX = 2_048
 /** Keeps a client with many streams from excluding the others. */
 const RUNNING_PER_ADDRESS_MAX = 512
 
-type ForwarderInit = Pick<SharedContext, 'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'readAccess'> & {
+type ForwarderInit = Pick<GatewayContext, 'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'readAccess'> & {
   readonly signer: Signer
   /** Returns the URLs of the full nodes that serve requests. */
   readonly fullNodeUrls: () => readonly string[]

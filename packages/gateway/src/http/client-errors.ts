@@ -2,14 +2,14 @@
 
 import type { Duplex } from 'node:stream'
 import { fail } from '@rollcall/protocol'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import { makeRequestId } from '../request-id.ts'
 import { writeFailure } from './raw-response.ts'
 
 const STATUS: Readonly<Record<string, number>> = { HPE_HEADER_OVERFLOW: 431, ERR_HTTP_REQUEST_TIMEOUT: 408 }
 
 export const handleClientError =
-  (context: SharedContext) =>
+  (context: GatewayContext) =>
   (error: Error & { readonly code?: string }, socket: Duplex): void => {
     // The client is gone.
     if (error.code === 'ECONNRESET' || !socket.writable) {

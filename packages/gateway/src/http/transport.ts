@@ -2,13 +2,13 @@
 import type { Cluster } from '@rollcall/core'
 import type { Caller } from '../access/caller.ts'
 import { statementReader } from '../access/forwarded-caller.ts'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import type { GatewayInit, TlsSource } from '../init.ts'
 import { RequestQueue } from './request-queue.ts'
 import { ResponseOrder } from './response-order.ts'
 import { UnreadBytes } from './unread-bytes.ts'
 
-export interface Transport extends SharedContext {
+export interface Transport extends GatewayContext {
   readonly queue: RequestQueue
   readonly order: ResponseOrder
   readonly unread: UnreadBytes
@@ -18,7 +18,7 @@ export interface Transport extends SharedContext {
 }
 
 export const makeTransport = (
-  shared: SharedContext,
+  shared: GatewayContext,
   { tls, cluster }: Pick<GatewayInit, 'tls'> & { readonly cluster: Pick<Cluster, 'isMember'> },
 ): Transport => ({
   ...shared,

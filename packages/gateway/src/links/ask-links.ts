@@ -2,7 +2,7 @@
 import { fail, ok, parseNodeId, type Result, type SearchStatistics } from '@rollcall/protocol'
 import { type WantedTerms, wantedTerms } from '@rollcall/search'
 import type { SearchInput } from '../api/parse-search.ts'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import { payForList } from '../request-cost.ts'
 import { ForeignHit, Source } from './foreign-hit.ts'
 import type { Link } from './link.ts'
@@ -31,7 +31,7 @@ export interface Asked {
 const HITS_PER_REQUEST = 10
 
 export const askLinks = async (
-  context: SharedContext,
+  context: GatewayContext,
   { links, address }: LinkCaller,
   input: SearchInput,
   depth: number,

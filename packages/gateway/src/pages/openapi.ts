@@ -6,7 +6,7 @@
 import swagger from '@fastify/swagger'
 import { ok } from '@rollcall/protocol'
 import type { FastifyInstance } from 'fastify'
-import type { SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import { SECURITY_SCHEMES } from '../routing/access.ts'
 import { describeRoute } from '../routing/describe.ts'
 import { type Route, route } from '../routing/route.ts'
@@ -15,7 +15,7 @@ import { EntitySchema, ErrorSchema, EventSchema } from '../views/schemas.ts'
 import { assetRoute } from './asset.ts'
 
 /** Registers the OpenAPI generator. Routes registered earlier are missing from the document. */
-export const describeRoutes = async (app: FastifyInstance, context: SharedContext): Promise<void> => {
+export const describeRoutes = async (app: FastifyInstance, context: GatewayContext): Promise<void> => {
   app.addSchema(EntitySchema)
   app.addSchema(ErrorSchema)
   app.addSchema(EventSchema)

@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { endWithToken, sendDenial, shownToCaller } from '../access/answers.ts'
 import { routeDenial } from '../access/gate.ts'
 import { isOwner, mayBeOwner } from '../access/owner.ts'
-import type { ContextOf, GatewayContext, SharedContext } from '../context.ts'
+import type { GatewayContext } from '../context.ts'
 import type { Forwarder } from '../forward/forwarder.ts'
 import { originFailure } from '../http/cors.ts'
 import { sendFailure } from '../http/errors.ts'
@@ -15,8 +15,7 @@ import { type Call, pathOfRoute, type Route } from './route.ts'
 import { unknownNames, warn, withWarnings } from './warnings.ts'
 
 export interface MountInit {
-  readonly shared: SharedContext
-  readonly contextOf: ContextOf
+  readonly shared: GatewayContext
   /** Present on edge nodes. */
   readonly forwarder: Forwarder | undefined
   /** False for routes in the format of another tool, which has no place for warnings. */
@@ -48,7 +47,7 @@ export const mountRoute = (app: FastifyInstance, declared: Route, init: MountIni
       if (declared.endless !== undefined) endWithToken(shared, reply)
       if (forwarder !== undefined) return forwarder.forward(request, reply)
       if (warningsFor !== undefined) warn(reply, warningsFor(request))
-      const call = callOf(declared, init.contextOf(request.principal), request, reply.code(status))
+      const call = callOf(declared, shared, request, reply.code(status))
       if (denial !== undefined) {
         const owns = await isOwner(declared, call)
         if (!owns.ok) return sendFailure(reply, owns)

@@ -77,7 +77,6 @@ export interface RouteDocs {
 }
 
 export interface Call<Params = unknown, Query = unknown, Body = unknown> {
-  /** Has the registry as the caller may see it. */
   readonly context: GatewayContext
   readonly request: FastifyRequest
   readonly reply: FastifyReply

@@ -15,7 +15,6 @@ import { addressOf, limitKeyOf } from '../address.ts'
 import { zyndSignaturesDisabled } from '../api/entity-operations.ts'
 import { NO_RELAY, type RelayPort } from '../api/relay.ts'
 import { idOfPath } from '../api/request-parts.ts'
-import type { ContextOf, GatewayContext } from '../context.ts'
 import type { EventFeeds } from '../feeds/event-feeds.ts'
 import { rateLimited } from '../http/errors.ts'
 import { writeFailure } from '../http/raw-response.ts'
@@ -37,7 +36,6 @@ import { ZyndSocket } from './zynd-socket.ts'
 const CLOSE_TIMEOUT_MS = 5_000
 
 interface UpgradeContext extends Transport, Pick<SocketContext, 'table' | 'sweeper'> {
-  readonly contextOf: ContextOf
   readonly routes: readonly Route[]
   readonly feeds: EventFeeds
   readonly relay: RelayPort | undefined
@@ -66,8 +64,6 @@ export class UpgradeHandler {
   readonly #websockets: SocketServer<typeof GatewaySocket>
   /** Connections that are owned neither by the HTTP server nor by a WebSocket yet. */
   readonly #pending = new Set<Duplex>()
-  /** Sockets of principals that see the same share one context. */
-  readonly #contexts = new WeakMap<GatewayContext, SocketContext>()
 
   constructor(context: UpgradeContext, server: Server) {
     this.#context = context
@@ -134,7 +130,7 @@ export class UpgradeHandler {
     const principal = await authenticator.principalOf(request)
     const denial = routeDenial(this.#context, { raw: request, principal, forwarded: undefined }, declared)
     if (denial !== undefined) return denial
-    const context = this.#contextOf(principal)
+    const context = this.#context
     if (route.kind === 'activity') {
       const rejection = feeds.limitFailure(caller.address)
       return rejection === undefined ? ok({ context, reader: principal }) : this.#countRejected(rejection)
@@ -145,14 +141,6 @@ export class UpgradeHandler {
     const id = idOfPath(route.id)
     if (!id.ok) return id
     return mapResult(await context.lookup.find(id.value, 'local'), () => ({ context, id: id.value }))
-  }
-
-  #contextOf(principal: Principal): SocketContext {
-    const { contextOf, table, sweeper } = this.#context
-    const base = contextOf(principal)
-    const context = this.#contexts.get(base) ?? { ...base, table, sweeper }
-    this.#contexts.set(base, context)
-    return context
   }
 
   #open(upgrade: UpgradeRequest, admitted: Admitted): void {

@@ -2,13 +2,12 @@
 
 import { ok } from '@rollcall/protocol'
 import { type TObject, Type } from '@sinclair/typebox'
-import type { SharedContext } from '../context.ts'
-import { perRegistry } from '../per-registry.ts'
+import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../routing/route.ts'
 import { type Taxonomy, TaxonomyReader } from './taxonomy.ts'
 
-export const taxonomyRoutes = ({ clock }: SharedContext): readonly Route[] => {
-  const readerOf = perRegistry((registry) => new TaxonomyReader(registry, clock))
+export const taxonomyRoutes = ({ registry, clock }: GatewayContext): readonly Route[] => {
+  const reader = new TaxonomyReader(registry, clock)
   const listRoute = (id: string, kind: keyof Taxonomy): Route =>
     route({
       id,
@@ -18,8 +17,8 @@ export const taxonomyRoutes = ({ clock }: SharedContext): readonly Route[] => {
       served: 'forwarded',
       needsReady: true,
       docs: { summary: `List the ${kind} in use`, tag: 'search', responses: { 200: schemaOf(kind) } },
-      handler: async ({ context }) => {
-        const counts = (await readerOf(context.registry).read())[kind]
+      handler: async () => {
+        const counts = (await reader.read())[kind]
         return ok({ [kind]: Object.keys(counts), counts })
       },
     })

@@ -251,11 +251,6 @@ export class ScriptedRegistry implements Registry {
 
   readonly tools: Registry['tools'] = { versions: () => [], read: async () => undefined, removedServers: () => [] }
 
-  /** Every principal sees everything. */
-  as(): Registry {
-    return this
-  }
-
   emit(event: RegistryEvent): void {
     for (const listener of this.listeners) listener(event)
   }

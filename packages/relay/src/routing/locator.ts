@@ -51,9 +51,8 @@ interface Named {
 }
 
 export const locator =
-  ({ registry: guarded, random }: RelayInit, directory: Directory): Locate =>
+  ({ registry, random }: RelayInit, directory: Directory): Locate =>
   async ({ target, principal, mayRead, pinned }) => {
-    const registry = guarded.as(principal)
     const readiness = registry.cluster.readiness('reads')
     if (!readiness.ready) return fail('node_not_ready', 'the node is not ready; the request was not sent')
     const named = await namedBy(target, registry, directory)

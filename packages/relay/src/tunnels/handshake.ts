@@ -1,5 +1,3 @@
-/** Finds out which entity opens a tunnel (R3). */
-import { ANONYMOUS } from '@rollcall/core'
 import {
   base64Url,
   type EntityId,
@@ -19,7 +17,7 @@ import type { RelayInit } from '../init.ts'
 const HELLO_MS = 10_000
 
 export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Result<EntityId>> => {
-  const { cluster, entities } = init.registry.as(ANONYMOUS)
+  const { cluster, entities } = init.registry
   const nonce = base64Url(init.random.bytes(16))
   socket.send(JSON.stringify({ type: 'challenge', nonce, node_id: cluster.nodeId }))
   const text = await firstMessage(socket, init)

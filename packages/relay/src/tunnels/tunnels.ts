@@ -1,7 +1,7 @@
 /** The tunnels that end at this node. */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { ANONYMOUS, type Cluster } from '@rollcall/core'
+import type { Cluster } from '@rollcall/core'
 import { AddressCounts, rateLimited } from '@rollcall/gateway'
 import { type EntityId, type Failure, relayRootOf } from '@rollcall/protocol'
 import { ignoreError, MESSAGE_BYTES_MAX, PING_MS, Sender, SILENCE_MS, socketStream } from '@rollcall/tunnel'
@@ -41,7 +41,7 @@ export class Tunnels {
   /** `onChange` gets the time 0 when an entity has no tunnel anymore. */
   constructor(init: RelayInit, onChange: (id: EntityId, openedMs: number) => void) {
     this.#init = init
-    this.#cluster = init.registry.as(ANONYMOUS).cluster
+    this.#cluster = init.registry.cluster
     this.#onChange = onChange
     const options = { noServer: true, clientTracking: false, perMessageDeflate: false, closeTimeout: 1_000 }
     this.#server = new WebSocketServer({ ...options, maxPayload: MESSAGE_BYTES_MAX })

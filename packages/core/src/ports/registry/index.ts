@@ -13,19 +13,9 @@ import type { Events } from './events.ts'
 import type { Heartbeats } from './heartbeats.ts'
 import type { History } from './history.ts'
 import type { Names } from './names.ts'
-import type { Principal } from './principal.ts'
 import type { Search } from './search.ts'
 import type { Services } from './services.ts'
 import type { ToolHistory } from './tools.ts'
-
-/** The only way of an adapter to the registry. */
-export interface GuardedRegistry {
-  /**
-   * Returns the registry as this principal may see it. A hidden entity looks like one that was never registered. Principals
-   * that get the same object see the same, so adapters keep their indexes and caches per object.
-   */
-  as(principal: Principal): Registry
-}
 
 export interface Registry {
   readonly entities: Entities

@@ -2,7 +2,7 @@ import type { DeveloperId, Failure, Scope } from '@rollcall/protocol'
 
 /** The caller of the registry. */
 export interface Principal {
-  /** Principals with the same id see the same entities. There are few ids, because indexes are kept for each. */
+  /** `anonymous`, or `holder` for a caller with a valid token. */
   readonly id: string
   /** Names the caller in logs and to agents, such as `token:4f0c9a1e`. Contains no secret. */
   readonly subject: string
