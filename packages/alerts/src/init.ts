@@ -50,7 +50,7 @@ export interface PostRequest {
   readonly signal: AbortSignal
 }
 
-/** `error` contains no part of the URL. */
+/** `error` and `detail` contain no part of the URL. `detail` follows the status in a sentence. */
 export type PostAnswer =
-  | { readonly status: number; readonly retryAfter?: string | undefined }
+  | { readonly status: number; readonly retryAfter?: string | undefined; readonly detail?: string }
   | { readonly error: string }

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, test } from 'node:test'
+import { isPublicAddress } from '@rollcall/outbound'
 import { canonicalJson, cardPlaces, entityIdOf, type Json } from '@rollcall/protocol'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
-import { isPublicAddress } from '../src/cards/addresses.ts'
 import { createCardCache } from '../src/cards/card-cache.ts'
 import { ConcurrencyLimiter } from '../src/cards/concurrency-limiter.ts'
 import { fetchText } from '../src/cards/fetch-text.ts'
@@ -123,7 +123,7 @@ describe('fetchText', () => {
     assert.equal(agent.asked.length, 1)
   })
 
-  test('ends on abort even after a 101 response', async (t) => {
+  test('ends after a 101 response', async (t) => {
     const server = createServer((socket) => {
       socket.on('error', () => {})
       socket.once('data', () => {
@@ -132,12 +132,10 @@ describe('fetchText', () => {
     })
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     t.after(() => server.close())
-    const timeout = new AbortController()
-    server.once('connection', (socket) => socket.once('close', () => timeout.abort()))
     const { port } = server.address() as AddressInfo
-    const limits = { ...limitsOf(() => true), signal: timeout.signal }
+    const limits = limitsOf(() => true)
     const found = await within('the end of the fetch', fetchText(new URL(`http://127.0.0.1:${port}/`), limits))
-    assert.ok(!found.ok && found.details?.reason === 'timeout')
+    assert.ok(!found.ok && found.details?.reason === 'unreachable')
   })
 
   test('checks every redirect and follows at most three', async (t) => {

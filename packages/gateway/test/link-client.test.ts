@@ -21,9 +21,9 @@ test('X7: a request whose answer breaks off is not sent again', async (t) => {
   const client = new LinkClient({ url, token: '' }, systemClock)
   // Resets the connection once the client has the head of the answer.
   const onHead = (): void => void (broken?.destroyed === false && broken.resetAndDestroy())
-  subscribe('http.client.response.finish', onHead)
+  subscribe('undici:request:headers', onHead)
   t.after(() => {
-    unsubscribe('http.client.response.finish', onHead)
+    unsubscribe('undici:request:headers', onHead)
     client.stop()
     server.close()
   })

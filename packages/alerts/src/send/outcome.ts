@@ -14,9 +14,9 @@ export const GONE = 410
 /** Returns undefined if the receiver accepted the message. */
 export const problemOf = (answer: PostAnswer): string | undefined => {
   if ('error' in answer) return answer.error
-  const { status } = answer
+  const { status, detail = '' } = answer
   if (status >= 200 && status < 300) return undefined
-  return `the receiver answered ${status}${status >= 300 && status < 400 ? '; redirects are not followed' : ''}`
+  return `the receiver answered ${status}${detail}${status >= 300 && status < 400 ? '; redirects are not followed' : ''}`
 }
 
 export const afterAttempt = (

@@ -9,6 +9,7 @@
  * own cards.
  */
 import type { Clock, EntityView, Log, Metrics } from '@rollcall/core'
+import { isPublicAddress, type Resolve } from '@rollcall/outbound'
 import {
   type CardPlace,
   cardPlaces,
@@ -25,12 +26,11 @@ import {
 import { limitKeyOf } from '../address.ts'
 import type { RelayPort } from '../api/relay.ts'
 import type { GatewaySettings } from '../settings.ts'
-import { isPublicAddress } from './addresses.ts'
 import { type CachedCard, type CardCache, createCardCache } from './card-cache.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { invalid, unavailable } from './failures.ts'
 import { fetchText } from './fetch-text.ts'
-import { type Resolve, systemResolve } from './guarded-lookup.ts'
+import { limitedResolve } from './limited-resolve.ts'
 import { fetchRelayed, relayedPlaces } from './relayed-card.ts'
 import { skillExamples } from './skill-examples.ts'
 import { type CardSignature, verifyCard } from './verify-card.ts'
@@ -261,8 +261,8 @@ export class Cards {
     const url = new URL(place.url)
     const limits = {
       bytesMax: settings.cardBytesMax,
-      isAllowed: settings.cardsFromPrivateAddresses ? () => true : isPublicAddress,
-      resolve: resolve ?? systemResolve,
+      isAllowed: settings.cardsFromPrivateAddresses ? undefined : isPublicAddress,
+      resolve: resolve ?? limitedResolve,
       signal,
     }
     const isRelayed = relay !== undefined && entity.relayUrl !== undefined

@@ -1,21 +1,18 @@
 /** Fetches text from an untrusted URL. Limits time, size and redirects, and checks the address of every hop. */
 
-import { request as httpRequest, type IncomingMessage } from 'node:http'
-import { request as httpsRequest } from 'node:https'
-import { isIP } from 'node:net'
+import { OutboundError, type Resolve, send } from '@rollcall/outbound'
 import { cutText, ok, type Result } from '@rollcall/protocol'
 import type { RelayedAnswer } from '../api/relay.ts'
 import { decodeBody } from './decode.ts'
 import { type CardFailure, tooLarge, unavailable } from './failures.ts'
-import { guardedLookup, PrivateAddressError, type Resolve } from './guarded-lookup.ts'
 
 const REDIRECTS_MAX = 3
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308])
 
 export interface FetchLimits {
   readonly bytesMax: number
-  /** Returns true for IP addresses that the fetch may connect to. */
-  readonly isAllowed: (address: string) => boolean
+  /** Returns true for IP addresses that the fetch may connect to. Undefined allows all. */
+  readonly isAllowed: ((address: string) => boolean) | undefined
   readonly resolve: Resolve
   /** Aborts the fetch. */
   readonly signal: AbortSignal
@@ -33,7 +30,7 @@ type Hop = Fetched | { readonly location: string }
 export const fetchText = async (address: URL, limits: FetchLimits): Promise<Result<Fetched>> => {
   let url = address
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-    const rejection = checkUrl(url, limits.isAllowed)
+    const rejection = checkUrl(url)
     if (rejection !== undefined) return rejection
     const hop = await get(url, limits)
     if (!hop.ok) return hop
@@ -49,55 +46,37 @@ export const fetchText = async (address: URL, limits: FetchLimits): Promise<Resu
   return unavailable('redirect', `${address.host} redirects more than ${REDIRECTS_MAX} times`)
 }
 
-const checkUrl = (url: URL, isAllowed: FetchLimits['isAllowed']): CardFailure | undefined => {
+const checkUrl = (url: URL): CardFailure | undefined => {
   if (url.protocol !== 'http:' && url.protocol !== 'https:') {
     return unavailable('address', `unsupported URL scheme: expected http: or https:, got ${url.protocol}`)
   }
-  if (url.username !== '' || url.password !== '')
-    return unavailable('address', 'URLs with credentials are not supported')
-  // IP literals are connected to without a lookup. The URL parser has already normalized them.
-  const host = url.hostname.replace(/^\[|\]$/g, '')
-  return isIP(host) !== 0 && !isAllowed(host) ? privateAddress(host) : undefined
+  if (url.username === '' && url.password === '') return undefined
+  return unavailable('address', 'URLs with credentials are not supported')
 }
 
-const privateAddress = (host: string): CardFailure =>
-  unavailable('private_address', `${host} is not a public address; cards.allow_private_addresses permits it`)
+const HEADERS = { accept: 'application/json', 'accept-encoding': 'identity' }
 
-const get = (url: URL, limits: FetchLimits): Promise<Result<Hop>> =>
-  new Promise((resolve) => {
-    const { signal } = limits
-    const options = {
-      agent: false,
-      signal,
-      lookup: guardedLookup(limits.resolve, limits.isAllowed),
-      headers: {
-        accept: 'application/json',
-        'accept-encoding': 'identity',
-        'user-agent': 'rollcall',
-        connection: 'close',
-      },
-    } as const
-    const onError = (error: Error): void => resolve(failureOf(url, error, signal))
-    // A request that received a 101 response emits no more events, not even on abort.
-    signal.addEventListener('abort', () => resolve(timeout(url)), { once: true })
-    const onResponse = (response: IncomingMessage): void => {
-      response.on('error', onError)
-      readResponse(url, response, limits.bytesMax, (result) => {
-        resolve(result)
-        response.destroy()
-      })
-    }
-    const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options, onResponse)
-    request.on('error', onError)
-    request.end()
-  })
+const get = async (url: URL, { bytesMax, ...limits }: FetchLimits): Promise<Result<Hop>> => {
+  try {
+    const { status, headers, body } = await send({ ...limits, url, headers: HEADERS })
+    return await new Promise<Result<Hop>>((resolve, reject) => {
+      readResponse(url, Object.assign(body.on('error', reject), { statusCode: status, headers }), bytesMax, resolve)
+    }).finally(() => body.destroy())
+  } catch (error) {
+    return failureOf(url, error, limits.signal)
+  }
+}
 
 const timeout = (url: URL): CardFailure => unavailable('timeout', `${url.host} did not respond in time`)
 
-const failureOf = (url: URL, error: Error, signal: AbortSignal): CardFailure => {
+const failureOf = (url: URL, error: unknown, signal: AbortSignal): CardFailure => {
   if (signal.aborted) return timeout(url)
-  if (error instanceof PrivateAddressError) return privateAddress(url.hostname)
-  return unavailable('unreachable', `${url.host} is unreachable: ${cutText(error.message, 200)}`)
+  if (error instanceof OutboundError && error.code === 'PRIVATE_ADDRESS') {
+    const host = url.hostname.replace(/^\[|\]$/g, '')
+    return unavailable('private_address', `${host} is not a public address; cards.allow_private_addresses permits it`)
+  }
+  const reason = error instanceof Error ? error.message : String(error)
+  return unavailable('unreachable', `${url.host} is unreachable: ${cutText(reason, 200)}`)
 }
 
 export const readResponse = (

@@ -1,18 +1,12 @@
 /** Connections to full nodes. Each request goes to one of them. */
-import {
-  Agent,
-  type ClientRequest,
-  request as httpRequest,
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-} from 'node:http'
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
+import type { IncomingHttpHeaders } from 'node:http'
+import { type Answer, ConnectionPool, OutboundError, send } from '@rollcall/outbound'
 
 export interface ForwardedRequest {
   readonly method: string
   /** Path and query. */
   readonly path: string
-  readonly headers: OutgoingHttpHeaders
+  readonly headers: IncomingHttpHeaders
   readonly body: string
   /** True if the request may run more than once. */
   readonly isRepeatable: boolean
@@ -25,8 +19,8 @@ export interface ForwardedRequest {
  * is false if the request was never sent.
  */
 export type Outcome =
-  | { readonly kind: 'answered'; readonly request: ClientRequest; readonly response: IncomingMessage }
-  | { readonly kind: 'rejected'; readonly request: ClientRequest; readonly response: IncomingMessage }
+  | { readonly kind: 'answered'; readonly response: Answer }
+  | { readonly kind: 'rejected'; readonly response: Answer }
   | { readonly kind: 'failed'; readonly mayHaveRun: boolean; readonly error: Error }
 
 /** Every 503 of a node means that the request was not executed. */
@@ -35,60 +29,40 @@ const REJECTED = 503
 const BAD_GATEWAY = 502
 
 export class Connections {
-  readonly #http = new Agent({ keepAlive: true })
-  readonly #https = new HttpsAgent({ keepAlive: true })
+  readonly #pool = new ConnectionPool()
 
-  /** Sends a request to the node at `url`. Never rejects. `opened` receives the request, to abort it. */
-  async send(url: string, forwarded: ForwardedRequest, opened: (request: ClientRequest) => void): Promise<Outcome> {
+  /** Sends a request to the node at `url`. Never rejects because of that node. */
+  async send(
+    url: string,
+    { path, isRepeatable, ...forwarded }: ForwardedRequest,
+    signal: AbortSignal,
+  ): Promise<Outcome> {
     // Members choose their URLs.
     if (!URL.canParse(url)) return { kind: 'failed', mayHaveRun: false, error: new Error(`invalid URL: ${url}`) }
-    const { method, path, headers, body, isRepeatable, idleMs } = forwarded
-    const { protocol, hostname, port, pathname } = new URL(url)
-    const isSecure = protocol === 'https:'
-    // A node can close an idle connection at any time. A write on it could not be repeated.
-    const agent = isRepeatable && (isSecure ? this.#https : this.#http)
-    const host = hostname.replace(/^\[|\]$/g, '')
-    const options = {
-      method,
-      host,
-      port,
-      path: pathname.replace(/\/$/, '') + path,
-      // Without its length, Node sends the body of a DELETE in such a way that it is read as another request.
-      headers: body === '' ? headers : { ...headers, 'content-length': Buffer.byteLength(body) },
-      agent,
-      timeout: idleMs,
+    const { origin, pathname } = new URL(url)
+    try {
+      const response = await send({
+        ...forwarded,
+        url: origin,
+        path: pathname.replace(/\/$/, '') + path,
+        pool: isRepeatable ? this.#pool : undefined,
+        // Members reach each other directly, as the mesh does.
+        proxyVariables: {},
+        signal,
+      })
+      const { status } = response
+      if (status !== BAD_GATEWAY && status < 600)
+        return { kind: status === REJECTED ? 'rejected' : 'answered', response }
+      response.body.destroy()
+      const error = new Error(`status ${status}: the node is down behind its proxy, or the URL leads to another server`)
+      return { kind: 'failed', mayHaveRun: true, error }
+    } catch (error) {
+      if (!(error instanceof OutboundError)) throw error
+      return { kind: 'failed', mayHaveRun: error.mayHaveArrived, error }
     }
-    return new Promise((resolve) => {
-      const request = (isSecure ? httpsRequest : httpRequest)(options)
-      let mayHaveRun = false
-      request.once('socket', (socket) => {
-        if (!socket.connecting) mayHaveRun = true
-        else socket.once(isSecure ? 'secureConnect' : 'connect', () => (mayHaveRun = true))
-      })
-      request.once('response', (response) => {
-        const { statusCode = 0 } = response
-        if (statusCode !== BAD_GATEWAY && statusCode >= 200 && statusCode < 600)
-          return resolve({ kind: statusCode === REJECTED ? 'rejected' : 'answered', request, response })
-        response.resume()
-        resolve({
-          kind: 'failed',
-          mayHaveRun: true,
-          error: new Error(
-            `status ${statusCode}: the node is down behind its proxy, or the URL leads to another server`,
-          ),
-        })
-      })
-      request.once('timeout', () => request.destroy(new Error(`no data for ${idleMs} ms`)))
-      request.on('error', (error) => resolve({ kind: 'failed', mayHaveRun, error }))
-      // A node that switches protocols causes neither a response nor an error.
-      request.once('close', () => resolve({ kind: 'failed', mayHaveRun, error: new Error('no response') }))
-      opened(request)
-      request.end(body)
-    })
   }
 
   close(): void {
-    this.#http.destroy()
-    this.#https.destroy()
+    this.#pool.close()
   }
 }

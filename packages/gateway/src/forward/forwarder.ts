@@ -78,17 +78,14 @@ export class Forwarder {
     }
     const { url, request: answered, response } = answer.value
     this.#current = url
-    response.once('error', () => {
+    response.body.once('error', () => {
       // A client that stops reading also causes a timeout.
       if (!reply.raw.writableNeedDrain && this.#current === url) this.#current = this.#urls()[1] ?? url
     })
     relay.abort(answered)
     this.#init.metrics.observe('forwarded_nodes', relay.asked)
     if (request.routeOptions.url === '/v1/search') this.#init.metrics.observe('search_fanout_nodes', relay.asked)
-    return reply
-      .code(response.statusCode ?? 502)
-      .headers(responseHeaders(response.headers))
-      .send(response)
+    return reply.code(response.status).headers(responseHeaders(response.headers)).send(response.body)
   }
 
   /** Ends streams and blocking queries, which would delay a stop. */

@@ -1,5 +1,5 @@
 /** Selects the headers that an edge node passes on. */
-import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
+import type { IncomingHttpHeaders } from 'node:http'
 import { KEY_PROOF_HEADER } from '@rollcall/protocol'
 import { CALLER_HEADER } from '../access/forwarded-caller.ts'
 
@@ -18,8 +18,8 @@ const NO_SCRIPTS = { 'content-security-policy': "default-src 'none'; sandbox" }
 export const requestHeaders = (
   headers: IncomingHttpHeaders,
   caller: { readonly requestId: string; readonly address: string; readonly statement: string },
-): OutgoingHttpHeaders => {
-  const passed: OutgoingHttpHeaders = { 'x-request-id': caller.requestId, 'x-forwarded-for': caller.address, via: VIA }
+): IncomingHttpHeaders => {
+  const passed: IncomingHttpHeaders = { 'x-request-id': caller.requestId, 'x-forwarded-for': caller.address, via: VIA }
   passed[CALLER_HEADER] = caller.statement
   for (const [name, value] of Object.entries(headers))
     if (value !== undefined && (REQUEST.includes(name) || name.startsWith('mcp-'))) passed[name] = value

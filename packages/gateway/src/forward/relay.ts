@@ -1,13 +1,14 @@
 /** One request on its way through an edge node. */
-import type { ClientRequest, IncomingMessage } from 'node:http'
+
 import type { Log } from '@rollcall/core'
+import type { Answer as Response } from '@rollcall/outbound'
 import { type Failure, fail, ok, type Result } from '@rollcall/protocol'
 import type { Connections, ForwardedRequest } from './connections.ts'
 
 export interface Answer {
   readonly url: string
-  readonly request: ClientRequest
-  readonly response: IncomingMessage
+  readonly request: AbortController
+  readonly response: Response
 }
 
 interface RelayInit {
@@ -22,7 +23,7 @@ export class Relay {
   readonly #init: RelayInit
   /** Nodes not asked yet. */
   readonly #urls: string[]
-  readonly #requests = new Set<ClientRequest>()
+  readonly #requests = new Set<AbortController>()
   #isAborted = false
   /** Latest response of a node that did not execute the request. */
   #rejection: Answer | undefined
@@ -47,10 +48,12 @@ export class Relay {
   async ask(): Promise<Answer> {
     const { connections, forwarded, log } = this.#init
     for (let url = this.#urls.shift(); url !== undefined; url = this.#urls.shift()) {
-      const outcome = await connections.send(url, forwarded, (request) => this.#requests.add(request))
-      if (outcome.kind === 'answered') return { url, ...outcome }
+      const request = new AbortController()
+      this.#requests.add(request)
+      const outcome = await connections.send(url, forwarded, request.signal)
+      if (outcome.kind === 'answered') return { url, request, response: outcome.response }
       if (outcome.kind === 'rejected') {
-        this.#rejection = { url, ...outcome }
+        this.#rejection = { url, request, response: outcome.response }
         continue
       }
       if (this.#isAborted) break
@@ -69,9 +72,9 @@ export class Relay {
   }
 
   /** Aborts all requests except `kept`. */
-  abort(kept?: ClientRequest): void {
+  abort(kept?: AbortController): void {
     this.#isAborted = true
     this.#urls.length = 0
-    for (const request of this.#requests) if (request !== kept) request.destroy()
+    for (const request of this.#requests) if (request !== kept) request.abort()
   }
 }

@@ -2,9 +2,9 @@
  * Sends requests to one linked registry (X7). They carry its token and nothing of a caller. Redirects are not followed, because
  * the operator trusted only this URL with the token.
  */
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
+
 import type { Clock } from '@rollcall/core'
+import { type Answer, ConnectionPool, OutboundError, send } from '@rollcall/outbound'
 import { ERRORS, isWellFormedJson, type JsonObject, parseJsonObject } from '@rollcall/protocol'
 
 /** Requests to a link that does not answer would otherwise pile up. */
@@ -44,15 +44,13 @@ export class LinkClient {
   readonly #url: string
   readonly #token: string
   readonly #clock: Clock
-  readonly #agent: HttpAgent
+  readonly #pool = new ConnectionPool()
   #running = 0
-  #isStopped = false
 
   constructor({ url, token }: { readonly url: string; readonly token: string }, clock: Clock) {
     this.#url = url
     this.#token = token
     this.#clock = clock
-    this.#agent = new (url.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true, maxFreeSockets: 16 })
   }
 
   /** Never rejects because of the link. */
@@ -76,52 +74,39 @@ export class LinkClient {
   }
 
   stop(): void {
-    this.#isStopped = true
-    this.#agent.destroy()
+    this.#pool.close()
   }
 
-  #exchange(asked: LinkRequest, signal: AbortSignal, isRepeated = false): Promise<Answered> {
+  async #exchange(asked: LinkRequest, signal: AbortSignal): Promise<Answered> {
     const { path, body, bytesMax } = asked
     const headers = {
       ...asked.headers,
       accept: 'application/json',
-      'user-agent': 'rollcall',
       // Keeps the link from granting the rights of this node's network to the callers of this node.
       via: '1.1 rollcall-link',
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),
       ...(this.#token === '' ? {} : { authorization: `Bearer ${this.#token}` }),
     }
-    const options = { method: body === undefined ? 'GET' : 'POST', headers, agent: this.#agent, signal }
-    return new Promise((resolve) => {
-      const send = this.#url.startsWith('https:') ? httpsRequest : httpRequest
-      let isAnswered = false
-      const request = send(this.#url + path, options, (response) => {
-        isAnswered = true
-        resolve(read(response, bytesMax))
-      })
-      request.on('error', ({ code }: NodeJS.ErrnoException) => {
-        if (isAnswered) return
-        // The link may have closed an idle connection just now.
-        const isStale =
-          request.reusedSocket && code === 'ECONNRESET' && !isRepeated && !signal.aborted && !this.#isStopped
-        resolve(isStale ? this.#exchange(asked, signal, true) : failed(`it is unreachable: ${code ?? 'no connection'}`))
-      })
-      request.end(body && JSON.stringify(body))
-    })
+    const request = { url: this.#url + path, method: body ? 'POST' : 'GET', body: body && JSON.stringify(body) }
+    try {
+      return await read(await send({ ...request, headers, pool: this.#pool, signal }), bytesMax)
+    } catch (error) {
+      if (!(error instanceof OutboundError)) throw error
+      return failed(`it is unreachable: ${error.code}${error.via}`)
+    }
   }
 }
 
-const read = async (response: IncomingMessage, okBytesMax: number): Promise<Answered> => {
-  const { statusCode: status = 0, headers } = response
+const read = async ({ status, headers, body: stream, via }: Answer, okBytesMax: number): Promise<Answered> => {
   const bytesMax = status === 200 ? okBytesMax : ERROR_BYTES_MAX
   const chunks: Buffer[] = []
   let [bytes, separators] = [0, 0]
   try {
-    for await (const chunk of response as AsyncIterable<Buffer>) {
+    for await (const chunk of stream as AsyncIterable<Buffer>) {
       bytes += chunk.length
       separators += separatorsIn(chunk)
       if (bytes > bytesMax || separators > SEPARATORS_MAX)
-        return failed(status === 200 ? 'its answer is too large' : statusText(status, undefined))
+        return failed(status === 200 ? 'its answer is too large' : statusText(status, undefined) + via)
       chunks.push(chunk)
     }
   } catch {
@@ -129,7 +114,7 @@ const read = async (response: IncomingMessage, okBytesMax: number): Promise<Answ
   }
   if (status === 304) return { ok: true, value: { etag: headers.etag, body: undefined, bytes: 0 } }
   const body = parseJsonObject(Buffer.concat(chunks).toString())
-  if (status !== 200) return failed(statusText(status, body))
+  if (status !== 200) return failed(statusText(status, body) + via)
   if (body === undefined || !isWellFormedJson(body)) return failed('its answer is no JSON object')
   return { ok: true, value: { etag: headers.etag, body, bytes } }
 }

@@ -1,7 +1,6 @@
 /** Reads what an issuer publishes: its OpenID Connect discovery document and its key set. */
 import { readFile } from 'node:fs/promises'
-import { get as httpGet, type IncomingMessage } from 'node:http'
-import { get as httpsGet } from 'node:https'
+import { readUpTo, send } from '@rollcall/outbound'
 import { isJsonObject, jsonProblem, quoteText } from '@rollcall/protocol'
 import type { IssuerSettings } from './settings.ts'
 
@@ -55,32 +54,18 @@ const getJson = async (url: string, { caFile, tokenFile }: IssuerSettings, signa
   const token = tokenFile === '' ? undefined : (await readFile(tokenFile, 'utf8')).trim()
   const headers = {
     accept: 'application/json, application/jwk-set+json',
-    'user-agent': 'rollcall',
     ...(token && { authorization: `Bearer ${token}` }),
   }
   const target = new URL(url)
   const shown = target.origin + target.pathname
-  const get = target.protocol === 'https:' ? httpsGet : httpGet
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(target, { agent: false, signal, headers, ca }, resolve).on('error', (error: NodeJS.ErrnoException) =>
-      reject(new Error(`${shown}: ${signal.aborted ? 'no answer in time' : error.message || error.code}`)),
-    )
+  const { status, body, via } = await send({ url, headers, ca, signal }).catch((error: Error) => {
+    throw new Error(`${shown}: ${signal.aborted ? 'no answer in time' : error.message}`)
   })
-  if (response.statusCode !== 200) {
-    response.destroy()
-    throw new Error(`${shown} responded with status ${response.statusCode}`)
+  if (status !== 200) {
+    body.destroy()
+    throw new Error(`${shown} responded with status ${status}${via}`)
   }
-  return objectIn(await boundedText(response, shown), shown)
-}
-
-/** @throws Error if the body is too large or incomplete. */
-export const boundedText = async (response: IncomingMessage, source: string): Promise<string> => {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of response) {
-    bytes += chunk.length
-    if (bytes > BYTES_MAX) throw new Error(`${source} is larger than ${BYTES_MAX} bytes`)
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks).toString()
+  const bytes = await readUpTo(body, BYTES_MAX)
+  if (bytes === undefined) throw new Error(`${shown} is larger than ${BYTES_MAX} bytes`)
+  return objectIn(String(bytes), shown)
 }

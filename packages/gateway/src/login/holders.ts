@@ -1,5 +1,6 @@
 /** Finds the developers that hold the handles in grants and claims. An edge node has no claims, and asks a full node. */
 import { type Clock, holder, type Log } from '@rollcall/core'
+import { readUpTo } from '@rollcall/outbound'
 import {
   type DeveloperId,
   isJsonObject,
@@ -16,7 +17,6 @@ import { requestHeaders } from '../forward/headers.ts'
 import { field } from '../routing/fields.ts'
 import { inQuery } from '../routing/input.ts'
 import { type Route, route } from '../routing/route.ts'
-import { boundedText } from './documents.ts'
 
 export interface Holders {
   get(handle: string): DeveloperId | undefined
@@ -49,6 +49,7 @@ interface RemoteInit {
 const KEPT_MAX = 50_000
 const FRESH_MS = 10_000
 const TIMEOUT_MS = 2_000
+const ANSWER_BYTES_MAX = 1024 * 1024
 const NODES_ASKED_MAX = 3
 const EDGE = { principal: holder({ subject: 'edge', scopes: ['search'], teams: [] }), address: '', isDenied: false }
 
@@ -63,14 +64,14 @@ export const remoteHolders = ({ fullNodeUrls, signer, clock, log }: RemoteInit):
   const askNode = async (url: string, handles: readonly string[]) => {
     const headers = requestHeaders({}, { requestId: 'holders', address: '', statement: statementOf(EDGE) })
     const path = `${PATH}?handles=${handles.join()}`
-    let cancel = (): void => {}
+    const late = new AbortController()
+    const cancel = clock.schedule(TIMEOUT_MS, () => late.abort())
     const request = { method: 'GET', path, headers, body: '', isRepeatable: false, idleMs: TIMEOUT_MS }
-    const outcome = await connections.send(url, request, (opened) => {
-      cancel = clock.schedule(TIMEOUT_MS, () => opened.destroy())
-    })
-    const text = outcome.kind === 'failed' ? '' : await boundedText(outcome.response, url).catch(() => '')
+    const outcome = await connections.send(url, request, late.signal)
+    const bytes =
+      outcome.kind === 'failed' ? '' : await readUpTo(outcome.response.body, ANSWER_BYTES_MAX).catch(() => '')
     cancel()
-    return parseJsonObject(text)?.holders
+    return parseJsonObject(String(bytes ?? ''))?.holders
   }
 
   const ask = async (handles: readonly string[]): Promise<void> => {
