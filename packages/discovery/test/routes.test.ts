@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ok } from '@rollcall/protocol'
 import { CountingMetrics, inlineVerifier, SeededRandom } from '@rollcall/testkit'
-import { makeGatewayContext } from '../../gateway/src/context.ts'
+import { makeContext } from '../../gateway/src/context.ts'
 import { makeApp } from '../../gateway/src/http/app.ts'
 import { makeTransport } from '../../gateway/src/http/transport.ts'
 import { ACCESS } from '../../gateway/src/routing/access.ts'
@@ -64,7 +64,7 @@ test('the server accepts no route that was not declared', () => {
   const init = { ...parts, verifier: inlineVerifier, info: { name: 'a', version: '1', url: '' } }
   const app = makeApp(
     makeTransport(
-      makeGatewayContext(init, () => false),
+      makeContext(init, () => false),
       { cluster: { isMember: () => false } },
     ),
   )

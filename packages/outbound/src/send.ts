@@ -125,6 +125,7 @@ const loginOf = ({ username, password }: URL): IncomingHttpHeaders =>
 const untilAborted = <T>(work: Promise<T>, signal: AbortSignal): Promise<T> =>
   new Promise((resolve, reject) => {
     const abort = (): void => reject(withCode('ABORT_ERR', 'the request was aborted'))
+    if (signal.aborted) abort()
     signal.addEventListener('abort', abort, { once: true })
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort))
   })

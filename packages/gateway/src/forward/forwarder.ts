@@ -78,9 +78,10 @@ export class Forwarder {
     }
     const { url, request: answered, response } = answer.value
     this.#current = url
-    response.body.once('error', () => {
-      // A client that stops reading also causes a timeout.
-      if (!reply.raw.writableNeedDrain && this.#current === url) this.#current = this.#urls()[1] ?? url
+    response.body.once('error', ({ name }) => {
+      // A client that leaves causes an abort, and one that stops reading a timeout.
+      if (name !== 'AbortError' && !reply.raw.writableNeedDrain && this.#current === url)
+        this.#current = this.#urls()[1] ?? url
     })
     relay.abort(answered)
     this.#init.metrics.observe('forwarded_nodes', relay.asked)
