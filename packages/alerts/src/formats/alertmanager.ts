@@ -1,10 +1,12 @@
 /** Version 2 of the API of Alertmanager. It knows states, so a recovery is the end of an alert and not one of its own. */
 import type { Ledger } from '../ledger/ledger.ts'
 import { type AlertEvent, isOpen } from '../ledger/rows.ts'
+import type { Format, RenderContext } from './format.ts'
 import { iso, type Message, sentenceOf } from './message.ts'
 
 /** An alert ends by itself if no node repeats it within this time. A change of tools and a test fire this long. */
 const FIRING_MS = 300_000
+const PATH = '/api/v2/alerts'
 
 const NAMES: Readonly<Record<string, string>> = {
   'entity.down': 'RollcallEntityDown',
@@ -16,16 +18,12 @@ const NAMES: Readonly<Record<string, string>> = {
 }
 
 /** Returns the events whose alerts fire, or have just ended. */
-export const firingIn = (ledger: Ledger, nowMs: number): AlertEvent[] =>
+const firingIn = (ledger: Ledger, nowMs: number): AlertEvent[] =>
   [...ledger.chains()].flatMap((chain) =>
     chain.filter((event) => isOpen(event) && (ledger.endOf(event)?.atMs ?? nowMs) > nowMs - FIRING_MS),
   )
 
-export const alertmanagerBody = (
-  { events }: Message,
-  of: { readonly ledger: Ledger; readonly isWanted: (event: AlertEvent) => boolean; readonly nowMs: number },
-): string => {
-  const { ledger, isWanted, nowMs } = of
+const bodyOf = ({ events }: Message, { ledger, isWanted, nowMs }: RenderContext): string => {
   const withEnded = events.flatMap((event) => {
     const chain = ledger.chainOf(event)
     // Two nodes can report one change, and Alertmanager may have either.
@@ -54,4 +52,14 @@ export const alertmanagerBody = (
       }
     })
   return JSON.stringify(alerts)
+}
+
+export const alertmanager: Format = {
+  render: (message, context) => ({ headers: {}, body: bodyOf(message, context) }),
+  endpointOf: (url) => {
+    const whole = new URL(url)
+    if (!url.pathname.endsWith(PATH)) whole.pathname = url.pathname.replace(/\/$/, '') + PATH
+    return whole
+  },
+  firingIn,
 }

@@ -1,4 +1,5 @@
 /** Incoming webhooks of Slack. Names are in blocks of plain text, in which Slack reads no markup, link or mention. */
+import type { Format } from './format.ts'
 import { byImportance, type Message, sentenceOf } from './message.ts'
 
 const LINES_MAX = 20
@@ -9,7 +10,7 @@ const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceA
 
 const plain = (text: string): object => ({ type: 'plain_text', text: escaped(text), emoji: false })
 
-export const slackBody = ({ events }: Message): string => {
+const bodyOf = ({ events }: Message): string => {
   const idBlocks = Array.from({ length: Math.ceil(events.length / IDS_PER_BLOCK) }, (_, at) => {
     const ids = events.slice(at * IDS_PER_BLOCK, (at + 1) * IDS_PER_BLOCK).map(({ id }) => id)
     return { type: 'context', elements: [plain(ids.join(' '))] }
@@ -28,3 +29,5 @@ export const slackBody = ({ events }: Message): string => {
     blocks: [...[...lines, ...rest].map((line) => ({ type: 'section', text: plain(line) })), ...idBlocks],
   })
 }
+
+export const slack: Format = { render: (message) => ({ headers: {}, body: bodyOf(message) }) }

@@ -1,15 +1,13 @@
 /** Standard Webhooks, with signatures of the version `v1`. */
 import { createHmac } from 'node:crypto'
 import type { AlertEvent } from '../ledger/rows.ts'
+import type { Format, RenderContext } from './format.ts'
 import { byImportance, iso, type Message, type Rendered, sentenceOf } from './message.ts'
 
 /** Events that a message describes in full. Further ones have only id, type, subject and name. */
 const DESCRIBED_MAX = 50
 
-export const webhookRequest = (
-  { id, events, isShort }: Message,
-  { secret, nowMs }: { readonly secret: string; readonly nowMs: number },
-): Rendered => {
+const render = ({ id, events, isShort }: Message, { secret, nowMs }: RenderContext): Rendered => {
   const [first] = events
   const described = new Set(byImportance(events).slice(0, isShort ? DESCRIBED_MAX / 5 : DESCRIBED_MAX))
   const listed = isShort ? events.filter((event) => described.has(event)) : events
@@ -29,6 +27,8 @@ export const webhookRequest = (
   const signature = signatures.length === 0 ? {} : { 'webhook-signature': signatures.join(' ') }
   return { headers: { 'webhook-id': id, 'webhook-timestamp': timestamp, ...signature }, body }
 }
+
+export const webhook: Format = { render }
 
 const inBrief = ({ id, type, subject, name }: AlertEvent): object => ({ id, type, subject, name })
 

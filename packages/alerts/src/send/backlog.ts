@@ -1,5 +1,7 @@
 /** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
+
 import { ALERT_TYPES, type Clock } from '@rollcall/core'
+import { FORMATS } from '../formats/formats.ts'
 import { byTime, type Ledger, placeIn } from '../ledger/ledger.ts'
 import { type AlertEvent, type Delivery, isOpen, isSettled, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
 import { type Receiver, wants } from './receiver.ts'
@@ -90,8 +92,8 @@ export class Backlog {
     const outage = chain.slice(start, at)
     const told = outage.filter((one) => this.hasSent(one))
     const isMuted = ledger.isMuted(event, this.#clock.wallMs())
-    // Alertmanager needs the end of each alert that it has, whatever the filter says.
-    const isEnd = receiver.format === 'alertmanager' && told.some((one) => wants(receiver, one.type, one))
+    // A receiver that keeps states needs the end of each alert that it has, whatever the filter says.
+    const isEnd = FORMATS[receiver.format].firingIn !== undefined && told.some((one) => wants(receiver, one.type, one))
     if (isEnd && !(isOpen(event) && (isMuted || !this.#isNews(event)))) return 'send'
     if (!SENT_TYPES.has(event.type)) return 'skip'
     if (event.type.endsWith('.up')) {

@@ -1,6 +1,6 @@
 /** Receivers and their filters. */
-import type { AlertFormat } from '@rollcall/core'
 import { foldText, isSelected } from '@rollcall/protocol'
+import { FORMATS } from '../formats/formats.ts'
 import { idOf } from '../ids.ts'
 import type { ReceiverSettings } from '../init.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
@@ -14,20 +14,12 @@ export interface Receiver extends Pick<ReceiverSettings, 'name' | 'url' | 'forma
 
 type Filter = Pick<ReceiverSettings, 'teams' | 'labels' | 'types'>
 
-const ALERTMANAGER_PATH = '/api/v2/alerts'
-
-const urlOf = (text: string, format: AlertFormat): string => {
-  const url = new URL(text)
-  if (format === 'alertmanager' && !url.pathname.endsWith(ALERTMANAGER_PATH))
-    url.pathname = url.pathname.replace(/\/$/, '') + ALERTMANAGER_PATH
-  return url.href
-}
-
 /** Joins the settings that have one URL and format, so that it gets each event once. */
 export const receiversOf = (settings: readonly ReceiverSettings[]): Receiver[] => {
   const receivers = new Map<string, Receiver>()
   for (const { name, format, secret, ...one } of settings) {
-    const url = urlOf(one.url, format)
+    const configured = new URL(one.url)
+    const { href: url } = FORMATS[format].endpointOf?.(configured) ?? configured
     const id = idOf('rcv', [format, url])
     const first = receivers.get(id) ?? { id, name, url, format, secret, filters: [] }
     receivers.set(id, { ...first, secret: first.secret || secret, filters: [...first.filters, one] })

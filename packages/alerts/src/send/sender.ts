@@ -1,9 +1,7 @@
 /** Delivers the messages of one receiver, one at a time, when it is this node's turn (W4). No receiver waits for another. */
 import { base16, type NodeId } from '@rollcall/protocol'
-import { alertmanagerBody, firingIn } from '../formats/alertmanager.ts'
+import { FORMATS } from '../formats/formats.ts'
 import type { Message, Rendered } from '../formats/message.ts'
-import { slackBody } from '../formats/slack.ts'
-import { webhookRequest } from '../formats/webhook.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit, PostAnswer } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
@@ -140,7 +138,8 @@ export class Sender {
   /** Every node repeats the alerts, so that they do not depend on one. Equal labels make them one alert there. */
   #refresh(): void {
     const { clock, log } = this.#init
-    if (this.receiver.format !== 'alertmanager' || clock.monotonicMs() < this.#refreshMs) return
+    const { firingIn } = FORMATS[this.receiver.format]
+    if (firingIn === undefined || clock.monotonicMs() < this.#refreshMs) return
     this.#refreshMs = clock.monotonicMs() + REFRESH_MS
     const events = firingIn(this.#ledger, clock.wallMs()).filter((event) => this.backlog.hasSent(event))
     for (let at = 0; at < events.length; at += MESSAGE_EVENTS_MAX) {
@@ -155,10 +154,8 @@ export class Sender {
   #render(message: Message): Rendered {
     const { format, secret } = this.receiver
     const nowMs = this.#init.clock.wallMs()
-    if (format === 'webhook') return webhookRequest(message, { secret, nowMs })
-    if (format === 'slack') return { headers: {}, body: slackBody(message) }
     const isWanted = (event: AlertEvent): boolean => event.type === 'test' || wants(this.receiver, event.type, event)
-    return { headers: {}, body: alertmanagerBody(message, { ledger: this.#ledger, isWanted, nowMs }) }
+    return FORMATS[format].render(message, { secret, ledger: this.#ledger, isWanted, nowMs })
   }
 
   async #post(rendered: Rendered, timeoutMs: number = TIMEOUT_MS): Promise<PostAnswer> {
