@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { request } from 'node:http'
 import { after, describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import type { NodeOptions } from '@rollcall/node'
@@ -46,11 +47,17 @@ describe('a node as a process', () => {
 
   test('a second signal ends it immediately', async () => {
     const { child, written, ended } = run({ ...optionsIn(newFolder()), set: ['log.level=info'] })
-    await started(written)
+    // A request whose body never comes holds the graceful stop up.
+    const headers = { expect: '100-continue', 'content-length': '2' }
+    const held = request(`${await started(written)}/v1/entities`, { method: 'POST', headers })
+    await once(
+      held.on('error', () => undefined),
+      'continue',
+    )
     child.kill('SIGTERM')
+    await until('the start of the stop', () => /received SIGTERM; stopping/.exec(written.out)?.[0])
     child.kill('SIGINT')
-    const { code } = await ended
-    assert.ok(code === 130 || code === 143 || code === 0, `exit code ${code}`)
+    assert.deepEqual(await ended, { code: 130, signal: null })
   })
 
   test('an invalid configuration exits with 2 and prints every problem', async () => {
