@@ -15,17 +15,6 @@ const LEAVING_PATIENCE = 4
 /** Changing one entity costs about as much as checking this many. */
 const CHECKS_PER_CHANGE = 64
 
-export class Orphans {
-  readonly unreachable: Set<NodeId> = new Set()
-  /** Entities that the running scan has not checked yet. */
-  scan: Iterator<EntityState> | undefined
-  /** Monotonic time until which the entities of this node may take to return after its start. */
-  returnByMs: number | undefined
-  hasWaited = false
-  /** False while a member lacks the feature. Connections that are lost meanwhile are reported afterwards. */
-  couldReport = true
-}
-
 /** Returns the node that accepted the newest beat. A beat in Zynd's forms does not name it. */
 const attendantOf = ({ newest, gossiped, home }: Liveness): NodeId | undefined =>
   newest?.node ?? (newest?.timeMs === gossiped?.timeMs ? home : undefined)

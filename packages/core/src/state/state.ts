@@ -22,7 +22,6 @@ import { Inherited } from '../inherited/inherited.ts'
 import type { Shown } from '../kinds/entry-rules.ts'
 import { claimsOf, rulesOf, unitsOf } from '../kinds/index.ts'
 import { DeadlineQueue } from '../liveness/deadline-queue.ts'
-import { Orphans } from '../liveness/orphans.ts'
 import { RenewalQueue } from '../liveness/renewal-queue.ts'
 import { beatOfUse, type Liveness, livenessFor, newestMs } from '../liveness/rules.ts'
 import { TimeBuckets } from '../liveness/time-buckets.ts'
@@ -53,6 +52,18 @@ export interface FutureScan {
   readonly entities: Iterator<EntityState>
   readonly includesOperations: boolean
   changedEntries: number
+}
+
+/** Progress of the search for entities that no node watches (U5). */
+export class Orphans {
+  readonly unreachable: Set<NodeId> = new Set()
+  /** Entities that the running scan has not checked yet. */
+  scan: Iterator<EntityState> | undefined
+  /** Monotonic time until which the entities of this node may take to return after its start. */
+  returnByMs: number | undefined
+  hasWaited = false
+  /** False while a member lacks the feature. Connections that are lost meanwhile are reported afterwards. */
+  couldReport = true
 }
 
 export class RegistryState {
