@@ -1,7 +1,12 @@
 /** Tests the commands for developers, handles and names. */
+
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
+import { formatKeyFile, keyPairOf } from '@rollcall/identity/node'
 import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
+import { getDeveloper, postDeveloper } from '../zynd/support/developers.ts'
+import { Key } from '../zynd/support/keys.ts'
 import { Cluster } from './support/node-process.ts'
 import { until } from './support/wait.ts'
 
@@ -47,4 +52,17 @@ test('N1, N3: a developer can register, claim a handle and bind a name that anot
     await ok(desk, 'handle', 'release', 'ada-labs')
     assert.equal((await desk.run(['handle', 'claim', 'NO'])).code, 4)
     assert.equal((await desk.run(['resolve', 'nonsense'])).code, 2)
+  }))
+
+test("a developer of Zynd's login is told the command that gives it a handle", () =>
+  atBuiltDesk(async (desk) => {
+    const key = new Key('from the login')
+    desk.environment.ROLLCALL_REGISTRY_URL = cluster.node(0).url
+    desk.environment.ROLLCALL_KEY = desk.path('developer.json')
+    writeFileSync(desk.path('developer.json'), formatKeyFile(keyPairOf(key.seed)), { mode: 0o600 })
+    assert.equal((await postDeveloper(cluster.node(0).url, key, { name: 'Logged in' })).status, 201)
+    const { stderr } = await desk.call(['handle', 'claim', 'logged-in'])
+    assert.match(stderr, /rollcall developer register --name NAME --handle HANDLE/)
+    await desk.call(['developer', 'register', '--name', 'Logged in', '--handle', 'logged-in'])
+    assert.equal((await getDeveloper(cluster.node(0).url, key)).body.dev_handle, 'logged-in')
   }))

@@ -235,9 +235,12 @@ export const withOperationTime = (
 
 /** Rejects native updates of a registration in Zynd's form (M3, M7). A native deregistration is always allowed. */
 export const formProblem = (operation: Operation, live: Pick<EntityRecord, 'form'>): Failure | undefined => {
-  return operation.form === 'native' && live.form === 'zynd' && !isDeregistration(operation.kind)
-    ? fail('form_mismatch', "the registration is in Zynd's form; register again in the native form first")
-    : undefined
+  if (operation.form !== 'native' || live.form !== 'zynd' || isDeregistration(operation.kind)) return undefined
+  const remedy =
+    operation.kind === 'claim_handle'
+      ? 'register again with the handle, as `rollcall developer register --name NAME --handle HANDLE` does'
+      : 'register again in the native form first'
+  return fail('form_mismatch', `the registration is in Zynd's form; ${remedy}`)
 }
 
 /** Returns the live record of the entity after checking signer, id, form and time of the operation. */
