@@ -60,10 +60,6 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
   const { add, url, tool } = await startViews(t)
   add(1, { name: 'one' })
   const refused = {
-    '/v1/catalog/services?dc=dc1': /dc: expected rollcall/,
-    '/v1/health/service/one?ns=team': /ns: expected default/,
-    '/v1/health/service/one?peer=other': /peer/,
-    '/v1/health/service/one?pasing': /pasing/,
     '/v1/health/service/one?passing=maybe': /passing/,
     '/v1/health/service/one?filter=Service.ID matches x': /matches/,
     '/v1/health/service/one?filter=(Service.ID == x': /expected \), got the end/,
@@ -73,9 +69,7 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     '/ard/agents?filter=color=red': /color/,
     '/ard/agents?filter=type=a OR type=b': /joined by AND/,
     '/ard/agents?filter=createdAfter>soon': /createdAfter/,
-    '/ard/agents?pagesize=1': /pagesize/,
     '/v0.1/servers?updated_since=yesterday': /updated_since/,
-    '/v0.1/servers?serach=x': /serach/,
   }
   for (const [path, cause] of Object.entries(refused)) {
     const response = await fetch(url + path)
@@ -94,10 +88,18 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     assert.match((await (await postJson(`${url}/ard/explore`, body)).json()).message, cause)
   assert.match((await tool('search_agents', { protocl: 'mcp' })).content[0].text, /protocl/)
   const named = {
-    '/v1/health/service/one?near=_agent&stale&dc=rollcall': 'near',
+    '/v1/health/service/one?near=_agent&stale&dc=rollcall': /^near was ignored$/,
+    '/v1/health/service/one?dc=dc1': /^dc was ignored$/,
+    '/v1/catalog/services?ns=team&peer=other': /^ns was ignored, peer was ignored$/,
+    '/v1/health/service/one?pasing': /"pasing" was ignored; did you mean "passing"/,
+    '/ard/agents?_=123': /"_" was ignored/,
+    '/v0.1/servers?serach=x': /"serach" was ignored; did you mean "search"/,
   }
-  for (const [path, name] of Object.entries(named))
-    assert.equal((await fetch(url + path)).headers.get('x-warning')?.split(' ')[0], name)
+  for (const [path, warning] of Object.entries(named)) {
+    const response = await fetch(url + path)
+    assert.deepEqual(await response.json(), await (await fetch(url + path.replace(/\?.*/, ''))).json(), path)
+    assert.match(response.headers.get('x-warning'), warning)
+  }
 })
 
 test('the filters of Consul, ARD and the MCP registry select entries', async (t) => {

@@ -8,9 +8,9 @@ import {
   AnyObject,
   type Call,
   field,
-  filtersInQuery,
   type GatewayContext,
   inBody,
+  inOpenQuery,
   inPath,
   mapResult,
   type Route,
@@ -115,7 +115,7 @@ export const ardRoutes: readonly Route[] = [
     id: 'listCatalog',
     endpoint: 'GET /ard/agents',
     ...RULES,
-    query: filtersInQuery(CATALOG_LIST),
+    query: inOpenQuery(CATALOG_LIST),
     docs: docsOf('List the catalog (ARD)'),
     handler: async ({ context, request, query }) => {
       const catalog = catalogOf(context)

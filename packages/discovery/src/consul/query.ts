@@ -1,6 +1,6 @@
 /** Parameters that Consul's clients send. */
 import { type Field, field } from '@rollcall/gateway'
-import { type Failure, fail, nameProblem, ok, parseDuration, quoteText, slugOf } from '@rollcall/protocol'
+import { type Failure, fail, nameProblem, ok, parseDuration, slugOf } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { ServiceCatalog } from '../instances/catalog.ts'
 import { labelOfName } from '../instances/labels.ts'
@@ -17,18 +17,24 @@ const text = (description: string): Field<string> => ({
   read: (value = '', name) => (typeof value === 'string' ? ok(value) : invalid(name, 'one value')),
 })
 
-/** Names the only place that there is. */
-const only = (place: string): Field<string> => ({
-  read: (value = '', name) =>
-    value === '' || value === place
-      ? ok(place)
-      : invalid(name, `${place || 'no value'}, got ${quoteText(String(value))}`),
-})
+/** True if the client names another place than the only one that there is. */
+const isOtherThan = (place: string): Field<boolean> => ({ read: (value = '') => ok(value !== '' && value !== place) })
 
 const isPresent: Field<boolean> = { read: (value) => ok(value !== undefined) }
 
 /** Parameters without an effect. The response names them, because a node does not give what they ask for. */
-export const NOT_APPLIED = ['near', 'consistent', 'pretty', 'token', 'merge-central-config'] as const
+export const NOT_APPLIED = [
+  'dc',
+  'ns',
+  'partition',
+  'peer',
+  'sameness-group',
+  'near',
+  'consistent',
+  'pretty',
+  'token',
+  'merge-central-config',
+] as const
 
 /** Parameters of all requests. */
 export const COMMON = {
@@ -41,11 +47,11 @@ export const COMMON = {
     const ms = parseDuration(wait || '0')
     return ms.ok ? ok(Math.min(ms.value || WAIT_DEFAULT_MS, WAIT_MAX_MS)) : invalid(name, 'a duration such as 30s')
   }),
-  dc: only(DATACENTER),
-  ns: only('default'),
-  partition: only('default'),
-  peer: only(''),
-  'sameness-group': only(''),
+  dc: isOtherThan(DATACENTER),
+  ns: isOtherThan('default'),
+  partition: isOtherThan('default'),
+  peer: isOtherThan(''),
+  'sameness-group': isOtherThan(''),
   'node-meta': repeated('Selects nothing, because hosts have no metadata.'),
   // These allow an answer from any node, which is what clients get.
   stale: isPresent,

@@ -3,7 +3,7 @@ import {
   AnyObject,
   type Call,
   field,
-  filtersInQuery,
+  inOpenQuery,
   inPath,
   jsonAnswer,
   jsonText,
@@ -109,7 +109,7 @@ export const consulRoutes = (instanceIndex: InstanceIndex, queries: BlockingQuer
     id: 'listConsulServices',
     endpoint: 'GET /v1/catalog/services',
     ...RULES,
-    query: filtersInQuery({ ...COMMON, ...SELECTION, filter: filterOf(SELECTORS.catalog) }),
+    query: inOpenQuery({ ...COMMON, ...SELECTION, filter: filterOf(SELECTORS.catalog) }),
     docs: {
       summary: 'List the names and tags of active services, as Consul does',
       tag: 'search',
@@ -129,7 +129,7 @@ export const consulRoutes = (instanceIndex: InstanceIndex, queries: BlockingQuer
       endpoint,
       ...RULES,
       params: inPath({ service: field.segment() }),
-      query: filtersInQuery({ ...COMMON, ...SELECTION, passing: PASSING, filter: filterOf(selectors) }),
+      query: inOpenQuery({ ...COMMON, ...SELECTION, passing: PASSING, filter: filterOf(selectors) }),
       docs: listDocs(summary),
       handler: (call) => {
         const { context, params, query } = call
@@ -153,7 +153,7 @@ export const consulRoutes = (instanceIndex: InstanceIndex, queries: BlockingQuer
     endpoint: 'GET /v1/health/state/:state',
     ...RULES,
     params: inPath({ state: { ...STATE, schema: Type.String({ enum: ['any', 'passing', 'warning', 'critical'] }) } }),
-    query: filtersInQuery({ ...COMMON, filter: filterOf(SELECTORS.check) }),
+    query: inOpenQuery({ ...COMMON, filter: filterOf(SELECTORS.check) }),
     docs: listDocs('List the checks in a state, as Consul does'),
     handler: (call) =>
       answer(call, {
@@ -175,7 +175,7 @@ export const consulRoutes = (instanceIndex: InstanceIndex, queries: BlockingQuer
     id: 'listConsulNodes',
     endpoint: 'GET /v1/catalog/nodes',
     ...RULES,
-    query: filtersInQuery({ ...COMMON, filter: filterOf(SELECTORS.node) }),
+    query: inOpenQuery({ ...COMMON, filter: filterOf(SELECTORS.node) }),
     docs: listDocs('List the hosts of all instances, as Consul does for its nodes'),
     handler: (call) =>
       answer(call, {

@@ -7,8 +7,8 @@ import {
   type Call,
   entityInPath,
   field,
-  filtersInQuery,
   type GatewayContext,
+  inOpenQuery,
   inPath,
   jsonAnswer,
   type Route,
@@ -73,7 +73,7 @@ export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] =>
     endpoint: 'GET /v0.1/servers',
     ...RULES,
     needsReady: true,
-    query: filtersInQuery(LIST_FIELDS),
+    query: inOpenQuery(LIST_FIELDS),
     docs: docsOf('List MCP servers, as the MCP registry does'),
     handler: async ({ context, request, reply, query }) => {
       const page = await listServers(context, await servers.get(), {
@@ -92,7 +92,7 @@ export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] =>
     ...RULES,
     needsReady: true,
     params: inPath({ name: field.segment() }),
-    query: filtersInQuery(DELETED),
+    query: inOpenQuery(DELETED),
     docs: docsOf('List the versions of an MCP server'),
     handler: async ({ context, reply, params, query }) => {
       const { releases, deleted } = await named(servers, context, { ...params, ...query })
@@ -108,7 +108,7 @@ export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] =>
     ...RULES,
     needsReady: true,
     params: inPath({ name: field.segment(), version: field.segment() }),
-    query: filtersInQuery(DELETED),
+    query: inOpenQuery(DELETED),
     docs: docsOf('Get an MCP server by name, also while it is down'),
     handler: async ({ context, reply, params, query }) => {
       const { releases, deleted } = await named(servers, context, { ...params, ...query })

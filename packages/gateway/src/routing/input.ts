@@ -18,7 +18,7 @@ export interface Input<T> {
   /** Returns the schema for OpenAPI. Some take time to build, and most nodes never serve that document. */
   schema(): TSchema
   read(request: FastifyRequest, context: GatewayContext): Result<T>
-  /** Returns warnings about the parts of a body that have no effect. */
+  /** Returns warnings about the parts that have no effect. */
   warnings?(request: FastifyRequest): readonly string[]
 }
 
@@ -32,6 +32,12 @@ export const queryOf = (request: FastifyRequest): JsonObject => request.query as
 export const inQuery = <F extends Fields>(fields: F): Input<Values<F>> => ({
   schema: () => schemaOfFields(fields),
   read: (request) => parseFields(fields, queryOf(request)),
+})
+
+/** For routes in the format of another tool, whose clients add parameters such as `_` against caches. */
+export const inOpenQuery = <F extends Fields>(fields: F): Input<Values<F>> => ({
+  ...inQuery(fields),
+  warnings: (request) => unknownNames('parameter', queryOf(request), namesOfFields(fields)),
 })
 
 /** Fails on unknown names, because a program that misspells a filter would otherwise use all entities. */

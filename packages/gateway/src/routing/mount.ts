@@ -18,7 +18,7 @@ export interface MountInit {
   readonly shared: GatewayContext
   /** Present on edge nodes. */
   readonly forwarder: Forwarder | undefined
-  /** False for routes in the format of another tool, which has no place for warnings. */
+  /** False for routes in the format of another tool, which name their warnings themselves. */
   readonly isNative: boolean
 }
 
@@ -29,7 +29,7 @@ export const mountRoute = (app: FastifyInstance, declared: Route, init: MountIni
   const status = Number(success)
   const forwarder = served === 'forwarded' ? init.forwarder : undefined
   const send = declared.sendFailure ?? sendFailure
-  const warningsFor = init.isNative && docs !== 'unlisted' ? unreadParts(declared) : undefined
+  const warningsFor = init.isNative && docs !== 'unlisted' ? unreadParts(declared) : declared.query?.warnings
   // The documents at other paths have a fixed form.
   const isExtensible = endpoint.includes(' /v1/')
   app.route({
