@@ -79,18 +79,21 @@ const attempt = async (undici: typeof Undici, outgoing: Outgoing): Promise<Answe
   const { isAllowed, resolve, ca } = outgoing
   const pool = (isAllowed ?? resolve ?? ca) === undefined ? outgoing.pool : undefined
   let way: Way = {}
-  let own: Undici.Agent | undefined
+  let own: Undici.Dispatcher | undefined
   try {
     signal.throwIfAborted()
     const url = new URL(outgoing.url)
     way = { isAllowed, resolve, ca, proxy: chooseProxy(url.href, proxyVariables) }
     const handler = isHandedOver(url, way) ? way.proxy : undefined
-    const create = (): Undici.Agent => new undici.Agent({ connect: connectorOf(undici, way, handler !== undefined) })
-    const agent = pool?.agentOf(`${url.protocol} ${way.proxy?.origin}`, create) ?? create()
+    const origin = handler?.origin ?? url.origin
+    const options = () => ({ connect: connectorOf(undici, way, handler !== undefined) })
+    const agent =
+      pool?.agentOf(`${url.protocol} ${way.proxy?.origin}`, () => new undici.Agent(options())) ??
+      new undici.Client(origin, options())
     own = pool === undefined ? agent : undefined
     const path = outgoing.path ?? url.pathname + url.search
     const answered = agent.request({
-      origin: handler?.origin ?? url.origin,
+      origin,
       path: handler === undefined ? path : url.origin + path,
       method,
       headers: {
