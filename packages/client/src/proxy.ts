@@ -1,7 +1,14 @@
 /** Chooses the proxy by the variables of this process. Browsers choose their proxy themselves. */
-import { chooseProxy, type ProxyChoice, type ProxyVariables } from '@rollcall/protocol'
+import { chooseProxy, type ProxyVariables } from '@rollcall/protocol'
 
-export type { ProxyChoice }
+export interface ProxyChoice {
+  /** Scheme, host and port. Safe to print. */
+  readonly origin: string
+  /** Name of the environment variable. */
+  readonly variable: string
+  /** Headers for the proxy, with its password. */
+  headers(): Record<string, string>
+}
 
 const processVariables = (): ProxyVariables => (globalThis.process?.versions?.node === undefined ? {} : process.env)
 

@@ -18,7 +18,8 @@ export const post: Post = async ({ url, headers, body, signal }) => {
     })
     const { status, via } = answer
     const isTold = status >= 400 && !answer.headers['content-type']?.includes('html')
-    const told = isTold ? await readUpTo(answer.body, REASON_BYTES_MAX).catch(() => undefined) : undefined
+    // The status counts even if the body breaks off.
+    const told = isTold ? await readUpTo(answer.body, REASON_BYTES_MAX).catch(() => '') : ''
     answer.body.destroy()
     return { status, retryAfter: answer.headers['retry-after'], detail: reasonIn(String(told ?? ''), url) + via }
   } catch (error) {
