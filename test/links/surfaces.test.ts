@@ -43,6 +43,10 @@ before(async () => {
   home = await startNode(configIn(folder, key, `links.registries=${JSON.stringify(links)}`, 'links.timeout_ms=10000'))
   edge = await startNode(configIn(newFolder(), key, 'node.mode=edge', `mesh.join=${home.meshAddresses[0]}`))
   await until(30_000, 'the node', async () => (await call(`${home.url}/v1/search`)).status === 200)
+  // Until then, the node takes the new member for a full node that does not answer, and cannot say that an id is unknown.
+  await until(30_000, 'the edge node', async () =>
+    /"mode":"edge"/.test(await (await fetch(`${home.url}/v1/cluster`)).text()),
+  )
   const mint = ['token', 'mint', '--cluster', '--scope', 'search', '-q']
   const minted = await command(...mint, '--data', folder, '--registry', home.url)
   token = minted.stdout.trim() || assert.fail(minted.stderr)
@@ -62,7 +66,7 @@ after(async () => {
 test('the command searches the links, says what is missing, and shows a foreign entity', async () => {
   const at = ['--registry', home.url]
   const shown = await command('info', harbor.id, ...at)
-  assert.match(shown.stdout, /registry +partner .*not verified/)
+  assert.match(shown.stdout, /registry +partner .*not verified/, shown.stderr)
   const { stdout, stderr } = await command('search', 'harbor', '--links', '--status', 'any', ...at)
   assert.match(stdout, /Harbor +partner /)
   assert.match(stdout, /Pier +\(this\)/)
