@@ -124,9 +124,12 @@ export class Fleet {
     for (const { key, name, id } of listed)
       if (!this.#entries.has(key) && !this.#leaving.has(key) && !this.#unreadable.includes(id))
         this.#deregister(key, name)
-    const active = new Set(listed.filter(({ isActive }) => isActive).map(({ key }) => key))
+    if (![...this.#entries.values()].some(({ publisher }) => publisher.isYielding)) return
+    // The other process may have given the entries the mark of its own source, as one in a copied folder does.
+    const all = await keys.listed(this.#shared.registry, undefined, this.#end.signal)
+    const active = new Set(all.filter(({ isActive }) => isActive).map(({ key }) => key))
     for (const [key, { publisher }] of this.#entries) if (!active.has(key)) publisher.onAbandoned()
-    if ([...this.#entries.values()].some(({ publisher }) => publisher.isYielding)) this.sweepSoon()
+    this.sweepSoon()
   }
 
   #onListed(keys: readonly string[]): void {
