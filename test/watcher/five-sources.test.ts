@@ -50,14 +50,17 @@ const SOURCES = {
 
 const CASES = {
   start: async ({ sees }) => {
-    const { tools_count: tools, transport, version, health } = await sees(isActive)
+    // An entity with a name of its own is registered at once, and its description follows.
+    const isDescribed = (entity) => isActive(entity) && entity.tools_count !== undefined
+    const { tools_count: tools, transport, version, health } = await sees(isDescribed)
     assert.deepEqual([tools, transport, version, health], [1, 'streamable-http', '1', { check: 'ok' }])
   },
   'changed tools': async ({ server, sees }) => {
+    const before = server.opened
     server.tools = [tool('high_water'), tool('low_water')]
     await server.announce()
     await sees(({ tools_count: tools }) => tools === 2)
-    assert.equal(server.opened, 1)
+    assert.equal(server.opened, before)
   },
   failure: async ({ server, sees }) => {
     await server.refuse(502)

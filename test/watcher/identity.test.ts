@@ -1,8 +1,13 @@
 /** A watcher keeps its entries under any host name, and they can be removed when it is gone for good. */
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
+import { ManualClock } from '@rollcall/testkit'
+import { Watcher } from '../../packages/watcher/src/loop/watcher.ts'
+import { fixedSource } from '../../packages/watcher/src/sources/fixed.ts'
+import { targetOf } from '../../packages/watcher/src/sources/program.ts'
 import { until } from '../e2e/support/wait.ts'
 import { mockEngine } from './support/mock-engine.ts'
 import { isActive, startRegistry } from './support/registry.ts'
@@ -59,6 +64,39 @@ describe('the identity of a watcher', { concurrency: true }, () => {
     await end(second, 'SIGINT')
     await shown('twice', (entity) => !isActive(entity))
     await shown('twice', isActive)
+  })
+
+  test('is left to a watcher in a copy of its folder for as long as that one runs', async (t) => {
+    const identity = { seed: randomBytes(32), name: 'same' }
+    const start = (path, clock) => {
+      const problems = []
+      const watcher = new Watcher({
+        registry: { registries: [node.url] },
+        sources: [fixedSource(path, [targetOf({ name: 'copied', transport: 'stdio', summary: path })])],
+        identity,
+        onEvent: ({ kind, detail }) => kind === 'problem' && problems.push(detail),
+        clock,
+      })
+      t.after(() => watcher.stop())
+      return { watcher, problems }
+    }
+    const listedBy = (path) => shown('copied', (entity) => isActive(entity) && entity.summary === path)
+    const clock = new ManualClock()
+    const original = start('original', clock)
+    await listedBy('original')
+    const copy = start('copy')
+    await until(60_000, 'the original has noticed the copy', async () => original.problems.length > 0)
+    // Each step starts a sweep. All of them are shorter than the time after which the original tries anyway.
+    for (let sweeps = 0; sweeps < 20; sweeps++) {
+      clock.advance(10_000)
+      await listedBy('copy')
+    }
+    assert.deepEqual(copy.problems, [])
+    await copy.watcher.stop()
+    await shown('copied', (entity) => {
+      clock.advance(10_000)
+      return isActive(entity) && entity.summary === 'original'
+    })
   })
 
   test('outlives the name of its Docker engine, and is not that of another engine', async (t) => {
