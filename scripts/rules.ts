@@ -9,8 +9,7 @@
  */
 
 import { pathToFileURL } from 'node:url'
-import type { RepoFile } from './repo.ts'
-import { readRepo } from './repo.ts'
+import { type RepoFile, readRepo } from './repo.ts'
 
 const specPath = 'packages/protocol/SPEC.md'
 

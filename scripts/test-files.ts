@@ -1,31 +1,48 @@
 /** Decides which test files belong to which suite, in which order they start, and which tests CI may skip. */
 
-/** Folders whose tests drive real processes and mostly wait for them. */
-const PROCESS_TESTS = /^test\/[^/]+\//
+/** Folders whose tests drive whole nodes or real processes, and mostly wait for them. */
+const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/test\/nodes)\//
 /** Tests that only compute, so that a lack of CPU time cannot fail them. */
 const PURE_TESTS = /^packages\/(core\/|protocol\/|simulator\/|search\/test\/search-laws)/
 
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
-const QUICK = ['test/e2e/main-job.test.ts']
+const QUICK = [
+  'test/e2e/main-job.test.ts',
+  'packages/links/test/nodes/search.test.ts',
+  'packages/relay/test/nodes/calls.test.ts',
+]
 
 /** Beginnings of the other paths that are too slow for `npm test`. */
 const SLOW = [
+  'packages/alerts/test/events.test.ts',
+  'packages/client/test/outage.test.ts',
+  'packages/core/test/review.test.ts',
   'packages/mesh-libp2p/test/cluster.test.ts',
   'packages/mesh-libp2p/test/restart.test.ts',
   'packages/node/test/membership.test.ts',
   'packages/node/test/run.test.ts',
   'packages/node/test/saved-membership.test.ts',
   'packages/node/test/start.test.ts',
+  'packages/runtime/test/clocks.test.ts',
   'packages/runtime/test/cluster.test.ts',
+  'packages/runtime/test/health.test.ts',
+  'packages/runtime/test/hostile-member.test.ts',
   'packages/runtime/test/lessons.test.ts',
+  'packages/runtime/test/purge.test.ts',
+  'packages/runtime/test/rejected-beats.test.ts',
+  'packages/runtime/test/sync-lock.test.ts',
+  'packages/search/test/saved.test.ts',
   'packages/search/test/search-laws.test.ts',
   'packages/simulator/test/determinism.test.ts',
   'packages/simulator/test/findings',
   'packages/simulator/test/healing',
   'packages/simulator/test/mutations',
+  'packages/simulator/test/ordinary.test.ts',
   'packages/simulator/test/pinned',
   'packages/simulator/test/scenarios-',
   'packages/simulator/test/zero-resurrections',
+  'packages/store-level/test/crash.test.ts',
+  'packages/watcher/test/file-limits.test.ts',
   'test/bootstrap.test.ts',
   'test/cluster.test.ts',
   'test/python-checks.test.ts',

@@ -6,7 +6,6 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { systemClock, systemRandom } from '@rollcall/client'
 import type { Log, LogFields } from '@rollcall/core'
-import { createGateway } from '@rollcall/gateway'
 import { nativeSigner } from '@rollcall/identity/node'
 import { type BeatOutcome, nodeIdOf, type Verifier } from '@rollcall/protocol'
 import { createRuntime } from '@rollcall/runtime'
@@ -19,6 +18,7 @@ import {
   testClusterSigner,
   testMember,
 } from '@rollcall/testkit'
+import { startWithModules } from '../packages/gateway/test/support/with-modules.ts'
 import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
 import { DIALECTS } from './e2e/support/dialects.ts'
 import { until } from './e2e/support/wait.ts'
@@ -76,17 +76,14 @@ const startNode = async (t: TestContext) => {
   const runtime = await createRuntime({ ...common, settings: SETTINGS, ...ports })
   await runtime.start()
   await runtime.buildIndex()
-  const info = { name: 'node', version: 'test', url: '' }
-  const registry = runtime.registry
-  const gateway = createGateway({ ...common, signer, verifier, registry, settings: {}, info })
-  const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })
+  const gateway = await startWithModules({ ...common, signer, verifier, registry: runtime.registry })
   t.after(async () => {
     await gateway.stop()
     await runtime.stop()
     await store.close()
   })
   const counted = (outcome: BeatOutcome): number => metrics.counted('heartbeats_total', { outcome })
-  return { url: `http://127.0.0.1:${port}`, log, verifier, store, counted }
+  return { url: gateway.url, log, verifier, store, counted }
 }
 
 for (const dialect of DIALECTS) {

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { describeProgram } from '@rollcall/cli'
 import { CLIENT_ERRORS } from '@rollcall/client'
-import { METRICS, WARNING_KINDS } from '@rollcall/core'
-import { PROCESS_METRICS } from '@rollcall/node'
+import { WARNING_KINDS } from '@rollcall/core'
+import { NODE_METRICS, PROCESS_METRICS } from '@rollcall/node'
 import { CLOSE_CODES, ERRORS } from '@rollcall/protocol'
 import type { Entity } from '../packages/dashboard/src/app/api.ts'
 import { decisionsOn, doctorCommand, removeNode, toolsOf, usesOf } from '../packages/dashboard/src/app/commands.ts'
@@ -35,12 +35,12 @@ test('every error, close code and metric has its own row', () => {
     assert.match(errors, new RegExp(`^\\| ${code} +\\| \`${reason}\` `, 'm'))
   }
   const metrics = read('docs/metrics.md')
-  for (const name of Object.keys(METRICS)) assert.ok(metrics.includes(`| \`rollcall_${name}\` `), name)
+  for (const name of Object.keys(NODE_METRICS)) assert.ok(metrics.includes(`| \`rollcall_${name}\` `), name)
 })
 
 test('the alerts and the Grafana dashboard name only existing metrics, and the alerts only existing runbooks', () => {
   const known = new Set(Object.keys(PROCESS_METRICS))
-  for (const [name, { kind }] of Object.entries(METRICS))
+  for (const [name, { kind }] of Object.entries(NODE_METRICS))
     for (const suffix of kind === 'histogram' ? ['_bucket', '_sum', '_count'] : [''])
       known.add(`rollcall_${name}${suffix}`)
   const alerts = read('deploy/prometheus/alerts.yml')

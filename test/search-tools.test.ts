@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RollcallClient, systemClock, systemRandom } from '@rollcall/client'
-import { discoveryRoutes, InstanceIndex } from '@rollcall/discovery'
-import { createGateway } from '@rollcall/gateway'
 import { nativeSigner } from '@rollcall/identity/node'
 import { nodeIdOf } from '@rollcall/protocol'
 import { createRuntime } from '@rollcall/runtime'
@@ -18,6 +16,7 @@ import {
 } from '@rollcall/testkit'
 import { atDesk } from '../packages/cli/test/command.ts'
 import { LinesLog } from '../packages/gateway/test/support/harness.ts'
+import { startWithModules } from '../packages/gateway/test/support/with-modules.ts'
 import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
 import { until } from './e2e/support/wait.ts'
 
@@ -34,13 +33,8 @@ test('F1g, F1h: the API, the command and MCP name the tool, and say when nothing
   const runtime = await createRuntime({ ...common, settings: SETTINGS, ...ports })
   await runtime.start()
   await runtime.buildIndex()
-  const gateway = createGateway({
-    ...common,
-    registry: runtime.registry,
-    info: { name: 'node', version: 'test', url: '' },
-    extension: discoveryRoutes(new InstanceIndex(runtime.registry, systemClock)),
-  })
-  const url = `http://127.0.0.1:${(await gateway.start({ host: '127.0.0.1', port: 0 })).port}`
+  const gateway = await startWithModules({ ...common, registry: runtime.registry })
+  const { url } = gateway
   t.after(async () => {
     for (const part of [gateway, runtime]) await part.stop()
     await store.close()

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { systemClock, systemRandom } from '@rollcall/client'
 import type { Session } from '@rollcall/core'
-import { createGateway } from '@rollcall/gateway'
 import type { JsonObject, Result } from '@rollcall/protocol'
 import { CountingMetrics, inlineVerifier } from '@rollcall/testkit'
 import { atDesk } from '../packages/cli/test/command.ts'
 import { LinesLog } from '../packages/gateway/test/support/harness.ts'
 import { nodeSigner } from '../packages/gateway/test/support/keys.ts'
+import { startWithModules } from '../packages/gateway/test/support/with-modules.ts'
 import { Agent } from '../packages/runtime/test/support/agent.ts'
 import { TestCluster } from '../packages/runtime/test/support/cluster.ts'
 import { Developer } from '../packages/runtime/test/support/developer.ts'
@@ -61,7 +61,7 @@ before(async () => {
     await run(30 + i, (agent) => ({ entity_name, ...shop.proofOf(agent) }))
   sessions.get(4)?.close()
   await cluster.pass(3_000)
-  const gateway = createGateway({
+  const gateway = await startWithModules({
     registry: node.registry,
     clock: systemClock,
     random: systemRandom,
@@ -69,9 +69,8 @@ before(async () => {
     metrics: new CountingMetrics(),
     signer: nodeSigner,
     verifier: inlineVerifier,
-    info: { name: 'node', version: 'test', url: '' },
   })
-  url = `http://127.0.0.1:${(await gateway.start({ host: '127.0.0.1', port: 0 })).port}`
+  url = gateway.url
   stopGateway = () => gateway.stop()
 })
 

@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { systemClock, systemRandom } from '@rollcall/client'
-import { discoveryRoutes, InstanceIndex, startDns } from '@rollcall/discovery'
-import { createGateway } from '@rollcall/gateway'
 import { developerProof } from '@rollcall/identity'
 import { nativeSigner } from '@rollcall/identity/node'
 import {
@@ -29,6 +27,7 @@ import {
 import { atDesk } from '../packages/cli/test/command.ts'
 import { readersOf } from '../packages/discovery/test/harness.ts'
 import { LinesLog } from '../packages/gateway/test/support/harness.ts'
+import { dnsPortIn, startWithModules } from '../packages/gateway/test/support/with-modules.ts'
 import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
 import { NativeSession, nativeOperation, nativeProfile } from './e2e/support/native-agent.ts'
 import { until } from './e2e/support/wait.ts'
@@ -45,18 +44,10 @@ const start = async (t: TestContext) => {
   const runtime = await createRuntime({ ...common, settings: SETTINGS, ...ports })
   await runtime.start()
   await runtime.buildIndex()
-  const parts = {
-    ...common,
-    registry: runtime.registry,
-    instances: new InstanceIndex(runtime.registry, systemClock),
-  }
-  const info = { name: 'node', version: 'test', url: '' }
-  const gateway = createGateway({ ...parts, info, extension: discoveryRoutes(parts.instances) })
-  const loopback = { host: '127.0.0.1', port: 0 }
-  const url = `http://127.0.0.1:${(await gateway.start(loopback)).port}`
-  const dns = await startDns({ ...parts, ...loopback, domain: 'rollcall.internal' })
+  const gateway = await startWithModules({ ...common, registry: runtime.registry }, { 'dns.listen': '127.0.0.1:0' })
+  const { url } = gateway
   t.after(async () => {
-    for (const part of [dns, gateway, runtime]) await part.stop()
+    for (const part of [gateway, runtime]) await part.stop()
     await store.close()
   })
 
@@ -111,7 +102,7 @@ const start = async (t: TestContext) => {
         }),
     }
   }
-  return { url, registry: runtime.registry, run, team, ...readersOf(url, dns.port) }
+  return { url, registry: runtime.registry, run, team, ...readersOf(url, dnsPortIn(log)) }
 }
 
 test('a name under a handle reaches only its owner, and the bare name only its holder', async (t) => {

@@ -3,8 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type CommandFacts, describeProgram } from '@rollcall/cli'
-import { METRICS } from '@rollcall/core'
-import { loadConfig, PromMetrics, SETTINGS, startNode } from '@rollcall/node'
+import { loadConfig, NODE_METRICS, PromMetrics, SETTINGS, startNode } from '@rollcall/node'
 import { BEAT_OUTCOMES, CLOSE_CODES, ERRORS } from '@rollcall/protocol'
 import { repoRoot } from '../repo.ts'
 import { apiSurface } from './api.ts'
@@ -63,7 +62,7 @@ const metricNames = async (): Promise<string[]> => {
   return [
     ...[...text.matchAll(/^# TYPE (.+)/gm)].map(([, nameAndType]) => `metric ${nameAndType}`),
     ...[...text.matchAll(/^(\w+)\{(?!le=)(\w+)=/gm)].map(([, name, label]) => `metric ${name} {${label}}`),
-    ...Object.entries(METRICS).flatMap(([name, { labels }]) =>
+    ...Object.entries(NODE_METRICS).flatMap(([name, { labels }]) =>
       labels.map((label) => `metric rollcall_${name} {${label}}`),
     ),
   ]

@@ -19,10 +19,10 @@ import {
   splitContents,
   type Tool,
 } from '@rollcall/protocol'
+import { clientOf, startRelay } from '../../packages/links/test/nodes/support.ts'
 import { configIn, newFolder, removeFolders } from '../../packages/node/test/node-kit.ts'
 import { until } from '../e2e/support/wait.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
-import { clientOf, startRelay } from '../links/support.ts'
 import type { Bench, Figure } from './bench.ts'
 import { gainOf, linesOf } from './judged.ts'
 import { largeFilterFigures } from './large-filter.ts'

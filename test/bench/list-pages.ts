@@ -1,6 +1,5 @@
 /** Requests for single pages, as the tools of other projects send them. */
-import type { EntityRecord, JsonObject } from '@rollcall/protocol'
-import { slugOf } from '@rollcall/protocol'
+import { type EntityRecord, type JsonObject, slugOf } from '@rollcall/protocol'
 
 export interface PageRequest {
   readonly path: string

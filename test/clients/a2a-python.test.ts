@@ -62,7 +62,7 @@ test("a card of A2A's SDK for Python is verified if its unsigned members repeat 
   assert.equal(first.url, 'https://agent.example/old')
   const oauth = { ...second.securitySchemes.oauth, flows: { authorizationCode: { tokenUrl: 'https://other.example' } } }
   const agent = await startAgent(t)
-  const { registry, url } = await startGateway(t, { cardsFromPrivateAddresses: true })
+  const { registry, url } = await startGateway(t, { 'cards.allow_private_addresses': true })
   for (const [i, [card, expected]] of [
     [first, 'verified'],
     [second, 'verified'],

@@ -106,7 +106,8 @@ export function readPackage(folder: string, files: readonly RepoFile[]): Package
     devDependencies: Object.keys(manifest.devDependencies ?? {}).sort(),
     references: (config.references ?? []).map(({ path }) => path.replace(/^\.\.\//, '')).sort(),
     imports: importsOf(sources),
-    testImports: importsOf(tests),
+    // Tests on whole nodes use the packages above their own.
+    testImports: importsOf(tests.filter(({ path }) => !path.startsWith(`${base}test/nodes/`))),
     strays: sources
       .filter(({ path, text }) => specifiersOf(text).some((specifier) => leavesPackage(path, specifier)))
       .map(({ path }) => path),

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { after, describe, test } from 'node:test'
+import { RELAY, reachable } from '../../packages/relay/test/nodes/support/exposed.ts'
 import { serve } from '../clients/support/mcp-servers.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
 import { until } from '../e2e/support/wait.ts'
-import { RELAY, reachable } from '../relay/support/exposed.ts'
 import { isActive, startRegistry } from './support/registry.ts'
 
 const { newDesk, shown } = await startRegistry([RELAY])

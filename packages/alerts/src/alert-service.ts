@@ -1,6 +1,7 @@
 /** Connects the parts, runs their timer, and implements the port for the API. */
-import type { Alerts, DeliveryView, Mute, ReceiverView } from '@rollcall/core'
+
 import type { NodeId, ServiceId } from '@rollcall/protocol'
+import type { Alerts, DeliveryView, Mute, ReceiverView } from './api/views.ts'
 import { byImportance, sentenceOf } from './formats/message.ts'
 import type { AlertsInit } from './init.ts'
 import { Exchange, SILENT_MS } from './ledger/exchange.ts'
@@ -36,9 +37,7 @@ export class AlertService implements Alerts {
     this.#store = new LedgerStore(init)
     this.#watcher = new Watcher(init, ledger)
     const share = (): void => void this.#share()
-    this.#senders = receiversOf(init.settings.receivers).map(
-      (receiver) => new Sender(init, { receiver, ledger, share }),
-    )
+    this.#senders = receiversOf(init.receivers).map((receiver) => new Sender(init, { receiver, ledger, share }))
     const usable = (): string[] =>
       this.#senders.flatMap(({ receiver, isDisabled }) => (isDisabled ? [] : [receiver.id]))
     this.#exchange = new Exchange(init, ledger, usable)
@@ -77,8 +76,9 @@ export class AlertService implements Alerts {
   }
 
   receivers(): readonly ReceiverView[] {
-    const { state, settings } = this.#init
-    const nameOf = (id: NodeId): string => (id === state.self ? settings.nodeName : (state.members.get(id)?.name ?? id))
+    const { registry, config } = this.#init
+    const nameOf = (id: NodeId): string =>
+      id === registry.cluster.nodeId ? config.node.name : (registry.vitals.member(id)?.name ?? id)
     return this.#senders.map(({ receiver: { id, name, format, filters }, backlog }) => ({
       name,
       format,
@@ -121,19 +121,19 @@ export class AlertService implements Alerts {
   }
 
   #tick(): void {
-    const { clock, state, registry, metrics } = this.#init
+    const { clock, registry, metrics } = this.#init
+    const { intervalMs, suspectMs } = registry.vitals.times
     const [last, nowMs] = [this.#last, clock.monotonicMs()]
     this.#cancelTick = clock.schedule(TICK_MS, () => this.#tick())
     // After a start or a stall, the peers must first tell what they have done.
-    const stallMs = state.ready ? nowMs - last.tickMs : Infinity
+    const stallMs = registry.vitals.hasCaughtUp() ? nowMs - last.tickMs : Infinity
     if (stallMs > SILENT_MS / 2) last.outdatedMs = Math.max(last.outdatedMs, nowMs + Math.min(SILENT_MS, stallMs / 2))
-    if (!registry.cluster.readiness('reads').ready || nowMs - last.tickMs > state.settings.suspectMs)
-      last.unreadyMs = nowMs
+    if (!registry.cluster.readiness('reads').ready || nowMs - last.tickMs > suspectMs) last.unreadyMs = nowMs
     last.tickMs = nowMs
     const isCurrent = nowMs > last.outdatedMs && !this.#exchange.isBehind
     this.#watcher.tick({
-      turn: isCurrent && last.unreadyMs < nowMs ? this.#exchange.turns().indexOf(state.self) : undefined,
-      isWarm: nowMs - last.unreadyMs >= state.settings.intervalMs + state.settings.suspectMs,
+      turn: isCurrent && last.unreadyMs < nowMs ? this.#exchange.turns().indexOf(registry.cluster.nodeId) : undefined,
+      isWarm: nowMs - last.unreadyMs >= intervalMs + suspectMs,
       floorMs: Math.max(
         this.#ledger.horizonMs,
         Math.min(...this.#senders.map(({ receiver }) => this.#ledger.sinceMs(receiver.id))),
@@ -156,7 +156,9 @@ export class AlertService implements Alerts {
 
   #endMutes(serviceId: string, untilMs: number): MutePeriod[] {
     // The clock of the node that set a mute may be ahead.
-    const all = [untilMs, untilMs + this.#init.state.settings.skewMs].flatMap((atMs) => this.#ledger.mutesAt(atMs))
+    const all = [untilMs, untilMs + this.#init.registry.vitals.times.skewMs].flatMap((atMs) =>
+      this.#ledger.mutesAt(atMs),
+    )
     const mutes = all.filter((mute) => mute.serviceId === serviceId)
     for (const mute of mutes) this.#ledger.merge({ ...mute, untilMs })
     return mutes

@@ -1,36 +1,21 @@
-import type { AlertFormat, Clock, Log, Mesh, Metrics, Random, Registry, RegistryState, Store } from '@rollcall/core'
-import type { Delta, DeveloperId, EntityId, Label, NodeId } from '@rollcall/protocol'
+import type { Host } from '@rollcall/module'
+import type { Label } from '@rollcall/protocol'
+import type { FormatName } from './formats/formats.ts'
+import type { METRICS } from './metrics.ts'
+import type { ALERT_SETTINGS } from './settings.ts'
 
-export interface AlertsInit {
-  readonly settings: AlertSettings
-  /** Read only. */
-  readonly state: RegistryState
-  readonly registry: Pick<Registry, 'events' | 'tools' | 'cluster'>
-  readonly handleOf: (team: DeveloperId) => string | undefined
-  /** Returns an entry as a peer has it, without applying it; empty if it has none. Rejects if the peer does not answer. */
-  readonly peek: (id: EntityId, peer: NodeId, timeoutMs: number) => Promise<readonly Delta[]>
-  readonly mesh: Pick<Mesh, 'request' | 'connectedPeers'>
-  readonly store: Store
-  readonly clock: Clock
-  readonly random: Random
-  readonly log: Log
-  readonly metrics: Metrics
-  readonly post: Post
-}
+export type AlertsHost = Host<typeof ALERT_SETTINGS, typeof METRICS>
 
-export interface AlertSettings {
-  readonly nodeName: string
+export interface AlertsInit extends AlertsHost {
+  /** The first receiver and the further ones. */
   readonly receivers: readonly ReceiverSettings[]
-  /** Time for which an entity must be suspect, a node silent, or a service without instances. */
-  readonly downAfterMs: number
-  /** Time for which a recovery must last. */
-  readonly upAfterMs: number
+  readonly post: Post
 }
 
 export interface ReceiverSettings {
   readonly name: string
   readonly url: string
-  readonly format: AlertFormat
+  readonly format: FormatName
   /** `whsec_` and base64, several separated by spaces during a rotation. Empty for no signature. */
   readonly secret: string
   /** Ids or handles, of which one must match. Each empty list lets all events pass. */

@@ -43,8 +43,7 @@ import { DEADLINE_MS, Failover, type Outcome } from './http/failover.ts'
 import { proxiedFetch } from './http/proxied-fetch.ts'
 import { type Token, withToken } from './http/with-token.ts'
 import { namePath } from './names.ts'
-import type { SearchQuery } from './search.ts'
-import { type LookupOptions, lookupQuery, searchPages, searchPath } from './search.ts'
+import { type LookupOptions, lookupQuery, type SearchQuery, searchPages, searchPath } from './search.ts'
 import {
   type InstancesQuery,
   type ServiceDetail,

@@ -1,5 +1,6 @@
 import { type EntityView, observedKeyOf, type Registry, type SearchAnswerHit } from '@rollcall/core'
-import { type Field, field, type GatewayContext, nextIteration, payForList, withDeadline } from '@rollcall/gateway'
+import { type GatewayContext, nextIteration, payForList, withDeadline } from '@rollcall/gateway'
+import { type Field, field } from '@rollcall/http'
 import { ok, type Result, type SearchRequest } from '@rollcall/protocol'
 import { labelOfName } from './instances/labels.ts'
 
@@ -46,7 +47,7 @@ export const find = async (
     if (!paid.ok) return paid
     const start = next === undefined ? {} : { cursor: next }
     const page = registry.search.query({ status: 'active', ...request, ...start, limit: PAGE, offset: 0 })
-    const found = await withDeadline(clock, settings.searchTimeoutMs, page)
+    const found = await withDeadline(clock, settings.search.timeoutMs, page)
     if (!found.ok) return found
     const { totalFound: total, nextCursor } = found.value
     const weak = found.value.weak === true

@@ -8,9 +8,7 @@ import { Readable } from 'node:stream'
 import { type EntityView, mergeObserved } from '@rollcall/core'
 import {
   countOf,
-  filtersInQuery,
   type HeldCards,
-  jsonAnswer,
   jsonText,
   LIST_FILTERS,
   listFilterOf,
@@ -20,8 +18,8 @@ import {
   protocolOf,
   type Route,
   route,
-  withoutEmpty,
 } from '@rollcall/gateway'
+import { filtersInQuery, jsonAnswer, withoutEmpty } from '@rollcall/http'
 import { formatHostPort, isSelected, parseJsonObject, type Selector } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { endpointOf } from './instances/address.ts'

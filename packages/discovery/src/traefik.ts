@@ -7,8 +7,6 @@ import {
   countOf,
   type EntityFilter,
   entityPages,
-  filtersInQuery,
-  jsonAnswer,
   jsonText,
   LIST_FILTERS,
   listFilterOf,
@@ -19,6 +17,7 @@ import {
   type Route,
   route,
 } from '@rollcall/gateway'
+import { filtersInQuery, jsonAnswer } from '@rollcall/http'
 import { type EntityId, foldText, isSelected } from '@rollcall/protocol'
 import { domainOf } from './host.ts'
 import { endpointOf } from './instances/address.ts'
@@ -45,7 +44,7 @@ export const traefikRoutes = (instances: InstanceIndex): readonly Route[] => [
       const isListed = await acceptsActive(registry, listFilterOf(query))
       const selector = selectorIn(query)
       const accepts: Accepts = (entity) => isListed(entity) && isSelected(entity.record.profile, selector)
-      const text = configuration(catalog, accepts, domainOf(settings.registryHost))
+      const text = configuration(catalog, accepts, domainOf(settings.node.registryHost))
       return jsonAnswer(reply, Readable.from(text), 'application/json')
     },
   }),

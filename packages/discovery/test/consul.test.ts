@@ -8,7 +8,7 @@ import { answer, edgeStarter, hang } from '../../gateway/test/support/edge.ts'
 import { ScriptedRegistry, WALL_MS } from '../../gateway/test/support/scripted-registry.ts'
 import { until, within } from '../../gateway/test/support/within.ts'
 import { BlockingQueries } from '../src/consul/blocking-queries.ts'
-import { InstanceIndex } from '../src/index.ts'
+import { InstanceIndex } from '../src/instances/instance-index.ts'
 import { addEntity, change, startGateway } from './harness.ts'
 
 const startEdge = edgeStarter(startGateway)

@@ -103,7 +103,7 @@ describe('the protocol of an entity without tags', () => {
   const start = async (t: TestContext, fields: JsonObject = {}) => {
     const key = signerOf(1)
     const agent = await startAgent(t)
-    const { url, registry } = await startGateway(t, { cardsFromPrivateAddresses: true })
+    const { url, registry } = await startGateway(t, { 'cards.allow_private_addresses': true })
     const id = addEntity(registry, 1, {
       name: 'Stocks',
       entity_url: agent.url,
@@ -186,7 +186,7 @@ test('a misspelled filter is an error, not a list of all entities', async (t) =>
 })
 
 test('a list counts as one read per 50 entities', async (t) => {
-  const { url, registry } = await startGateway(t, { readsPerAddressPerMinute: 4 })
+  const { url, registry } = await startGateway(t, { 'limits.reads_per_address_per_minute': 4 })
   for (let seed = 1; seed <= 100; seed++) addEntity(registry, seed)
   const statuses: number[] = []
   for (const path of ['v1/discovery/prometheus', 'v1/discovery/traefik'])
@@ -195,7 +195,7 @@ test('a list counts as one read per 50 entities', async (t) => {
 })
 
 test('a search that reads many entities for a filter counts as many reads', async (t) => {
-  const { url, registry } = await startGateway(t, { readsPerAddressPerMinute: 4 })
+  const { url, registry } = await startGateway(t, { 'limits.reads_per_address_per_minute': 4 })
   addEntity(registry, 1)
   const statuses: number[] = []
   for (let i = 0; i < 2; i++) statuses.push((await fetch(`${url}/ard/agents`)).status)
@@ -341,7 +341,7 @@ describe('the ARD catalog', () => {
 
 test('/v1/info tells whether the node answers at /mcp', async (t) => {
   for (const hasMcp of [true, false]) {
-    const { url } = await startGateway(t, { hasMcp })
+    const { url } = await startGateway(t, { 'http.mcp': hasMcp })
     const { mcp } = await (await fetch(`${url}/v1/info`)).json()
     const { status } = await postJson(`${url}/mcp`, {})
     assert.deepEqual([mcp, status !== 404], [hasMcp, hasMcp])

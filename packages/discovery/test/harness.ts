@@ -1,21 +1,14 @@
-/** The gateway of its own tests, with the routes of this package. */
+/** The gateway of its own tests, and readers of the views of this package. */
 import assert from 'node:assert/strict'
 import { Resolver } from 'node:dns/promises'
 import type { TestContext } from 'node:test'
 import type { EntityView } from '@rollcall/core'
-import type { GatewaySettings } from '@rollcall/gateway'
 import type { EntityId, EntityRecord, JsonObject, Profile } from '@rollcall/protocol'
-import { SeededRandom } from '@rollcall/testkit'
 import * as gateway from '../../gateway/test/support/harness.ts'
 import { type ScriptedRegistry, WALL_MS } from '../../gateway/test/support/scripted-registry.ts'
-import { discoveryRoutes, InstanceIndex, startDns } from '../src/index.ts'
+import { dnsPortIn } from '../../gateway/test/support/with-modules.ts'
 
-export { addEntity, postJson } from '../../gateway/test/support/harness.ts'
-
-export const startGateway: typeof gateway.startGateway = (t, settings, change = {}) => {
-  const extension = (context) => discoveryRoutes(new InstanceIndex(context.registry, context.clock))(context)
-  return gateway.startGateway(t, settings, { extension, ...change })
-}
+export { addEntity, postJson, startGateway } from '../../gateway/test/support/harness.ts'
 
 /** Changes an entity and reports it as the registry does. */
 export const change = (registry: ScriptedRegistry, id: EntityId, fields: Partial<EntityView> | undefined): void => {
@@ -31,18 +24,10 @@ interface TraefikConfiguration {
 }
 
 /** Starts all views of one registry. An entity has its seed as its port, and claims its name at that time. */
-export const startViews = async (t: TestContext, settings: Partial<GatewaySettings> = {}) => {
-  const clock = gateway.systemClock
-  let instances: InstanceIndex | undefined
-  const extension = (context) => {
-    instances = new InstanceIndex(context.registry, clock)
-    return discoveryRoutes(instances)(context)
-  }
-  const harness = await gateway.startGateway(t, settings, { extension })
-  const { registry, url, log, metrics } = harness
-  const parts = { registry, instances, clock, log, metrics, random: new SeededRandom(1) }
-  const dns = await startDns({ ...parts, host: '127.0.0.1', port: 0, domain: 'rollcall.internal' })
-  t.after(dns.stop)
+export const startViews = async (t: TestContext, settings = {}) => {
+  const harness = await gateway.startGateway(t, { 'dns.listen': '127.0.0.1:0', ...settings })
+  const { registry, url, log } = harness
+  const dnsPort = dnsPortIn(log)
   /** `stored` is not validated, like the fields of a record that an earlier release stored. */
   const add = (seed: number, stored: Partial<Profile> = {}, more: Partial<EntityRecord> = {}): EntityId => {
     const id = gateway.addEntity(registry, seed, { entity_url: `http://127.0.0.1:${seed}` })
@@ -52,7 +37,7 @@ export const startViews = async (t: TestContext, settings: Partial<GatewaySettin
     change(registry, id, { record: { ...own, profile, name: profile.name, nameClaimMs: seed, ...more } })
     return id
   }
-  return { ...harness, dnsPort: dns.port, add, ...readersOf(url, dns.port) }
+  return { ...harness, dnsPort, add, ...readersOf(url, dnsPort) }
 }
 
 /** Returns functions that read the views of a node. Those for routing return the ports of the entities. */

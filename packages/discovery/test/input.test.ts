@@ -146,7 +146,7 @@ test('a server card names the schema that exists', async (t) => {
 })
 
 test('/mcp refuses a page of an origin that is not allowed', async (t) => {
-  const { url } = await startViews(t, { corsOrigins: ['https://app.example'] })
+  const { url } = await startViews(t, { 'security.cors_origins': ['https://app.example'] })
   const statuses: number[] = []
   for (const from of [{}, { origin: 'https://app.example' }, { origin: 'https://other.example' }]) {
     const headers = { accept: 'application/json, text/event-stream', ...from }

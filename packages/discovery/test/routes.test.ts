@@ -1,14 +1,12 @@
-/** Walks all declared routes: those of the gateway and those of this package. */
+/** Walks all declared routes: those of the gateway and those of all modules. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { HttpServer } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
-import { CountingMetrics, inlineVerifier, SeededRandom } from '@rollcall/testkit'
-import { makeContext } from '../../gateway/src/context.ts'
-import { makeApp } from '../../gateway/src/http/app.ts'
-import { makeTransport } from '../../gateway/src/http/transport.ts'
-import { ACCESS } from '../../gateway/src/routing/access.ts'
-import { LinesLog, systemClock } from '../../gateway/test/support/harness.ts'
+import { systemClock } from '../../gateway/test/support/harness.ts'
 import { OTHER_NODE } from '../../gateway/test/support/scripted-registry.ts'
+import { configWith } from '../../gateway/test/support/with-modules.ts'
+import { ACCESS } from '../../http/src/routing/access.ts'
 import { startGateway } from './harness.ts'
 
 const OPERATOR = {
@@ -60,13 +58,6 @@ test('routes for operators need their token, and edge nodes answer them themselv
 })
 
 test('the server accepts no route that was not declared', () => {
-  const parts = { clock: systemClock, random: new SeededRandom(1), log: new LinesLog(), metrics: new CountingMetrics() }
-  const init = { ...parts, verifier: inlineVerifier, info: { name: 'a', version: '1', url: '' } }
-  const app = makeApp(
-    makeTransport(
-      makeContext(init, () => false),
-      { cluster: { isMember: () => false } },
-    ),
-  )
+  const { app } = new HttpServer({ registry: {}, settings: configWith(), clock: systemClock })
   assert.throws(() => app.get('/secret', async () => ''), /GET \/secret is not declared/)
 })

@@ -1,9 +1,8 @@
 /** Counts requests that take longer than others several times, so that the limits of an address bound the work of a node. */
 
+import { limitKeyOf, rateLimited } from '@rollcall/http'
 import { type EntityId, type Operation, ok, type Result } from '@rollcall/protocol'
-import { limitKeyOf } from './address.ts'
 import type { GatewayContext } from './context.ts'
-import { rateLimited } from './http/errors.ts'
 
 /** Reading 50 entities of a list takes about as long as another request. */
 const ENTITIES_PER_READ = 50

@@ -1,8 +1,8 @@
-/** All routes of the gateway. A new route belongs in the list of its file. */
+/** The routes of the registry. A new route belongs in the list of its file. */
+
+import { inView, type UnreadBytes } from '@rollcall/http'
 import { adminRoutes, drainRoutes } from './api/admin.ts'
-import { alertRoutes } from './api/alerts.ts'
 import { auditRoutes } from './api/audit.ts'
-import { cardRoutes } from './api/card.ts'
 import { clusterRoutes } from './api/cluster.ts'
 import { decisionsRoutes } from './api/decisions.ts'
 import { developersRoutes } from './api/developers.ts'
@@ -14,7 +14,6 @@ import { healthRoutes } from './api/health.ts'
 import { historyRoutes } from './api/history.ts'
 import { jwksRoutes } from './api/jwks.ts'
 import { namesRoutes } from './api/names.ts'
-import { relayRoutes } from './api/relay.ts'
 import { searchRoutes } from './api/search.ts'
 import { serviceRoutes } from './api/services.ts'
 import { socketRoutes } from './api/sockets.ts'
@@ -23,13 +22,10 @@ import { tombstoneRoutes } from './api/tombstones.ts'
 import { toolRoutes } from './api/tools.ts'
 import type { GatewayContext } from './context.ts'
 import type { EventFeeds } from './feeds/event-feeds.ts'
-import type { UnreadBytes } from './http/unread-bytes.ts'
 import type { GatewayInit } from './init.ts'
-import { linkRoutes } from './links/routes.ts'
-import { loginRoutes } from './login/routes.ts'
 import { dashboardRoutes } from './pages/dashboard.ts'
 import { openapiRoutes } from './pages/openapi.ts'
-import { inView, type Route } from './routing/route.ts'
+import type { Route } from './route.ts'
 import { approveRoutes } from './zynd/approve.ts'
 import { identityProofRoutes } from './zynd/identity-proof-route.ts'
 import { networkRoutes } from './zynd/network.ts'
@@ -48,10 +44,8 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...healthRoutes(init),
   ...entitiesRoutes(shared),
   ...entityRoutes,
-  ...cardRoutes,
   ...jwksRoutes,
   ...searchRoutes,
-  ...linkRoutes,
   ...taxonomyRoutes(shared),
   ...clusterRoutes,
   ...networkRoutes,
@@ -68,12 +62,9 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...serviceRoutes,
   ...inView('events', [...eventsRoutes(feeds, unread), ...historyRoutes, ...tombstoneRoutes]),
   ...toolRoutes,
-  ...alertRoutes(init),
   ...drainRoutes(init),
   ...adminRoutes(init),
   ...socketRoutes,
-  ...relayRoutes(init.relay),
   ...openapiRoutes(),
-  ...loginRoutes(init.login),
   ...dashboardRoutes(init.login),
 ]

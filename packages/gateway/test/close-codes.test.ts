@@ -148,7 +148,7 @@ describe('Close codes that arrive as connection error: each close code reaches t
   })
 
   test('4429 rate_limited, when a client keeps exceeding the limit', async (t) => {
-    const { harness, id } = await started(t, { framesBurst: 20, framesPerSecond: 1 })
+    const { harness, id } = await started(t, { framesBurst: 20, 'limits.frames_per_second_per_socket': 1 })
     await repeat('rate_limited', harness, async () => {
       const client = await openNative(harness.ws, id)
       flood(client, id)
@@ -181,7 +181,7 @@ describe('Close codes that arrive as connection error: each close code reaches t
 
   test('4408 idle, after the idle limit without frames', async (t) => {
     const clock = new ManualClock()
-    const harness = await startGateway(t, { pingSeconds: 0, idleLimitSeconds: 360 }, { clock })
+    const harness = await startGateway(t, { pingSeconds: 0, 'limits.socket_idle_seconds': 360 }, { clock })
     const id = addEntity(harness.registry, 1)
     await repeat('idle', harness, async () => {
       const client = await SocketClient.open(`${harness.ws}/v1/entities/${id}/ws`)

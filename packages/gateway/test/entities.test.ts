@@ -154,7 +154,7 @@ test('a second registration yields 409, and no other failure contains "409" (zyn
 })
 
 test('native requests are recognized by their payload, for all three operations', async (t) => {
-  const { registry, url } = await startGateway(t, { zyndSignatures: false })
+  const { registry, url } = await startGateway(t, { 'security.zynd_signatures': false })
   const { signature: _, ...fields } = registration(9)
   const payload = (body: object) => nativePayload({ body: { ...body }, issuedAtMs: 5, nonce: 'n' })
   const native = (kind: 'register' | 'update' | 'deregister', body: object, by: 'entity' | 'developer' = 'entity') =>
@@ -252,7 +252,7 @@ test('missing, malformed and invalid signatures have different errors', async (t
 })
 
 test('L10 with zyndSignatures off, replayable signatures are rejected with the name of the setting', async (t) => {
-  const { registry, url } = await startGateway(t, { zyndSignatures: false })
+  const { registry, url } = await startGateway(t, { 'security.zynd_signatures': false })
   const id = addEntity(registry, 15)
   const authorization = `Bearer ${SIGNATURE}`
   for (const response of [

@@ -127,7 +127,7 @@ test('a slow client receives a gap event and is disconnected, others receive all
 })
 
 test('one address can use a quarter of the feeds, activity sockets included', async (t) => {
-  const { url, ws } = await startGateway(t, { feedsMax: 8 })
+  const { url, ws } = await startGateway(t, { 'limits.event_feeds': 8 })
   const stream = new EventStream(`${url}/v1/events`)
   await stream.until('the stream to open', () => stream.comments.length === 1)
   const socket = await SocketClient.open(`${ws}/v1/ws/activity`)
@@ -144,7 +144,7 @@ test('one address can use a quarter of the feeds, activity sockets included', as
 })
 
 test('other addresses can subscribe until the node limit is reached', async (t) => {
-  const { url } = await startGateway(t, { feedsMax: 8, trustProxy: true })
+  const { url } = await startGateway(t, { 'limits.event_feeds': 8, 'http.trust_proxy': true })
   const streams: EventStream[] = []
   const statusFor = async (address: string): Promise<number> => {
     const stream = new EventStream(`${url}/v1/events`, { 'x-forwarded-for': address })

@@ -122,7 +122,7 @@ describe('developers, handles and names over HTTP (zynd-wire §4.3)', () => {
   test('B4a: the registration policy also applies to developers', async (t) => {
     const body = { public_key: formatKey(KEY), name: 'A', signature: SIGNATURE }
     const statusOf = async (url: string, headers = {}) => (await postJson(`${url}/v1/developers`, body, headers)).status
-    const byToken = await startGateway(t, { registrationPolicy: 'token' })
+    const byToken = await startGateway(t, { 'registration.policy': 'token' })
     await fetch(`${byToken.url}/onboard?callback_port=1&state=x&name=stranger`, { redirect: 'manual' })
     assert.deepEqual([await statusOf(byToken.url), byToken.registry.calls.length], [401, 0])
     // The developer of an accepted entity.
@@ -131,15 +131,15 @@ describe('developers, handles and names over HTTP (zynd-wire §4.3)', () => {
     byToken.registry.knownDevelopers.clear()
     await postJson(`${byToken.url}/v1/developers`, body, { authorization: 'Bearer let-me-in' })
     assert.equal(byToken.registry.calls.length, 2)
-    const unlisted = await startGateway(t, { registrationPolicy: 'developers' })
+    const unlisted = await startGateway(t, { 'registration.policy': 'developers' })
     assert.deepEqual([await statusOf(unlisted.url), unlisted.registry.calls.length], [403, 0])
-    const listed = await startGateway(t, { registrationPolicy: 'developers', registrationDevelopers: [ID] })
+    const listed = await startGateway(t, { 'registration.policy': 'developers', 'registration.developers': [ID] })
     await statusOf(listed.url)
     assert.equal(listed.registry.calls.length, 1)
   })
 
   test('B3: registrations of developers count towards the limit per address and day', async (t) => {
-    const { registry, url } = await startGateway(t, { registrationsPerAddressPerDay: 1 })
+    const { registry, url } = await startGateway(t, { 'limits.registrations_per_address_per_day': 1 })
     registry.knownDevelopers.set(ID, developer())
     const register = () => postJson(`${url}/v1/developers`, { public_key: formatKey(KEY), signature: SIGNATURE })
     assert.deepEqual([(await register()).status, (await register()).status], [201, 429])
@@ -231,7 +231,7 @@ describe('developers, handles and names over HTTP (zynd-wire §4.3)', () => {
   })
 
   test('L10 with zyndSignatures off, only native operations are accepted; S4 an unsynced node returns 503', async (t) => {
-    const off = await startGateway(t, { zyndSignatures: false })
+    const off = await startGateway(t, { 'security.zynd_signatures': false })
     withName(off.registry)
     const claim = { developer_id: ID, public_key: formatKey(KEY), handle: 'alice', signature: SIGNATURE }
     assert.equal((await postJson(`${off.url}/v1/handles`, claim)).status, 403)
@@ -246,7 +246,10 @@ describe('developers, handles and names over HTTP (zynd-wire §4.3)', () => {
   })
 
   test('operations count toward the write limits of their address and key', async (t) => {
-    const { registry, url } = await startGateway(t, { writesPerAddressPerMinute: 3, writesPerKeyPerMinute: 2 })
+    const { registry, url } = await startGateway(t, {
+      'limits.registrations_per_address_per_minute': 3,
+      'limits.registrations_per_key_per_minute': 2,
+    })
     withName(registry)
     const claim = { developer_id: ID, public_key: formatKey(KEY), handle: 'alice', signature: SIGNATURE }
     const answers = []

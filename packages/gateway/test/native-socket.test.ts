@@ -9,7 +9,10 @@ import { rejectedUpgrade, SocketClient } from './support/socket-client.ts'
 import { until, within } from './support/within.ts'
 
 test('challenge, hello, welcome, heartbeat, ack and goodbye match api.md', async (t) => {
-  const { registry, ws } = await startGateway(t, { intervalSeconds: 5, inactiveThresholdSeconds: 20 })
+  const { registry, ws } = await startGateway(t, {
+    'heartbeat.interval_seconds': 5,
+    'heartbeat.inactive_threshold_seconds': 20,
+  })
   const id = addEntity(registry, 1)
   const client = await SocketClient.open(`${ws}/v1/session`, { headers: { 'x-request-id': 'session-1' } })
   const challenge = await client.next()
@@ -57,7 +60,7 @@ test('challenge, hello, welcome, heartbeat, ack and goodbye match api.md', async
 })
 
 test('an entity cannot change its status all the time', async (t) => {
-  const { registry, ws } = await startGateway(t, { writesPerKeyPerMinute: 2 })
+  const { registry, ws } = await startGateway(t, { 'limits.registrations_per_key_per_minute': 2 })
   const id = addEntity(registry, 1)
   const client = await SocketClient.open(`${ws}/v1/session`)
   await client.next()
@@ -173,7 +176,7 @@ test('a hello with unknown entities gets errors for them and a welcome for the o
 })
 
 test('G3: look-ups on other nodes count as reads, because one hello can name a thousand unknown entities', async (t) => {
-  const { registry, ws } = await startGateway(t, { readsPerAddressPerMinute: 4 })
+  const { registry, ws } = await startGateway(t, { 'limits.reads_per_address_per_minute': 4 })
   const id = addEntity(registry, 5)
   const strange = Array.from({ length: 9 }, (_, i) => `zns:${String(i).repeat(32)}` as EntityId)
   // The first read is the upgrade.

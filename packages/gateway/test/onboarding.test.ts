@@ -122,9 +122,9 @@ test('/v1/info has the URL of the onboarding page, which the operator can replac
   const { developer_onboarding, onboarding_mode } = await infoOf({})
   assert.deepEqual(developer_onboarding, { mode: 'restricted', auth_url: 'http://a.example/onboard' })
   assert.equal(onboarding_mode, 'restricted')
-  const elsewhere = await infoOf({ onboardingUrl: 'https://login.example/start' })
+  const elsewhere = await infoOf({ 'onboarding.auth_url': 'https://login.example/start' })
   assert.equal(elsewhere.developer_onboarding.auth_url, 'https://login.example/start')
-  assert.deepEqual((await infoOf({ onboardingMode: 'open' })).developer_onboarding, { mode: 'open' })
+  assert.deepEqual((await infoOf({ 'onboarding.mode': 'open' })).developer_onboarding, { mode: 'open' })
 })
 
 test('a node in a container builds the onboarding URL from the mapped port of the caller', async (t) => {

@@ -8,7 +8,7 @@ import { startAgent } from './support/agent.ts'
 import { addEntity, postJson, registration, startGateway } from './support/harness.ts'
 
 test('every spelling of an address in X-Forwarded-For is one caller', async (t) => {
-  const { registry, url } = await startGateway(t, { trustProxy: true })
+  const { registry, url } = await startGateway(t, { 'http.trust_proxy': true })
   for (const [header, address] of [
     ['192.0.2.2:4711', '192.0.2.2'],
     ['192.0.2.9, [::FFFF:c000:202]:80,', '192.0.2.2'],
@@ -38,7 +38,7 @@ test('a stored record with URLs that are refused today loads, and no answer has 
 
 test('a compressed card is read within the size limit, and a broken one is named', async (t) => {
   const agent = await startAgent(t)
-  const { registry, url } = await startGateway(t, { cardsFromPrivateAddresses: true, cardBytesMax: 4096 })
+  const { registry, url } = await startGateway(t, { 'cards.allow_private_addresses': true, 'cards.max_bytes': 4096 })
   const card = '{"name":"a"}'
   const cases: readonly (readonly [string, Buffer | string, RegExp])[] = [
     ['gzip', gzipSync(card), /^{"name":"a"}$/],
@@ -59,7 +59,7 @@ test('a compressed card is read within the size limit, and a broken one is named
 
 test('no answer has half a character', async (t) => {
   const agent = await startAgent(t)
-  const { registry, url } = await startGateway(t, { cardsFromPrivateAddresses: true })
+  const { registry, url } = await startGateway(t, { 'cards.allow_private_addresses': true })
   agent.serve('{"name":"\\ud83d"}')
   await fetch(`${url}/v1/entities/${addEntity(registry, 1, { entity_url: agent.url })}/card`)
   const text = `${'a'.repeat(79)}😀😀`
@@ -84,8 +84,11 @@ test('a route can refuse foreign origins and state its own format of errors', as
     },
     handler: () => ok({}),
   })
-  const extension = () => ({ routes: [own], stop: () => undefined })
-  const { url } = await startGateway(t, { corsOrigins: ['https://App.example:443/'] }, { extension })
+  const { url } = await startGateway(
+    t,
+    { 'security.cors_origins': ['https://app.example'] },
+    { routes: [{ ...own, isForeign: true }] },
+  )
   const allowed = await fetch(`${url}/own?a=1`, { headers: { origin: 'https://app.example' } })
   assert.deepEqual(
     [await allowed.json(), allowed.headers.get('access-control-allow-origin')],

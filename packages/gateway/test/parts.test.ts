@@ -3,46 +3,13 @@ import { describe, test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { type EntityId, fail } from '@rollcall/protocol'
-import { CountingMetrics, inlineVerifier, ManualClock } from '@rollcall/testkit'
-import { limitKeyOf } from '../src/address.ts'
+import { ManualClock } from '@rollcall/testkit'
+import { limitKeyOf } from '../../http/src/address.ts'
 import { Lookup } from '../src/api/lookup.ts'
 import { idOfPath } from '../src/api/request-parts.ts'
 import { HourlyCount } from '../src/hourly-count.ts'
-import { createGateway, GATEWAY_DEFAULTS, gatewaySettings } from '../src/index.ts'
-import { addEntity, LinesLog, systemClock } from './support/harness.ts'
-import { nodeSigner } from './support/keys.ts'
+import { addEntity } from './support/harness.ts'
 import { ScriptedRegistry } from './support/scripted-registry.ts'
-
-describe('settings', () => {
-  test('the defaults are consistent', () => assert.deepEqual(gatewaySettings({}), GATEWAY_DEFAULTS))
-
-  test('L11a an idle limit within the inactive threshold is rejected with name, value and bound', () => {
-    assert.throws(
-      () => gatewaySettings({ idleLimitSeconds: 300 }),
-      /idleLimitSeconds: expected more than inactiveThresholdSeconds \(300\), got 300/,
-    )
-    const registry = new ScriptedRegistry()
-    const rest = {
-      clock: systemClock,
-      random: { next: () => 0, bytes: () => new Uint8Array(1) },
-      log: new LinesLog(),
-      metrics: new CountingMetrics(),
-      signer: nodeSigner,
-      verifier: inlineVerifier,
-    }
-    const info = { name: 'a', version: '1', url: '' }
-    assert.throws(
-      () => createGateway({ registry, settings: { inactiveThresholdSeconds: 400 }, info, ...rest }),
-      RangeError,
-    )
-  })
-
-  test('negative numbers and contradictory limits are rejected', () => {
-    assert.throws(() => gatewaySettings({ framesPerSecond: -1 }), /framesPerSecond: .*got -1/)
-    assert.throws(() => gatewaySettings({ searchTimeoutMs: Number.NaN }), /searchTimeoutMs/)
-    assert.throws(() => gatewaySettings({ searchDefaultLimit: 200 }), /searchDefaultLimit: .*got 200/)
-  })
-})
 
 test('IPv6 addresses are limited per /64', () => {
   assert.equal(limitKeyOf('203.0.113.9'), '203.0.113.9')

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { JsonObject } from '@rollcall/protocol'
-import { fail, ok, parseEntityId } from '@rollcall/protocol'
+import { fail, type JsonObject, ok, parseEntityId } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { parseSearch, SEARCH_FIELDS } from '../src/api/parse-search.ts'
 import { SearchAnswerSchema } from '../src/views/schemas.ts'
@@ -214,7 +213,7 @@ test('a response contains the next cursor', async (t) => {
 
 test('a search that times out yields 504, and 503 if the node is not ready', async (t) => {
   const clock = new ManualClock()
-  const { registry, url } = await startGateway(t, { searchTimeoutMs: 1_500 }, { clock })
+  const { registry, url } = await startGateway(t, { 'search.timeout_ms': 1_500 }, { clock })
   registry.onSearch = () => new Promise(() => {})
   const slow = postJson(`${url}/v1/search`, {})
   await until('the search to reach the registry', () => registry.searches.length === 1)

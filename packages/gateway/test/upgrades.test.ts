@@ -105,7 +105,7 @@ test('an internal error during the upgrade yields 500 and is logged', async (t) 
 })
 
 test('sockets per address are limited, and closing one frees its place', async (t) => {
-  const { registry, ws } = await startGateway(t, { socketsPerAddressMax: 2 })
+  const { registry, ws } = await startGateway(t, { 'limits.sockets_per_address': 2 })
   const id = addEntity(registry, 3)
   const path = `${ws}/v1/entities/${id}/ws`
   const first = await SocketClient.open(path)
@@ -119,7 +119,7 @@ test('sockets per address are limited, and closing one frees its place', async (
 })
 
 test('socket upgrades count toward the read limit', async (t) => {
-  const { ws } = await startGateway(t, { readsPerAddressPerMinute: 2 })
+  const { ws } = await startGateway(t, { 'limits.reads_per_address_per_minute': 2 })
   const path = `${ws}/v1/entities/zns:${'0'.repeat(32)}/ws`
   const statuses = []
   for (let i = 0; i < 4; i++) statuses.push((await rejectedUpgrade(path)).status)

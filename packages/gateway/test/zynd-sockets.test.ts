@@ -126,7 +126,7 @@ test('the documented socket carries several entities and stays open on errors (z
 })
 
 test('G3: the documented socket rejects heartbeats of unknown entities once their look-ups exceed the limit of the address', async (t) => {
-  const { registry, ws } = await startGateway(t, { readsPerAddressPerMinute: 2 })
+  const { registry, ws } = await startGateway(t, { 'limits.reads_per_address_per_minute': 2 })
   const client = await SocketClient.open(`${ws}/v1/heartbeat`)
   const ids = ['a', 'b', 'c'].map((digit) => `zns:${digit.repeat(32)}`)
   for (const id of ids) client.send(documentedBeat(id))
@@ -169,7 +169,7 @@ test('the number of entities on a documented socket is limited', async (t) => {
 })
 
 test('L10 with zyndSignatures off, both Zynd sockets are rejected with the name of the setting', async (t) => {
-  const { registry, ws } = await startGateway(t, { zyndSignatures: false })
+  const { registry, ws } = await startGateway(t, { 'security.zynd_signatures': false })
   const id = addEntity(registry, 12)
   for (const path of [zyndPath(id), '/v1/heartbeat']) {
     const { status, body } = await rejectedUpgrade(ws + path)

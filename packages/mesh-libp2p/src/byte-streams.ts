@@ -1,11 +1,10 @@
-/** Long-lived byte streams between two nodes, for the relay. They share the connection with gossip. */
+/** Long-lived byte streams between two nodes. They share the connection with gossip. */
 import { Duplex } from 'node:stream'
 import type { Stream } from '@libp2p/interface'
 import { type NodeId, parseNodeId } from '@rollcall/protocol'
 import { connectionsTo } from './connections.ts'
 import type { MeshNode } from './libp2p-node.ts'
 
-const PROTOCOL = '/rollcall/relay/1'
 const OPEN_TIMEOUT_MS = 5_000
 
 /** Its users bound the bytes under way. A peer that sends more than `readAheadBytes` unread loses the stream. */
@@ -17,8 +16,8 @@ export class ByteStreams {
   }
 
   /** Accepts the streams of peers from now on. Without it, peers learn that this node lacks the protocol. */
-  accept(readAheadBytes: number, onStream: (stream: Duplex, peer: NodeId) => void): Promise<void> {
-    return this.#node.handle(PROTOCOL, (stream, { remotePeer }) => {
+  accept(protocol: string, readAheadBytes: number, onStream: (stream: Duplex, peer: NodeId) => void): Promise<void> {
+    return this.#node.handle(protocol, (stream, { remotePeer }) => {
       const peer = parseNodeId(remotePeer.toString())
       if (peer === undefined) stream.abort(new Error('the remote peer id is not a node id'))
       else onStream(toDuplex(stream, readAheadBytes), peer)
@@ -26,11 +25,11 @@ export class ByteStreams {
   }
 
   /** Never dials. Resolves with undefined if the peer accepts no streams. Rejects if it is unreachable. */
-  async open(peer: NodeId, readAheadBytes: number): Promise<Duplex | undefined> {
+  async open(peer: NodeId, protocol: string, readAheadBytes: number): Promise<Duplex | undefined> {
     const connection = connectionsTo(this.#node, peer).at(-1)
     if (connection === undefined) throw new Error(`no connection to ${peer}`)
     try {
-      const stream = await connection.newStream(PROTOCOL, { signal: AbortSignal.timeout(OPEN_TIMEOUT_MS) })
+      const stream = await connection.newStream(protocol, { signal: AbortSignal.timeout(OPEN_TIMEOUT_MS) })
       return toDuplex(stream, readAheadBytes)
     } catch (error) {
       if (error instanceof Error && error.name === 'UnsupportedProtocolError') return undefined

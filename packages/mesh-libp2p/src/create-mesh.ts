@@ -1,7 +1,7 @@
+import { type Clock, type Log, MESH_PROTOCOLS, type Metrics, type ModuleProtocol, type Random } from '@rollcall/core'
 import './shims.ts'
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import type { Clock, Log, Metrics, Random } from '@rollcall/core'
 import { type NodeId, parseNodeId } from '@rollcall/protocol'
 import { type PeerAddress, parseAddress } from './addresses.ts'
 import { Admission } from './admission.ts'
@@ -28,6 +28,8 @@ export interface MeshInit {
   readonly remembered?: readonly KnownPeer[]
   /** Certificate of this node (C1). */
   readonly certificate: Uint8Array
+  /** Protocols whose requests it accepts beside those of the engine. */
+  readonly protocols?: readonly ModuleProtocol[]
   readonly limits?: Partial<MeshLimits>
   readonly clock: Clock
   readonly random: Random
@@ -64,7 +66,19 @@ export const createMesh = async (init: MeshInit): Promise<LibP2pMesh> => {
   const { listen, announce } = init
   const node: MeshNode = await createMeshNode({ privateKey, listen, announce, admission, pending, gater, limits, log })
   const ownAddresses = [...listen, ...announce]
-  return new LibP2pMesh({ nodeId, node, dialer, ownAddresses, admission, pending, limits, clock, log, metrics })
+  return new LibP2pMesh({
+    protocols: [...MESH_PROTOCOLS, ...(init.protocols ?? [])],
+    nodeId,
+    node,
+    dialer,
+    ownAddresses,
+    admission,
+    pending,
+    limits,
+    clock,
+    log,
+    metrics,
+  })
 }
 
 const limitsOf = (limits: Partial<MeshLimits> = {}): MeshLimits => {

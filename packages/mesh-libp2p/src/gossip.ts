@@ -8,8 +8,7 @@ import {
   TopicValidatorResult,
 } from '@libp2p/gossipsub'
 import { createTopicScoreParams } from '@libp2p/gossipsub/score'
-import type { Log, MeshHandlers, Metrics, Topic, ValidationResult } from '@rollcall/core'
-import { TOPICS } from '@rollcall/core'
+import { type Log, type MeshHandlers, type Metrics, TOPICS, type Topic, type ValidationResult } from '@rollcall/core'
 import { LIMITS, type NodeId, parseNodeId } from '@rollcall/protocol'
 import {
   BEHAVIOR_THRESHOLD,

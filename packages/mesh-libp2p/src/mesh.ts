@@ -1,16 +1,15 @@
 import './shims.ts'
 import type { Connection } from '@libp2p/interface'
-import {
-  type AddressProblem,
-  type Clock,
-  type Log,
-  MESH_PROTOCOLS,
-  type Mesh,
-  type MeshHandlers,
-  type MeshProtocol,
-  type Metrics,
-  type RequestOptions,
-  type Topic,
+import type {
+  AddressProblem,
+  Clock,
+  Log,
+  Mesh,
+  MeshHandlers,
+  MeshProtocol,
+  Metrics,
+  RequestOptions,
+  Topic,
 } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
 import { parseAddress } from './addresses.ts'
@@ -37,6 +36,7 @@ export interface MeshParts {
   readonly ownAddresses: readonly string[]
   readonly admission: Admission
   readonly pending: PendingConnections
+  readonly protocols: readonly MeshProtocol[]
   readonly limits: MeshLimits
   readonly clock: Clock
   readonly log: Log
@@ -144,7 +144,7 @@ export class LibP2pMesh implements Mesh {
     node.addEventListener('peer:disconnect', () => this.#check())
     this.#gossip.onChange(() => this.#check())
     const streams = { maxInboundStreams: STREAMS_PER_PROTOCOL_MAX, maxOutboundStreams: STREAMS_PER_PROTOCOL_MAX }
-    for (const protocol of MESH_PROTOCOLS) {
+    for (const protocol of this.#parts.protocols) {
       await node.handle(protocol, (stream, connection) => server.serve(protocol, stream, connection), streams)
     }
     await node.start()

@@ -1,5 +1,4 @@
-import type { MeshHarness } from '@rollcall/testkit'
-import { meshCompliance } from '@rollcall/testkit'
+import { type MeshHarness, meshCompliance } from '@rollcall/testkit'
 import { makeNode, seed, type TestNode, until } from './support.ts'
 
 const libp2pHarness = (): MeshHarness => {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type Clock, type Cluster, type ClusterToken, holder, type Principal } from '@rollcall/core'
-import { type TokenSource, UNKNOWN_TOKEN } from '@rollcall/gateway'
+import { type TokenSource, UNKNOWN_TOKEN } from '@rollcall/http'
 import { CLUSTER_TOKEN_PREFIX, fail, ok, type Result } from '@rollcall/protocol'
 
 /** Accepts the tokens of `rollcall token mint --cluster`. */

@@ -1,10 +1,8 @@
-/** Converts the configuration into the settings of each package. */
+/** Converts the configuration into the settings of the runtime and the mesh. */
 import { getHeapStatistics } from 'node:v8'
-import type { GatewaySettings } from '@rollcall/gateway'
 import type { MeshInit } from '@rollcall/mesh-libp2p'
 import type { RuntimeSettings } from '@rollcall/runtime'
 import type { Config } from './config/index.ts'
-import { linkNameOf } from './config/link-settings.ts'
 import { VERSION } from './version.ts'
 
 const MS = 1000
@@ -63,55 +61,6 @@ export const runtimeSettings = (
     flushIntervalMs: flushIntervalMs(thresholdMs),
     answerTimeoutMs: ANSWER_TIMEOUT_MS,
     askTimeoutMs: ASK_TIMEOUT_MS,
-  }
-}
-
-export const gatewaySettings = (config: Config): Partial<GatewaySettings> => {
-  const { http, heartbeat, limits, search, security, cards, onboarding } = config
-  return {
-    intervalSeconds: heartbeat.intervalSeconds,
-    inactiveThresholdSeconds: heartbeat.inactiveThresholdSeconds,
-    maxClockSkewSeconds: heartbeat.maxClockSkewSeconds,
-    zyndSignatures: security.zyndSignatures,
-    corsOrigins: security.corsOrigins,
-    trustProxy: http.trustProxy,
-    registryHost: config.node.registryHost,
-    hasMcp: http.mcp,
-    searchDefaultLimit: search.defaultLimit,
-    searchMaxLimit: search.maxLimit,
-    searchTimeoutMs: search.timeoutMs,
-    links: config.links.registries.map(({ allow, ...link }) => ({
-      ...link,
-      name: linkNameOf(link),
-      isOpen: allow === 'anyone' || (allow === 'auto' && link.token === ''),
-    })),
-    linkTimeoutMs: config.links.timeoutMs,
-    linkRefreshMs: config.links.refreshSeconds * MS,
-    onboardingMode: onboarding.mode,
-    onboardingUrl: onboarding.authUrl,
-    cardsFromPrivateAddresses: cards.allowPrivateAddresses,
-    cardBytesMax: cards.maxBytes,
-    cardTimeoutMs: cards.timeoutMs,
-    cardMaxAgeSeconds: cards.maxAgeSeconds,
-    cardCacheBytesMax: cards.cacheBytes,
-    cardFetchesMax: cards.fetchesMax,
-    enrichTimeoutMs: cards.enrichTimeoutMs,
-    bodyBytesMax: limits.bodyBytes,
-    requestTimeoutMs: limits.requestTimeoutMs,
-    frameBytesMax: limits.frameBytes,
-    readsPerAddressPerMinute: limits.readsPerAddressPerMinute,
-    writesPerAddressPerMinute: limits.registrationsPerAddressPerMinute,
-    readPolicy: config.access.read,
-    openNetworks: config.access.openNetworks,
-    openViews: config.access.openViews,
-    registrationPolicy: config.registration.policy,
-    registrationDevelopers: config.registration.developers,
-    registrationsPerAddressPerDay: limits.registrationsPerAddressPerDay,
-    writesPerKeyPerMinute: limits.registrationsPerKeyPerMinute,
-    socketsPerAddressMax: limits.socketsPerAddress,
-    framesPerSecond: limits.framesPerSecondPerSocket,
-    idleLimitSeconds: limits.socketIdleSeconds,
-    feedsMax: limits.eventFeeds,
   }
 }
 

@@ -1,5 +1,6 @@
 /** Converts startup failures to messages that say what to do. */
 import { StoreError } from '@rollcall/core'
+import { ListenError, listenError } from '@rollcall/http'
 import type { Config } from './config/index.ts'
 import { NodeKeyError } from './key.ts'
 import { ClusterKeyError } from './membership/index.ts'
@@ -19,48 +20,22 @@ export type Stage =
   | 'state'
   | 'mesh.listen'
   | 'http.tls_certificate_file'
-  | 'http.listen'
-  | 'metrics.listen'
-  | 'dns.listen'
-  | 'relay.listen'
+  | 'modules'
 
 /** Creates the error for a failed stage. */
-export const startError = (stage: Stage, error: unknown, config: Config): StartError => {
-  return new StartError(sentence(stage, error, reasonOf(error), config), { cause: error })
-}
+export const startError = (stage: Stage, error: unknown, config: Config): StartError =>
+  new StartError(sentence(stage, error, config), { cause: error })
 
-/** Returns one line of the error message. libp2p reports several lines with the reason after the first "Error:". */
-const reasonOf = (error: unknown): string => {
-  const text = error instanceof Error ? error.message : String(error)
-  const [first = ''] = text.split('\n')
-  return /^.*\bError: (.+)$/m.exec(text)?.[1] ?? first
-}
-
-const sentence = (stage: Stage, error: unknown, reason: string, config: Config): string => {
-  if (error instanceof NodeKeyError || error instanceof ClusterKeyError) return error.message
+const sentence = (stage: Stage, error: unknown, config: Config): string => {
+  if (error instanceof NodeKeyError || error instanceof ClusterKeyError || error instanceof ListenError)
+    return error.message
   if (error instanceof StoreError) return storeSentence(error, config.node.dataDir)
-  switch (stage) {
-    case 'data directory':
-      return `cannot use data directory ${config.node.dataDir}: ${reason}`
-    case 'http.listen':
-      return addressSentence(`http.listen ${config.http.listen}`, error, reason)
-    case 'metrics.listen':
-      return addressSentence(`metrics.listen ${config.metrics.listen}`, error, reason)
-    case 'dns.listen':
-      return addressSentence(`dns.listen ${config.dns.listen}`, error, reason)
-    case 'relay.listen':
-      return addressSentence(`relay.listen ${config.relay.listen}`, error, reason)
-    case 'mesh.listen':
-      return addressSentence(`mesh.listen ${config.mesh.listen}`, error, reason)
-    default:
-      return `failed to start (${stage}): ${reason}`
-  }
+  if (stage === 'mesh.listen') return listenError(`mesh.listen ${config.mesh.listen}`, error).message
+  const [reason] = (error instanceof Error ? error.message : String(error)).split('\n')
+  return stage === 'data directory'
+    ? `cannot use data directory ${config.node.dataDir}: ${reason}`
+    : `failed to start (${stage}): ${reason}`
 }
-
-const addressSentence = (address: string, error: unknown, reason: string): string =>
-  hasCode(error, 'EADDRINUSE')
-    ? `${address} is already in use. Stop the other program or choose another address.`
-    : `cannot listen on ${address}: ${reason}`
 
 /** Says why a store cannot be opened, and what to do. */
 export const storeSentence = (error: StoreError, dataDir: string): string => {
@@ -75,7 +50,3 @@ export const storeSentence = (error: StoreError, dataDir: string): string => {
       return `cannot open the store in ${dataDir}: ${error.message}`
   }
 }
-
-/** Matches system error codes. libp2p keeps the code only in the message. */
-const hasCode = (error: unknown, code: string): boolean =>
-  error instanceof Error && (('code' in error && error.code === code) || error.message.includes(code))

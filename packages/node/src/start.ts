@@ -2,20 +2,19 @@
  * Composition root: creates and connects all parts of a node.
  *
  * Start order: log, TLS files, metrics, store (its lock prevents a second process), key, mesh, runtime (loads the state
- * and joins the mesh), API, metrics server, DNS server. If a step fails, everything opened before is closed.
+ * and joins the mesh), modules, API, listeners of modules, metrics server. If a step fails, everything opened before is closed.
  *
- * Stop order: sessions receive `moved` with other nodes, sockets close with 1001, running requests complete, the mesh
- * stops, pending writes are flushed, the store closes.
+ * Stop order: modules drain, sessions receive `moved` with other nodes, sockets close with 1001, running requests complete,
+ * modules and the mesh stop, pending writes are flushed, the store closes.
  */
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { AlertService } from '@rollcall/alerts'
-import { ANONYMOUS, type Log, type Principal, type Registry, type Store } from '@rollcall/core'
-import { type DnsInit, discoveryRoutes, domainOf, InstanceIndex, startDns } from '@rollcall/discovery'
-import { Authenticator, createGateway, type Route } from '@rollcall/gateway'
+import type { Log, Registry, Store } from '@rollcall/core'
+import { createGateway, type Route } from '@rollcall/gateway'
+import { Authenticator, listenAt, publicUrl, type TokenSource, withPort } from '@rollcall/http'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
-import type { Verifier } from '@rollcall/protocol'
-import { type HostPort, parseHostPort } from '@rollcall/protocol'
+import { Parts } from '@rollcall/module'
+import type { HostPort, Verifier } from '@rollcall/protocol'
 import { createRuntime, type Runtime, type RuntimeInit } from '@rollcall/runtime'
 import { addPeer } from './add-peer.ts'
 import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
@@ -26,14 +25,11 @@ import type { Config } from './config/index.ts'
 import { markLargeHeapInBackground } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
 import { KEY_FILE } from './key.ts'
-import { openLogin } from './login.ts'
 import { AddressBook } from './membership/address-book.ts'
 import { listsMembers } from './membership/founding.ts'
 import { establishMembership, type Invitation } from './membership/index.ts'
-import { openAlerts } from './open-alerts.ts'
-import { publicUrl, withPort } from './own-address.ts'
-import { gatewaySettings, meshSettings, runtimeSettings } from './part-settings.ts'
-import { createRelay, relayPlace } from './relay.ts'
+import { MODULES } from './modules.ts'
+import { meshSettings, runtimeSettings } from './part-settings.ts'
 import { ThreadVerifier } from './signatures/thread-verifier.ts'
 import { type Stage, startError } from './start-error.ts'
 import { createStore } from './store.ts'
@@ -128,27 +124,24 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   at('data directory')
   const { name, dataDir } = config.node
   const store = await openStore(dataDir, { stack, metrics, log })
-  const { key, mesh, membership, joins } = await createMember(config, { ...common, invitation, store, at })
+  const parts = new Parts(MODULES)
+  const { protocols } = parts
+  const { key, mesh, membership, joins } = await createMember(config, { ...common, invitation, protocols, store, at })
 
-  at('http.listen')
-  const http = await withPort(requireHostPort(config.http.listen))
+  const http = await listenAt('http.listen', config.http.listen, withPort)
   const url = publicUrl(config.http.publicUrl, http, config.http.tlsKeyFile === '' ? 'http' : 'https')
 
-  at('relay.listen')
-  const place =
-    config.relay.listen === '' ? undefined : await relayPlace(config, requireHostPort(config.relay.listen), url)
-
   at('state')
-  let alerts: AlertService | undefined
   const runtime = await createRuntime({
     ...common,
-    settings: { ...runtimeSettings(config, { url, joins }), relay: place?.address },
+    settings: runtimeSettings(config, { url, joins }),
     store,
     mesh,
     signer: { ...key.signer, certificate: membership.certificate },
     clusterKey: membership.clusterKey,
     ...(await openSearchFiles(config)),
-    answerAlerts: (body, from) => alerts?.answer(body, from),
+    answerModule: (protocol, body, from) => parts.answer(protocol, body, from),
+    relayAddress: () => parts.ports.relay?.address,
     onFault: throwUnhandled,
   })
   created(runtime)
@@ -157,57 +150,50 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   await runtime.start()
   const book = new AddressBook({ config, membership, mesh, state: runtime.inside.state, store, clock, log })
   stack.push('address book', () => book.stop())
-  alerts = await openAlerts(config, { ...common, runtime, mesh, store, stack })
 
-  at('http.listen')
-  const tokens = new AdminTokens({ file: adminTokenFile(config), log })
-  const login = openLogin(config, { runtime, signer: key.signer, clock, log, stack })
-  const sources = [clusterTokens(runtime.registry.cluster, clock), tokens, ...(login ? [login.tokens] : [])]
-  const authenticator = new Authenticator({ sources, clock })
+  at('modules')
   const { registry } = runtime
-  const instances = new InstanceIndex(registry, clock)
-  const mayRead = (principal: Principal): boolean => gateway.readAccess.admits(principal)
-  const logCall = log.record.bind(log)
-  const relay =
-    place && (await createRelay(config, place, { ...common, registry, authenticator, mayRead, mesh, tls, logCall }))
-  const gateway = createGateway({
+  const sources: readonly TokenSource[] = [
+    clusterTokens(registry.cluster, clock),
+    new AdminTokens({ file: adminTokenFile(config), log }),
+    { check: (token) => parts.ports.login?.tokens.check(token) },
+  ]
+  const host = {
     ...common,
-    relay,
+    config,
     registry,
-    extension: discoveryRoutes(instances),
-    signer: key.signer,
-    settings: gatewaySettings(config),
-    info: { name, version: VERSION, url },
     tls,
-    metricsText: () => metrics.text(),
-    authenticator,
-    login,
+    signer: key.signer,
+    info: { name, version: VERSION, url },
+    authenticator: new Authenticator({ sources, clock }),
     fullNodeUrls: config.node.mode === 'edge' ? () => runtime.fullNodeUrls() : undefined,
-    alerts,
+  }
+  const atStop = stack.push.bind(stack)
+  const gateway = createGateway({
+    ...host,
+    ...(await parts.create({ ...host, store, mesh, atStop, record: log.record.bind(log) })),
+    metricsText: () => metrics.text(),
     addPeer: (address) => addPeer(mesh, address),
     drain: () => runtime.drain(),
     resume: () => runtime.resume(),
     backup: () => encodeBackup({ header: backupHeader(key.nodeId), key: undefined, pairs: store.snapshot() }),
   })
   stack.push('API', () => gateway.stop())
-  await gateway.start(http)
-  at('relay.listen')
-  stack.push('relay', async () => relay?.stop())
-  if (place !== undefined) await relay?.start(place.listen)
+  await listenAt('http.listen', config.http.listen, () => gateway.start(http))
   // Agents can already send heartbeats, so that none is missed while a large index is built.
-  await runtime.buildIndex()
+  const indexed = once(() => runtime.buildIndex())
+  await parts.start(atStop, indexed)
+  await indexed()
 
   const about = { version: VERSION, node_id: key.nodeId }
   metrics.gauge('build_info', 1, { ...about, nodejs_version: process.version, node: name, mode: config.node.mode })
-  await openMetrics(config, { log, stack, metrics, at })
-  const mayAsk = (address: string): boolean => gateway.readAccess.denial(ANONYMOUS, address, 'dns') === undefined
-  await openDns(config, { ...common, registry, mayAsk, instances, stack, at })
+  await openMetrics(config, { log, stack, metrics })
   log.info(`node ${name} started: API ${url}, mesh ${mesh.addresses().join(' ')}`, about)
   const stop = once(() => {
     runtime.drain()
     return stack.closeAll()
   })
-  return { registry: runtime.registry, url, http, meshAddresses: mesh.addresses(), routes: gateway.routes, log, stop }
+  return { registry, url, http, meshAddresses: mesh.addresses(), routes: gateway.routes, log, stop }
 }
 
 /** Returns the files that searches need. An edge node does not search (F3). */
@@ -233,7 +219,7 @@ const openStore = async (
   return store
 }
 
-interface MemberInit extends Pick<MeshInit, 'clock' | 'random' | 'log' | 'metrics'> {
+interface MemberInit extends Pick<MeshInit, 'clock' | 'random' | 'log' | 'metrics' | 'protocols'> {
   readonly invitation: Invitation | undefined
   readonly store: Store
   readonly at: Starting['at']
@@ -267,36 +253,11 @@ const once = <T>(run: () => T): (() => T) => {
 }
 
 const openMetrics = async (
-  config: Config,
-  { log, stack, metrics, at }: Pick<Starting, 'log' | 'stack' | 'at'> & { readonly metrics: PromMetrics },
+  { metrics: { listen } }: Config,
+  { log, stack, metrics }: Pick<Starting, 'log' | 'stack'> & { readonly metrics: PromMetrics },
 ): Promise<void> => {
-  if (config.metrics.listen === '') return
-  at('metrics.listen')
-  const { host, port } = requireHostPort(config.metrics.listen)
-  const { contentType } = metrics
-  const server = await startMetricsServer({ host, port, contentType, text: () => metrics.text(), log })
+  if (listen === '') return
+  const init = { contentType: metrics.contentType, text: () => metrics.text(), log }
+  const server = await listenAt('metrics.listen', listen, (at) => startMetricsServer({ ...init, ...at }))
   stack.push('metrics', () => server.stop())
-}
-
-const openDns = async (
-  config: Config,
-  { stack, at, ...init }: Pick<Starting, 'log' | 'stack' | 'at'> & Omit<DnsInit, 'host' | 'port' | 'domain'>,
-): Promise<void> => {
-  if (config.dns.listen === '') return
-  at('dns.listen')
-  const { host, port } = requireHostPort(config.dns.listen)
-  const domain = domainOf(config.node.registryHost)
-  const server = await startDns({ ...init, host, port, domain })
-  stack.push('DNS', () => server.stop())
-  init.log.info(`DNS server started: ${host}:${server.port}, zone ${domain}`)
-  const { read, openNetworks, openViews } = config.access
-  if (read === 'token' && (openNetworks.length === 0 || !openViews.includes('dns')))
-    init.log.warn('DNS refuses every query, because it has no tokens; set access.open_networks and access.open_views')
-}
-
-/** Parses an address that `loadConfig` has already validated. */
-const requireHostPort = (text: string): HostPort => {
-  const at = parseHostPort(text)
-  if (!at.ok) throw new Error(at.message)
-  return at.value
 }

@@ -6,7 +6,7 @@ import { createHash, createPrivateKey, X509Certificate } from 'node:crypto'
 import { unwatchFile, watchFile } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import type { Log } from '@rollcall/core'
-import type { TlsCredentials, TlsSource } from '@rollcall/gateway'
+import type { TlsCredentials, TlsSource } from '@rollcall/http'
 import { decodeLossyText, readInputFile } from '@rollcall/identity/node'
 import type { Config } from './config/index.ts'
 

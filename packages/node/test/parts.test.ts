@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { hostname } from 'node:os'
 import { describe, test } from 'node:test'
 import { PinoLog, PromMetrics, startMetricsServer } from '@rollcall/node'
+import { publicUrl, withPort } from '../../http/src/own-address.ts'
 import { ClosingStack } from '../src/closing-stack.ts'
-import { publicUrl, withPort } from '../src/own-address.ts'
 
 const lines: string[] = []
 const log = new PinoLog({ level: 'debug', format: 'json', destination: { write: (line) => lines.push(line) } })

@@ -1,10 +1,11 @@
 /** Checks the list of settings against the repository: shipped files are valid and every setting is used. */
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { loadConfig, propertyName, SETTINGS, splitKey } from '@rollcall/node'
+import { readRepo } from '../../../scripts/repo.ts'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const defaultToml = join(root, 'deploy/config/default.toml')
@@ -26,15 +27,19 @@ test('every shipped configuration is valid', () => {
   }
 })
 
-test('every setting is used outside the configuration module', () => {
-  const folder = join(root, 'packages/node/src')
-  const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.ts') && !path.startsWith('config'))
-    .map((path) => readFileSync(join(folder, path), 'utf8'))
+test('every setting is read by the node, the API or a module', () => {
+  const isReader = /^packages\/(?!settings|cli|node\/src\/config)[^/]+\/src\/(?!settings\.ts)/
+  const sources = readRepo((path) => isReader.test(path))
+    .map(({ text }) => text)
     .join('\n')
   const unread = SETTINGS.flatMap((setting) => ('deprecated' in setting ? [] : [setting.key])).filter((key) => {
     const [section, name] = splitKey(key)
-    return !new RegExp(`\\b${section}\\.${propertyName(name)}\\b`).test(sources)
+    const property = propertyName(name)
+    const member = `\\b(?:${section}|settings)\\.${property}\\b`
+    const destructured = `\\b${property}\\b.*\\} = \\S*\\.${section}\\b`
+    // The quotas of the relay are read with `caller` or `agent` in a template.
+    const inTemplate = `\\{kind\\}${property.replace(/^(?:caller|agent)/, '')}\\b`
+    return !new RegExp([member, destructured, inTemplate].join('|')).test(sources)
   })
   assert.deepEqual(unread, [])
 })

@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict'
 import { Writable } from 'node:stream'
 import { describe, test } from 'node:test'
-import { METRICS } from '@rollcall/core'
-import { BUCKETS, measureEventLoopLag, PinoLog, PromMetrics, SystemClock, SystemRandom } from '@rollcall/node'
+import {
+  BUCKETS,
+  measureEventLoopLag,
+  NODE_METRICS,
+  PinoLog,
+  PromMetrics,
+  SystemClock,
+  SystemRandom,
+} from '@rollcall/node'
 import { CountingMetrics, ManualClock } from '@rollcall/testkit'
 
 /** Collects log lines. */
@@ -85,7 +92,7 @@ describe('log', () => {
 describe('metrics', () => {
   test('has a name and a help text for every registered metric', async () => {
     const text = await new PromMetrics().text()
-    for (const [name, { kind, help }] of Object.entries(METRICS)) {
+    for (const [name, { kind, help }] of Object.entries(NODE_METRICS)) {
       assert.ok(text.includes(`# HELP rollcall_${name} ${help}\n# TYPE rollcall_${name} ${kind}\n`), name)
     }
   })

@@ -1,6 +1,6 @@
 /** The request with which this node reads the card of an exposed agent. */
 import { PassThrough } from 'node:stream'
-import type { RelayedAnswer } from '@rollcall/gateway'
+import type { RelayedAnswer } from '@rollcall/module'
 import { type EntityId, type NodeId, ok, type Result } from '@rollcall/protocol'
 import { CARD_READER, HEADER } from '@rollcall/tunnel'
 import type { Downstream } from './calls/call.ts'

@@ -2,7 +2,8 @@ import { once } from 'node:events'
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Registry } from '@rollcall/core'
-import { followRenewals, type RelayedAnswer, type RelayPort } from '@rollcall/gateway'
+import { followRenewals } from '@rollcall/http'
+import type { RelayedAnswer, RelayPort } from '@rollcall/module'
 import {
   type EntityId,
   type Failure,
@@ -47,8 +48,7 @@ export class Relay implements RelayPort {
   #isStopping = false
 
   constructor(init: RelayInit) {
-    const { isEdge, address } = init.settings
-    this.address = address
+    this.address = init.address
     this.#init = init
     this.#registry = init.registry
     const self = this.#registry.cluster.nodeId
@@ -59,7 +59,7 @@ export class Relay implements RelayPort {
       toAgent: (id) => tunnels.senderOf(id),
       toNode: (node) => links.senders.get(node),
     })
-    const locate = isEdge ? undefined : locator(init, this.#directory)
+    const locate = init.config.node.mode === 'edge' ? undefined : locator(init, this.#directory)
     const entry = new Entry(init, { calls, locate: locate ?? remoteLocator(links.senders, init.clock) })
     this.#directory.add(self, tunnels.times)
     this.#tunnels = tunnels

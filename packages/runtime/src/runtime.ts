@@ -1,6 +1,17 @@
 /** Connects state, engine, replication, search and API of one node, and runs its timers. */
-import type { Clock, Effects, Log, Mesh, Metrics, Random, Registry, RegistryState, Store } from '@rollcall/core'
-import type { MemberSigner, NodeId, Verifier } from '@rollcall/protocol'
+import type {
+  Clock,
+  Effects,
+  Log,
+  Mesh,
+  Metrics,
+  ModuleProtocol,
+  Random,
+  Registry,
+  RegistryState,
+  Store,
+} from '@rollcall/core'
+import type { MemberSigner, NodeId, RelayAddress, Verifier } from '@rollcall/protocol'
 import { ClusterService } from './api/cluster.ts'
 import { DeveloperService } from './api/developers.ts'
 import { Directory } from './api/directory.ts'
@@ -17,6 +28,7 @@ import { SearchService } from './api/search.ts'
 import { OwnedServices } from './api/services.ts'
 import { Sessions } from './api/sessions.ts'
 import { Views } from './api/views.ts'
+import { VitalsService } from './api/vitals.ts'
 import { StoredAuditChain } from './engine/audit-chain.ts'
 import { DormantStore } from './engine/dormant-store.ts'
 import { Loop } from './engine/loop.ts'
@@ -55,15 +67,17 @@ export interface RuntimeInit {
   readonly wordVectors?: Uint8Array
   readonly log: Log
   readonly metrics: Metrics
-  /** Answers a peer that sends alerts. Returns undefined if this node has no receivers. */
-  readonly answerAlerts?: (body: Uint8Array, from: NodeId) => Uint8Array | undefined
+  /** Answers the request of a peer to a module. Undefined becomes an empty answer. */
+  readonly answerModule?: (protocol: ModuleProtocol, body: Uint8Array, from: NodeId) => Uint8Array | undefined
+  /** Returns the address of the relay of this node, if it has one. */
+  readonly relayAddress?: () => RelayAddress | undefined
   /** Called once if an engine step throws. The state in memory is then undefined, so the process must exit. */
   readonly onFault: (error: unknown) => void
 }
 
 export interface Runtime {
   readonly registry: Registry
-  /** Internal state for alerts and for the invariant checks of the simulator. Read only. */
+  /** Internal state for the address book and for the invariant checks of the simulator. Read only. */
   readonly inside: RuntimeInside
   /** Returns the name of a node, for the log. */
   nameOf(node: string): string | undefined
@@ -87,8 +101,6 @@ export interface RuntimeInside {
   readonly filters: Filters
   /** Returns the number of events in the engine inbox. */
   readonly inboxLength: () => number
-  readonly handleOf: Directory['handleOf']
-  readonly peek: Peers['fetcher']['peek']
 }
 
 /** Events that a subscriber of the event feed can replay. */
@@ -148,8 +160,6 @@ class NodeRuntime implements Runtime {
     this.inside = {
       ...internals,
       inboxLength: () => this.#loop.length,
-      handleOf: (id) => directory.handleOf(id),
-      peek: (...asked) => this.#peers.fetcher.peek(...asked),
     }
     const lost = new LostConnections({ clock, timers: this.#timers, submit: (event) => this.#loop.submit(event) })
     this.#sessions = new Sessions(lost, settings.intervalMs + settings.suspectMs)
@@ -176,7 +186,7 @@ class NodeRuntime implements Runtime {
     this.#observer = new Observer({ ...init, ...internals, feed, directory })
     this.#history = new TransitionHistory({ state, store, clock, log: init.log })
     const rejectedBeats = new RejectedBeats(init.log)
-    const views = new Views({ state, settings, clock, directory, rejectedBeats })
+    const views = new Views({ ...init, state, directory, rejectedBeats })
     this.#readiness = new Readiness({ ...init, state, loop: this.#loop, membership })
     const ownProblem = (): string | undefined => this.#readiness.readProblem()
     this.#uptime = new UptimeRecorder({ ...init, state, ownProblem })
@@ -213,6 +223,7 @@ class NodeRuntime implements Runtime {
       services: new OwnedServices(service),
       search: new SearchService(service),
       cluster: this.#cluster,
+      vitals: new VitalsService(service),
       audit: this.#audit,
       tools: this.#tools,
       events: feed,

@@ -1,13 +1,10 @@
 import type { CoreSettings } from '@rollcall/core'
-import type { RelayAddress } from '@rollcall/protocol'
 
 /** Settings of a runtime. Times are in milliseconds. */
 export interface RuntimeSettings extends CoreSettings {
   readonly name: string
   /** Public URL of the HTTP API; empty if there is none. */
   readonly url: string
-  /** Absent if the node has no relay. */
-  readonly relay?: RelayAddress | undefined
   /**
    * First part of every full name (`registry-host/handle/name`). Must be equal on all nodes, or an entity has several
    * full names.

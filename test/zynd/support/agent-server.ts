@@ -2,8 +2,7 @@
 import { createServer, type IncomingHttpHeaders } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { canonical, type Fields, Float, pythonBody } from './dump.ts'
-import type { Identity } from './sdk.ts'
-import { idOf } from './sdk.ts'
+import { type Identity, idOf } from './sdk.ts'
 
 /** The head of the signature: compact from T, with spaces from P. */
 const HEADS = {

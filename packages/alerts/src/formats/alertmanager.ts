@@ -1,6 +1,8 @@
 /** Version 2 of the API of Alertmanager. It knows states, so a recovery is the end of an alert and not one of its own. */
+
+import { isOpen } from '../event-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
-import { type AlertEvent, isOpen } from '../ledger/rows.ts'
+import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
 import { iso, type Message, sentenceOf } from './message.ts'
 
@@ -56,6 +58,7 @@ const bodyOf = ({ events }: Message, { ledger, isWanted, nowMs }: RenderContext)
 
 export const alertmanager: Format = {
   render: (message, context) => ({ headers: {}, body: bodyOf(message, context) }),
+  recognizes: ({ pathname }) => pathname.endsWith(PATH),
   endpointOf: (url) => {
     const whole = new URL(url)
     if (!url.pathname.endsWith(PATH)) whole.pathname = url.pathname.replace(/\/$/, '') + PATH

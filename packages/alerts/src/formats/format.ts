@@ -5,6 +5,8 @@ import type { Message, Rendered } from './message.ts'
 /** How one kind of receiver gets its messages. */
 export interface Format {
   render(message: Message, context: RenderContext): Rendered
+  /** Returns true for a URL that gets this format unless the operator chooses another. */
+  recognizes?(url: URL): boolean
   /** Returns the URL for messages, if that can differ from the configured one. */
   endpointOf?(url: URL): URL
   /** Present for a receiver that keeps states. Returns the events that it must hear again, or it forgets them. */

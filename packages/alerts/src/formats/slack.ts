@@ -30,4 +30,7 @@ const bodyOf = ({ events }: Message): string => {
   })
 }
 
-export const slack: Format = { render: (message) => ({ headers: {}, body: bodyOf(message) }) }
+export const slack: Format = {
+  render: (message) => ({ headers: {}, body: bodyOf(message) }),
+  recognizes: ({ hostname }) => hostname === 'hooks.slack.com',
+}

@@ -63,7 +63,7 @@ export class Exchange {
   turns(receiver?: string): NodeId[] {
     const peers = this.#heard().filter(([, { receivers }]) => receiver === undefined || receivers.includes(receiver))
     const isMine = receiver === undefined || this.#receivers().includes(receiver)
-    return [...(isMine ? [this.#init.state.self] : []), ...peers.map(([id]) => id)].sort()
+    return [...(isMine ? [this.#init.registry.cluster.nodeId] : []), ...peers.map(([id]) => id)].sort()
   }
 
   /** True while a peer is in the middle of sending its ledger. */
@@ -74,13 +74,13 @@ export class Exchange {
 
   /** Sends what is due. Resolves when the peers that take turns have answered or failed. */
   async push(): Promise<void> {
-    const { mesh, clock, state } = this.#init
-    const [connected, nowMs] = [mesh.connectedPeers(), clock.monotonicMs()]
+    const { peers, clock, registry } = this.#init
+    const [connected, nowMs] = [peers.connected(), clock.monotonicMs()]
     for (const [id, peer] of this.#peers) if (peer.run === undefined && !connected.includes(id)) this.#peers.delete(id)
     for (const id of connected) {
       const peer = this.#peer(id)
       const isDue = nowMs >= peer.dueMs || peer.sent < this.#ledger.head
-      if (state.isEdge(id) || nowMs < peer.pausedMs || !isDue) continue
+      if (registry.vitals.member(id)?.isEdge || nowMs < peer.pausedMs || !isDue) continue
       peer.pushing ??= this.#pushTo(id, peer).finally(() => {
         peer.pushing = undefined
       })
@@ -92,13 +92,13 @@ export class Exchange {
   answer(body: Uint8Array, from: NodeId): Uint8Array {
     const push = parseJsonObject(fromUtf8(body) ?? '')
     if (!Value.Check(Push, push)) throw new Error('malformed list of alerts')
-    const { clock, metrics, state } = this.#init
+    const { clock, metrics, registry } = this.#init
     const peer = this.#peer(from)
     if (peer.run !== push.run) Object.assign(peer, { run: push.run, sent: 0 })
     Object.assign(peer, { receivers: push.receivers, heardMs: clock.monotonicMs(), pausedMs: 0 })
     peer.moreSinceMs = push.hasMore ? (peer.moreSinceMs ?? peer.heardMs) : undefined
     // An event from the future would stay the latest of its subject, and such a horizon would silence all.
-    const latestMs = clock.wallMs() + 2 * state.settings.skewMs
+    const latestMs = clock.wallMs() + 2 * registry.vitals.times.skewMs
     for (const row of push.rows) {
       const isValid = isRow(row) && (row.kind === 'mute' ? row.fromMs : row.atMs) <= latestMs
       if (isValid && utf8(JSON.stringify(row)).length <= ROW_BYTES_MAX) this.#ledger.merge(row, push.run)
@@ -108,7 +108,7 @@ export class Exchange {
   }
 
   #heard(): (readonly [NodeId, Peer])[] {
-    const [connected, nowMs] = [this.#init.mesh.connectedPeers(), this.#init.clock.monotonicMs()]
+    const [connected, nowMs] = [this.#init.peers.connected(), this.#init.clock.monotonicMs()]
     return [...this.#peers].filter(([id, { heardMs }]) => nowMs - heardMs < SILENT_MS && connected.includes(id))
   }
 
@@ -121,7 +121,7 @@ export class Exchange {
   }
 
   async #pushTo(id: NodeId, peer: Peer): Promise<void> {
-    const { mesh, clock, log } = this.#init
+    const { peers, clock, log } = this.#init
     try {
       do {
         const { run, sent } = peer
@@ -129,7 +129,7 @@ export class Exchange {
         const push: Static<typeof Push> = { run: this.#run, receivers: [...this.#receivers()], ...page }
         peer.dueMs = clock.monotonicMs() + PUSH_MS
         const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: 1_024 }
-        const bytes = await mesh.request(id, '/rollcall/alerts/1', utf8(JSON.stringify(push)), options)
+        const bytes = await peers.request(id, utf8(JSON.stringify(push)), options)
         const answer = parseJsonObject(fromUtf8(bytes) ?? '')
         if (peer.run !== run && !Value.Check(Answer, answer)) continue
         peer.run = Value.Check(Answer, answer) ? answer.run : undefined

@@ -1,28 +1,25 @@
-/** Keeps the ledger on disk. Its rows are in the table `meta`, so that releases without alerts can open and copy the store. */
-import type { Log, Store, StoreOp } from '@rollcall/core'
+/** Keeps the ledger on disk. */
+import type { Log } from '@rollcall/core'
+import type { Rows } from '@rollcall/module'
 import { fromUtf8, parseJsonObject, utf8 } from '@rollcall/protocol'
 import type { Ledger } from './ledger.ts'
 import { isRow, type Row } from './rows.ts'
 
-const PREFIX = 'alerts/'
-/** The first key after all that start with the prefix. */
-const END = 'alerts0'
-
 export class LedgerStore {
-  readonly #store: Store
+  readonly #rows: Rows
   readonly #log: Log
   readonly #waiting = new Map<string, Row | undefined>()
   #writing: Promise<void> | undefined
   #isFailing = false
 
-  constructor(init: { readonly store: Store; readonly log: Log }) {
-    this.#store = init.store
+  constructor(init: { readonly rows: Rows; readonly log: Log }) {
+    this.#rows = init.rows
     this.#log = init.log
   }
 
   /** Reads the stored rows into the ledger, and follows its changes from then on. */
   async load(ledger: Ledger): Promise<void> {
-    for await (const [, value] of this.#store.scan('meta', { gte: utf8(PREFIX), lt: utf8(END) })) {
+    for await (const value of this.#rows.values()) {
       const row = parseJsonObject(fromUtf8(value) ?? '')
       if (isRow(row)) ledger.merge(row)
     }
@@ -42,7 +39,7 @@ export class LedgerStore {
     try {
       while (this.#waiting.size > 0) {
         const rows = [...this.#waiting]
-        await this.#store.write(rows.map(opOf), { durable: true })
+        await this.#rows.write(rows.map(([key, row]) => [key, row && utf8(JSON.stringify(row))]))
         for (const [key, row] of rows) if (this.#waiting.get(key) === row) this.#waiting.delete(key)
       }
       this.#isFailing = false
@@ -51,9 +48,4 @@ export class LedgerStore {
       this.#isFailing = true
     }
   }
-}
-
-const opOf = ([key, row]: readonly [string, Row | undefined]): StoreOp => {
-  const place = { table: 'meta', key: utf8(PREFIX + key) } as const
-  return row === undefined ? { kind: 'del', ...place } : { kind: 'put', ...place, value: utf8(JSON.stringify(row)) }
 }

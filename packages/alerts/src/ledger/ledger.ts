@@ -1,7 +1,8 @@
 /** What happened, what was delivered and what is muted. Nodes merge their ledgers row by row, in any order (W3). */
 import type { Clock } from '@rollcall/core'
 import { compareText } from '@rollcall/protocol'
-import { type AlertEvent, type Delivery, isOpen, keyOf, type MutePeriod, type Row, supersedes } from './rows.ts'
+import { isOpen } from '../event-types.ts'
+import { type AlertEvent, type Delivery, keyOf, type MutePeriod, type Row, supersedes } from './rows.ts'
 
 /** Time for which an event is retried and its delivery remembered. */
 const RETENTION_MS = 3 * 86_400_000

@@ -93,10 +93,6 @@ export const keyOf = (row: Row): string => {
 
 export const isSettled = ({ state }: Delivery): boolean => state === 'delivered' || state === 'failed'
 
-/** Returns true for an event that lasts until the next one of its subject. */
-export const isOpen = (event: AlertEvent | undefined): boolean =>
-  event !== undefined && (event.type.endsWith('.down') || event.type === 'service.degraded')
-
 const rankOf = (row: Row): number => {
   if (row.kind === 'horizon') return row.atMs
   // A mute can only be shortened. A longer one is a new row.

@@ -1,9 +1,10 @@
 /** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
 
-import { ALERT_TYPES, type Clock } from '@rollcall/core'
+import type { Clock } from '@rollcall/core'
+import { ALERT_TYPES, isOpen } from '../event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
 import { byTime, type Ledger, placeIn } from '../ledger/ledger.ts'
-import { type AlertEvent, type Delivery, isOpen, isSettled, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
+import { type AlertEvent, type Delivery, isSettled, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
 import { type Receiver, wants } from './receiver.ts'
 
 /** A message waits until no event has arrived for the first time, and at most for the second. */

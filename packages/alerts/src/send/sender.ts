@@ -57,9 +57,16 @@ export class Sender {
   }
 
   async test(): Promise<Delivery> {
-    const { state, settings, random, clock } = this.#init
+    const { registry, config, random, clock } = this.#init
     const [id, atMs] = [idOf('evt', ['test', base16(random.bytes(16))]), Math.floor(clock.wallMs())]
-    const event: AlertEvent = { kind: 'event', id, type: 'test', subject: state.self, name: settings.nodeName, atMs }
+    const event: AlertEvent = {
+      kind: 'event',
+      id,
+      type: 'test',
+      subject: registry.cluster.nodeId,
+      name: config.node.name,
+      atMs,
+    }
     const attempt = this.#attempt({ id: idOf('msg', [id]), eventIds: [], attempts: 0 })
     const error = problemOf(
       await this.#post(this.#render({ id: attempt.id, events: [event], isShort: false }), TEST_TIMEOUT_MS),
@@ -76,15 +83,16 @@ export class Sender {
   }
 
   #next(turns: readonly NodeId[]): Delivery | undefined {
-    const { state, clock } = this.#init
+    const { registry, clock } = this.#init
     const last = this.backlog.unsettled()
     const events = last === undefined ? this.backlog.due() : []
-    const isUnderWay = last?.state === 'sending' && last.node !== state.self && turns.includes(last.node as NodeId)
+    const isUnderWay =
+      last?.state === 'sending' && last.node !== registry.cluster.nodeId && turns.includes(last.node as NodeId)
     const isDue = last === undefined ? events.length > 0 : clock.wallMs() >= (last.nextMs ?? 0)
     const what = isDue ? [last?.id ?? events[0]?.id, last?.attempts, isUnderWay].join() : ''
     if (what !== this.#waiting.what) this.#waiting = { what, sinceMs: clock.monotonicMs() }
     // Each retry starts with the next node, because only some may reach the receiver.
-    const turn = (turns.indexOf(state.self) + (turns.length - 1) * (last?.attempts ?? 0)) % turns.length
+    const turn = (turns.indexOf(registry.cluster.nodeId) + (turns.length - 1) * (last?.attempts ?? 0)) % turns.length
     const patienceMs = turn * TURN_MS + (isUnderWay ? TIMEOUT_MS + TURN_MS : 0)
     if (!isDue || clock.monotonicMs() - this.#waiting.sinceMs < patienceMs) return undefined
     const eventIds = events.map(({ id }) => id)
@@ -92,7 +100,7 @@ export class Sender {
   }
 
   #attempt(last: Pick<Delivery, 'id' | 'eventIds' | 'attempts' | 'isShort' | 'error'>): Delivery {
-    const { state, settings, clock } = this.#init
+    const { registry, config, clock } = this.#init
     const { id, eventIds, attempts, isShort, error } = last
     const latestMs = eventIds.reduce((ms, one) => Math.max(ms, this.#ledger.event(one)?.atMs ?? 0), clock.wallMs())
     return {
@@ -103,8 +111,8 @@ export class Sender {
       eventIds,
       state: 'sending',
       attempts: attempts + 1,
-      node: state.self,
-      nodeName: settings.nodeName,
+      node: registry.cluster.nodeId,
+      nodeName: config.node.name,
       // Its events would be sent again if the ledger forgot the delivery before them.
       atMs: Math.ceil(latestMs),
       ...(isShort && { isShort }),

@@ -2,8 +2,8 @@
  * Tells how an entity is doing. A node that was away may have missed a goodbye, and would take the entity for dead. It
  * therefore asks its peers about each end that no node has reported (W1).
  */
-import { beatOfUse, type EntityState, isSuspect } from '@rollcall/core'
-import { type Beat, type EntityId, type EntityRecord, goodbyeReasonOf, type NodeId, recordIn } from '@rollcall/protocol'
+import type { EntityVitals } from '@rollcall/core'
+import { type Beat, type EntityId, type EntityRecord, goodbyeReasonOf, type NodeId } from '@rollcall/protocol'
 import type { AlertsInit } from '../init.ts'
 
 export type Condition =
@@ -41,16 +41,15 @@ export class Conditions {
   }
 
   of(id: EntityId): Condition {
-    const entity = this.#init.state.entities.get(id)
-    const record = recordIn(entity?.entry)
-    if (entity === undefined || record === undefined) return GONE
-    const own = beatOfUse(entity.live)
+    const entity = this.#init.registry.vitals.entity(id)
+    if (entity === undefined) return GONE
+    const { record, beat: own } = entity
     if (own === undefined) return { is: 'stopped', record, lastBeatMs: 0 }
-    if (entity.live.active && !isSuspect(entity.live)) return { is: 'healthy', record, lastBeatMs: own.timeMs }
+    if (entity.isActive && !entity.isSuspect) return { is: 'healthy', record, lastBeatMs: own.timeMs }
     const opinion = this.#opinions.get(id)
     if (opinion === 'gone') return GONE
     const beat = typeof opinion === 'object' && opinion.timeMs > own.timeMs ? opinion : own
-    if (beat.status === 'active') return this.#silent(entity, record, beat.timeMs)
+    if (beat.status === 'active') return this.#silent(entity, beat.timeMs)
     const [reason = 'stopped', lastBeatMs] = [goodbyeReasonOf(beat), beat.timeMs]
     if (reason === 'stopped') return { is: 'stopped', record, lastBeatMs }
     return { is: 'inactive', record, lastBeatMs, reason, evidenceMs: lastBeatMs, endMs: lastBeatMs, isReported: true }
@@ -72,12 +71,11 @@ export class Conditions {
   /** Asks the peers about the entities that wait for it. */
   async ask(): Promise<void> {
     if (this.#isAsking || this.#wanted.size === 0) return
-    const { mesh, state } = this.#init
     const isFit = (peer: NodeId): boolean => {
-      const status = state.members.get(peer)?.status
-      return status?.mode === 'full' && status.ready && !state.orphans.unreachable.has(peer)
+      const member = this.#init.registry.vitals.member(peer)
+      return member?.isServing === true && !member.isEdge
     }
-    const peers = new Set(mesh.connectedPeers().filter(isFit).slice(0, PEERS_MAX))
+    const peers = new Set(this.#init.peers.connected().filter(isFit).slice(0, PEERS_MAX))
     const ids = this.#wanted.values()
     const work = async (): Promise<void> => {
       for (const id of ids) {
@@ -93,8 +91,7 @@ export class Conditions {
   async #opinionOn(id: EntityId, peers: Set<NodeId>): Promise<Beat | 'gone' | 'none'> {
     const ask = async (peer: NodeId) => {
       try {
-        const deltas = await this.#init.peek(id, peer, TIMEOUT_MS)
-        return [deltas.find((delta) => delta.kind === 'entry' && delta.entry.kind === 'record')]
+        return [await this.#init.registry.vitals.askPeer(id, peer, TIMEOUT_MS)]
       } catch (error) {
         this.#init.log.debug('asking a peer about a silent entity failed', { peer, id, error })
         // One timeout per entity would delay the alerts of all.
@@ -103,25 +100,25 @@ export class Conditions {
       }
     }
     const answers = (await Promise.all([...peers].map(ask))).flat()
-    if (answers.length > 0 && answers.every((delta) => delta === undefined)) return 'gone'
-    const beats = answers.flatMap((delta) => (delta?.kind === 'entry' && delta.beat !== undefined ? [delta.beat] : []))
+    if (answers.length > 0 && answers.every((answer) => answer === undefined)) return 'gone'
+    const beats = answers.flatMap((answer) => answer?.beat ?? [])
     return beats.sort((a, b) => b.timeMs - a.timeMs)[0] ?? 'none'
   }
 
-  #silent({ live }: EntityState, record: EntityRecord, beatMs: number): Failing {
-    const { settings, leaseMs } = this.#init.state
-    const reportedMs = live.suspicion?.isRefuted === false ? live.suspicion.timeMs : -1
+  #silent(entity: EntityVitals, beatMs: number): Failing {
+    const { thresholdMs, leaseMs } = this.#init.registry.vitals.times
+    const { record, silenceMs, lostAfterMs: reportedMs = -1 } = entity
     const isReported = reportedMs >= beatMs
     const lastBeatMs = Math.max(beatMs, reportedMs)
     const known = {
       record,
       lastBeatMs,
       isReported,
-      evidenceMs: isReported ? reportedMs : (live.gossiped?.timeMs ?? beatMs),
+      evidenceMs: isReported ? reportedMs : (entity.gossipedMs ?? beatMs),
     }
-    if (live.active)
+    if (entity.isActive)
       return { ...known, is: 'suspect', reason: isReported ? 'connection_lost' : 'node_unreachable', endMs: Infinity }
-    const endMs = live.silenceMs >= beatMs ? live.silenceMs + settings.thresholdMs : beatMs + leaseMs
+    const endMs = silenceMs >= beatMs ? silenceMs + thresholdMs : beatMs + leaseMs
     return { ...known, is: 'inactive', reason: 'silence', endMs }
   }
 }

@@ -1,6 +1,7 @@
 /** Decides when an entity is down, and when it is up again (W1, W2). */
 import type { EntityId } from '@rollcall/protocol'
-import { type AlertEvent, isOpen } from '../ledger/rows.ts'
+import { isOpen } from '../event-types.ts'
+import type { AlertEvent } from '../ledger/rows.ts'
 import type { Condition, Failing } from './conditions.ts'
 import { closing, describeEntity, type Finding, recoveryMs, type Scene, type Verdict } from './finding.ts'
 
@@ -13,9 +14,9 @@ export const judgeEntity = (scene: Scene, id: EntityId): Verdict => {
   const [condition, latest] = [scene.conditions.of(id), scene.ledger.latest(id)]
   if (latest === undefined || !isOpen(latest))
     return isNews(scene, condition, latest) ? down(scene, condition, latest) : undefined
-  if (condition.is === 'gone') return closing(latest, scene.settings.upAfterMs)
+  if (condition.is === 'gone') return closing(latest, scene.upAfterMs)
   if (condition.is === 'stopped')
-    return closing(latest, scene.settings.upAfterMs, Math.max(condition.lastBeatMs, latest.lastBeatMs ?? 0))
+    return closing(latest, scene.upAfterMs, Math.max(condition.lastBeatMs, latest.lastBeatMs ?? 0))
   if (condition.is !== 'healthy') return undefined
   if (!hasReturned(condition, latest)) return 'unclear'
   const describe = () => ({ ...describeEntity(scene, condition.record), lastBeatMs: condition.lastBeatMs })
@@ -40,7 +41,7 @@ export const isNews = (
  * Returns the time that has passed when a node counts as unreachable, from its first missing status. Nodes send three in
  * that time.
  */
-export const unnoticedMs = ({ state }: Scene): number => (2 / 3) * state.settings.suspectMs
+export const unnoticedMs = ({ vitals }: Scene): number => (2 / 3) * vitals.times.suspectMs
 
 const down = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): Finding => ({
   type: 'entity.down',
@@ -48,7 +49,7 @@ const down = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): F
   evidence: [failing.evidenceMs],
   describe: (seenMs) => {
     const { record, reason, lastBeatMs } = failing
-    const lateMs = reason === 'connection_lost' ? REPORT_MS : scene.state.settings.suspectMs
+    const lateMs = reason === 'connection_lost' ? REPORT_MS : scene.vitals.times.suspectMs
     const sinceMs = failing.is === 'suspect' ? Math.max(lastBeatMs, Math.round(seenMs - lateMs)) : lastBeatMs
     const isRepeat = sinceMs - record.registeredAtMs < SHORT_LIFE_MS && replacesFailed(scene, failing)
     return { ...describeEntity(scene, record), reason, lastBeatMs, sinceMs, ...(isRepeat && { isRepeat }) }
@@ -56,20 +57,20 @@ const down = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): F
 })
 
 const holdMs = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): number => {
-  const { settings, conditions, clock, state } = scene
+  const { conditions, clock, vitals } = scene
   if (!failing.isReported && (conditions.confirm(failing.record.id) === undefined || !scene.isWarm)) return Infinity
-  if (failing.is === 'suspect') return settings.downAfterMs - (failing.isReported ? 0 : unnoticedMs(scene))
+  if (failing.is === 'suspect') return scene.downAfterMs - (failing.isReported ? 0 : unnoticedMs(scene))
   // This node lacks a beat that a peer knows, and is about to get it.
   if (
     failing.reason === 'silence' &&
-    clock.wallMs() < failing.lastBeatMs + state.settings.thresholdMs - state.settings.skewMs
+    clock.wallMs() < failing.lastBeatMs + vitals.times.thresholdMs - vitals.times.skewMs
   )
     return Infinity
-  return failing.lastBeatMs < (latest?.lastBeatMs ?? 0) ? settings.downAfterMs : 0
+  return failing.lastBeatMs < (latest?.lastBeatMs ?? 0) ? scene.downAfterMs : 0
 }
 
-const replacesFailed = ({ state, ledger }: Scene, { record }: Failing): boolean => {
-  for (const other of record.service === undefined ? [] : state.services.instances(record.service.id)) {
+const replacesFailed = ({ vitals, ledger }: Scene, { record }: Failing): boolean => {
+  for (const other of record.service === undefined ? [] : vitals.instances(record.service.id)) {
     const event = ledger.latest(other)
     if (isOpen(event) && (event?.sinceMs ?? Infinity) < record.registeredAtMs) return true
   }

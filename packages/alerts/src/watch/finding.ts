@@ -1,3 +1,4 @@
+import type { Vitals } from '@rollcall/core'
 import type { EntityRecord } from '@rollcall/protocol'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
@@ -5,7 +6,12 @@ import type { AlertEvent } from '../ledger/rows.ts'
 import type { Conditions } from './conditions.ts'
 
 /** What a judge may read. */
-export interface Scene extends Pick<AlertsInit, 'state' | 'registry' | 'handleOf' | 'settings' | 'clock'> {
+export interface Scene extends Pick<AlertsInit, 'registry' | 'clock'> {
+  readonly vitals: Vitals
+  /** Time for which an entity must be suspect, a node silent, or a service without instances. */
+  readonly downAfterMs: number
+  /** Time for which a recovery must last. */
+  readonly upAfterMs: number
   readonly ledger: Ledger
   readonly conditions: Conditions
   /** Labels that each service had while it had instances. Filters must also match when the last one is gone. */
@@ -40,12 +46,12 @@ const DOUBLINGS_MAX = 5
 const LABEL_CHARS_MAX = 30_000
 
 /** Returns the time for which a recovery must last. It doubles with each one in the last hour that did not (W2). */
-export const recoveryMs = ({ ledger, settings, clock }: Scene, subject: string): number => {
+export const recoveryMs = ({ ledger, upAfterMs, clock }: Scene, subject: string): number => {
   const recent = ledger.chain(subject).filter(({ atMs }) => atMs > clock.wallMs() - FLAPS_WITHIN_MS)
   const recoveries = recent.filter(
     ({ type }, at) => type.endsWith('.up') || (type === 'service.degraded' && recent[at - 1]?.type === 'service.down'),
   )
-  return settings.upAfterMs * 2 ** Math.min(recoveries.length, DOUBLINGS_MAX)
+  return upAfterMs * 2 ** Math.min(recoveries.length, DOUBLINGS_MAX)
 }
 
 export const labelsOf = (records: readonly EntityRecord[]): Labels => {
@@ -59,12 +65,12 @@ export const labelsOf = (records: readonly EntityRecord[]): Labels => {
 
 /** Returns the members by which receivers filter. */
 export const ownership = (
-  { handleOf }: Scene,
+  { registry }: Scene,
   team: EntityRecord['developerId'],
   records: readonly EntityRecord[],
 ): Pick<AlertEvent, 'team' | 'handle' | 'labels'> => {
   const labels = labelsOf(records)
-  const handle = team && handleOf(team)
+  const handle = team && registry.names.handleOf(team)
   return { ...(team && { team }), ...(handle && { handle }), ...(labels.length > 0 && { labels }) }
 }
 

@@ -5,8 +5,8 @@ import { unnoticedMs } from './entities.ts'
 import { closing, type Scene, type Verdict } from './finding.ts'
 
 export const judgeNode = (scene: Scene, id: NodeId): Verdict => {
-  const { state, ledger, clock, settings } = scene
-  const [member, latest] = [state.members.get(id), ledger.latest(id)]
+  const { vitals, ledger, clock } = scene
+  const [member, latest] = [vitals.member(id), ledger.latest(id)]
   const isAway = latest !== undefined && latest.type !== 'closed'
   const describe = () => ({ name: latest?.name ?? nodeName(id, member) })
   // An operator made this node forget it. Other nodes may still list it.
@@ -14,16 +14,16 @@ export const judgeNode = (scene: Scene, id: NodeId): Verdict => {
     return latest?.type === 'node.down' ? { type: 'left', holdMs: 0, evidence: [latest.id], describe } : undefined
   const silentMs = clock.monotonicMs() - member.heardMs
   const heardMs = Math.round(clock.wallMs() - silentMs)
-  if (silentMs < state.settings.suspectMs) {
-    if (!isAway || member.status === undefined || heardMs <= latest.atMs) return 'unclear'
-    return closing(latest, latest.type === 'left' ? 0 : settings.upAfterMs)
+  if (silentMs < vitals.times.suspectMs) {
+    if (!isAway || member.run === undefined || heardMs <= latest.atMs) return 'unclear'
+    return closing(latest, latest.type === 'left' ? 0 : scene.upAfterMs)
   }
-  if (isAway || heardMs + state.settings.thresholdMs < scene.floorMs) return 'unclear'
-  const evidence = [latest?.id ?? '', member.status?.run ?? 0]
-  if (member.isLeaving === true) return { type: 'left', holdMs: 0, evidence, describe }
+  if (isAway || heardMs + vitals.times.thresholdMs < scene.floorMs) return 'unclear'
+  const evidence = [latest?.id ?? '', member.run ?? 0]
+  if (member.isLeaving) return { type: 'left', holdMs: 0, evidence, describe }
   return {
     type: 'node.down',
-    holdMs: scene.isWarm ? settings.downAfterMs - unnoticedMs(scene) : Infinity,
+    holdMs: scene.isWarm ? scene.downAfterMs - unnoticedMs(scene) : Infinity,
     evidence,
     describe: () => ({ name: nodeName(id, member), sinceMs: Math.max(0, heardMs) }),
   }

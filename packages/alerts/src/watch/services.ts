@@ -1,6 +1,7 @@
 /** Derives the state of a service from the events of its instances, so that nodes agree on it (W1). */
 import type { EntityRecord, ServiceId, ServiceRecord } from '@rollcall/protocol'
-import { type AlertEvent, isOpen } from '../ledger/rows.ts'
+import { isOpen } from '../event-types.ts'
+import type { AlertEvent } from '../ledger/rows.ts'
 import { hasReturned, isNews } from './entities.ts'
 import {
   closing,
@@ -36,11 +37,11 @@ const SEVERITY: Readonly<Record<string, number>> = { 'service.degraded': 1, 'ser
 
 /** @param removed an instance that has just left the registry */
 export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefined): Verdict => {
-  const { state, ledger, settings, floorMs, lastLabels } = scene
-  const [service, latest] = [state.services.get(id), ledger.latest(id)]
+  const { vitals, ledger, floorMs, lastLabels } = scene
+  const [service, latest] = [vitals.service(id), ledger.latest(id)]
   if (service === undefined) {
     lastLabels.delete(id)
-    return latest !== undefined && isOpen(latest) ? closing(latest, settings.upAfterMs) : undefined
+    return latest !== undefined && isOpen(latest) ? closing(latest, scene.upAfterMs) : undefined
   }
   const census = censusOf(scene, id)
   if (census.records.length > 0) lastLabels.set(id, labelsOf(census.records))
@@ -70,7 +71,7 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   // A service that never ran, or that ended before there were alerts.
   if (before === 0 && !isFailure && (cause?.atMs ?? 0) < floorMs) return undefined
   // A deployment may stop the last instance before it starts the next.
-  return finding(isFailure ? 0 : settings.downAfterMs)
+  return finding(isFailure ? 0 : scene.downAfterMs)
 }
 
 export const describeService = (
@@ -97,7 +98,7 @@ const areReplaced = (failed: readonly Loss[], records: readonly EntityRecord[]):
 
 const censusOf = (scene: Scene, id: ServiceId): Census => {
   const census: Census = { records: [], healthy: 0, failed: [], stopped: [], unclear: 0 }
-  for (const instance of scene.state.services.instances(id)) {
+  for (const instance of scene.vitals.instances(id)) {
     const [condition, latest] = [scene.conditions.of(instance), scene.ledger.latest(instance)]
     if (condition.is === 'gone') continue
     census.records.push(condition.record)

@@ -1,5 +1,5 @@
 /** Finds the changes in this node's history of tools that the ledger lacks. */
-import { type EntityId, isServiceId, recordIn } from '@rollcall/protocol'
+import { type EntityId, isServiceId } from '@rollcall/protocol'
 import { type Description, describeEntity, type Scene, type Verdict } from './finding.ts'
 import { describeService } from './services.ts'
 
@@ -31,9 +31,9 @@ export const judgeTools = (scene: Scene, id: EntityId): Verdict => {
 }
 
 const describe = (scene: Scene, id: EntityId): Description | undefined => {
-  const { state } = scene
-  const recordOf = (entity: EntityId) => recordIn(state.entities.get(entity)?.entry) ?? []
+  const { vitals } = scene
+  const recordOf = (entity: EntityId) => vitals.entity(entity)?.record ?? []
   if (!isServiceId(id)) return [recordOf(id)].flat().map((record) => describeEntity(scene, record))[0]
-  const service = state.services.get(id)
-  return service && describeService(scene, service, [...state.services.instances(id)].flatMap(recordOf))
+  const service = vitals.service(id)
+  return service && describeService(scene, service, [...vitals.instances(id)].flatMap(recordOf))
 }

@@ -2,8 +2,8 @@
  * Adds an event to the ledger when a difference to the registry has lasted and it is this node's turn (W4). It compares
  * states and does not translate transitions, so it also finds what happened while no node was running.
  */
-import { type EntityState, isSuspect, type RegistryEvent } from '@rollcall/core'
-import { type EntityId, isServiceId, type NodeId, parseEntryId, recordIn } from '@rollcall/protocol'
+import type { RegistryEvent } from '@rollcall/core'
+import { type EntityId, isServiceId, type NodeId, parseEntryId } from '@rollcall/protocol'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
@@ -44,13 +44,13 @@ export class Watcher {
   /** In the order in which they are judged next. */
   readonly #watched = new Map<string, Watched>()
   readonly #lastLabels: Scene['lastLabels'] = new Map()
-  #scan: Iterator<EntityState> | undefined
+  #scan: Iterator<EntityId> | undefined
 
   constructor(init: AlertsInit, ledger: Ledger) {
     this.#init = init
     this.#ledger = ledger
     this.#conditions = new Conditions(init)
-    this.#scan = init.state.entities.values()
+    this.#scan = init.registry.vitals.ids()
     ledger.subscribe((_, row) => row?.kind === 'event' && this.#onLedger(row))
   }
 
@@ -70,16 +70,20 @@ export class Watcher {
   }
 
   tick({ turn, ...moment }: Moment): void {
-    const { state } = this.#init
+    const { registry, config, clock } = this.#init
     const scene = {
-      ...this.#init,
+      registry,
+      clock,
+      vitals: registry.vitals,
+      downAfterMs: 1_000 * config.alerts.downAfterSeconds,
+      upAfterMs: 1_000 * config.alerts.upAfterSeconds,
       ...moment,
       ledger: this.#ledger,
       conditions: this.#conditions,
       lastLabels: this.#lastLabels,
     }
     this.#continueScan()
-    for (const { id } of state.members.all()) this.#watch(id, 'node')
+    for (const id of registry.vitals.members()) this.#watch(id, 'node')
     let left = Math.min(JUDGED_MAX, this.#watched.size)
     for (const [key, watched] of this.#watched) {
       if (left-- === 0) break
@@ -111,14 +115,15 @@ export class Watcher {
   }
 
   #continueScan(): void {
+    const { vitals, tools } = this.#init.registry
     for (let count = 0; count < SCANNED_MAX && this.#scan !== undefined; count++) {
-      const { done, value } = this.#scan.next()
+      const { done, value: id } = this.#scan.next()
       if (done === true) this.#scan = undefined
       else {
-        const { entry, live } = value
-        if (entry.kind === 'service') this.#watch(entry.id, 'service')
-        else if (recordIn(entry) !== undefined && (!live.active || isSuspect(live))) this.#watch(entry.id, 'entity')
-        if (this.#init.registry.tools.versions(entry.id).length > 1) this.#watch(entry.id, 'tools')
+        const entity = vitals.entity(id)
+        if (isServiceId(id) && vitals.service(id) !== undefined) this.#watch(id, 'service')
+        else if (entity !== undefined && (!entity.isActive || entity.isSuspect)) this.#watch(id, 'entity')
+        if (tools.versions(id).length > 1) this.#watch(id, 'tools')
       }
     }
   }

@@ -33,7 +33,8 @@ export interface Member {
 }
 
 /** Returns the name of a node for messages. */
-export const nodeName = (id: NodeId, member: Member | undefined): string => member?.name ?? `node …${id.slice(-6)}`
+export const nodeName = (id: NodeId, member: Pick<Member, 'name'> | undefined): string =>
+  member?.name ?? `node …${id.slice(-6)}`
 
 /** Returns true for the versions that send no reports and have no features. */
 export const isBeforeReports = ({ version }: NodeStatus): boolean => version.startsWith('0.1.')

@@ -71,7 +71,7 @@ export type ValidationResult = 'accept' | 'ignore' | 'reject'
 export const TOPICS = ['rollcall/transitions/1', 'rollcall/status/1'] as const
 export type Topic = (typeof TOPICS)[number]
 
-/** Append only. */
+/** Those of the engine. Append only. */
 export const MESH_PROTOCOLS = [
   /** Anti-entropy (S1). */
   '/rollcall/sync/1',
@@ -89,10 +89,10 @@ export const MESH_PROTOCOLS = [
   '/rollcall/dormant/1',
   /** Requests parts of contents by their hashes (K3). */
   '/rollcall/content/1',
-  /** Sends alerts, deliveries and mutes to a node that has receivers (W3). */
-  '/rollcall/alerts/1',
 ] as const
-export type MeshProtocol = (typeof MESH_PROTOCOLS)[number]
+export type MeshProtocol = (typeof MESH_PROTOCOLS)[number] | ModuleProtocol
+/** A protocol that a module has declared. The mark keeps a mistyped name from passing for one. */
+export type ModuleProtocol = string & { readonly isOfModule: true }
 
 export interface RequestOptions {
   readonly timeoutMs: number

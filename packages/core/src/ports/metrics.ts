@@ -1,39 +1,33 @@
 /**
- * Metrics by name, without the `rollcall_` prefix. The Prometheus adapter and docs/metrics.md are generated from
- * `METRICS`. Unknown names do not compile. Append only.
+ * Metrics by name, without the `rollcall_` prefix. The Prometheus adapter and docs/metrics.md are generated from `METRICS` and
+ * from those of the modules, which see `MetricsWith` theirs. Unknown names do not compile. Append only.
  *
  * Labels must not contain entity ids, because their number is unbounded.
  */
-export interface Metrics {
-  count(name: CounterName, labels?: Labels, by?: number): void
-  gauge(name: GaugeName, value: number, labels?: Labels): void
+export interface Metrics<Counter extends string = never, Gauge extends string = never> {
+  count(name: CounterName | Counter, labels?: Labels, by?: number): void
+  gauge(name: GaugeName | Gauge, value: number, labels?: Labels): void
   /** Removes all series of a gauge, so that series of things that are gone do not keep their last value. */
   clear(name: GaugeName): void
   observe(name: HistogramName, value: number, labels?: Labels): void
 }
 
+export type MetricsWith<Own extends MetricSpecs> = Metrics<NameOf<Own, 'counter'>, NameOf<Own, 'gauge'>>
+
 export type Labels = Readonly<Record<string, string>>
 
-interface MetricSpec {
+export interface MetricSpec {
   readonly kind: 'counter' | 'gauge' | 'histogram'
   readonly labels: readonly string[]
   readonly help: string
 }
 
+export type MetricSpecs = Readonly<Record<string, MetricSpec>>
+
 export const METRICS = {
   entities: { kind: 'gauge', labels: ['status'], help: 'Entities by status, as seen by this node.' },
   suspects: { kind: 'gauge', labels: [], help: 'Active entities whose connection is lost, as seen by this node.' },
   suspicions_total: { kind: 'counter', labels: ['reason'], help: 'Times that an entity became suspect, by reason.' },
-  alert_attempts_total: {
-    kind: 'counter',
-    labels: ['receiver', 'outcome'],
-    help: 'Messages that this node sent to receivers of alerts: delivered, retrying, or failed for good.',
-  },
-  alerts_waiting: {
-    kind: 'gauge',
-    labels: ['receiver'],
-    help: 'Events that a receiver has not accepted yet, muted ones included.',
-  },
   contents: { kind: 'gauge', labels: [], help: 'Tool lists and long texts that records name. Equal ones count once.' },
   services: { kind: 'gauge', labels: [], help: 'Services with an owner.' },
   transitions_total: {
@@ -112,14 +106,6 @@ export const METRICS = {
   forwarded_nodes: { kind: 'histogram', labels: [], help: 'Full nodes asked per request (edge nodes).' },
   audit_length: { kind: 'gauge', labels: [], help: 'Links in the audit chain of this node.' },
   http_request_seconds: { kind: 'histogram', labels: ['route', 'code'], help: 'Duration of HTTP requests.' },
-  card_fetches_total: { kind: 'counter', labels: ['outcome'], help: 'Agent cards fetched, by outcome.' },
-  link_up: { kind: 'gauge', labels: ['link'], help: '1 if the last request for the filter of a link succeeded.' },
-  link_searches_total: {
-    kind: 'counter',
-    labels: ['link', 'outcome'],
-    help: 'Searches and look-ups by link and outcome: answered, skipped, late or failed.',
-  },
-  cards_cached: { kind: 'gauge', labels: [], help: 'Agent cards in the cache.' },
   queue_length: { kind: 'gauge', labels: ['queue'], help: 'Items waiting in a bounded queue.' },
   dropped_total: {
     kind: 'counter',
@@ -137,19 +123,6 @@ export const METRICS = {
     labels: [],
     help: 'Delay of a timer that is due every 20 ms.',
   },
-  relay_calls_total: {
-    kind: 'counter',
-    labels: ['team', 'agent', 'outcome'],
-    help: 'Calls that entered the relay at this node, by team of the caller and name of the agent. After 1,000 pairs, further ones count as other. Both are empty if access.read is token.',
-  },
-  relay_bytes_total: {
-    kind: 'counter',
-    labels: ['direction'],
-    help: 'Bytes in the bodies of those calls, once they have ended.',
-  },
-  relay_open_calls: { kind: 'gauge', labels: [], help: 'Relayed calls that pass this node now.' },
-  relay_tunnels: { kind: 'gauge', labels: [], help: 'Agents whose tunnel ends at this node.' },
-  dns_responses_total: { kind: 'counter', labels: ['code'], help: 'DNS responses, by response code.' },
   peers_diverged: {
     kind: 'gauge',
     labels: [],
@@ -175,13 +148,12 @@ export const METRICS = {
     labels: ['version', 'nodejs_version', 'node', 'node_id', 'mode'],
     help: 'Always 1. The labels hold the version of rollcall and of Node.js, and the name, id and mode of this node.',
   },
-} as const satisfies Record<string, MetricSpec>
+} as const satisfies MetricSpecs
 
-type NameOf<K extends MetricSpec['kind']> = {
-  [N in keyof typeof METRICS]: (typeof METRICS)[N]['kind'] extends K ? N : never
-}[keyof typeof METRICS]
+type NameOf<Specs extends MetricSpecs, Kind extends MetricSpec['kind']> = {
+  [Name in keyof Specs & string]: Kind extends Specs[Name]['kind'] ? Name : never
+}[keyof Specs & string]
 
-export type MetricName = keyof typeof METRICS
-export type CounterName = NameOf<'counter'>
-export type GaugeName = NameOf<'gauge'>
-export type HistogramName = NameOf<'histogram'>
+export type CounterName = NameOf<typeof METRICS, 'counter'>
+export type GaugeName = NameOf<typeof METRICS, 'gauge'>
+export type HistogramName = NameOf<typeof METRICS, 'histogram'>

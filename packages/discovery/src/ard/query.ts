@@ -1,6 +1,7 @@
 /** Fields of the requests of ARD. */
 
-import { AnyObject, bodyText, type Field, field, type Input } from '@rollcall/gateway'
+import { AnyObject, type Input } from '@rollcall/gateway'
+import { bodyText, type Field, field } from '@rollcall/http'
 import {
   type Failure,
   fail,

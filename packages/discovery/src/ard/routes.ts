@@ -4,21 +4,17 @@
  */
 
 import type { EntityView } from '@rollcall/core'
+import { AnyObject, type Call, type GatewayContext, type Route, route } from '@rollcall/gateway'
 import {
-  AnyObject,
-  type Call,
   field,
-  type GatewayContext,
   inBody,
   inOpenQuery,
   inPath,
   mapResult,
-  type Route,
   type RouteDocs,
-  route,
   type Values,
   withoutEmpty,
-} from '@rollcall/gateway'
+} from '@rollcall/http'
 import {
   ERRORS,
   fail,
@@ -71,7 +67,7 @@ const docsOf = (summary: string): RouteDocs => ({
 
 const catalogOf = ({ info, settings, cards }: GatewayContext): Catalog => ({
   url: info.url.replace(/\/$/, ''),
-  domain: domainOf(settings.registryHost),
+  domain: domainOf(settings.node.registryHost),
   cards,
 })
 

@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http'
-import { AddressCounts, type GatewayContext, rateLimited } from '@rollcall/gateway'
+import type { GatewayContext } from '@rollcall/gateway'
+import { AddressCounts, rateLimited } from '@rollcall/http'
 import type { Failure } from '@rollcall/protocol'
 import type { ServiceCatalog } from '../instances/catalog.ts'
 
@@ -13,7 +14,7 @@ const PAUSE_MS = 100
 /** Additional time per entry of the answer. Bounds the work for clients that wait for long answers. */
 const PAUSE_PER_ENTRY_MS = 0.05
 
-type QueriesContext = Pick<GatewayContext, 'clock' | 'random' | 'metrics' | 'isStopping'>
+type QueriesContext = Pick<GatewayContext, 'clock' | 'random' | 'metrics'>
 
 export interface BlockingQuery {
   readonly catalog: ServiceCatalog
@@ -32,6 +33,7 @@ export class BlockingQueries {
   readonly #counts = new AddressCounts()
   /** Functions that end the waiting requests. */
   readonly #waiting = new Set<() => void>()
+  #hasEnded = false
 
   constructor(context: QueriesContext) {
     this.#context = context
@@ -43,7 +45,7 @@ export class BlockingQueries {
    */
   async wait(query: BlockingQuery): Promise<Failure | undefined> {
     const { address, response } = query
-    if (response.closed || this.#context.isStopping()) return undefined
+    if (response.closed || this.#hasEnded) return undefined
     if (this.#counts.total >= QUERIES_MAX) return this.#rejection(`too many waiting requests (limit ${QUERIES_MAX})`)
     if (this.#counts.of(address) >= QUERIES_PER_ADDRESS_MAX)
       return this.#rejection(`too many waiting requests from your address (limit ${QUERIES_PER_ADDRESS_MAX})`)
@@ -53,8 +55,9 @@ export class BlockingQueries {
     return undefined
   }
 
-  /** Ends all waiting requests. */
+  /** Ends all waiting requests. Later ones do not wait. */
   end(): void {
+    this.#hasEnded = true
     for (const end of this.#waiting) end()
   }
 

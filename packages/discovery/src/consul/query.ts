@@ -1,5 +1,5 @@
 /** Parameters that Consul's clients send. */
-import { type Field, field } from '@rollcall/gateway'
+import { type Field, field } from '@rollcall/http'
 import { type Failure, fail, nameProblem, ok, parseDuration, slugOf } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { ServiceCatalog } from '../instances/catalog.ts'

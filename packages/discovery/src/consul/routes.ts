@@ -1,19 +1,6 @@
 import { Readable } from 'node:stream'
-import {
-  AnyObject,
-  type Call,
-  field,
-  inOpenQuery,
-  inPath,
-  jsonAnswer,
-  jsonText,
-  pagesOf,
-  payForList,
-  type Route,
-  route,
-  type Values,
-  warn,
-} from '@rollcall/gateway'
+import { AnyObject, type Call, jsonText, pagesOf, payForList, type Route, route } from '@rollcall/gateway'
+import { field, inOpenQuery, inPath, jsonAnswer, type Values, warn } from '@rollcall/http'
 import { isSelected, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { ALL_INSTANCES, ALL_SERVICES, type ServiceCatalog } from '../instances/catalog.ts'

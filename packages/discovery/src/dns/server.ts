@@ -1,5 +1,6 @@
-import type { Clock, Log, Metrics, Random } from '@rollcall/core'
+import type { Clock, Log, MetricsWith, Random } from '@rollcall/core'
 import type { InstanceIndex } from '../instances/instance-index.ts'
+import type { METRICS } from '../metrics.ts'
 import type { Respond } from './listener.ts'
 import { type Reply, readQuery, writeResponse } from './message.ts'
 import { listenTcp } from './tcp.ts'
@@ -19,7 +20,7 @@ export interface DnsInit {
   readonly clock: Clock
   readonly random: Random
   readonly log: Log
-  readonly metrics: Metrics
+  readonly metrics: MetricsWith<typeof METRICS>
 }
 
 export interface DnsServer {

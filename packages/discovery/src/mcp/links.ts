@@ -1,13 +1,7 @@
 /** Search of linked registries for the MCP tools. */
 import type { EntityView, SearchAnswerHit } from '@rollcall/core'
-import {
-  type GatewayContext,
-  type LinkCaller,
-  type Located,
-  mapResult,
-  searchWithLinks,
-  unansweredIn,
-} from '@rollcall/gateway'
+import { type GatewayContext, type LinkCaller, type Located, unansweredIn } from '@rollcall/gateway'
+import { mapResult } from '@rollcall/http'
 import type { Result, SearchRequest } from '@rollcall/protocol'
 
 /** Hits that are read for a filter that the registries cannot apply. */
@@ -29,7 +23,7 @@ export const findWithLinks = async (
 ): Promise<Result<Found>> => {
   context.hourly.searches.add()
   const read = (limit: number) =>
-    searchWithLinks(context, caller, { kind: 'search', request: { ...request, limit, offset: 0 } })
+    context.links.search(context, caller, { kind: 'search', request: { ...request, limit, offset: 0 } })
   const found = await read(isSelective ? READ_MAX : request.limit)
   return mapResult(found, ({ hits, totalFound, weak, links }) => ({
     hits: hits.filter(({ entity }) => accepts(entity)).slice(0, request.limit),

@@ -2,19 +2,8 @@
  * MCP servers in the format of the official MCP registry (API v0.1), for editors that accept its URL.
  */
 
-import {
-  AnyObject,
-  type Call,
-  entityInPath,
-  field,
-  type GatewayContext,
-  inOpenQuery,
-  inPath,
-  jsonAnswer,
-  type Route,
-  type RouteDocs,
-  route,
-} from '@rollcall/gateway'
+import { AnyObject, type Call, entityInPath, type GatewayContext, type Route, route } from '@rollcall/gateway'
+import { field, inOpenQuery, inPath, jsonAnswer, type RouteDocs } from '@rollcall/http'
 import { declaredProtocols, fail, foldText, ok, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { PAGE_CURSOR } from '../find.ts'
@@ -98,7 +87,7 @@ export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] =>
       const { releases, deleted } = await named(servers, context, { ...params, ...query })
       const listed = listedOf(releases)
       const shown = [...(listed.length > 0 ? listed : releases), ...deleted]
-      const items = shown.map((one) => itemOf(one, context.settings.registryHost))
+      const items = shown.map((one) => itemOf(one, context.settings.node.registryHost))
       return items.length === 0 ? notFound(reply) : ok({ servers: items, metadata: { count: items.length } })
     },
   }),
@@ -113,7 +102,7 @@ export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] =>
     handler: async ({ context, reply, params, query }) => {
       const { releases, deleted } = await named(servers, context, { ...params, ...query })
       const release = [...releases, ...deleted].find((one) => hasVersion(one, params.version))
-      return release === undefined ? notFound(reply) : ok(itemOf(release, context.settings.registryHost))
+      return release === undefined ? notFound(reply) : ok(itemOf(release, context.settings.node.registryHost))
     },
   }),
   route({
@@ -129,7 +118,7 @@ export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] =>
       if (!entity.ok) return entity
       if (!declaredProtocols(entity.value.record.profile).includes('mcp')) return notFound(reply)
       const [release] = releasesOf([entity.value], await servers.get())
-      const card = { ...(release && serverOf(release, context.settings.registryHost)), $schema: CARD_SCHEMA }
+      const card = { ...(release && serverOf(release, context.settings.node.registryHost)), $schema: CARD_SCHEMA }
       return jsonAnswer(reply, JSON.stringify(card), 'application/mcp-server-card+json')
     },
   }),
@@ -151,6 +140,6 @@ const named = async (
   const removed = asked.include_deleted ? context.registry.tools.removedServers() : []
   return {
     releases,
-    deleted: deletedOf(removedByName(removed, context.settings.registryHost).get(name) ?? [], releases),
+    deleted: deletedOf(removedByName(removed, context.settings.node.registryHost).get(name) ?? [], releases),
   }
 }

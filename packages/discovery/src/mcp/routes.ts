@@ -1,5 +1,7 @@
 /** `POST /mcp`: tools with which language models find agents (Model Context Protocol over HTTP). */
-import { bodyText, type GatewayContext, type Input, type Route, route } from '@rollcall/gateway'
+
+import { type Input, type Route, route } from '@rollcall/gateway'
+import { bodyText } from '@rollcall/http'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 
@@ -23,8 +25,7 @@ const oneMessage: Input<string> = {
 }
 
 export const mcpRoutes = (): readonly Route[] => {
-  /** A server reads the registry of its context, so principals that see different entities have different ones. */
-  const servers = new WeakMap<GatewayContext, (request: Request) => Promise<Response>>()
+  let serve: ((request: Request) => Promise<Response>) | undefined
   return [
     route({
       id: 'answerMcp',
@@ -45,16 +46,9 @@ export const mcpRoutes = (): readonly Route[] => {
       handler: async ({ context, request, reply, body }) => {
         // Most nodes never get such a request, and the library needs several MB.
         const mcp = await import('./server.ts')
-        const serve = servers.get(context) ?? mcp.createMcp(context)
-        servers.set(context, serve)
+        serve ??= mcp.createMcp(context)
         const headers = new Headers({ 'content-type': 'application/json', [mcp.CALLER_HEADER]: request.callerAddress })
-        headers.set(
-          mcp.LINKS_HEADER,
-          context.links
-            .callerOf(request)
-            .links.map(({ name }) => name)
-            .join(' '),
-        )
+        headers.set(mcp.LINKS_HEADER, context.links.callerOf(request).links.join(' '))
         for (const [name, value] of Object.entries(request.headers))
           if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
         const response = await serve(new Request(ENDPOINT, { method: 'POST', headers, body }))

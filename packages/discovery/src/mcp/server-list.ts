@@ -51,7 +51,7 @@ export const listServers = async (
   const gone = request.withDeleted ? registry.tools.removedServers() : []
   const removed = removedByName(
     gone.filter(({ removedAtMs }) => Number.isNaN(sinceMs) || removedAtMs >= sinceMs),
-    settings.registryHost,
+    settings.node.registryHost,
   )
   const names = await namesToRead(context, { index, removed }, request)
   if (!names.ok) return names
@@ -86,7 +86,7 @@ export const listServers = async (
       if (name === lastName && (lastVersion === undefined || compareVersions(release.version, lastVersion) <= 0))
         continue
       if (items.length === request.limit || chars > PAGE_CHARS_MAX) return page(last)
-      const item = JSON.stringify(itemOf(release, settings.registryHost))
+      const item = JSON.stringify(itemOf(release, settings.node.registryHost))
       items.push(item)
       chars += item.length
       last = `${name}:${release.version}`

@@ -16,8 +16,8 @@ import {
   type Located,
   protocolOf,
   protocolsSpokenBy,
-  withoutEmpty,
 } from '@rollcall/gateway'
+import { withoutEmpty } from '@rollcall/http'
 import {
   cutText,
   fail,
@@ -81,7 +81,7 @@ export const createMcp = (context: GatewayContext): ((request: Request) => Promi
   const serve = ({ requestInfo }: McpRequestContext): McpServer =>
     serverFor(context, {
       address: requestInfo?.headers.get(CALLER_HEADER) ?? '',
-      links: context.links.named(requestInfo?.headers.get(LINKS_HEADER)?.split(' ') ?? []),
+      links: requestInfo?.headers.get(LINKS_HEADER)?.match(/\S+/g) ?? [],
     })
   const handler = createMcpHandler(serve, {
     responseMode: 'json',

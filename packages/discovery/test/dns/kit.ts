@@ -6,7 +6,7 @@ import { CountingMetrics, ManualClock } from '@rollcall/testkit'
 import { decode, encode, type Packet, type Question } from 'dns-packet'
 import { startDns } from '../../src/dns/server.ts'
 import type { DnsRegistry } from '../../src/dns/zone.ts'
-import { InstanceIndex } from '../../src/index.ts'
+import { InstanceIndex } from '../../src/instances/instance-index.ts'
 
 export const DOMAIN = 'rollcall.internal'
 

@@ -1,10 +1,9 @@
 import { Readable } from 'node:stream'
+import { field, inPath, mapResult } from '@rollcall/http'
 import { fail, ok, parseNodeId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayInit } from '../init.ts'
-import { field } from '../routing/fields.ts'
-import { inPath } from '../routing/input.ts'
-import { mapResult, type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { requestContext } from './request-parts.ts'
 
 const NodeAnswerSchema = Type.Object({ node_id: Type.String(), message: Type.String() })

@@ -2,12 +2,12 @@
  * `GET /v1/cluster` lists the nodes of the cluster, `GET /v1/cluster/differences` the entities on which they differ. `GET /v1/info` describes this node and its settings.
  */
 
+import { isLoopbackAddress, isLoopbackHost } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
-import { isLoopbackAddress, isLoopbackHost } from '../address.ts'
 import type { GatewayContext } from '../context.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { registryId } from '../views/entity-view.ts'
 import { clusterJson, comparisonJson, registeredOn } from '../views/node-view.ts'
 import { AnyObject, ClusterNodeSchema, ComparisonSchema } from '../views/schemas.ts'
@@ -86,12 +86,12 @@ const infoJson = (context: GatewayContext, request: FastifyRequest): object => {
     onboarding_mode: onboarding.mode,
     entity_count: registeredOn(node),
     peer_count: registry.cluster.view().nodes.length - 1,
-    zynd_signatures: context.settings.zyndSignatures,
-    mcp: context.settings.hasMcp,
+    zynd_signatures: context.settings.security.zyndSignatures,
+    mcp: context.settings.http.mcp,
     heartbeat: {
-      interval_seconds: context.settings.intervalSeconds,
-      inactive_threshold_seconds: context.settings.inactiveThresholdSeconds,
-      max_clock_skew_seconds: context.settings.maxClockSkewSeconds,
+      interval_seconds: context.settings.heartbeat.intervalSeconds,
+      inactive_threshold_seconds: context.settings.heartbeat.inactiveThresholdSeconds,
+      max_clock_skew_seconds: context.settings.heartbeat.maxClockSkewSeconds,
     },
   }
 }
@@ -102,8 +102,8 @@ const infoJson = (context: GatewayContext, request: FastifyRequest): object => {
  */
 const onboardingOf = ({ settings, info }: GatewayContext, request: FastifyRequest) => {
   const base = mappedOrigin(request, info.url) ?? info.url
-  const url = settings.onboardingUrl === '' && base !== '' ? `${base}/onboard` : settings.onboardingUrl
-  return settings.onboardingMode === 'open' || url === ''
+  const url = settings.onboarding.authUrl === '' && base !== '' ? `${base}/onboard` : settings.onboarding.authUrl
+  return settings.onboarding.mode === 'open' || url === ''
     ? { mode: 'open' as const }
     : { mode: 'restricted' as const, auth_url: url }
 }

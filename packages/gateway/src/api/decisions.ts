@@ -1,8 +1,7 @@
+import { type Field, inBody, mapResult } from '@rollcall/http'
 import { fail, fromBase64, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Field } from '../routing/fields.ts'
-import { inBody } from '../routing/input.ts'
-import { mapResult, type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { isoTime } from '../views/entity-view.ts'
 
 const BANS_MAX = 1_000

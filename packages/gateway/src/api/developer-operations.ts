@@ -1,3 +1,4 @@
+import { bodyText } from '@rollcall/http'
 import {
   copyOf,
   cutText,
@@ -18,8 +19,7 @@ import {
 } from '@rollcall/protocol'
 import type { FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
-import { bodyText } from '../http/body.ts'
-import type { Input } from '../routing/input.ts'
+import type { Input } from '../route.ts'
 import { zyndSignaturesDisabled } from './entity-operations.ts'
 import { signedInput } from './signed-input.ts'
 
@@ -42,7 +42,7 @@ const operationInBody = (
   if (isSignedRequest(text)) return nativeOperation(kind, text)
   const body = parseSignedJson(text)
   if (body === undefined) return fail('malformed', 'the body is not a JSON object')
-  if (!context.settings.zyndSignatures) return zyndSignaturesDisabled('this form of signature')
+  if (!context.settings.security.zyndSignatures) return zyndSignaturesDisabled('this form of signature')
   if (body.signature === undefined || body.signature === '') {
     return fail('unauthenticated', 'missing signature in the body')
   }
@@ -90,7 +90,7 @@ export const signatureInHeader = (context: GatewayContext, request: FastifyReque
   if (authorization === undefined) {
     return fail('unauthenticated', 'missing signature: expected a signed body or an Authorization header')
   }
-  if (!context.settings.zyndSignatures) return zyndSignaturesDisabled('this form of signature')
+  if (!context.settings.security.zyndSignatures) return zyndSignaturesDisabled('this form of signature')
   const credential = /^Bearer(?:-Dev)?[ \t]+(\S+)$/i.exec(authorization.trim())?.[1]
   if (credential === undefined)
     return fail('unauthenticated', 'invalid Authorization header: expected "Bearer" and a signature')

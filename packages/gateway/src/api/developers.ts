@@ -3,13 +3,10 @@
  * §4.3).
  */
 
+import { bodyText, field, inPath, inQuery, jsonAnswer, mapResult, withWarnings } from '@rollcall/http'
 import { developerIdOf, developerOf, ok } from '@rollcall/protocol'
-import { bodyText } from '../http/body.ts'
 import { readListPage } from '../paging/list-page.ts'
-import { field } from '../routing/fields.ts'
-import { converted, inPath, inQuery } from '../routing/input.ts'
-import { jsonAnswer, mapResult, type Route, route } from '../routing/route.ts'
-import { withWarnings } from '../routing/warnings.ts'
+import { converted, type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { stampOf } from '../views/deprecated.ts'
 import { isoTime } from '../views/entity-view.ts'

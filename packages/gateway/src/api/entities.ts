@@ -1,6 +1,16 @@
 /** `POST /v1/entities` registers an entity. `GET /v1/entities` lists entities. */
 
 import {
+  bodyText,
+  field,
+  inQuery,
+  jsonAnswer,
+  mapResult,
+  sendFailure,
+  withoutEmpty,
+  withWarnings,
+} from '@rollcall/http'
+import {
   type EntityId,
   ERRORS,
   isSignedRequest,
@@ -15,14 +25,9 @@ import {
 import { Type } from '@sinclair/typebox'
 import type { FastifyReply } from 'fastify'
 import type { GatewayContext } from '../context.ts'
-import { bodyText } from '../http/body.ts'
-import { sendFailure } from '../http/errors.ts'
 import { readListPage } from '../paging/list-page.ts'
 import { payForOperation } from '../request-cost.ts'
-import { field, withoutEmpty } from '../routing/fields.ts'
-import { inQuery } from '../routing/input.ts'
-import { jsonAnswer, mapResult, type Route, route } from '../routing/route.ts'
-import { withWarnings } from '../routing/warnings.ts'
+import { type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { withFields } from '../views/entity-view.ts'
 import { EntityRef } from '../views/schemas.ts'
@@ -66,7 +71,7 @@ const ListSchema = Type.Object({
 const registration = signedInput('register', (request, { settings }) => {
   const body = bodyText(request)
   if (isSignedRequest(body)) return parseSignedRequest('register', body)
-  return settings.zyndSignatures ? zyndRegistration(body) : zyndSignaturesDisabled('this form of registration')
+  return settings.security.zyndSignatures ? zyndRegistration(body) : zyndSignaturesDisabled('this form of registration')
 })
 
 const { entity_type: ENTITY_TYPE, ...OTHER_FILTERS } = LIST_FILTERS
@@ -115,7 +120,7 @@ export const entitiesRoutes = ({ settings }: GatewayContext): readonly Route[] =
     served: 'forwarded',
     needsReady: true,
     query: inQuery({
-      limit: pageLimit(settings.searchDefaultLimit, LIST_LIMIT_MAX),
+      limit: pageLimit(settings.search.defaultLimit, LIST_LIMIT_MAX),
       offset: PAGE_OFFSET,
       type: field.alias(ENTITY_TYPE, 'entity_type'),
       id_prefix: field.text(FILTER_CHARS_MAX, { description: 'Start of the id, for example zns:e97f.' }),

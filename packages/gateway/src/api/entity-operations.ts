@@ -1,3 +1,4 @@
+import { bodyText } from '@rollcall/http'
 import {
   fail,
   isSignedRequest,
@@ -8,8 +9,7 @@ import {
   parseSignedRequest,
   type Result,
 } from '@rollcall/protocol'
-import { bodyText } from '../http/body.ts'
-import type { Input } from '../routing/input.ts'
+import type { Input } from '../route.ts'
 import { signedInput } from './signed-input.ts'
 
 interface SignedCall {
@@ -78,6 +78,15 @@ export const zyndSignaturesDisabled = (what: string) =>
 
 /** Reads the possible operations of an update or a deregistration. */
 export const entityOperations = (kind: SignedCall['kind']): Input<readonly Operation[]> =>
-  signedInput(kind, (request, { settings: { zyndSignatures } }) =>
-    operationsOfCall({ kind, body: bodyText(request), authorization: request.headers.authorization, zyndSignatures }),
+  signedInput(
+    kind,
+    (
+      request,
+      {
+        settings: {
+          security: { zyndSignatures },
+        },
+      },
+    ) =>
+      operationsOfCall({ kind, body: bodyText(request), authorization: request.headers.authorization, zyndSignatures }),
   )

@@ -1,6 +1,7 @@
 /** `GET`, `PUT` and `DELETE /v1/entities/{id}`: reads, updates and deregisters one entity. */
 
 import type { EntityView } from '@rollcall/core'
+import { type Field, field, inQuery, mapResult, readDenial } from '@rollcall/http'
 import {
   type EntityId,
   equalBytes,
@@ -12,18 +13,15 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
-import { readDenial } from '../access/gate.ts'
 import type { GatewayContext } from '../context.ts'
-import { findAnywhere, REGISTRY_FIELD } from '../links/look-up.ts'
-import { ForeignSchema, foreignJson } from '../links/report.ts'
 import { payForEntity } from '../request-cost.ts'
-import { type Field, field } from '../routing/fields.ts'
-import { inQuery } from '../routing/input.ts'
-import { type Call, mapResult, type Route, route } from '../routing/route.ts'
+import { type Call, type Route, route } from '../route.ts'
 import { stampOf, stampSchema } from '../views/deprecated.ts'
 import { entityJson, isoTime, withFields } from '../views/entity-view.ts'
+import { ForeignSchema, foreignJson } from '../views/foreign-view.ts'
 import { type EntityJson, EntityRef } from '../views/schemas.ts'
 import { entityOperations, tryOperations } from './entity-operations.ts'
+import { findAnywhere, REGISTRY_FIELD } from './find-anywhere.ts'
 import { entityInPath, requestContext } from './request-parts.ts'
 import { withKeyLimit } from './write-limits.ts'
 
@@ -63,7 +61,7 @@ const fieldTimesJson = ({ record }: EntityView): Static<typeof FieldTimesSchema>
 })
 
 export const shownEntity = ({ settings, registry }: GatewayContext, view: EntityView): EntityJson =>
-  entityJson(view, { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId })
+  entityJson(view, { ttlSeconds: settings.heartbeat.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId })
 
 export const entityRoutes: readonly Route[] = [
   route({

@@ -1,10 +1,8 @@
+import { type Field, field, parseFields, queryOf, schemaOfFields, type UnreadBytes, type Values } from '@rollcall/http'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { EventFeeds } from '../feeds/event-feeds.ts'
-import type { UnreadBytes } from '../http/unread-bytes.ts'
-import { type Field, field, parseFields, schemaOfFields, type Values } from '../routing/fields.ts'
-import { type Input, queryOf } from '../routing/input.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Input, type Route, route } from '../route.ts'
 import { requestContext } from './request-parts.ts'
 
 const CURSOR_CHARS_MAX = 256

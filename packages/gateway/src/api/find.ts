@@ -1,14 +1,14 @@
 /** Runs a parsed search in this registry. */
 import type { EntityView, SearchAnswer } from '@rollcall/core'
+import { readyOr503 } from '@rollcall/http'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
 import { withDeadline } from '../deadline.ts'
-import { readyOr503 } from '../routing/readiness.ts'
 import { anyInstance } from './instances.ts'
 import type { SearchInput } from './parse-search.ts'
 
 export const findLocally = (context: GatewayContext, input: SearchInput): Promise<Result<SearchAnswer>> =>
-  withDeadline(context.clock, context.settings.searchTimeoutMs, find(context, input))
+  withDeadline(context.clock, context.settings.search.timeoutMs, find(context, input))
 
 const find = async (context: GatewayContext, input: SearchInput): Promise<Result<SearchAnswer>> => {
   if (input.kind === 'search') return context.registry.search.query(input.request)

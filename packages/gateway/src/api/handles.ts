@@ -3,6 +3,7 @@
  */
 
 import type { DeveloperView } from '@rollcall/core'
+import { bodyText, field, inPath, inQuery, mapResult, readyOr503 } from '@rollcall/http'
 import {
   cutText,
   developerIdOf,
@@ -18,11 +19,7 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { bodyText } from '../http/body.ts'
-import { field } from '../routing/fields.ts'
-import { converted, inPath, inQuery } from '../routing/input.ts'
-import { readyOr503 } from '../routing/readiness.ts'
-import { type Call, mapResult, type Route, route } from '../routing/route.ts'
+import { type Call, converted, type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { BindingRef, HandleAnswerSchema, HandleAvailableSchema, HandleSchema } from '../views/naming-schemas.ts'
 import { handleJson } from '../views/naming-view.ts'

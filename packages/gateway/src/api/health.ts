@@ -3,11 +3,11 @@
  * metrics.
  */
 
+import { mapResult, readyOr503 } from '@rollcall/http'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayInit } from '../init.ts'
-import { readyOr503 } from '../routing/readiness.ts'
-import { mapResult, type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 
 const HealthSchema = Type.Object({
   status: Type.Literal('ok'),

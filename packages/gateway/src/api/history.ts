@@ -2,6 +2,16 @@
 
 import { type EntityView, HISTORY_MS, type Transition } from '@rollcall/core'
 import {
+  commaSeparated,
+  type Field,
+  field,
+  filtersInQuery,
+  inPath,
+  inQuery,
+  invalidField,
+  withoutEmpty,
+} from '@rollcall/http'
+import {
   fail,
   LIMITS,
   ok,
@@ -13,9 +23,7 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { nextIteration, PAGE } from '../paging/pages.ts'
-import { commaSeparated, type Field, field, invalidField, withoutEmpty } from '../routing/fields.ts'
-import { filtersInQuery, inPath, inQuery } from '../routing/input.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { isoTime } from '../views/entity-view.ts'
 import { UptimeSchema, uptimeJson } from '../views/uptime-view.ts'
 

@@ -7,7 +7,7 @@
 
 import { ok, webKeyOf } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { entityInPath } from './request-parts.ts'
 
 const KeySchema = Type.Object({

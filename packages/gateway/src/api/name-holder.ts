@@ -1,8 +1,8 @@
 /** Finds who holds a name under a handle. Services and bound names share one namespace (O6). */
 import type { EntityView, ServiceView } from '@rollcall/core'
+import { field, inPath } from '@rollcall/http'
 import { cutText, fail, foldText, ok, type Result } from '@rollcall/protocol'
-import { field } from '../routing/fields.ts'
-import { converted, inPath } from '../routing/input.ts'
+import { converted } from '../route.ts'
 import { holderOf } from './handles.ts'
 import { HANDLE_SEGMENT } from './request-parts.ts'
 

@@ -1,6 +1,7 @@
 /** `/v1/names`: fully qualified names of entities and services under their developers (N3, O6). */
 
 import type { EntityView } from '@rollcall/core'
+import { field, inPath, mapResult, warn } from '@rollcall/http'
 import {
   cutText,
   type EntityId,
@@ -18,10 +19,7 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { payForEntity } from '../request-cost.ts'
-import { field } from '../routing/fields.ts'
-import { converted, inPath } from '../routing/input.ts'
-import { type Call, mapResult, type Route, route } from '../routing/route.ts'
-import { warn } from '../routing/warnings.ts'
+import { type Call, converted, type Route, route } from '../route.ts'
 import {
   BindingAnswerSchema,
   BindingRef,

@@ -4,6 +4,16 @@
  */
 
 import {
+  bodyText,
+  field,
+  mapResult,
+  noJsonObject,
+  parseFields,
+  schemaOfFields,
+  type Values,
+  withoutEmpty,
+} from '@rollcall/http'
+import {
   copyOf,
   cutText,
   type EntityId,
@@ -19,10 +29,7 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
-import { bodyText } from '../http/body.ts'
-import { field, parseFields, schemaOfFields, type Values, withoutEmpty } from '../routing/fields.ts'
-import { type Input, noJsonObject } from '../routing/input.ts'
-import { mapResult } from '../routing/route.ts'
+import type { Input } from '../route.ts'
 import { developerHandle, entityType, PAGE_OFFSET } from './request-parts.ts'
 import { SELECTOR_FIELDS } from './selector.ts'
 
@@ -174,7 +181,10 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
     if (fields === undefined) return noJsonObject(bodyText(request))
     const enrich = TARGET.enrich.read(fields.enrich, 'enrich')
     const federated = TARGET.federated.read(fields.federated, 'federated')
-    const input = parseSearch(fields, { defaultLimit: settings.searchDefaultLimit, maxLimit: settings.searchMaxLimit })
+    const input = parseSearch(fields, {
+      defaultLimit: settings.search.defaultLimit,
+      maxLimit: settings.search.maxLimit,
+    })
     return mapResult(input, (input) => ({
       input,
       hasCards: enrich.ok && enrich.value,

@@ -1,4 +1,5 @@
 import { allows, asRegistrant, type Principal } from '@rollcall/core'
+import { scopeDenial, UNKNOWN_TOKEN } from '@rollcall/http'
 import {
   type DeveloperId,
   developerIdOf,
@@ -10,15 +11,13 @@ import {
   parseProfile,
   type Result,
 } from '@rollcall/protocol'
-import { UNKNOWN_TOKEN } from '../access/authenticator.ts'
-import { scopeDenial } from '../access/read-access.ts'
 import type { GatewayContext } from '../context.ts'
 
 const SETTING = { setting: 'registration.policy' }
 
 /** Applies the registration policy to an entity. The registry verifies the developer proof. */
 export const mayRegister = (context: GatewayContext, principal: Principal, operation: Operation): Result<undefined> => {
-  if (context.settings.registrationPolicy !== 'developers' && !isBoundToTeams(principal))
+  if (context.settings.registration.policy !== 'developers' && !isBoundToTeams(principal))
     return admit(context, principal, { what: 'entities of listed developers' })
   const content = operationContent(operation)
   if (!content.ok) return content
@@ -60,7 +59,7 @@ const admit = (
   principal: Principal,
   { what, owner }: { readonly what: string; readonly owner?: DeveloperId | undefined },
 ): Result<undefined> => {
-  const { registrationPolicy: policy, registrationDevelopers: listed } = settings
+  const { policy, developers: listed } = settings.registration
   const { teams } = asRegistrant(principal)
   if (isBoundToTeams(principal) && !teams.some((team) => team === owner)) {
     const received =

@@ -1,6 +1,7 @@
 /** Parts that the requests of several routes have in common. */
 
 import type { RequestContext } from '@rollcall/core'
+import { type Field, field, inPath, invalidField, type Values, withoutEmpty } from '@rollcall/http'
 import {
   copyOf,
   cutText,
@@ -15,8 +16,6 @@ import {
 import type { SchemaOptions } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
 import type { EntityFilter } from '../paging/entity-pages.ts'
-import { type Field, field, invalidField, type Values, withoutEmpty } from '../routing/fields.ts'
-import { inPath } from '../routing/input.ts'
 import { OFFSET_MAX } from '../settings.ts'
 
 export const requestContext = (request: FastifyRequest): RequestContext => ({

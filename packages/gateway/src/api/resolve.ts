@@ -1,5 +1,6 @@
 /** `/v1/resolve`: the entity to which a name sends its caller (N3, O6, U1). */
 import { type EntityView, routable, type ServiceView } from '@rollcall/core'
+import { field, filtersInQuery, inPath, inQuery, warn } from '@rollcall/http'
 import {
   compareText,
   fail,
@@ -14,10 +15,7 @@ import {
   slugOf,
 } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
-import { field } from '../routing/fields.ts'
-import { filtersInQuery, inPath, inQuery } from '../routing/input.ts'
-import { type Route, route } from '../routing/route.ts'
-import { warn } from '../routing/warnings.ts'
+import { type Route, route } from '../route.ts'
 import { ResolvedSchema } from '../views/naming-schemas.ts'
 import { resolvedJson } from '../views/naming-view.ts'
 import { inTurn, noInstance, titleOf } from './instances.ts'

@@ -1,18 +1,15 @@
 /** `POST /v1/search` and `GET /v1/search`. */
 
 import { routable, type SearchAnswer, type SearchAnswerHit } from '@rollcall/core'
+import { bodyText, queryOf, type RouteDocs, unknownNames } from '@rollcall/http'
 import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
 import type { FastifyRequest } from 'fastify'
-import type { CardResult } from '../cards/cards.ts'
 import type { GatewayContext } from '../context.ts'
-import { bodyText } from '../http/body.ts'
-import type { FoundHit } from '../links/foreign-hit.ts'
-import { type LinkedAnswer, searchWithLinks } from '../links/linked-search.ts'
-import { foreignJson, unansweredIn } from '../links/report.ts'
-import { queryOf } from '../routing/input.ts'
-import { type Route, type RouteDocs, route } from '../routing/route.ts'
-import { unknownNames } from '../routing/warnings.ts'
+import type { CardResult } from '../ports/cards.ts'
+import type { FoundHit, LinkedAnswer } from '../ports/links.ts'
+import { type Route, route } from '../route.ts'
 import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
+import { foreignJson, unansweredIn } from '../views/foreign-view.ts'
 import { routesJson } from '../views/instance-view.ts'
 import { GroupedAnswerSchema, HIT_INSTANCES_MAX, type SearchAnswerJson } from '../views/search-schemas.ts'
 import { serviceJson } from '../views/service-view.ts'
@@ -84,7 +81,7 @@ const search = async (
   const caller = isFederated ? context.links.callerOf(request) : undefined
   const found: Result<LinkedAnswer> = await (caller === undefined || caller.links.length === 0
     ? findLocally(context, input)
-    : searchWithLinks(context, caller, input))
+    : context.links.search(context, caller, input))
   if (!found.ok) return found
   const latencyMs = clock.monotonicMs() - startedMs
   // Those who read the feed may not be allowed to use the links.
@@ -113,7 +110,7 @@ const cardsOf = async (
   caller: string,
 ): Promise<ReadonlyMap<EntityId, CardResult>> => {
   const entities = answer.hits.map(({ entity }) => entity)
-  const found = await context.cards.many(entities, { caller, timeoutMs: context.settings.enrichTimeoutMs })
+  const found = await context.cards.many(entities, caller)
   let charsLeft = CARD_CHARS_MAX
   const fitting = new Map<EntityId, CardResult>()
   for (const { id } of entities) {
@@ -164,7 +161,7 @@ const answerJson = (
   input: SearchInput,
   found: LinkedAnswer & { readonly cards: ReadonlyMap<EntityId, CardResult> | undefined; readonly latencyMs: number },
 ): SearchAnswerJson => {
-  const ttlSeconds = context.settings.inactiveThresholdSeconds
+  const ttlSeconds = context.settings.heartbeat.inactiveThresholdSeconds
   const { nodeId } = context.registry.cluster
   const offset = input.kind === 'search' ? input.request.offset : input.offset
   const isPaged = input.kind === 'search' && input.request.cursor === undefined && found.links === undefined

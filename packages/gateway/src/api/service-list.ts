@@ -1,10 +1,10 @@
 /** Filters and sorts all services before it cuts a page from them. */
 import type { Registry, ServiceView } from '@rollcall/core'
+import { field, type Values } from '@rollcall/http'
 import { compareText, foldText, LIMITS } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { nextIteration, PAGE } from '../paging/pages.ts'
-import { field, type Values } from '../routing/fields.ts'
 import { SERVICE_STATUSES, type ServiceJson, ServiceSchema, serviceJson } from '../views/service-view.ts'
 
 type Order = (a: ServiceJson, b: ServiceJson) => number

@@ -1,5 +1,6 @@
 /** `/v1/services`: services with an owner, and their instances (O1). */
 import type { ServiceView } from '@rollcall/core'
+import { bodyText, field, filtersInQuery, inPath, mapResult, type Values } from '@rollcall/http'
 import {
   developerIdOf,
   type Failure,
@@ -16,11 +17,8 @@ import {
   serviceOf,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { bodyText } from '../http/body.ts'
 import { payForLookup } from '../request-cost.ts'
-import { field, type Values } from '../routing/fields.ts'
-import { filtersInQuery, type Input, inPath } from '../routing/input.ts'
-import { type Call, mapResult, type Route, route } from '../routing/route.ts'
+import { type Call, type Input, type Route, route } from '../route.ts'
 import { isoTime, listedEntityJson } from '../views/entity-view.ts'
 import {
   INSTANCE_STATES,
@@ -198,7 +196,7 @@ const detail = ({ context, query }: Call<unknown, Values<typeof DETAIL_FIELDS>>,
   const selector = selectorOf(query)
   const selected = all.filter(({ record }) => isSelected(record.profile, selector))
   const ordered = query.order.flatMap((state) => selected.filter((instance) => stateOf(instance) === state))
-  const options = { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId }
+  const options = { ttlSeconds: settings.heartbeat.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId }
   return {
     ...serviceJson(view, all, registry.history.summary(view.id)),
     instances: ordered.slice(query.offset, query.offset + query.limit).map((one) => listedEntityJson(one, options)),

@@ -1,9 +1,9 @@
 /** The body of a signed request, in the native form or in that of Zynd's clients. */
+
+import { bodyText, noJsonObject, unknownNames } from '@rollcall/http'
 import { fail, isJsonObject, jsonObjectProblem, type OperationKind, parseSignedJson } from '@rollcall/protocol'
-import { bodyText } from '../http/body.ts'
 import { membersOf, signedRequestSchema } from '../pages/signed-requests.ts'
-import { type Input, noJsonObject } from '../routing/input.ts'
-import { unknownNames } from '../routing/warnings.ts'
+import type { Input } from '../route.ts'
 
 /** Members that only repeat who signs or is meant. OpenAPI does not list them. */
 const REPEATED: Partial<Record<OperationKind, readonly string[]>> = {

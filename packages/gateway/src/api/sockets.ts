@@ -4,7 +4,7 @@
  */
 
 import { CLOSE_CODES, fail } from '@rollcall/protocol'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { OUTCOMES_TEXT } from '../views/schemas.ts'
 
 const CLOSES = Object.entries(CLOSE_CODES)

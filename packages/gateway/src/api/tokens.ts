@@ -3,7 +3,7 @@ import type { ClusterToken } from '@rollcall/core'
 import { ok, SCOPES } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { isoTime } from '../views/entity-view.ts'
 
 const TokenSchema = Type.Object({

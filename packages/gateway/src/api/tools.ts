@@ -1,5 +1,6 @@
 /** `/v1/tools`: the tools of an entity or a service, their versions, and what changed between two of them. */
 import { type EntityView, NO_TOOLS, type ToolSet, type ToolVersion } from '@rollcall/core'
+import { field, filtersInQuery, inPath } from '@rollcall/http'
 import {
   type EntityId,
   fail,
@@ -15,16 +16,14 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import type { LinkCaller } from '../links/links.ts'
-import { findAnywhere, REGISTRY_FIELD } from '../links/look-up.ts'
-import { omittedOf } from '../links/report.ts'
+import type { LinkCaller } from '../ports/links.ts'
 import { payForList } from '../request-cost.ts'
-import { field } from '../routing/fields.ts'
-import { filtersInQuery, inPath } from '../routing/input.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { isoTime } from '../views/entity-view.ts'
+import { omittedOf } from '../views/foreign-view.ts'
 import { AnyObject } from '../views/schemas.ts'
 import { diffTools, ToolChangeSchema } from '../views/tools-diff.ts'
+import { findAnywhere, REGISTRY_FIELD } from './find-anywhere.ts'
 import { ID_SEGMENT, idOfPath } from './request-parts.ts'
 
 /** Variants of a service, and instances of a variant, in an answer. */

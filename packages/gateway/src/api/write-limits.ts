@@ -1,11 +1,10 @@
 /** Rate limits that count accepted writes. */
 
+import { limitKeyOf, rateLimited } from '@rollcall/http'
 import type { EntityId, Result } from '@rollcall/protocol'
 import type { TokenBuckets } from '@rollcall/utils'
 import type { FastifyRequest } from 'fastify'
-import { limitKeyOf } from '../address.ts'
 import type { GatewayContext } from '../context.ts'
-import { rateLimited } from '../http/errors.ts'
 
 const WRITES = { reason: 'writes_of_key', message: 'too many writes for this id' } as const
 const REGISTRATIONS = {

@@ -5,9 +5,8 @@
 
 import type { ServerResponse } from 'node:http'
 import type { Clock, Log, Metrics, Registry, RegistryEvent } from '@rollcall/core'
+import { AddressCounts, rateLimited } from '@rollcall/http'
 import type { Failure } from '@rollcall/protocol'
-import { AddressCounts } from '../address-counts.ts'
-import { rateLimited } from '../http/errors.ts'
 import { FEED_COMMENT_MS, type GatewaySettings } from '../settings.ts'
 import { eventJson } from '../views/event-view.ts'
 import { clusterJson } from '../views/node-view.ts'
@@ -49,7 +48,7 @@ export class EventFeeds {
 
   /** Returns the failure for another subscriber from this address if a limit is reached. */
   limitFailure(address: string): Failure | undefined {
-    const { feedsMax } = this.#init.settings
+    const feedsMax = this.#init.settings.limits.eventFeeds
     const perAddressMax = Math.ceil(feedsMax / ADDRESS_PART)
     if (this.#open.total >= feedsMax)
       return rateLimited(`too many event subscribers (limit ${feedsMax})`, RETRY_SECONDS)

@@ -6,7 +6,7 @@ import { extname } from 'node:path'
 import { ok, type Result } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { ASSETS_URL } from '../assets-url.ts'
-import type { Route } from '../routing/route.ts'
+import type { Route } from '../route.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',

@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto'
 import { loadDashboard } from '@rollcall/dashboard'
+import { type Login, notModified } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
-import { type Login, tokenEndpointSource } from '../login/login.ts'
-import { notModified, type Route } from '../routing/route.ts'
+import type { Route } from '../route.ts'
 import { contentPolicy, pageRoute, typeOf, withRelativePaths } from './asset.ts'
 
 const VIEWS = [
@@ -33,7 +33,7 @@ export const dashboardRoutes = (login: Login | undefined): readonly Route[] => {
     pageRoute(path, ({ request, reply }) => {
       const script = path === '/' ? ADD_SLASH + PIN_ICON : PIN_ICON
       const scripts = [script, withRelativePaths(importMap, request)]
-      reply.header('content-security-policy', contentPolicy(scripts, login && tokenEndpointSource(login)))
+      reply.header('content-security-policy', contentPolicy(scripts, login?.tokenEndpointSource()))
       reply.type(typeOf('index.html'))
       return ok(withRelativePaths(page, request).replace(ICON, `$&<script>${script}</script>`))
     }),

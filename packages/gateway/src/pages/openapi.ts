@@ -4,15 +4,15 @@
  */
 
 import swagger from '@fastify/swagger'
+import { SECURITY_SCHEMES } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
 import type { FastifyInstance } from 'fastify'
 import type { GatewayContext } from '../context.ts'
-import { SECURITY_SCHEMES } from '../routing/access.ts'
-import { describeRoute } from '../routing/describe.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { BindingSchema, DeveloperSchema } from '../views/naming-schemas.ts'
 import { EntitySchema, ErrorSchema, EventSchema } from '../views/schemas.ts'
 import { assetRoute } from './asset.ts'
+import { describeRoute } from './describe-route.ts'
 
 /** Registers the OpenAPI generator. Routes registered earlier are missing from the document. */
 export const describeRoutes = async (app: FastifyInstance, context: GatewayContext): Promise<void> => {

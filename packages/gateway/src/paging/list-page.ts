@@ -21,7 +21,7 @@ export interface ListPage {
 /** Reads a page of a list in parts, so that entities with long texts do not block the event loop. */
 export const readListPage = async ({ registry, settings }: GatewayContext, filter: ListFilter): Promise<ListPage> => {
   const { entities, cluster } = registry
-  const options = { ttlSeconds: settings.inactiveThresholdSeconds, nodeId: cluster.nodeId }
+  const options = { ttlSeconds: settings.heartbeat.inactiveThresholdSeconds, nodeId: cluster.nodeId }
   const isOwned = filter.developerId !== undefined || filter.developerHandle !== undefined
   const part = isOwned ? OWNED_PART : PART
   const texts: string[] = []

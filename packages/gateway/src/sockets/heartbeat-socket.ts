@@ -144,7 +144,10 @@ export abstract class HeartbeatSocket extends ServerSocket {
 
   protected override onOverLimit(): void {
     this.countBeat('rate_limited')
-    this.sendError('rate_limited', `too many frames (limit ${this.context.settings.framesPerSecond} per second)`)
+    this.sendError(
+      'rate_limited',
+      `too many frames (limit ${this.context.settings.limits.framesPerSecondPerSocket} per second)`,
+    )
   }
 
   protected override onError(error: unknown): void {

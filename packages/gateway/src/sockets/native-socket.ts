@@ -178,10 +178,10 @@ export class NativeSocket extends HeartbeatSocket {
     const { settings, registry } = this.context
     this.#sendFrame({
       type: 'welcome',
-      interval_seconds: settings.intervalSeconds,
-      inactive_threshold_seconds: settings.inactiveThresholdSeconds,
+      interval_seconds: settings.heartbeat.intervalSeconds,
+      inactive_threshold_seconds: settings.heartbeat.inactiveThresholdSeconds,
       limits: {
-        frame_bytes: settings.frameBytesMax,
+        frame_bytes: settings.limits.frameBytes,
         entities: LIMITS.sessionEntitiesMax,
         health_bytes: LIMITS.healthBytesMax,
       },

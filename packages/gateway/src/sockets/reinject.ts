@@ -9,7 +9,7 @@
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { TLSSocket } from 'node:tls'
-import type { ResponseOrder } from '../http/response-order.ts'
+import type { ResponseOrder } from '@rollcall/http'
 
 const DROPPED = new Set(['upgrade', 'http2-settings', 'connection'])
 

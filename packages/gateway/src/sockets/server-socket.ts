@@ -3,11 +3,11 @@
  * output, idle detection and closing.
  */
 import type { Clock, Log, Metrics, Random, Registry } from '@rollcall/core'
+import type { RequestLimits } from '@rollcall/http'
 import { CLOSE_CODES, type CloseReason } from '@rollcall/protocol'
 import type { RawData } from 'ws'
 import type { ActivityBus } from '../activity/activity-bus.ts'
 import type { Lookup } from '../api/lookup.ts'
-import type { RequestLimits } from '../context.ts'
 import type { GatewaySettings } from '../settings.ts'
 import type { GatewaySocket } from './gateway-socket.ts'
 import type { SocketKind, SocketTable } from './socket-table.ts'
@@ -160,7 +160,10 @@ export abstract class ServerSocket {
   // Refills only an empty bucket, which saves reading the clock for most frames. A bucket that was full for a while can
   // therefore admit up to two bursts in a row.
   #refill(): void {
-    const { framesPerSecond, framesBurst } = this.context.settings
+    const {
+      framesBurst,
+      limits: { framesPerSecondPerSocket: framesPerSecond },
+    } = this.context.settings
     const nowMs = this.context.clock.monotonicMs()
     this.#tokens += ((nowMs - this.#refilledMs) * framesPerSecond) / 1000
     this.#refilledMs = nowMs

@@ -1,6 +1,6 @@
 /** Tracks the open sockets of this node, with counts per kind and per address. */
 import type { Metrics } from '@rollcall/core'
-import { AddressCounts } from '../address-counts.ts'
+import { AddressCounts } from '@rollcall/http'
 import type { ServerSocket } from './server-socket.ts'
 
 const SOCKET_KINDS = ['native', 'zynd', 'documented', 'activity'] as const

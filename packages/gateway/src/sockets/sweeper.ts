@@ -5,8 +5,7 @@
  * sweeps too, so its sockets age by one sweep and stay open (L5). It also avoids reading the clock for every frame.
  */
 import type { Clock } from '@rollcall/core'
-import type { GatewaySettings } from '../settings.ts'
-import { HELLO_SECONDS } from '../settings.ts'
+import { type GatewaySettings, HELLO_SECONDS } from '../settings.ts'
 import type { SocketTable } from './socket-table.ts'
 
 const SWEEP_MS_MAX = 1_000
@@ -47,7 +46,7 @@ export class Sweeper {
   #cancel: (() => void) | undefined
 
   constructor(clock: Clock, table: SocketTable, settings: GatewaySettings) {
-    const { pingSeconds, idleLimitSeconds } = settings
+    const [{ pingSeconds }, idleLimitSeconds] = [settings, settings.limits.socketIdleSeconds]
     const shortestMs = 1000 * Math.min(idleLimitSeconds, pingSeconds === 0 ? idleLimitSeconds : pingSeconds)
     this.#sweepMs = Math.min(SWEEP_MS_MAX, Math.max(SWEEP_MS_MIN, shortestMs / 10))
     this.#clock = clock
@@ -59,7 +58,7 @@ export class Sweeper {
       hello: sweepsIn(HELLO_SECONDS),
       probe: pingSeconds === 0 ? Number.POSITIVE_INFINITY : sweepsIn(PROBE_SECONDS),
       probeAnswer: sweepsIn(PROBE_ANSWER_SECONDS),
-      missedBeat: sweepsIn(MISSED_BEAT_INTERVALS * Math.max(BEAT_SECONDS_MIN, settings.intervalSeconds)),
+      missedBeat: sweepsIn(MISSED_BEAT_INTERVALS * Math.max(BEAT_SECONDS_MIN, settings.heartbeat.intervalSeconds)),
     }
   }
 

@@ -8,21 +8,26 @@
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Principal } from '@rollcall/core'
+import {
+  addressOf,
+  limitKeyOf,
+  listenForErrors,
+  mapResult,
+  pathOfRoute,
+  rateLimited,
+  readyOr503,
+  requestIdOf,
+  routeDenial,
+  type Transport,
+  writeFailure,
+} from '@rollcall/http'
 import { type EntityId, ERRORS, type Failure, fail, ok, type Result } from '@rollcall/protocol'
 import { type Server as SocketServer, WebSocketServer } from 'ws'
-import { routeDenial } from '../access/gate.ts'
-import { addressOf, limitKeyOf } from '../address.ts'
 import { zyndSignaturesDisabled } from '../api/entity-operations.ts'
-import { NO_RELAY, type RelayPort } from '../api/relay.ts'
 import { idOfPath } from '../api/request-parts.ts'
+import type { GatewayContext } from '../context.ts'
 import type { EventFeeds } from '../feeds/event-feeds.ts'
-import { rateLimited } from '../http/errors.ts'
-import { writeFailure } from '../http/raw-response.ts'
-import { listenForErrors } from '../http/socket-errors.ts'
-import type { Transport } from '../http/transport.ts'
-import { requestIdOf } from '../request-id.ts'
-import { readyOr503 } from '../routing/readiness.ts'
-import { mapResult, pathOfRoute, type Route } from '../routing/route.ts'
+import type { Route } from '../route.ts'
 import { ActivitySocket } from './activity-socket.ts'
 import { DocumentedSocket } from './documented-socket.ts'
 import { GatewaySocket } from './gateway-socket.ts'
@@ -35,10 +40,12 @@ import { ZyndSocket } from './zynd-socket.ts'
 /** Time limit for the client's close frame, milliseconds. */
 const CLOSE_TIMEOUT_MS = 5_000
 
-interface UpgradeContext extends Transport, Pick<SocketContext, 'table' | 'sweeper'> {
+interface UpgradeContext
+  extends GatewayContext,
+    Pick<Transport, 'order' | 'unread'>,
+    Pick<SocketContext, 'table' | 'sweeper'> {
   readonly routes: readonly Route[]
   readonly feeds: EventFeeds
-  readonly relay: RelayPort | undefined
 }
 
 interface Admitted {
@@ -47,6 +54,8 @@ interface Admitted {
   readonly id?: EntityId
   /** The socket closes when the token of this principal ends. */
   readonly reader?: Principal
+  /** Present if a module speaks on the socket. */
+  readonly takeOver?: Route['upgrade']
 }
 
 interface UpgradeRequest {
@@ -61,6 +70,7 @@ interface UpgradeRequest {
 export class UpgradeHandler {
   readonly #context: UpgradeContext
   readonly #server: Server
+  readonly #modulePaths: readonly string[]
   readonly #websockets: SocketServer<typeof GatewaySocket>
   /** Connections that are owned neither by the HTTP server nor by a WebSocket yet. */
   readonly #pending = new Set<Duplex>()
@@ -68,12 +78,13 @@ export class UpgradeHandler {
   constructor(context: UpgradeContext, server: Server) {
     this.#context = context
     this.#server = server
+    this.#modulePaths = context.routes.filter(({ upgrade }) => upgrade !== undefined).map(pathOfRoute)
     const options = {
       noServer: true,
       clientTracking: false,
       // Compression increases the memory per connection from 10 to 254 KiB.
       perMessageDeflate: false,
-      maxPayload: context.settings.frameBytesMax,
+      maxPayload: context.settings.limits.frameBytes,
       closeTimeout: CLOSE_TIMEOUT_MS,
       WebSocket: GatewaySocket,
     }
@@ -94,12 +105,13 @@ export class UpgradeHandler {
       return
     }
     const { clock, random, settings } = this.#context
-    const caller = { address: addressOf(request, settings.trustProxy), requestId: requestIdOf(request, random) }
+    const caller = { address: addressOf(request, settings.http.trustProxy), requestId: requestIdOf(request, random) }
     this.#context.unread.add(socket, caller.address)
     // Replaces the header, so that it always holds the id of this request.
     request.headers['x-request-id'] = caller.requestId
     const startedMs = clock.monotonicMs()
-    const upgrade = { request, socket, head, caller, route: parseUpgradeRoute(request.url ?? ''), startedMs }
+    const route = parseUpgradeRoute(request.url ?? '', this.#modulePaths)
+    const upgrade = { request, socket, head, caller, route, startedMs }
     void this.#handle(upgrade).finally(() => this.#pending.delete(socket))
   }
 
@@ -136,8 +148,9 @@ export class UpgradeHandler {
       return rejection === undefined ? ok({ context, reader: principal }) : this.#countRejected(rejection)
     }
     const isZynd = route.kind === 'zynd' || route.kind === 'documented'
-    if (isZynd && !settings.zyndSignatures) return zyndSignaturesDisabled('this form of heartbeat')
-    if (route.kind !== 'zynd') return mapResult(readyOr503(context, 'sessions'), () => ({ context }))
+    if (isZynd && !settings.security.zyndSignatures) return zyndSignaturesDisabled('this form of heartbeat')
+    if (route.kind !== 'zynd')
+      return mapResult(readyOr503(context, 'sessions'), () => ({ context, takeOver: declared.upgrade }))
     const id = idOfPath(route.id)
     if (!id.ok) return id
     return mapResult(await context.lookup.find(id.value, 'local'), () => ({ context, id: id.value }))
@@ -147,9 +160,8 @@ export class UpgradeHandler {
     const { request, socket, head, caller, route } = upgrade
     const { table, isStopping } = this.#context
     if (isStopping()) return this.#reject(upgrade, fail('node_not_ready', 'the node is stopping'))
-    if (route?.kind === 'tunnel') {
-      const { relay } = this.#context
-      const failure = relay === undefined ? NO_RELAY : relay.acceptTunnel(request, socket, head, caller.address)
+    if (admitted.takeOver !== undefined) {
+      const failure = admitted.takeOver(request, socket, head, caller.address)
       return failure === undefined ? this.#observe(upgrade, 101) : this.#reject(upgrade, failure)
     }
     if (!table.hasRoomFor(caller.address)) {

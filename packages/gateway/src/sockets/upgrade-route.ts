@@ -1,7 +1,7 @@
 /** Parses the URL of a WebSocket upgrade. Accepts percent-encoded colons and duplicate slashes. */
 
 export interface UpgradeRoute {
-  readonly kind: 'native' | 'zynd' | 'documented' | 'activity' | 'tunnel'
+  readonly kind: 'native' | 'zynd' | 'documented' | 'activity' | 'module'
   /** Route pattern for metrics. */
   readonly pattern: string
   /** Entity id of `/v1/entities/{id}/ws`, not validated. */
@@ -13,15 +13,14 @@ const FIXED: Readonly<Record<string, UpgradeRoute['kind']>> = {
   '/v1/session': 'native',
   '/v1/heartbeat': 'documented',
   '/v1/ws/activity': 'activity',
-  '/v1/tunnel': 'tunnel',
 }
 const ENTITY = /^\/v1\/entities\/([^/]+)\/ws$/
 
-export const parseUpgradeRoute = (url: string): UpgradeRoute | undefined => {
+export const parseUpgradeRoute = (url: string, modulePaths: readonly string[] = []): UpgradeRoute | undefined => {
   const [rawPath = '', ...rest] = url.split('?')
   const query = new URLSearchParams(rest.join('?'))
   const path = rawPath.replace(/\/{2,}/g, '/').replace(/(?<=.)\/$/, '')
-  const kind = Object.hasOwn(FIXED, path) ? FIXED[path] : undefined
+  const kind = Object.hasOwn(FIXED, path) ? FIXED[path] : modulePaths.includes(path) ? 'module' : undefined
   if (kind !== undefined) return { kind, pattern: path, id: '', query }
   const [, encoded] = ENTITY.exec(path) ?? []
   const id = encoded === undefined ? undefined : decoded(encoded)

@@ -3,10 +3,10 @@
  * (api.md).
  */
 import type { BeatRejection, EntityView } from '@rollcall/core'
+import { reasonText } from '@rollcall/http'
 import {
   type DeveloperProof,
   type EntityRecord,
-  type Failure,
   FIELDS,
   formatKey,
   formatSignature,
@@ -166,9 +166,6 @@ type OmitUndefined<T> = { [K in keyof T as undefined extends T[K] ? never : K]: 
 }
 /** Tells the compiler that undefined members are absent, as they are in JSON text. */
 const omitUndefined = <T extends object>(value: T): OmitUndefined<T> => value as OmitUndefined<T>
-
-/** Formats a failure as a field of a successful response: the code, a colon and the message. */
-export const reasonText = ({ code, message }: Failure): string => `${code}: ${message}`
 
 /** Ids of nodes in Zynd's format. A cluster has few nodes, and every entity names one. */
 const registryIds = new LruMap<NodeId, string>(1_024)

@@ -1,6 +1,6 @@
 /** Response schema of a search whose results may stand for services. */
 import { type Static, Type } from '@sinclair/typebox'
-import { ForeignSchema, LinksReportSchema } from '../links/report.ts'
+import { ForeignSchema, LinksReportSchema } from './foreign-view.ts'
 import { routesSchema } from './instance-view.ts'
 import { HitSchema, SearchAnswerSchema } from './schemas.ts'
 import { ServiceSchema } from './service-view.ts'

@@ -1,7 +1,7 @@
 import { ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayInit } from '../init.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { IdentityProver } from './identity-proof.ts'
 
 const Time = Type.String({ format: 'date-time' })

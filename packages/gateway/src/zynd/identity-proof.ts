@@ -4,9 +4,8 @@
  */
 
 import type { Clock } from '@rollcall/core'
+import type { NodeInfo, TlsSource } from '@rollcall/http'
 import { canonicalJson, formatKey, formatSignature, registryIdOf, type Signer, utf8 } from '@rollcall/protocol'
-import type { GatewayInfo } from '../context.ts'
-import type { TlsSource } from '../init.ts'
 
 const DAY_MS = 86_400_000
 /** Validity of a proof. Long enough for cached copies, and short enough to limit the use of a lost key. */
@@ -34,7 +33,7 @@ export interface IdentityProof {
 export class IdentityProver {
   readonly #clock: Clock
   readonly #signer: Signer
-  readonly #info: GatewayInfo
+  readonly #info: NodeInfo
   readonly #tls: TlsSource | undefined
   #proof: IdentityProof | undefined
   #issuedMs = 0
@@ -42,7 +41,7 @@ export class IdentityProver {
   constructor(init: {
     readonly clock: Clock
     readonly signer: Signer
-    readonly info: GatewayInfo
+    readonly info: NodeInfo
     readonly tls?: TlsSource | undefined
   }) {
     this.#clock = init.clock

@@ -1,8 +1,9 @@
 /** `GET /v1/network/*`: this node and its peers in Zynd's format (zynd-wire.md §4.4). */
 
 import type { ClusterNodeView, Registry } from '@rollcall/core'
+import type { RouteDocs } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
-import { type Route, type RouteDocs, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { registryId } from '../views/entity-view.ts'
 import { peerJson, registeredOn } from '../views/node-view.ts'
 import { AnyObject } from '../views/schemas.ts'

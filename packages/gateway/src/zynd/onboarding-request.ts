@@ -1,10 +1,9 @@
 /** Parses the query of the onboarding page, as sent by the program that logs in (zynd-wire.md §4.4). */
 
+import { type Field, field, invalidField, mapResult, parseFields, queryOf, schemaOfFields } from '@rollcall/http'
 import { LIMITS, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { type Field, field, invalidField, parseFields, schemaOfFields } from '../routing/fields.ts'
-import { type Input, queryOf } from '../routing/input.ts'
-import { mapResult } from '../routing/route.ts'
+import type { Input } from '../route.ts'
 
 export interface OnboardingRequest {
   /** Shared secret of the program and the user's browser. It encrypts the key. */

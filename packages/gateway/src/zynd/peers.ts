@@ -1,11 +1,10 @@
 /** `POST /v1/network/peers`: makes this node dial another one until it stops. Requires an admin token. */
 
+import { field, inBody } from '@rollcall/http'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayInit } from '../init.ts'
-import { field } from '../routing/fields.ts'
-import { inBody } from '../routing/input.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 
 const ADDRESS_CHARS_MAX = 512
 

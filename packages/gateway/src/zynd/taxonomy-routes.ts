@@ -3,7 +3,7 @@
 import { ok } from '@rollcall/protocol'
 import { type TObject, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { type Route, route } from '../routing/route.ts'
+import { type Route, route } from '../route.ts'
 import { type Taxonomy, TaxonomyReader } from './taxonomy.ts'
 
 export const taxonomyRoutes = ({ registry, clock }: GatewayContext): readonly Route[] => {

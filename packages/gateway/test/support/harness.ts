@@ -12,9 +12,11 @@ import {
   zyndRegistration,
 } from '@rollcall/protocol'
 import { CountingMetrics, inlineVerifier } from '@rollcall/testkit'
-import { Authenticator, createGateway, type Gateway, type GatewayInit, type GatewaySettings } from '../../src/index.ts'
+import { Authenticator } from '../../../http/src/index.ts'
+import type { Gateway } from '../../src/index.ts'
 import { nodeSigner } from './keys.ts'
 import { ScriptedRegistry, viewOf } from './scripted-registry.ts'
+import { startWithModules } from './with-modules.ts'
 
 export const systemClock: Clock = {
   wallMs: () => Date.now(),
@@ -67,29 +69,27 @@ export const accepting = (tokens: Readonly<Record<string, Scope>>): Authenticato
 
 const TOKENS = { 'let-me-in': 'admin', 'read-only': 'read' } as const
 
-/** Starts a gateway that accepts `TOKENS`. */
-export const startGateway = async (
-  t: TestContext,
-  settings: Partial<GatewaySettings> = {},
-  change: Partial<Omit<GatewayInit, 'registry' | 'metrics' | 'log'>> = {},
-): Promise<Harness> => {
+/** Starts a gateway with all modules that accepts `TOKENS`. */
+export const startGateway = async (t: TestContext, settings = {}, change = {}): Promise<Harness> => {
   const registry = new ScriptedRegistry()
   const metrics = new CountingMetrics()
   const log = new LinesLog()
-  const gateway = createGateway({
-    registry,
+  const gateway = await startWithModules(
+    {
+      registry,
+      clock: systemClock,
+      random: { next: () => 0.5, bytes: (length) => randomBytes(length) },
+      log,
+      metrics,
+      signer: nodeSigner,
+      verifier: inlineVerifier,
+      info: { name: 'node-a', version: '0.1.0', url: 'http://a.example' },
+      authenticator: accepting(TOKENS),
+      ...change,
+    },
     settings,
-    clock: systemClock,
-    random: { next: () => 0.5, bytes: (length) => randomBytes(length) },
-    log,
-    metrics,
-    signer: nodeSigner,
-    verifier: inlineVerifier,
-    info: { name: 'node-a', version: '0.1.0', url: 'http://a.example' },
-    authenticator: accepting(TOKENS),
-    ...change,
-  })
-  const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })
+  )
+  const { port } = gateway
   t.after(() => gateway.stop())
   return { registry, gateway, metrics, log, port, url: `http://127.0.0.1:${port}`, ws: `ws://127.0.0.1:${port}` }
 }

@@ -1,6 +1,6 @@
 /** Settings of earlier releases. A node accepts them with a warning. default.toml leaves them out. */
 import { LIMITS } from '@rollcall/protocol'
-import type { Setting } from './setting.ts'
+import { FORMATS, type Setting } from '@rollcall/settings'
 
 export const DEPRECATED_SETTINGS = [
   {
@@ -15,7 +15,7 @@ export const DEPRECATED_SETTINGS = [
   {
     key: 'mesh.allow_peers',
     kind: 'list',
-    format: 'peer_id',
+    format: FORMATS.peer_id,
     max: LIMITS.membersMax,
     default: [],
     deprecated: true,

@@ -1,11 +1,10 @@
 /** Loads the configuration from flags, environment, file and defaults, and validates it. */
 import { homedir, hostname } from 'node:os'
 import { parsePath } from '@rollcall/identity/node'
-import { type Config, toConfig } from './config.ts'
+import { configOf, type SettingValue } from '@rollcall/settings'
 import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
 import { contradictions, loweredSkewSeconds } from './relations.ts'
-import type { SettingValue } from './setting.ts'
-import { SETTINGS, type SettingKey } from './settings.ts'
+import { type Config, SETTINGS, type SettingKey } from './settings.ts'
 import { fromEnvironment, fromFile, fromFlags, type NodeOptions } from './sources.ts'
 import { describeAllowed, readValue, showValue } from './values.ts'
 import { type Environment, unknownVariables } from './variables.ts'
@@ -59,7 +58,7 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
   })
   if (fileWarning !== undefined) warnings.push(`the path of the configuration file ${fileWarning}.`)
   warnings.push(...[...remarks.values()].flat(), ...unknownVariables(environment).map(({ warning }) => warning))
-  const skew = loweredSkewSeconds(toConfig(values))
+  const skew = loweredSkewSeconds(configOf(SETTINGS, values))
   if (skew !== undefined) {
     warnings.push(
       `using heartbeat.max_clock_skew_seconds = ${skew} instead of ${values.get('heartbeat.max_clock_skew_seconds')}: heartbeat.inactive_threshold_seconds must be at least 4 × the skew + 2 × heartbeat.interval_seconds. Raise the threshold or lower the skew.`,
@@ -75,7 +74,7 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
     values.set('limits.socket_idle_seconds', threshold + IDLE_MARGIN_SECONDS)
     sources.set('limits.socket_idle_seconds', 'raised to fit heartbeat.inactive_threshold_seconds')
   }
-  const config = toConfig(values)
+  const config = configOf(SETTINGS, values)
   if (problems.length === 0) problems.push(...contradictions(config))
   return problems.length === 0 ? { ok: true, config, sources, warnings } : { ok: false, problems }
 }

@@ -1,8 +1,6 @@
 /** Constraints between settings (L11). Each error names both settings and the bound. */
-import type { Config } from './config.ts'
-import { linkProblems } from './link-settings.ts'
-import { loginContradictions } from './login-relations.ts'
-import type { SettingKey } from './settings.ts'
+import { MODULES } from '../modules.ts'
+import type { Config, SettingKey } from './settings.ts'
 
 interface Relation {
   readonly key: SettingKey
@@ -66,24 +64,8 @@ export const contradictions = (config: Config): readonly string[] => [
     ({ key, must, value, bound, words, why }) =>
       `invalid ${key} = ${value(config)}: must be ${must} ${round(bound(config))} (${words}), ${why}.`,
   ),
-  ...linkProblems(config.links.registries),
-  ...(config.node.mode === 'edge' && config.dns.listen !== ''
-    ? [`invalid dns.listen = ${config.dns.listen}: must be empty on an edge node, which does not hold all entities.`]
-    : []),
-  ...loginContradictions(config),
-  ...relayProblems(config),
+  ...MODULES.flatMap((module) => module.problems?.(config) ?? []),
 ]
-
-const relayProblems = ({ relay: { publicUrl }, http }: Config): readonly string[] => {
-  if (publicUrl === '') return []
-  const { origin } = new URL(publicUrl)
-  if (origin !== publicUrl) return [`invalid relay.public_url = ${publicUrl}: must be an origin, without a path.`]
-  return http.publicUrl !== '' && new URL(http.publicUrl).origin === origin
-    ? [
-        `invalid relay.public_url = ${publicUrl}: must differ from http.public_url, otherwise pages of agents run beside the dashboard.`,
-      ]
-    : []
-}
 
 /**
  * Returns a lower clock skew for a threshold that the first release accepted, and that is too short for the configured

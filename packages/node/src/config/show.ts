@@ -1,6 +1,5 @@
-import { splitKey } from './config.ts'
+import { propertyName, splitKey } from '@rollcall/settings'
 import { type LoadedConfig, loadConfig } from './load.ts'
-import { propertyName } from './property-name.ts'
 import { SETTINGS } from './settings.ts'
 import type { NodeOptions } from './sources.ts'
 import { showValue } from './values.ts'

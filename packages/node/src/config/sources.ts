@@ -1,8 +1,8 @@
 /** Reads settings from a TOML file, the environment and flags. */
+
+import { type Setting, splitKey } from '@rollcall/settings'
 import { TomlError } from 'smol-toml'
-import { splitKey } from './config.ts'
 import { nearest } from './nearest.ts'
-import type { Setting } from './setting.ts'
 import { SETTINGS, type SettingKey } from './settings.ts'
 import { readTomlFile } from './toml-file.ts'
 import { type Environment, environmentName, isServiceLink, PREFIX } from './variables.ts'

@@ -1,8 +1,15 @@
 /** Parses settings that are lists of tables, such as `[[alerts.receivers]]`. Variables and flags give them as JSON. */
 import { isJsonObject, jsonProblem, quoteText } from '@rollcall/protocol'
+import {
+  type PairsSetting,
+  propertyName,
+  type Reading,
+  type Setting,
+  type SettingValue,
+  type Table,
+  type TablesSetting,
+} from '@rollcall/settings'
 import { nearest } from './nearest.ts'
-import { propertyName } from './property-name.ts'
-import type { PairsSetting, Reading, Setting, SettingValue, Table, TablesSetting } from './setting.ts'
 
 interface FieldRules {
   readonly read: (field: Setting, raw: unknown) => Reading

@@ -2,9 +2,15 @@
 import { existsSync } from 'node:fs'
 import { parsePath, withoutQuotes } from '@rollcall/identity/node'
 import { cutText, isJsonObject, maskControls, parseDuration, quoteText, withoutCredentials } from '@rollcall/protocol'
-import { FORMATS } from './formats.ts'
-import { propertyName } from './property-name.ts'
-import type { ListSetting, NumberSetting, Reading, Setting, TablesSetting, TextSetting } from './setting.ts'
+import {
+  type ListSetting,
+  type NumberSetting,
+  propertyName,
+  type Reading,
+  type Setting,
+  type TablesSetting,
+  type TextSetting,
+} from '@rollcall/settings'
 import { readPairs, readTables } from './tables.ts'
 
 const TEXT_CHARS_MAX = 4096
@@ -28,9 +34,7 @@ export const describeAllowed = (setting: Setting): string => {
     case 'tables':
       return `at most ${setting.max} tables with the keys ${setting.fields.map(({ key }) => key).join(', ')}`
     case 'text':
-      return setting.format === undefined
-        ? `a text of at most ${TEXT_CHARS_MAX} characters`
-        : FORMATS[setting.format].words
+      return setting.format?.words ?? `a text of at most ${TEXT_CHARS_MAX} characters`
   }
 }
 
@@ -71,7 +75,7 @@ const bare = (text: string): string => withoutQuotes(text.trim()).trim()
 
 const readText = (setting: TextSetting, text: string, home: string): Reading => {
   if (text.length > TEXT_CHARS_MAX) return INVALID
-  if (setting.format !== undefined) return FORMATS[setting.format].read(bare(text))
+  if (setting.format !== undefined) return setting.format.read(bare(text))
   if (setting.path !== true && setting.secretFile !== true) return { value: bare(text) }
   const parsed = parsePath(text, home)
   if (!parsed.ok) return { cause: parsed.message }

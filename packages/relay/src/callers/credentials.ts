@@ -15,11 +15,11 @@ const NO_BEARER = fail('unauthenticated', 'invalid header: expected Bearer and a
 
 export const credentialsOf = async (
   headers: IncomingHttpHeaders,
-  { authenticator, settings }: RelayInit,
+  { authenticator, ports }: RelayInit,
 ): Promise<Credentials> => {
   const { authorization = '', 'rollcall-authorization': own } = headers
   // Validity does not decide: a token that this node rejects may be valid at another.
-  const isForNode = ISSUED_BY_NODES.test(authorization) || hasAudience(authorization, settings.audiences)
+  const isForNode = ISSUED_BY_NODES.test(authorization) || hasAudience(authorization, ports.login?.audiences ?? [])
   if (own === undefined && !isForNode) return { principal: ANONYMOUS, passesAuthorization: true }
   const token = /^Bearer +(\S+)$/i.exec(String(own ?? authorization))?.[1]
   const principal = token === undefined ? { ...ANONYMOUS, rejection: NO_BEARER } : await authenticator.holderOf(token)

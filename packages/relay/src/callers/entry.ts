@@ -1,6 +1,6 @@
 /** Takes the request of a caller: who calls, whom, whether that is allowed, and where the agent is connected. */
 import { ANONYMOUS } from '@rollcall/core'
-import { addressOf, limitKeyOf } from '@rollcall/gateway'
+import { addressOf, limitKeyOf } from '@rollcall/http'
 import { type Failure, fail, ok, type Result } from '@rollcall/protocol'
 import { HEADER } from '@rollcall/tunnel'
 import { type Call, type Downstream, NOT_CONNECTED } from '../calls/call.ts'
@@ -27,15 +27,15 @@ export class Entry {
     this.#init = init
     this.#calls = parts.calls
     this.#locate = parts.locate
-    this.#callers = new Quota('caller', init.settings.caller, init)
+    this.#callers = new Quota('caller', init.config.relay, init)
     this.#log = new CallLog(init)
   }
 
   /** Never rejects. */
   async serve(exchange: Exchange): Promise<void> {
-    const { settings, clock, log } = this.#init
+    const { config, clock, log } = this.#init
     const { request, requestId } = exchange
-    const address = addressOf(request, settings.trustProxy)
+    const address = addressOf(request, config.http.trustProxy)
     const facts = {
       principal: ANONYMOUS,
       address,
@@ -56,11 +56,11 @@ export class Entry {
 
   /** Adds to `facts` what it finds out. Resolves with no call if the caller has left. */
   async #start(exchange: Exchange, facts: Writable<CallFacts>): Promise<Result<Call | undefined>> {
-    const { settings, authenticator, mayRead } = this.#init
+    const { config, address: own, authenticator, mayRead } = this.#init
     const { request, requestId, isUpgrade } = exchange
-    const addressed = addressedBy(request.url ?? '', request.headers.host ?? '', settings.address.domain)
+    const addressed = addressedBy(request.url ?? '', request.headers.host ?? '', own.domain)
     if (!addressed.ok) return addressed
-    const unfit = framingProblem(exchange, settings.callBytesMax)
+    const unfit = framingProblem(exchange, config.relay.callBytes)
     if (unfit !== undefined) return unfit
     const credentials = await credentialsOf(request.headers, this.#init)
     const { principal } = credentials
@@ -82,7 +82,7 @@ export class Entry {
     const destination = found.value
     facts.destination = destination
     if (destination.node === undefined) return withLastHeartbeat(NOT_CONNECTED, destination)
-    const scheme = settings.address.url.startsWith('https:') ? 'https' : 'http'
+    const scheme = own.url.startsWith('https:') ? 'https' : 'http'
     const passage = {
       ...credentials,
       ...addressed.value,

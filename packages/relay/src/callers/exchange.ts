@@ -1,6 +1,6 @@
 import { type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse, validateHeaderValue } from 'node:http'
 import type { Readable, Writable } from 'node:stream'
-import { errorBody, retryAfterSeconds } from '@rollcall/gateway'
+import { errorBody, retryAfterSeconds } from '@rollcall/http'
 import { ERRORS, type Failure } from '@rollcall/protocol'
 import { HEADER } from '@rollcall/tunnel'
 

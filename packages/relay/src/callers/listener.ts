@@ -2,7 +2,7 @@
 import { createServer, IncomingMessage, type RequestListener, type Server, ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { Socket } from 'node:net'
-import { AddressCounts, requestIdOf, writeFailure } from '@rollcall/gateway'
+import { AddressCounts, requestIdOf, writeFailure } from '@rollcall/http'
 import { fail, parseIp } from '@rollcall/protocol'
 import { HEADER, ignoreError } from '@rollcall/tunnel'
 import type { RelayInit } from '../init.ts'
@@ -28,7 +28,7 @@ class CallerMessage extends IncomingMessage {
 }
 
 export const createListener = (init: RelayInit, onExchange: (exchange: Exchange) => void): Server => {
-  const { random, clock, settings, tls } = init
+  const { random, clock, config, tls } = init
   const options = {
     IncomingMessage: CallerMessage,
     // Uploads may take long. The idle time of calls bounds them.
@@ -43,8 +43,8 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
     tls?.credentials === undefined
       ? createServer(options, onRequest)
       : createTlsServer({ ...options, ...tls.credentials, handshakeTimeout: HEADERS_MS }, onRequest)
-  server.maxConnections = CONNECTIONS_PER_CALL * settings.openCallsMax
-  if (!settings.trustProxy) limitPerAddress(server, server.maxConnections / 2)
+  server.maxConnections = CONNECTIONS_PER_CALL * config.relay.openCalls
+  if (!config.http.trustProxy) limitPerAddress(server, server.maxConnections / 2)
   server.on('upgrade', (request, socket: Socket, head) => {
     socket.on('error', ignoreError)
     // An earlier answer on this connection is still running.

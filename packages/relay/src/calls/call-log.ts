@@ -26,7 +26,7 @@ export class CallLog {
   }
 
   record(facts: CallFacts, result: CallResult, wasSent: boolean): void {
-    const { metrics, clock, log, logCall } = this.#init
+    const { metrics, clock, log, record } = this.#init
     const { principal, address, requestId, method, destination } = facts
     const { outcome, sentBytes, receivedBytes } = result
     metrics.count('relay_calls_total', { ...this.#pairOf(facts), outcome })
@@ -43,7 +43,7 @@ export class CallLog {
       requestId,
     }
     // Strangers can cause refusals at will, so the log may omit some.
-    if (wasSent) logCall('call relayed', fields)
+    if (wasSent) record('call relayed', fields)
     else log.info('call refused', fields)
   }
 

@@ -4,7 +4,7 @@ import type { Readable, Writable } from 'node:stream'
 import type { Clock } from '@rollcall/core'
 import { type ErrorCode, type Failure, fail } from '@rollcall/protocol'
 import { failureIn, pump, type Sender } from '@rollcall/tunnel'
-import type { RelaySettings } from '../init.ts'
+import type { RelayInit } from '../init.ts'
 import type { Share } from './quota.ts'
 
 /** The side from which a call came: a caller, another node, or this node. */
@@ -39,7 +39,7 @@ const INTERRUPTED = fail('call_interrupted', 'the connection to the agent broke;
 
 export class Call {
   readonly #init: CallInit
-  readonly #settings: RelaySettings
+  readonly #settings: RelayInit['config']['relay']
   readonly #clock: Clock
   readonly #bytes = { sent: 0, received: 0 }
   #stream: ClientHttp2Stream | undefined
@@ -48,9 +48,9 @@ export class Call {
   #isOver = false
   #activeMs: number
 
-  constructor(init: CallInit, { settings, clock }: { readonly settings: RelaySettings; readonly clock: Clock }) {
+  constructor(init: CallInit, { config, clock }: Pick<RelayInit, 'config' | 'clock'>) {
     this.#init = init
-    this.#settings = settings
+    this.#settings = config.relay
     this.#clock = clock
     this.#activeMs = clock.monotonicMs()
   }
@@ -88,7 +88,7 @@ export class Call {
   }
 
   failIfIdle(nowMs: number): void {
-    const { idleMs } = this.#settings
+    const idleMs = 1_000 * this.#settings.idleSeconds
     if (nowMs - this.#activeMs < idleMs) return
     // Also after a failure, whose answer the caller may not read.
     this.#outcome = this.#isOver ? this.#outcome : 'timeout'
@@ -132,7 +132,7 @@ export class Call {
   }
 
   #count(direction: 'sent' | 'received', bytes: number): Promise<void> | undefined {
-    const { callBytesMax } = this.#settings
+    const callBytesMax = this.#settings.callBytes
     this.#bytes[direction] += bytes
     if (this.#bytes[direction] > callBytesMax) {
       const what = direction === 'sent' ? 'request' : 'answer'

@@ -1,4 +1,4 @@
-import { rateLimited } from '@rollcall/gateway'
+import { rateLimited } from '@rollcall/http'
 import { type EntityId, fail, type NodeId, ok, type Result } from '@rollcall/protocol'
 import type { Sender } from '@rollcall/tunnel'
 import type { RelayInit } from '../init.ts'
@@ -28,7 +28,7 @@ export class Calls {
   constructor(init: RelayInit, senders: Senders) {
     this.#init = init
     this.#senders = senders
-    this.#agents = new Quota('agent', init.settings.agent, init)
+    this.#agents = new Quota('agent', init.config.relay, init)
   }
 
   get size(): number {
@@ -40,7 +40,7 @@ export class Calls {
     const isLocal = node === this.#senders.self
     const sender = isLocal ? this.#senders.toAgent(agent) : this.#senders.toNode(node)
     if (sender === undefined) return NOT_CONNECTED
-    const { openCallsMax } = this.#init.settings
+    const openCallsMax = this.#init.config.relay.openCalls
     if (this.#open.size >= openCallsMax)
       return rateLimited(`the node has ${openCallsMax} open calls (relay.open_calls)`, 1)
     const own = isLocal ? this.#agents.enter(agent) : undefined

@@ -1,8 +1,8 @@
 import type { Clock, Metrics } from '@rollcall/core'
-import { rateLimited } from '@rollcall/gateway'
+import { rateLimited } from '@rollcall/http'
 import { ok, type Result } from '@rollcall/protocol'
 import { TokenBuckets } from '@rollcall/utils'
-import type { QuotaSettings } from '../init.ts'
+import type { RelayInit } from '../init.ts'
 
 /** The part of a quota that one call holds. */
 export interface Share {
@@ -21,14 +21,14 @@ export class Quota {
 
   constructor(
     kind: 'caller' | 'agent',
-    settings: QuotaSettings,
+    settings: RelayInit['config']['relay'],
     { clock, metrics }: { clock: Clock; metrics: Metrics },
   ) {
     const onEvicted = (): void => metrics.count('dropped_total', { queue: 'rate_limits', reason: 'table_full' })
     this.#kind = kind
-    this.#openMax = settings.openCallsMax
-    this.#calls = new TokenBuckets(clock, settings.callsPerMinute, onEvicted)
-    this.#bytes = new TokenBuckets(clock, settings.bytesPerMinute, onEvicted)
+    this.#openMax = settings[`${kind}OpenCalls`]
+    this.#calls = new TokenBuckets(clock, settings[`${kind}CallsPerMinute`], onEvicted)
+    this.#bytes = new TokenBuckets(clock, settings[`${kind}BytesPerMinute`], onEvicted)
   }
 
   enter(key: string): Result<Share> {

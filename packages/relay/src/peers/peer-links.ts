@@ -66,7 +66,7 @@ export class PeerLinks {
       this.#directory.remove(peer)
     })
     this.#senders.set(peer, sender)
-    if (this.#init.settings.isEdge) return
+    if (this.#init.config.node.mode === 'edge') return
     const tunnels = new Map<EntityId, number>()
     this.#directory.add(peer, tunnels)
     let rest = ''

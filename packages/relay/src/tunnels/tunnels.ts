@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Cluster } from '@rollcall/core'
-import { AddressCounts, rateLimited } from '@rollcall/gateway'
+import { AddressCounts, rateLimited } from '@rollcall/http'
 import { type EntityId, type Failure, relayRootOf } from '@rollcall/protocol'
 import { ignoreError, MESSAGE_BYTES_MAX, PING_MS, Sender, SILENCE_MS, socketStream } from '@rollcall/tunnel'
 import { type WebSocket, WebSocketServer } from 'ws'
@@ -53,9 +53,9 @@ export class Tunnels {
 
   /** Takes over the upgrade, unless it returns a failure. */
   accept(request: IncomingMessage, raw: Duplex, head: Buffer, address: string): Failure | undefined {
-    const { settings, clock, log } = this.#init
-    if (this.#connections.size >= settings.tunnelsMax) return rateLimited('too many tunnels (relay.tunnels)', 30)
-    if (this.#perAddress.of(address) >= (settings.tunnelsPerAddressMax || Number.POSITIVE_INFINITY))
+    const { config, clock, log } = this.#init
+    if (this.#connections.size >= config.relay.tunnels) return rateLimited('too many tunnels (relay.tunnels)', 30)
+    if (this.#perAddress.of(address) >= (config.limits.socketsPerAddress || Number.POSITIVE_INFINITY))
       return rateLimited('too many tunnels from your address', 30)
     this.#server.handleUpgrade(request, raw, head, (socket) => {
       const connection = { heardMs: clock.monotonicMs(), pingedMs: clock.monotonicMs(), isMoved: false }
@@ -108,7 +108,7 @@ export class Tunnels {
   }
 
   async #open(socket: WebSocket, connection: Connection): Promise<void> {
-    const { settings, clock } = this.#init
+    const { address, clock } = this.#init
     const greeted = await handshake(socket, this.#init)
     if (socket.readyState !== socket.OPEN) return
     if (!greeted.ok) {
@@ -117,9 +117,7 @@ export class Tunnels {
     }
     const id = greeted.value
     connection.id = id
-    socket.send(
-      JSON.stringify({ type: 'welcome', url: relayRootOf(settings.address, id), nodes: this.#cluster.urls() }),
-    )
+    socket.send(JSON.stringify({ type: 'welcome', url: relayRootOf(address, id), nodes: this.#cluster.urls() }))
     const sender = new Sender(socketStream(socket), () =>
       this.#set(
         id,

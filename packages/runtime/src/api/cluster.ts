@@ -1,17 +1,17 @@
 /** Describes this node and the other members, and accepts decisions of the operator. */
-import type {
-  Ban,
-  Clock,
-  Cluster,
-  ClusterView,
-  Comparison,
-  History,
-  Mesh,
-  NodeUse,
-  NodeView,
-  RegistryState,
+import {
+  type Ban,
+  type Clock,
+  type Cluster,
+  type ClusterView,
+  type Comparison,
+  type History,
+  isRefused,
+  type Mesh,
+  type NodeUse,
+  type NodeView,
+  type RegistryState,
 } from '@rollcall/core'
-import { isRefused } from '@rollcall/core'
 import { decodeDecision, equalBytes, fail, type NodeId, ok, type Result, type SignedDecision } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
 import type { ClusterHealth } from '../replication/cluster-health.ts'

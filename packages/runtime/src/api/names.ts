@@ -76,6 +76,10 @@ export class NameService implements Names {
     return this.#init.directory.holderOfHandle(handle)
   }
 
+  handleOf(developer: DeveloperId): string | undefined {
+    return this.#init.directory.handleOf(developer)
+  }
+
   resolve(of: { readonly handle: string; readonly name: string }): EntityView | undefined {
     const { directory, views } = this.#init
     const entity = directory.resolve(of)

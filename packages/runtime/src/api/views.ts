@@ -25,6 +25,7 @@ import {
   goodbyeReasonOf,
   type NodeId,
   ok,
+  type RelayAddress,
   type Result,
   recordIn,
   relayRootOf,
@@ -45,6 +46,7 @@ export class Views {
   readonly #startedMs: number
   readonly #directory: Directory
   readonly #rejectedBeats: RejectedBeats
+  readonly #relayAddress: (() => RelayAddress | undefined) | undefined
 
   constructor(init: {
     readonly state: RegistryState
@@ -52,6 +54,7 @@ export class Views {
     readonly clock: Clock
     readonly directory: Directory
     readonly rejectedBeats: RejectedBeats
+    readonly relayAddress?: () => RelayAddress | undefined
   }) {
     this.#state = init.state
     this.#settings = init.settings
@@ -59,6 +62,7 @@ export class Views {
     this.#startedMs = Math.round(init.clock.wallMs())
     this.#directory = init.directory
     this.#rejectedBeats = init.rejectedBeats
+    this.#relayAddress = init.relayAddress
   }
 
   get self(): NodeId {
@@ -92,7 +96,7 @@ export class Views {
     const lastBeat = beatOfUse(entity.live)
     const lastBeatMs = lastBeat?.timeMs
     const { developerHandle, fqan, nameProblem } = this.#directory.nameOf(record, name)
-    const { relay } = this.#settings
+    const relay = this.#relayAddress?.()
     const exposedPath = relay && exposedPathOf(record)
     return {
       id: record.id,

@@ -7,6 +7,7 @@ import type {
   MeshHandlers,
   MeshProtocol,
   Metrics,
+  ModuleProtocol,
   Random,
   RegistryInput,
   RegistryState,
@@ -60,7 +61,7 @@ export interface PeersInit {
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>
   readonly auditHead: () => AuditHead
-  readonly answerAlerts?: (body: Uint8Array, from: NodeId) => Uint8Array | undefined
+  readonly answerModule?: (protocol: ModuleProtocol, body: Uint8Array, from: NodeId) => Uint8Array | undefined
 }
 
 /** Time for a gap in message numbers or a digest difference to close by itself, in batch windows. */
@@ -377,8 +378,8 @@ export class Peers {
         return this.dormant.answer(body)
       case '/rollcall/content/1':
         return this.#contents.answer(body)
-      case '/rollcall/alerts/1':
-        return this.#init.answerAlerts?.(body, from) ?? new Uint8Array()
+      default:
+        return this.#init.answerModule?.(protocol, body, from) ?? new Uint8Array()
     }
   }
 }

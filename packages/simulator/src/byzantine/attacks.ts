@@ -32,8 +32,7 @@ import type { SeededRandom } from '@rollcall/testkit'
 import type { SubmittedRequest } from '../ledger.ts'
 import type { SentMessage } from '../network/sim-network.ts'
 import { pick } from '../random.ts'
-import type { GossipArchive } from './gossip-archive.ts'
-import { deltasOf } from './gossip-archive.ts'
+import { deltasOf, type GossipArchive } from './gossip-archive.ts'
 import { falseReport } from './reports.ts'
 
 /** Message of an attack and how it is sent: as gossip, as entries of a sync, as raw bytes, as a report or as an API request. */

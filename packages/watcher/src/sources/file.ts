@@ -5,8 +5,7 @@
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pause, systemClock } from '@rollcall/client'
-import type { Environment } from '../input.ts'
-import { UsageError } from '../input.ts'
+import { type Environment, UsageError } from '../input.ts'
 import { keyOf, type Source, type SourceListener, type Target } from '../target.ts'
 import { parseServices, readLargeText } from './services-file.ts'
 

@@ -1,6 +1,5 @@
 /** Agents of Zynd's AgentDNS, which signs like Zynd's SDKs and requires a developer for each agent. */
-import type { JsonObject } from '@rollcall/protocol'
-import { canonicalJson, formatKey, formatSignature, utf8 } from '@rollcall/protocol'
+import { canonicalJson, formatKey, formatSignature, type JsonObject, utf8 } from '@rollcall/protocol'
 import { agentsNamed } from '../../../e2e/support/many-agents.ts'
 import { call, ZyndAgent } from '../../../e2e/support/zynd-agent.ts'
 import { profileOf, scattered, searchedWords } from './agents.ts'

@@ -16,6 +16,7 @@ import type { Names } from './names.ts'
 import type { Search } from './search.ts'
 import type { Services } from './services.ts'
 import type { ToolHistory } from './tools.ts'
+import type { Vitals } from './vitals.ts'
 
 export interface Registry {
   readonly entities: Entities
@@ -29,6 +30,7 @@ export interface Registry {
   readonly events: Events
   readonly history: History
   readonly tools: ToolHistory
+  readonly vitals: Vitals
 }
 
 export type * from './audit.ts'
@@ -45,3 +47,4 @@ export type * from './search.ts'
 export * from './server-identity.ts'
 export * from './services.ts'
 export * from './tools.ts'
+export type * from './vitals.ts'

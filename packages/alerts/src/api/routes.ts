@@ -1,0 +1,126 @@
+/** `/v1/alerts`: deliveries, mutes and test messages. */
+
+import { type Call, type Route, requestContext, route } from '@rollcall/gateway'
+import { field, inBody, inPath, inQuery, invalidField, warn } from '@rollcall/http'
+import { fail, foldText, ok, parseDeveloperId, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import { AlertsSchema, DeliverySchema, deliveryJson, MuteSchema, muteJson } from './json.ts'
+import { type Alerts, MUTE_MAX_MS, MUTE_REASON_CHARS_MAX } from './views.ts'
+
+const tag = 'node'
+const description = 'Requires an admin token in Authorization: Bearer, and a full node with receivers.'
+const OPERATED = { access: 'admin', cost: 'write', served: 'local' } as const
+
+const SERVICE = inPath({
+  id: field.convert(field.segment({ description: 'Id of the service.' }), (text, name) => {
+    const id = parseServiceId(text)
+    return id === undefined ? invalidField(name, 'the id of a service') : ok(id)
+  }),
+})
+
+const SECONDS = field.convert(field.count({ description: 'Duration of the mute. Required.' }), (seconds, name) =>
+  seconds >= 1 && seconds <= MUTE_MAX_MS / 1_000
+    ? ok(seconds)
+    : invalidField(name, `1 to ${MUTE_MAX_MS / 1_000} (30 days)`),
+)
+
+/** A mistyped handle would filter out every alert, while the test message still arrives. */
+const warnOfUnknownTeams = ({ context, reply }: Call, alerts: Alerts | undefined): void => {
+  const isUnknown = (team: string): boolean =>
+    parseDeveloperId(team) === undefined && context.registry.names.holderOf(team) === undefined
+  const warnings = (alerts?.receivers() ?? []).flatMap(({ name, teams }) =>
+    teams
+      .map(foldText)
+      .filter(isUnknown)
+      .map((team) => `the receiver ${name} gets nothing for ${quoteText(team)}: no team has this handle`),
+  )
+  warn(reply, warnings)
+}
+
+export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readonly Route[] => {
+  const problem = isEdge
+    ? 'an edge node sends no alerts; ask a full node'
+    : 'this node has no alert receivers; set alerts.webhook_url, or ask a node that has them'
+  const withAlerts = async <T>(work: (alerts: Alerts) => Promise<Result<T>>): Promise<Result<T>> =>
+    alerts === undefined ? fail('not_found', problem) : work(alerts)
+  return [
+    route({
+      id: 'getAlerts',
+      endpoint: 'GET /v1/alerts',
+      access: 'everyone',
+      view: 'events',
+      cost: 'read',
+      served: 'forwarded',
+      query: inQuery({ limit: field.limit(50, 200) }),
+      docs: { summary: 'List receivers of alerts, mutes and recent deliveries', tag, responses: { 200: AlertsSchema } },
+      handler: (call) => {
+        const { query } = call
+        warnOfUnknownTeams(call, alerts)
+        return ok({
+          receivers: alerts?.receivers() ?? [],
+          mutes: alerts?.mutes().map(muteJson) ?? [],
+          deliveries: alerts?.deliveries(query.limit).map(deliveryJson) ?? [],
+        })
+      },
+    }),
+    route({
+      ...OPERATED,
+      id: 'testAlerts',
+      endpoint: 'POST /v1/alerts/test',
+      query: inQuery({ receiver: field.text(64, { description: 'Name of one receiver. Default: all.' }) }),
+      docs: {
+        summary: 'Send a test message from this node to its receivers',
+        description,
+        tag,
+        responses: { 200: Type.Object({ deliveries: Type.Array(DeliverySchema) }) },
+      },
+      handler: (call) =>
+        withAlerts(async (alerts) => {
+          const { receiver } = call.query
+          warnOfUnknownTeams(call, alerts)
+          const deliveries = await alerts.test(receiver || undefined)
+          if (deliveries.length > 0) return ok({ deliveries: deliveries.map(deliveryJson) })
+          const names = alerts.receivers().map(({ name }) => name)
+          return fail('not_found', `no receiver is named ${quoteText(receiver)}; this node has ${names.join(', ')}`)
+        }),
+    }),
+    route({
+      ...OPERATED,
+      id: 'muteService',
+      endpoint: 'PUT /v1/alerts/mutes/:id',
+      params: SERVICE,
+      body: inBody({ seconds: SECONDS, reason: field.text(MUTE_REASON_CHARS_MAX) }),
+      docs: {
+        summary: 'Mute the alerts of a service and its instances',
+        description,
+        tag,
+        responses: { 200: MuteSchema },
+      },
+      handler: ({ context: { registry, log }, request, params: { id }, body: { seconds, reason } }) =>
+        withAlerts(async (alerts) => {
+          const service = await registry.services.locate(id)
+          if (!service.ok) return service
+          const name = [service.value.developerHandle ?? [], service.value.record.name].flat().join('/')
+          log.info('alerts muted', { ...requestContext(request), by: request.principal.subject, id, seconds })
+          return ok(muteJson(await alerts.mute(id, { name, forMs: 1_000 * seconds, reason })))
+        }),
+    }),
+    route({
+      ...OPERATED,
+      id: 'unmuteService',
+      endpoint: 'DELETE /v1/alerts/mutes/:id',
+      params: SERVICE,
+      docs: {
+        summary: 'End the mute of a service',
+        description,
+        tag,
+        responses: { 200: Type.Object({ service_id: Type.String(), was_muted: Type.Boolean() }) },
+      },
+      handler: ({ context: { log }, request, params: { id } }) =>
+        withAlerts(async (alerts) => {
+          log.info('alerts unmuted', { ...requestContext(request), by: request.principal.subject, id })
+          return ok({ service_id: id, was_muted: await alerts.unmute(id) })
+        }),
+    }),
+  ]
+}

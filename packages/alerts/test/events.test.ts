@@ -1,0 +1,242 @@
+/** Which events there are, and which there are not. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { eventsOf, receiver, World } from './world.ts'
+
+test('W1, W2: a killed agent is reported once between 30 and 40 s, and again when it has been back for 30 s', async () => {
+  const world = await World.start(2)
+  const agent = await world.agent('a', world.node(1))
+  await world.pass(40)
+  world.kill(agent)
+  await world.pass(31)
+  assert.deepEqual(world.take(), [])
+  await world.pass(5)
+  assert.deepEqual(world.take(), ['entity.down a'])
+  await world.pass(270)
+  await world.connect(agent, world.node(0))
+  await world.pass(29)
+  assert.deepEqual(world.take(), [])
+  await world.pass(60)
+  assert.deepEqual(world.take(), ['entity.up a'])
+})
+
+test('W1: a planned goodbye, a deregistration and a short loss of the connection cause nothing; a failed check does', async () => {
+  const world = await World.start(2)
+  const node = world.node(0)
+  const [stops, leaves, blinks, fails] = [
+    await world.agent('stops', node),
+    await world.agent('leaves', node),
+    await world.agent('blinks', node),
+    await world.agent('fails', node),
+  ]
+  await world.goodbye(stops)
+  await node.deregister(leaves)
+  world.kill(leaves)
+  world.kill(blinks)
+  await world.goodbye(fails, 'check_failed')
+  await world.pass(5)
+  assert.equal(world.sent.flatMap(eventsOf)[0]?.reason, 'check_failed')
+  await world.pass(20)
+  await world.connect(blinks, node)
+  await world.connect(stops, node)
+  await world.pass(90)
+  assert.deepEqual(world.take(), ['entity.down fails'])
+})
+
+test('W1: an agent that dies with its node is reported within 40 s with the node, and one that moves is not', async () => {
+  const world = await World.start()
+  await world.agent('dies', world.node(0))
+  const moves = await world.agent('moves', world.node(0))
+  const name = world.node(1).runtime?.nameOf(world.node(0).id)
+  await world.pass(45)
+  await world.crash(world.node(0))
+  await world.connect(moves, world.node(1))
+  await world.pass(39)
+  assert.deepEqual(world.take(), [`entity.down dies, node.down ${name}`])
+  await world.startAll()
+  await world.crash(world.node(0))
+  await world.pass(39)
+  assert.deepEqual(world.take(), [`node.down ${name}`])
+})
+
+test('W1: a node that announced its stop is not down, also for a node that restarts meanwhile', async () => {
+  const world = await World.start()
+  world.node(2).runtime?.drain()
+  await world.pass(1)
+  await world.crash(world.node(2))
+  await world.pass(60)
+  await world.crash(world.node(0))
+  await world.startNode(world.node(0))
+  await world.pass(90)
+  assert.deepEqual(world.take(), [])
+})
+
+test('W1: a service is degraded, down and up with its instances, and a replaced instance does not count', async () => {
+  const world = await World.start(2)
+  const [service, node] = [await world.service('shop', 'pay'), world.node(1)]
+  const [first, second] = [await world.instance(service, node), await world.instance(service, node)]
+  await world.pass(70)
+  world.kill(first)
+  await world.pass(38)
+  assert.deepEqual(world.take(), ['entity.down pay, service.degraded pay'])
+  await world.goodbye(second, 'exited')
+  await world.pass(5)
+  assert.deepEqual(world.take(), ['entity.down pay, service.down pay'])
+  const third = await world.instance(service, node)
+  await world.instance(service, node)
+  await world.pass(70)
+  assert.deepEqual(world.take(), ['service.up pay'])
+  world.kill(third)
+  await world.pass(3)
+  await world.instance(service, node)
+  await world.pass(60)
+  assert.deepEqual(world.take(), ['entity.down pay'])
+})
+
+test('W1: a planned sign-off alerts only if it leaves a service empty', async () => {
+  const world = await World.start(1)
+  const [service, node] = [await world.service('shop', 'pay'), world.node(0)]
+  const [first, second] = [await world.instance(service, node), await world.instance(service, node)]
+  await world.goodbye(first)
+  await world.pass(40)
+  await world.goodbye(second)
+  await world.pass(10)
+  const third = await world.instance(service, node)
+  await world.pass(40)
+  assert.deepEqual(world.take(), [])
+  await world.goodbye(third)
+  await world.pass(5)
+  await node.deregister(third)
+  await world.pass(35)
+  assert.deepEqual(world.take(), ['service.down pay'])
+  const fourth = await world.instance(service, node)
+  await world.pass(40)
+  await node.deregister(fourth)
+  await world.pass(35)
+  assert.deepEqual(world.take(), ['service.up pay', 'service.down pay'])
+})
+
+test('W1: a service is down if its last instance signs off and expires before the alert is due', async () => {
+  const world = new World(1, [receiver('ops')])
+  world.downAfterMs = 700_000
+  await world.startAll(10)
+  await world.goodbye(await world.instance(await world.service('shop', 'pay'), world.node(0)))
+  await world.pass(690)
+  assert.deepEqual(world.take(), [])
+  await world.pass(15)
+  assert.deepEqual(world.take(), ['service.down pay'])
+})
+
+test('W5: a service whose last instance was deregistered still has its labels', async () => {
+  const world = await World.start(1, [receiver('ops', { labels: [{ key: 'env', value: 'prod' }] })])
+  const instance = await world.instance(await world.service('shop', 'pay'), world.node(0), { labels: { env: 'prod' } })
+  await world.pass(1)
+  await world.node(0).deregister(instance)
+  world.kill(instance)
+  await world.pass(35)
+  assert.deepEqual(world.take(), ['service.down pay'])
+})
+
+test('W2: a flapping agent is one message, and so is an instance in a crash loop', async () => {
+  const world = await World.start(1)
+  const [service, node] = [await world.service('shop', 'pay'), world.node(0)]
+  const agent = await world.agent('flaps', node)
+  for (let round = 0; round < 12; round++) {
+    const instance = await world.instance(service, node)
+    await world.pass(10)
+    await world.goodbye(agent, 'check_failed')
+    await world.goodbye(instance, 'exited')
+    await world.pass(10)
+    await world.connect(agent, node)
+  }
+  assert.deepEqual(world.take(), ['entity.down flaps, entity.down pay, service.down pay'])
+  await world.pass(35)
+  assert.deepEqual(world.take(), [[...Array(11).fill('entity.down pay'), 'entity.up flaps'].join(', ')])
+  await world.goodbye(agent, 'check_failed')
+  await world.pass(5)
+  await world.connect(agent, node)
+  await world.pass(55)
+  assert.deepEqual(world.take(), ['entity.down flaps'], 'after a relapse, the recovery must last twice as long')
+  await world.pass(10)
+  assert.deepEqual(world.take(), ['entity.up flaps'])
+})
+
+test('W1: each change of tools is one event, also a change back, and a restart repeats none', async () => {
+  const world = await World.start(2)
+  const tools = (name: string) => ({ tools: [{ name, description: name }] })
+  const agent = await world.agent('server', world.node(1), () => tools('read'))
+  await world.pass(1)
+  await world.node(1).update(agent, tools('write'))
+  await world.cluster.pass(100)
+  await world.node(1).update(agent, tools('read'))
+  await world.pass(10)
+  assert.deepEqual(world.take(), ['tools.changed server, tools.changed server'])
+  await world.crash(world.node(0))
+  await world.node(1).update(agent, tools('write'))
+  await world.startAll(15)
+  assert.deepEqual(world.take(), [], 'a third change waits for another message')
+  await world.goodbye(agent, 'exited')
+  await world.pass(10)
+  assert.deepEqual(world.take(), ['entity.down server, tools.changed server'])
+})
+
+test('W1: deaths from before the first receiver are no news, nor is their end; a later receiver gets only later events', async () => {
+  const world = await World.start(2, [])
+  const [first, second] = [world.node(0), world.node(1)]
+  const service = await world.service('shop', 'pay')
+  const [old, recent] = [await world.agent('old', second), await world.agent('recent', second)]
+  world.kill(old)
+  await world.goodbye(await world.instance(service, second), 'exited')
+  await world.pass(330)
+  const restart = async (...names: string[]): Promise<void> => {
+    world.receivers.set(
+      first,
+      names.map((name) => receiver(name)),
+    )
+    await world.crash(first)
+    await world.startAll()
+  }
+  await restart('ops')
+  await world.connect(old, second)
+  world.kill(recent)
+  await world.pass(60)
+  assert.deepEqual(world.take(), ['entity.down recent'])
+  await restart('ops', 'new')
+  await world.connect(recent, second)
+  await world.pass(60)
+  assert.deepEqual([world.take(), world.take('new')], [['entity.up recent'], []])
+})
+
+test('W1: a node that missed planned goodbyes does not report them as deaths', async () => {
+  const world = new World(2, [receiver('ops')])
+  world.receivers.set(world.node(1), [])
+  await world.startAll()
+  const service = await world.service('shop', 'pay')
+  const [stops, dies] = [await world.agent('stops', world.node(1)), await world.agent('dies', world.node(1))]
+  const replaced = await world.instance(service, world.node(1))
+  await world.pass(60)
+  await world.crash(world.node(0))
+  await world.instance(service, world.node(1))
+  await world.goodbye(replaced)
+  await world.goodbye(stops)
+  world.kill(dies)
+  await world.pass(1_200)
+  await world.startAll()
+  assert.deepEqual(world.take(), ['entity.down dies'])
+})
+
+test('W1: what died while all nodes were down is reported after the start, and what returns is not', async () => {
+  const world = await World.start(2)
+  const service = await world.service('shop', 'pay')
+  await world.instance(service, world.node(0))
+  await world.agent('dies', world.node(0))
+  const returns = await world.agent('returns', world.node(1))
+  await world.pass(60)
+  for (const node of world.cluster.nodes) await world.crash(node)
+  await world.pass(3_600)
+  for (const node of world.cluster.nodes) await world.startNode(node)
+  await world.pass(35)
+  await world.connect(returns, world.node(1))
+  await world.pass(60)
+  assert.deepEqual(world.take(), ['entity.down dies, entity.down pay, service.down pay'])
+})

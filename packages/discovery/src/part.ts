@@ -1,0 +1,65 @@
+import { ANONYMOUS } from '@rollcall/core'
+import { inView, listenAt, ReadAccess } from '@rollcall/http'
+import type { Host, Part } from '@rollcall/module'
+import { ardRoutes } from './ard/routes.ts'
+import { consulAgentRoutes } from './consul/agent.ts'
+import { BlockingQueries } from './consul/blocking-queries.ts'
+import { consulRoutes } from './consul/routes.ts'
+import { type DnsServer, startDns } from './dns/server.ts'
+import { domainOf } from './host.ts'
+import { InstanceIndex } from './instances/instance-index.ts'
+import { mcpRegistryRoutes } from './mcp/registry.ts'
+import { mcpRoutes } from './mcp/routes.ts'
+import { LazyServerIndex } from './mcp/server-index.ts'
+import type { METRICS } from './metrics.ts'
+import { prometheusRoutes } from './prometheus.ts'
+import type { DISCOVERY_SETTINGS } from './settings.ts'
+import { traefikRoutes } from './traefik.ts'
+
+export type DiscoveryHost = Host<typeof DISCOVERY_SETTINGS, typeof METRICS>
+
+export const createPart = (host: DiscoveryHost): Part => {
+  const { config, registry, clock } = host
+  const instances = new InstanceIndex(registry, clock)
+  const queries = new BlockingQueries(host)
+  const servers = new LazyServerIndex(registry, config.node.registryHost)
+  const routes = [
+    ...inView('prometheus', prometheusRoutes),
+    ...inView('traefik', traefikRoutes(instances)),
+    ...inView('consul', [...consulRoutes(instances, queries), ...consulAgentRoutes]),
+    ...inView('mcp_registry', mcpRegistryRoutes(servers)),
+    ...inView('ard', ardRoutes),
+    ...(config.http.mcp ? inView('mcp', mcpRoutes()) : []),
+  ]
+  let dns: DnsServer | undefined
+  return {
+    routes: routes.map((route) => ({ ...route, isForeign: true })),
+    async start(indexed) {
+      if (config.dns.listen === '') return
+      await indexed()
+      dns = await openDns(host, instances)
+    },
+    endRequests: () => queries.end(),
+    async stop() {
+      await dns?.stop()
+      instances.stop()
+      servers.stop()
+    },
+  }
+}
+
+const openDns = async (host: DiscoveryHost, instances: InstanceIndex): Promise<DnsServer> => {
+  const { config, log } = host
+  const domain = domainOf(config.node.registryHost)
+  const access = new ReadAccess(config.access)
+  const mayAsk = (address: string): boolean => access.denial(ANONYMOUS, address, 'dns') === undefined
+  const server = await listenAt('dns.listen', config.dns.listen, async (at) => {
+    const started = await startDns({ ...host, ...at, domain, instances, mayAsk })
+    log.info(`DNS server started: ${at.host}:${started.port}, zone ${domain}`)
+    return started
+  })
+  const { read, openNetworks, openViews } = config.access
+  if (read === 'token' && (openNetworks.length === 0 || !openViews.includes('dns')))
+    log.warn('DNS refuses every query, because it has no tokens; set access.open_networks and access.open_views')
+  return server
+}

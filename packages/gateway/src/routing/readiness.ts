@@ -1,9 +1,0 @@
-import type { NodeUse } from '@rollcall/core'
-import { fail, ok, type Result } from '@rollcall/protocol'
-import type { GatewayContext } from '../context.ts'
-
-/** Fails unless the node is ready for reads. Required before synchronous registry calls, which cannot report it themselves. */
-export const readyOr503 = (context: Pick<GatewayContext, 'registry'>, use: NodeUse = 'reads'): Result<undefined> => {
-  const readiness = context.registry.cluster.readiness(use)
-  return readiness.ready ? ok(undefined) : fail('node_not_ready', readiness.reason)
-}

@@ -1,0 +1,53 @@
+/** Fits the answer of a route to what its caller may read. */
+import { type Failure, fail, type Result } from '@rollcall/protocol'
+import type { FastifyReply } from 'fastify'
+import type { HttpContext } from '../context.ts'
+import type { RouteRules } from '../routing/route.ts'
+import { bodyText } from '../server/body.ts'
+import { sendFailure } from '../server/errors.ts'
+import { challengeOf } from './challenge.ts'
+import { concealed } from './conceal.ts'
+import { readDenial } from './gate.ts'
+
+export const sendDenial = (
+  shared: HttpContext,
+  reply: FastifyReply,
+  declared: RouteRules,
+  denial: Failure,
+): FastifyReply => {
+  const { absentCode } = declared
+  if (absentCode !== undefined && reply.request.principal.rejection === undefined)
+    return sendFailure(
+      reply,
+      fail(absentCode, `not registered, or hidden from this caller: ${denial.message}`, denial.details),
+    )
+  setChallenge(shared, reply, denial)
+  return sendFailure(reply, denial)
+}
+
+const setChallenge = ({ login, info }: HttpContext, reply: FastifyReply, denial: Failure): void => {
+  const { principal, headers, declared } = reply.request
+  const dialed = { headers, nodeUrl: info.url, path: declared?.endpoint === 'POST /mcp' ? '/mcp' : '' } as const
+  const challenge = challengeOf(denial, principal, login?.challengeParameters(dialed))
+  if (challenge !== undefined) reply.header('www-authenticate', challenge)
+}
+
+/** Closes a stream when the token of its reader is revoked or expires. */
+export const endWithToken = ({ authenticator }: HttpContext, { raw, request }: FastifyReply): void => {
+  raw.once(
+    'close',
+    authenticator.watch(request.principal, () => raw.destroy()),
+  )
+}
+
+export const shownToCaller = (shared: HttpContext, reply: FastifyReply, result: Result<unknown>): Result<unknown> => {
+  const { request } = reply
+  if (!result.ok && result.code === 'unauthenticated') setChallenge(shared, reply, result)
+  if (shared.readAccess.isPrivate && !reply.sent) {
+    const rule = reply.getHeader('cache-control')
+    // A proxy would give its copy to strangers: the request may have had no Authorization header.
+    if (rule !== 'no-store') reply.header('cache-control', `private, ${rule}`)
+  }
+  const mayRead = readDenial(shared, request, request.declared?.view) === undefined
+  return mayRead ? result : concealed(result, [request.url, ...request.principal.teams, bodyText(request)].join())
+}

@@ -1,0 +1,40 @@
+/** Finds out who sends a request, also through an edge node (P3). */
+import type { IncomingMessage } from 'node:http'
+import type { Principal } from '@rollcall/core'
+import { addressOf } from '../address.ts'
+import type { HttpSettings } from '../context.ts'
+
+export interface Caller {
+  readonly principal: Principal
+  /** Address for `access.open_networks`. Empty if it must match none. */
+  readonly address: string
+  /** The edge node that passed the request on does not let this caller read. */
+  readonly isDenied: boolean
+}
+
+/** Headers by which proxies, edge nodes and linked registries show themselves. */
+const FORWARDER_HEADERS = ['via', 'forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip']
+
+/**
+ * Returns the address of a caller that asks for itself. Everyone behind a forwarder would otherwise inherit its address, and
+ * so would every web page that someone in an open network visits.
+ */
+export const ownAddress = (
+  request: IncomingMessage,
+  { http: { trustProxy }, security: { corsOrigins } }: HttpSettings,
+): string => {
+  const { headers } = request
+  if (isForeignPage(request, corsOrigins) || headers.via?.includes('rollcall')) return ''
+  const peer = addressOf(request, false)
+  if (FORWARDER_HEADERS.every((name) => headers[name] === undefined)) return peer
+  const named = addressOf(request, trustProxy)
+  // A client on the machine of the proxy is told from a missing header only by the header itself.
+  return named !== peer || (trustProxy && String(headers['x-forwarded-for']).endsWith(peer)) ? named : ''
+}
+
+/** Editors send origins with schemes of their own. */
+const isForeignPage = ({ headers: { origin, host } }: IncomingMessage, allowed: readonly string[]): boolean =>
+  origin !== undefined &&
+  /^(?:https?:|null$)/.test(origin) &&
+  !allowed.includes(origin) &&
+  origin.replace(/^https?:\/\//, '') !== host

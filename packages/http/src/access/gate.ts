@@ -1,0 +1,37 @@
+/** Applies the access of a declared route to a request or to the upgrade of a socket. */
+import type { IncomingMessage } from 'node:http'
+import type { Principal } from '@rollcall/core'
+import { type Failure, fail } from '@rollcall/protocol'
+import type { HttpContext } from '../context.ts'
+import { denialOf } from '../routing/access.ts'
+import type { RouteRules } from '../routing/route.ts'
+import { type Caller, ownAddress } from './caller.ts'
+import { scopeDenial } from './read-access.ts'
+
+export interface Arrival {
+  readonly raw: IncomingMessage
+  readonly principal: Principal
+  /** The caller as an edge node has described it. */
+  readonly forwarded: Caller | undefined
+}
+
+type Gate = Pick<HttpContext, 'readAccess' | 'settings'>
+
+/** Returns the failure for a caller that may not read this view, by default the API. */
+export const readDenial = (gate: Gate, arrival: Arrival, view: RouteRules['view'] = 'api'): Failure | undefined => {
+  const { principal, forwarded } = arrival
+  // The stricter node decides. At an open node, a statement that cannot be verified changes nothing.
+  if (forwarded?.isDenied === true && principal.rejection === undefined)
+    return scopeDenial(principal, 'search', 'this registry is private')
+  if (gate.readAccess.admits(principal)) return undefined
+  return gate.readAccess.denial(principal, forwarded?.address ?? ownAddress(arrival.raw, gate.settings), view)
+}
+
+/** Returns the failure for a caller that may not use a route. */
+export const routeDenial = (gate: Gate, arrival: Arrival, { access, view }: RouteRules): Failure | undefined => {
+  if (access === 'everyone') return readDenial(gate, arrival, view)
+  // Otherwise any member could drain or copy this node.
+  if (arrival.forwarded !== undefined && (access === 'admin' || access === 'token'))
+    return fail('forbidden', 'an edge node cannot pass on the requests of operators; send this one to the node itself')
+  return denialOf(access, arrival.principal)
+}

@@ -1,0 +1,20 @@
+/** What a node knows of the login by OpenID Connect. The module `login` implements it. */
+import type { IncomingHttpHeaders } from 'node:http'
+import type { TokenSource } from './authenticator.ts'
+
+export interface Login {
+  readonly tokens: TokenSource
+  /** Audiences of the JSON Web Tokens that are meant for nodes. */
+  readonly audiences: readonly string[]
+  /** Returns the parameters of `WWW-Authenticate` that tell a client where to log in. */
+  challengeParameters(dialed: Dialed): Readonly<Record<string, string>>
+  /** Returns the source for `connect-src` with which the dashboard can exchange its code for a token. */
+  tokenEndpointSource(): string | undefined
+}
+
+export interface Dialed {
+  readonly headers: IncomingHttpHeaders
+  /** Public URL of this node. */
+  readonly nodeUrl: string
+  readonly path: '' | '/mcp'
+}

@@ -1,0 +1,58 @@
+/**
+ * The HTTP frame of a node. A route is declared once, and access, validation, rate limits, forwarding and OpenAPI follow from
+ * that. The frame knows no route of its own.
+ */
+export { Authenticator, type TokenSource, UNKNOWN_TOKEN } from './access/authenticator.ts'
+export { SUBJECT_CHARS_MAX, statementWriter } from './access/forwarded-caller.ts'
+export { readDenial, routeDenial } from './access/gate.ts'
+export type { Dialed, Login } from './access/login.ts'
+export { ReadAccess, scopeDenial } from './access/read-access.ts'
+export { addressOf, isLoopbackAddress, isLoopbackHost, limitKeyOf } from './address.ts'
+export { AddressCounts } from './address-counts.ts'
+export { HTTP_TUNING, type HttpContext, type HttpTuning, type NodeInfo, type RequestLimits } from './context.ts'
+export { Connections } from './forward/connections.ts'
+export { requestHeaders } from './forward/headers.ts'
+export { ListenError, listenAt, listenError, publicUrl, withPort } from './own-address.ts'
+export { requestIdOf } from './request-id.ts'
+export { ACCESS, SECURITY_SCHEMES } from './routing/access.ts'
+export {
+  commaSeparated,
+  type Field,
+  field,
+  invalidField,
+  parseFields,
+  schemaOfFields,
+  type Values,
+  withoutEmpty,
+} from './routing/fields.ts'
+export {
+  filtersInQuery,
+  type Input,
+  inBody,
+  inOpenQuery,
+  inPath,
+  inQuery,
+  noJsonObject,
+  queryOf,
+} from './routing/input.ts'
+export { readyOr503 } from './routing/readiness.ts'
+export {
+  type DeclaredRoute,
+  inView,
+  jsonAnswer,
+  mapResult,
+  notModified,
+  pathOfRoute,
+  type RouteCall,
+  type RouteDocs,
+} from './routing/route.ts'
+export { unknownNames, warn, withWarnings } from './routing/warnings.ts'
+export { bodyText, encodingOf } from './server/body.ts'
+export { errorBody, rateLimited, reasonText, retryAfterSeconds, sendFailure } from './server/errors.ts'
+export { HttpServer, type HttpServerInit, type LongConnections } from './server/http-server.ts'
+export { followRenewals, type TlsCredentials, type TlsSource } from './server/https-server.ts'
+export { writeFailure } from './server/raw-response.ts'
+export { ResponseOrder } from './server/response-order.ts'
+export { listenForErrors } from './server/socket-errors.ts'
+export type { Transport } from './server/transport.ts'
+export { UnreadBytes } from './server/unread-bytes.ts'

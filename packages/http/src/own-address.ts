@@ -1,0 +1,54 @@
+/** The addresses at which a node listens, and its public URL. */
+import { createServer } from 'node:net'
+import { hostname } from 'node:os'
+import { formatHostPort, type HostPort, isUnspecified, parseHostPort } from '@rollcall/protocol'
+
+/**
+ * Replaces port 0 with a free port. Other nodes and clients learn the URL before the API listens, so the port must be
+ * known first. If another program takes it in between, the start fails with an error.
+ */
+export const withPort = (at: HostPort): Promise<HostPort> => {
+  if (at.port !== 0) return Promise.resolve(at)
+  return new Promise((resolve, reject) => {
+    const server = createServer()
+    server.once('error', reject)
+    server.listen({ host: at.host, port: 0 }, () => {
+      const address = server.address()
+      const port = typeof address === 'object' && address !== null ? address.port : 0
+      server.close(() => resolve({ host: at.host, port }))
+    })
+  })
+}
+
+/** Returns `http.public_url` without trailing slashes. If it is empty, returns the URL of the listen address. */
+export const publicUrl = (configured: string, at: HostPort, scheme: 'http' | 'https' = 'http'): string => {
+  if (configured !== '') return configured.replace(/\/+$/, '')
+  return `${scheme}://${formatHostPort({ ...at, host: isUnspecified(at.host) ? hostname() : at.host })}`
+}
+
+/** Its message names the setting and tells the operator what to do. */
+export class ListenError extends Error {}
+
+/**
+ * Calls `listen` with the address in a setting that `loadConfig` has validated.
+ * @throws ListenError if `listen` rejects.
+ */
+export const listenAt = async <T>(key: string, address: string, listen: (at: HostPort) => Promise<T>): Promise<T> => {
+  const at = parseHostPort(address)
+  if (!at.ok) throw new Error(at.message)
+  try {
+    return await listen(at.value)
+  } catch (error) {
+    throw listenError(`${key} ${address}`, error)
+  }
+}
+
+export const listenError = (setting: string, cause: unknown): ListenError => {
+  const text = cause instanceof Error ? cause.message : String(cause)
+  // libp2p reports several lines, with the reason after the first "Error:".
+  const reason = /^.*\bError: (.+)$/m.exec(text)?.[1] ?? text.split('\n')[0]
+  const message = text.includes('EADDRINUSE')
+    ? `${setting} is already in use. Stop the other program or choose another address.`
+    : `cannot listen on ${setting}: ${reason}`
+  return new ListenError(message, { cause })
+}

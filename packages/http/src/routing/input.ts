@@ -1,0 +1,64 @@
+import {
+  cutText,
+  type Failure,
+  fail,
+  type JsonObject,
+  jsonObjectProblem,
+  parseJsonObject,
+  type Result,
+} from '@rollcall/protocol'
+import type { TSchema } from '@sinclair/typebox'
+import type { FastifyRequest } from 'fastify'
+import { bodyText } from '../server/body.ts'
+import { type Fields, namesOfFields, parseFields, schemaOfFields, type Values } from './fields.ts'
+import { unknownNames } from './warnings.ts'
+
+export interface Input<T, Context = unknown> {
+  /** Returns the schema for OpenAPI. Some take time to build, and most nodes never serve that document. */
+  schema(): TSchema
+  read(request: FastifyRequest, context: Context): Result<T>
+  /** Returns warnings about the parts that have no effect. */
+  warnings?(request: FastifyRequest): readonly string[]
+}
+
+export const inPath = <F extends Fields>(fields: F): Input<Values<F>> => ({
+  schema: () => schemaOfFields(fields),
+  read: (request) => parseFields(fields, request.params as JsonObject),
+})
+
+export const queryOf = (request: FastifyRequest): JsonObject => request.query as JsonObject
+
+export const inQuery = <F extends Fields>(fields: F): Input<Values<F>> => ({
+  schema: () => schemaOfFields(fields),
+  read: (request) => parseFields(fields, queryOf(request)),
+})
+
+/** For routes in the format of another tool, whose clients add parameters such as `_` against caches. */
+export const inOpenQuery = <F extends Fields>(fields: F): Input<Values<F>> => ({
+  ...inQuery(fields),
+  warnings: (request) => unknownNames('parameter', queryOf(request), namesOfFields(fields)),
+})
+
+/** Fails on unknown names, because a program that misspells a filter would otherwise use all entities. */
+export const filtersInQuery = <F extends Fields>(fields: F): Input<Values<F>> => ({
+  schema: () => schemaOfFields(fields),
+  read: (request) => {
+    const known = namesOfFields(fields)
+    const unknown = Object.keys(queryOf(request)).find((name) => !known.includes(name))
+    if (unknown === undefined) return parseFields(fields, queryOf(request))
+    return fail('validation_failed', `unknown filter ${cutText(unknown, 80)}: expected one of ${known.join(', ')}`)
+  },
+})
+
+/** Returns the failure for a body that is no JSON object, with the position of the error. */
+export const noJsonObject = (text: string): Failure => fail('malformed', `invalid body: ${jsonObjectProblem(text)}`)
+
+/** Reads a JSON object. Other bodies fail, or count as empty if `other` is `empty`. */
+export const inBody = <F extends Fields>(fields: F, other: 'fails' | 'empty' = 'fails'): Input<Values<F>> => ({
+  schema: () => schemaOfFields(fields),
+  read: (request) => {
+    const body = parseJsonObject(bodyText(request))
+    return body === undefined && other === 'fails' ? noJsonObject(bodyText(request)) : parseFields(fields, body ?? {})
+  },
+  warnings: (request) => unknownNames('member', parseJsonObject(bodyText(request)) ?? {}, namesOfFields(fields)),
+})

@@ -1,0 +1,30 @@
+/** Parts that handle connections and requests before they reach a route or socket. */
+import type { Caller } from '../access/caller.ts'
+import { statementReader } from '../access/forwarded-caller.ts'
+import type { HttpContext } from '../context.ts'
+import type { TlsSource } from './https-server.ts'
+import { RequestQueue } from './request-queue.ts'
+import { ResponseOrder } from './response-order.ts'
+import { UnreadBytes } from './unread-bytes.ts'
+
+export interface Transport extends HttpContext {
+  readonly queue: RequestQueue
+  readonly order: ResponseOrder
+  readonly unread: UnreadBytes
+  readonly tls: TlsSource | undefined
+  /** Reads the statement of an edge node. */
+  readonly callerIn: (header: string) => Promise<Caller>
+}
+
+export const makeTransport = (shared: HttpContext, tls: TlsSource | undefined): Transport => ({
+  ...shared,
+  queue: new RequestQueue(shared.clock),
+  order: new ResponseOrder(),
+  unread: new UnreadBytes(shared),
+  tls,
+  callerIn: statementReader({
+    ...shared,
+    cluster: shared.registry.cluster,
+    skewMs: shared.settings.heartbeat.maxClockSkewSeconds * 1_000,
+  }),
+})

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { describe, test } from 'node:test'
+import { ManualClock } from '@rollcall/testkit'
+import { registration, startGateway, systemClock } from '../../gateway/test/support/harness.ts'
+import { type RequestKind, RequestQueue } from '../src/server/request-queue.ts'
+
+describe('the request queue', () => {
+  test('runs requests in the order of arrival, for a few milliseconds per iteration of the event loop', async () => {
+    const clock = new ManualClock()
+    const queue = new RequestQueue(clock)
+    const done: number[] = []
+    const run = async (number: number): Promise<void> => {
+      await queue.turn()
+      done.push(number)
+      clock.advance(0.6)
+    }
+    for (const number of [1, 2, 3, 4, 5]) void run(number)
+    const seen: number[] = []
+    while (done.length < 5) {
+      await new Promise((resolve) => setImmediate(resolve))
+      seen.push(done.length)
+    }
+    assert.deepEqual(done, [1, 2, 3, 4, 5])
+    assert.deepEqual(seen, [3, 5])
+  })
+
+  test('rejects reads while requests wait for long, and writes only when all reads are rejected', () => {
+    const clock = new ManualClock()
+    const queue = new RequestQueue(clock)
+    const rejected = (kind: RequestKind) =>
+      Array.from({ length: 100 }, () => queue.rejects(kind)).filter(Boolean).length
+    const shares = () => [rejected('reads'), rejected('writes')]
+    void queue.turn()
+    clock.advance(10_000)
+    assert.deepEqual(shares(), [0, 0], 'no request is waiting')
+    void queue.turn()
+    clock.advance(500)
+    assert.deepEqual(shares(), [0, 0])
+    clock.advance(250)
+    assert.deepEqual(shares(), [50, 0])
+    clock.advance(250)
+    assert.deepEqual(shares(), [100, 0])
+    clock.advance(250)
+    assert.deepEqual(shares(), [100, 50])
+  })
+})
+
+test('an overloaded node answers 503 with Retry-After, but serves probes, pages and holders of a token', async (t) => {
+  // Two seconds pass between any two events.
+  let nowMs = 0
+  const clock = { ...systemClock, monotonicMs: () => (nowMs += 2_000) }
+  const { gateway, registry } = await startGateway(t, {}, { clock })
+  const search = { method: 'GET', url: '/v1/search?q=x' } as const
+  const authorization = 'Bearer read-only'
+  // While the first search runs, the second one waits, and further requests arrive.
+  const later = new Promise<Awaited<ReturnType<typeof gateway.inject>>[]>((resolve) => {
+    registry.onSearch = () => {
+      registry.onSearch = () => undefined
+      const requests = [
+        gateway.inject(search),
+        gateway.inject({ method: 'POST', url: '/v1/entities', payload: registration(1) }),
+        gateway.inject({ method: 'GET', url: '/health' }),
+        gateway.inject({ method: 'GET', url: '/' }),
+        gateway.inject({ ...search, headers: { authorization } }),
+      ]
+      resolve(Promise.all(requests))
+      return undefined
+    }
+  })
+  const first = await Promise.all([gateway.inject(search), gateway.inject(search)])
+  const responses = [...first, ...(await later)]
+  assert.deepEqual(
+    responses.map(({ statusCode }) => statusCode),
+    [200, 200, 503, 503, 200, 200, 200],
+  )
+  assert.equal(responses[2]?.headers['retry-after'], '5')
+  assert.equal(responses[2]?.json().error, 'overloaded')
+})
+
+test('requests whose bodies arrive together still run in turn', async (t) => {
+  let nowMs = 0
+  const clock = { ...systemClock, monotonicMs: () => (nowMs += 10) }
+  const { port, registry } = await startGateway(t, {}, { clock })
+  let iteration = 0
+  let isRunning = true
+  const count = (): void => {
+    iteration++
+    if (isRunning) setImmediate(count)
+  }
+  count()
+  const ranIn: number[] = []
+  registry.onSearch = () => {
+    ranIn.push(iteration)
+    return undefined
+  }
+  const sockets = Array.from({ length: 10 }, () => connect(port, '127.0.0.1'))
+  t.after(() => {
+    for (const socket of sockets) socket.destroy()
+  })
+  const head = 'POST /v1/search HTTP/1.1\r\nhost: x\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n'
+  // The node answers `100 Continue` when it has read the head.
+  const continued = sockets.map((socket) => once(socket, 'data'))
+  for (const socket of sockets) socket.write(head)
+  await Promise.all(continued)
+  const answers = sockets.map((socket) => once(socket, 'data'))
+  for (const socket of sockets) socket.write('{}')
+  await Promise.all(answers)
+  isRunning = false
+  assert.equal(new Set(ranIn).size, 10)
+})

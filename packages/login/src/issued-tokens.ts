@@ -1,0 +1,91 @@
+/** Accepts the tokens of OpenID Connect issuers. A signature is verified once, so that reads keep their rate. */
+import { hash } from 'node:crypto'
+import { type Clock, holder, type Principal } from '@rollcall/core'
+import { SUBJECT_CHARS_MAX, type TokenSource } from '@rollcall/http'
+import { fail, LIMITS, ok, quoteText, type Result } from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
+import { handlesIn, type Rights, rightsOf } from './grants.ts'
+import type { Holders } from './holders.ts'
+import type { Issuer } from './issuer.ts'
+import type { Grant } from './settings.ts'
+import { expired, type Verified, verifyToken } from './verify.ts'
+
+interface IssuedTokensInit {
+  readonly issuers: readonly Issuer[]
+  readonly grants: readonly Grant[]
+  readonly holders: Holders
+  readonly clock: Clock
+}
+
+type Checked = Result<Principal> | Promise<Result<Principal>>
+
+interface Known extends Verified {
+  readonly chars: number
+  mapped?: { readonly result: Checked; readonly atMs: number }
+}
+
+/** Sum of the lengths of the cached tokens: about 16,000 usual ones. */
+const CACHE_CHARS_MAX = 16 * 1024 * 1024
+/** Handles change their holders, so the teams of a token are looked up again after this time. */
+const MAPPING_MS = 5_000
+
+export class IssuedTokens implements TokenSource {
+  readonly #init: IssuedTokensInit
+  /** By the hash of the token. */
+  readonly #known = new LruMap<string, Known>(CACHE_CHARS_MAX, { sizeOf: ({ chars }) => chars })
+
+  constructor(init: IssuedTokensInit) {
+    this.#init = init
+  }
+
+  check(token: string): Checked | undefined {
+    // A JSON object in base64url, and further parts.
+    if (!token.startsWith('ey') || !token.includes('.')) return undefined
+    const key = hash('sha256', token, 'base64')
+    const known = this.#known.get(key)
+    return known !== undefined && known.keys === known.issuer.keys ? this.#resultOf(known) : this.#verify(token, key)
+  }
+
+  async #verify(token: string, key: string): Promise<Result<Principal>> {
+    const verified = await verifyToken(token, this.#init.issuers, this.#init.clock.wallMs())
+    if (!verified.ok) return verified
+    const known: Known = { ...verified.value, chars: token.length }
+    const result = await this.#resultOf(known)
+    // Anyone gets tokens from a shared issuer. They must not evict those that have rights.
+    if (result.ok) this.#known.set(key, known)
+    return result
+  }
+
+  #resultOf(known: Known): Checked {
+    const { clock } = this.#init
+    if (clock.wallMs() >= known.expiresAtMs) return expired(known.expiresAtMs)
+    const atMs = clock.monotonicMs()
+    if (known.mapped === undefined || atMs - known.mapped.atMs >= MAPPING_MS)
+      known.mapped = { result: this.#map(known), atMs }
+    return known.mapped.result
+  }
+
+  #map(known: Known): Checked {
+    const { holders } = this.#init
+    const grants = this.#init.grants.filter(({ issuer }) => issuer === '' || issuer === known.issuer.settings.issuer)
+    const map = () =>
+      principalOf(
+        known,
+        rightsOf(known.claims, grants, (handle) => holders.get(handle)),
+      )
+    return holders.load?.(handlesIn(known.claims, grants))?.then(map) ?? map()
+  }
+}
+
+const principalOf = ({ issuer, claims, expiresAtMs }: Verified, rights: Rights | undefined): Result<Principal> => {
+  const sub = String(claims.sub)
+  const valid = `the token of ${quoteText(sub, 200)} is valid`
+  if (rights === undefined) return fail('forbidden', `${valid}, but matches no entry of access.grants`)
+  if (rights.teams.length > LIMITS.teamsMax) return fail('forbidden', `${valid}, but has over ${LIMITS.teamsMax} teams`)
+  // The subject goes into headers and log lines.
+  const subject = `${issuer.settings.issuer}#${sub.replace(/[^!-$&-~]+/g, percentEncoded)}`
+  if (subject.length > SUBJECT_CHARS_MAX) return fail('forbidden', `${valid}, but its claim sub is too long`)
+  return ok(holder({ ...rights, subject, expiresAtMs }))
+}
+
+const percentEncoded = (text: string): string => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&')

@@ -1,0 +1,38 @@
+import type { Login } from '@rollcall/http'
+import type { Host, Part } from '@rollcall/module'
+import { type Holders, remoteHolders } from './holders.ts'
+import { IssuedTokens } from './issued-tokens.ts'
+import { Issuer } from './issuer.ts'
+import { loginParameters } from './resource.ts'
+import { loginRoutes, type Provider } from './routes.ts'
+import type { LOGIN_SETTINGS } from './settings.ts'
+
+/** Begins to load the keys of the issuers, and does not wait for them. */
+export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
+  const { registry, fullNodeUrls, clock, log } = host
+  const settings = host.config.access
+  const issuers = settings.issuers.map((own) => new Issuer(own, { clock, log }))
+  const [issuer] = issuers
+  if (issuer === undefined) return { routes: loginRoutes(undefined) }
+  const holders: Holders =
+    fullNodeUrls === undefined
+      ? { get: (handle) => registry.names.holderOf(handle)?.id }
+      : remoteHolders({ ...host, fullNodeUrls })
+  const login: Login = {
+    tokens: new IssuedTokens({ issuers, grants: settings.grants, holders, clock }),
+    audiences: settings.issuers.flatMap(({ audiences }) => audiences),
+    challengeParameters: (dialed) => loginParameters(settings, dialed),
+    tokenEndpointSource: () => tokenEndpointSource({ settings, issuer }),
+  }
+  const stop = (): void => {
+    for (const one of issuers) one.stop()
+  }
+  return { routes: loginRoutes({ settings, issuer }), ports: { login }, stop }
+}
+
+const tokenEndpointSource = ({ settings, issuer }: Provider): string | undefined => {
+  if (settings.dashboardClientId === '') return undefined
+  const { origin, pathname } = new URL(issuer.endpoints?.token ?? new URL('/', issuer.settings.issuer))
+  // Both characters separate the parts of a policy.
+  return (origin + pathname).replace(/[;,]/g, encodeURIComponent)
+}

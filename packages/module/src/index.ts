@@ -1,0 +1,14 @@
+/**
+ * The plug by which a module joins a node.
+ *
+ * @example
+ * export const greeting = defineModule({
+ *   name: 'greeting',
+ *   settings: [{ key: 'greeting.text', kind: 'text', default: 'Hello', reason: 'Shown to visitors.' }] as const,
+ *   create: async (host) => (await import('./part.ts')).createPart(host),
+ * })
+ */
+export type * from './host.ts'
+export * from './module.ts'
+export * from './parts.ts'
+export * from './rows.ts'

@@ -1,0 +1,9 @@
+import { alerts } from '@rollcall/alerts'
+import { cards } from '@rollcall/cards'
+import { discovery } from '@rollcall/discovery'
+import { links } from '@rollcall/links'
+import { login } from '@rollcall/login'
+import { relay } from '@rollcall/relay'
+
+/** In the order of their start. `relay` reads the port of `login`. */
+export const MODULES = [alerts, login, links, cards, relay, discovery] as const

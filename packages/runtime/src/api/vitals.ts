@@ -1,0 +1,75 @@
+import {
+  beatOfUse,
+  type EntityVitals,
+  isSuspect,
+  type LivenessTimes,
+  type MemberVitals,
+  type RegistryState,
+  type Vitals,
+} from '@rollcall/core'
+import { type EntityId, type NodeId, recordIn, type ServiceId, type ServiceRecord } from '@rollcall/protocol'
+import type { Fetcher } from '../replication/fetcher.ts'
+
+export class VitalsService implements Vitals {
+  readonly times: LivenessTimes
+  readonly #state: RegistryState
+  readonly #fetcher: Fetcher
+
+  constructor({ state, fetcher }: { readonly state: RegistryState; readonly fetcher: Fetcher }) {
+    const { intervalMs, thresholdMs, skewMs, suspectMs } = state.settings
+    this.times = { intervalMs, thresholdMs, skewMs, suspectMs, leaseMs: state.leaseMs }
+    this.#state = state
+    this.#fetcher = fetcher
+  }
+
+  hasCaughtUp(): boolean {
+    return this.#state.ready
+  }
+
+  *ids(): Iterator<EntityId> {
+    for (const { entry } of this.#state.entities.values()) yield entry.id
+  }
+
+  entity(id: EntityId): EntityVitals | undefined {
+    const entity = this.#state.entities.get(id)
+    const record = recordIn(entity?.entry)
+    if (entity === undefined || record === undefined) return undefined
+    const { live } = entity
+    return {
+      record,
+      isActive: live.active,
+      isSuspect: isSuspect(live),
+      beat: beatOfUse(live),
+      gossipedMs: live.gossiped?.timeMs,
+      lostAfterMs: live.suspicion?.isRefuted === false ? live.suspicion.timeMs : undefined,
+      silenceMs: live.silenceMs,
+    }
+  }
+
+  service(id: ServiceId): ServiceRecord | undefined {
+    return this.#state.services.get(id)
+  }
+
+  instances(id: ServiceId): Iterable<EntityId> {
+    return this.#state.services.instances(id)
+  }
+
+  members(): readonly NodeId[] {
+    return [...this.#state.members.all()].map(({ id }) => id)
+  }
+
+  member(id: NodeId): MemberVitals | undefined {
+    const { members, orphans } = this.#state
+    const member = members.get(id)
+    if (member === undefined) return undefined
+    const { name, heardMs, status, isLeaving = false } = member
+    const isServing = status?.ready === true && !orphans.unreachable.has(id)
+    return { name, heardMs, run: status?.run, isLeaving, isEdge: status?.mode === 'edge', isServing }
+  }
+
+  async askPeer(id: EntityId, peer: NodeId, timeoutMs: number): ReturnType<Vitals['askPeer']> {
+    for (const delta of await this.#fetcher.peek(id, peer, timeoutMs))
+      if (delta.kind === 'entry' && delta.entry.kind === 'record') return { beat: delta.beat }
+    return undefined
+  }
+}
