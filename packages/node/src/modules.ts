@@ -5,5 +5,5 @@ import { links } from '@rollcall/links'
 import { login } from '@rollcall/login'
 import { relay } from '@rollcall/relay'
 
-/** In the order of their start. `relay` reads the port of `login`. */
+/** In the order of their start. */
 export const MODULES = [alerts, login, links, cards, relay, discovery] as const
