@@ -69,7 +69,7 @@ const LONG = [
 const ALLOWED_SKIPS: readonly { path: string; reason: RegExp }[] = [
   // CI need not run as root.
   { path: 'packages/node/test/admin-tokens.test.ts', reason: /^only root can change owners$/ },
-  { path: 'packages/node/test/backup.test.ts', reason: /^only root can change owners$/ },
+  { path: 'packages/data/test/backup.test.ts', reason: /^only root can change owners$/ },
   { path: 'test/clients/relay.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/e2e/way-out.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/nemesis/short-run.test.ts', reason: /^network namespaces need root on Linux$/ },

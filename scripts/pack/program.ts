@@ -90,7 +90,8 @@ names appears with another package below.
 /** Collects the license texts of all bundled packages, which must be distributed with them. */
 const licensesOf = ({ inputs }: Metafile): string => {
   const { dependencies } = JSON.parse(readFileSync(join(repoRoot, 'packages/dashboard/package.json'), 'utf8'))
-  const folders = new Set(Object.keys(dependencies).map((name) => join(repoRoot, 'node_modules', name)))
+  const foreign = Object.keys(dependencies).filter((name) => !name.startsWith('@rollcall/'))
+  const folders = new Set(foreign.map((name) => join(repoRoot, 'node_modules', name)))
   for (const path of Object.keys(inputs)) {
     const [folder] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []
     if (folder !== undefined) folders.add(join(repoRoot, folder))

@@ -3,7 +3,7 @@
  * The changes of ten minutes are already in the stores when the nodes start, with valid signatures. The nodes therefore have no
  * cached gossip of each other.
  */
-import { loadNodeKey } from '@rollcall/node'
+import { loadNodeKey } from '@rollcall/data'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
 import { figuresOf, halfOf, heal, NODES, startAll, untilHalvesAreWhole } from './halves.ts'

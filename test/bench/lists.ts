@@ -5,7 +5,7 @@
 import { connect, type Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import { putClock, putEntry, type StoreOp } from '@rollcall/core'
-import { loadNodeKey } from '@rollcall/node'
+import { loadNodeKey } from '@rollcall/data'
 import { type EntityRecord, entryDelta, type JsonObject, type NodeId, parseJsonObject } from '@rollcall/protocol'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { breakOf, GENESIS, Inherited, readEntryRow, readLinkRow } from '@rollcall/core'
+import { checkStore, makeBackup, restoreBackup } from '@rollcall/data'
 import { NativeVerifier } from '@rollcall/identity/node'
-import { checkStore, makeBackup, restoreBackup } from '@rollcall/node'
 import {
   base16,
   decodeWith,
@@ -20,8 +20,8 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import { type AnyTable, StoreView } from '@rollcall/store-level'
-import { readOldEntry } from '../../packages/node/src/migration/format1-rows.ts'
-import { createStore } from '../../packages/node/src/store.ts'
+import { readOldEntry } from '../../packages/data/src/migration/format1-rows.ts'
+import { createStore } from '../../packages/data/src/store.ts'
 import { contentOf, unpack } from './fixture.ts'
 import { Owner } from './owners.ts'
 

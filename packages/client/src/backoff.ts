@@ -4,19 +4,16 @@
  * Full jitter picks a uniform delay between 0 and the ceiling. It spreads clients that lost a node at the same time
  * better than a fixed delay with small noise. Source: "Exponential backoff and jitter", AWS Architecture Blog.
  */
-export interface BackoffLimits {
-  /** Maximum first delay in milliseconds. */
-  readonly baseMs: number
-  /** Maximum of all delays in milliseconds. */
-  readonly capMs: number
-}
+import { type BackoffLimits, doubledMs } from '@rollcall/utils'
+
+export type { BackoffLimits }
 
 /** From 1 s, doubling up to 60 s: clients reconnect within a minute after any outage. */
 export const HEARTBEAT_BACKOFF: BackoffLimits = { baseMs: 1_000, capMs: 60_000 }
 
 /** Returns the maximum delay after `attempt` consecutive failures (0 for the first). */
 export const backoffCeilingMs = (attempt: number, limits: BackoffLimits = HEARTBEAT_BACKOFF): number =>
-  Math.min(limits.capMs, limits.baseMs * 2 ** Math.min(attempt, 52))
+  doubledMs(attempt, limits)
 
 /** Returns the delay in milliseconds. `random` is a number in [0, 1). */
 export const backoffMs = (attempt: number, random: number, limits: BackoffLimits = HEARTBEAT_BACKOFF): number =>

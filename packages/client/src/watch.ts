@@ -6,13 +6,13 @@
  * had no cursor yet.
  */
 import { parseJsonObject } from '@rollcall/protocol'
+import { type ServerSentEvent, SseParser } from '@rollcall/utils'
 import type { TransitionEvent } from './answers.ts'
 import { backoffMs } from './backoff.ts'
 import { type Clock, pause, type Random } from './clock.ts'
 import { errorOfAnswer, RollcallError } from './errors.ts'
 import { chunksOf, type Fetch, reasonOf } from './http/exchange.ts'
 import { follow } from './http/follow.ts'
-import { type ServerSentEvent, SseParser } from './http/sse.ts'
 import { Roster } from './roster.ts'
 
 export interface WatchOptions {

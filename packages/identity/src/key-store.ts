@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { fail, ok, type Result } from '@rollcall/protocol'
 import { readTextFile } from './input-file.ts'
 import { formatKeyFile, type KeyPair, parseKeyFile } from './key-file.ts'
-import { writeSecretFile } from './secret-file.ts'
+import { writeSecretFile } from './whole-file.ts'
 
 /**
  * Reads a key pair from a file. Fails with `not_found` if the file does not exist, otherwise like `parseKeyFile`.

@@ -1,3 +1,4 @@
+import { doubledMs } from '@rollcall/utils'
 import { BACKOFF_BASE_MS, BACKOFF_FEW_MS, BACKOFF_MAX_MS, BACKOFF_SHARE_MS, QUICK_RETRIES } from './settings.ts'
 
 /**
@@ -18,6 +19,6 @@ export const maxBackoffMs = (unreachable: number): number =>
  */
 export const backoffMs = (failures: number, random: number, longestMs: number = BACKOFF_MAX_MS): number => {
   const doublings = Math.max(0, failures - QUICK_RETRIES)
-  const fullMs = Math.min(longestMs, BACKOFF_BASE_MS * 2 ** Math.min(doublings, 31))
+  const fullMs = doubledMs(doublings, { baseMs: BACKOFF_BASE_MS, capMs: longestMs })
   return fullMs * (0.5 + random / 2)
 }

@@ -5,10 +5,12 @@
  * It consists of blocks, each after its length and checksum: first the sample, then the parts, then `END`. Without
  * the checksum, a single wrong bit on the disk would change search results for good, because each stop saves them again.
  */
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+
+import { type FileHandle, open } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
+import { writeSecretFile } from '@rollcall/identity/node'
 import type { SavedIndex, SavedIndexPart } from '@rollcall/runtime'
 
 type Sample = Parameters<SavedIndex['read']>[0]
@@ -20,7 +22,6 @@ const BUFFER_BYTES = 4 * 2 ** 20
 const BLOCK_BYTES_MAX = 256 * 2 ** 20
 /** Not an empty block, because a part of the file that was overwritten with zeros reads as one. */
 const END = 'end'
-const OWNER_ONLY_FILE = 0o600
 
 export class IndexFile implements SavedIndex {
   readonly #path: string
@@ -44,14 +45,7 @@ export class IndexFile implements SavedIndex {
   }
 
   async write(sample: Sample, parts: Iterable<SavedIndexPart>): Promise<void> {
-    const draft = `${this.#path}.new`
-    try {
-      await writeBlocks(draft, sample, parts)
-      await rename(draft, this.#path)
-    } finally {
-      // A full disk leaves a part of it.
-      await rm(draft, { force: true })
-    }
+    await writeSecretFile(this.#path, blocksOf(sample, parts), { overwrite: true, isOnlyWriter: true })
   }
 }
 
@@ -64,24 +58,17 @@ const openIfPresent = async (path: string): Promise<FileHandle | undefined> => {
   }
 }
 
-const writeBlocks = async (path: string, sample: Sample, parts: Iterable<SavedIndexPart>): Promise<void> => {
-  const file = await open(path, 'w', OWNER_ONLY_FILE)
-  try {
-    await writeBlock(file, serialize(sample))
-    for (const part of parts) await writeBlock(file, serialize(part))
-    await writeBlock(file, serialize(END))
-    await file.sync()
-  } finally {
-    await file.close()
-  }
+function* blocksOf(sample: Sample, parts: Iterable<SavedIndexPart>): Generator<Buffer> {
+  yield* framed(serialize(sample))
+  for (const part of parts) yield* framed(serialize(part))
+  yield* framed(serialize(END))
 }
 
-const writeBlock = async (file: FileHandle, block: Buffer): Promise<void> => {
+const framed = (block: Buffer): readonly Buffer[] => {
   const head = Buffer.alloc(HEAD_BYTES)
   head.writeUInt32LE(block.length)
   head.writeUInt32LE(crc32(block), 4)
-  await file.writeFile(head)
-  await file.writeFile(block)
+  return [head, block]
 }
 
 /**

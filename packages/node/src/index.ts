@@ -5,14 +5,12 @@
  * process.exitCode = await runNode({ config: '/etc/rollcall/node.toml', set: ['log.level=debug'] })
  */
 
+export { VERSION } from '@rollcall/settings'
 export * from './admin-tokens.ts'
-export * from './backup/index.ts'
 export * from './config/index.ts'
-export * from './key.ts'
 export * from './membership/index.ts'
 export * from './run.ts'
 export * from './start.ts'
 export * from './start-error.ts'
 export * from './telemetry/index.ts'
 export { openTls } from './tls-files.ts'
-export * from './version.ts'

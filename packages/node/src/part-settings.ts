@@ -2,8 +2,8 @@
 import { getHeapStatistics } from 'node:v8'
 import type { MeshInit } from '@rollcall/mesh-libp2p'
 import type { RuntimeSettings } from '@rollcall/runtime'
+import { VERSION } from '@rollcall/settings'
 import type { Config } from './config/index.ts'
-import { VERSION } from './version.ts'
 
 const MS = 1000
 

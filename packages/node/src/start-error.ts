@@ -1,8 +1,8 @@
 /** Converts startup failures to messages that say what to do. */
 import { StoreError } from '@rollcall/core'
+import { NodeKeyError, storeSentence } from '@rollcall/data'
 import { ListenError, listenError } from '@rollcall/http'
 import type { Config } from './config/index.ts'
-import { NodeKeyError } from './key.ts'
 import { ClusterKeyError } from './membership/index.ts'
 
 export class StartError extends Error {
@@ -35,18 +35,4 @@ const sentence = (stage: Stage, error: unknown, config: Config): string => {
   return stage === 'data directory'
     ? `cannot use data directory ${config.node.dataDir}: ${reason}`
     : `failed to start (${stage}): ${reason}`
-}
-
-/** Says why a store cannot be opened, and what to do. */
-export const storeSentence = (error: StoreError, dataDir: string): string => {
-  switch (error.code) {
-    case 'locked':
-      return `data directory ${dataDir} is in use by another node. Stop that node or choose another directory with --data.`
-    case 'too_new':
-      return `a newer version of rollcall wrote the store in ${dataDir}. Run that version or choose another data directory.`
-    case 'corrupt':
-      return `the store in ${dataDir} is damaged (${error.message}). Move it away: the node restores its entries from the other nodes. Without other nodes, restore a backup with --force.`
-    default:
-      return `cannot open the store in ${dataDir}: ${error.message}`
-  }
 }

@@ -10,21 +10,21 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Log, Registry, Store } from '@rollcall/core'
+import { backupHeader, createStore, encodeBackup, KEY_FILE } from '@rollcall/data'
 import { createGateway, type Route } from '@rollcall/gateway'
 import { Authenticator, listenAt, publicUrl, type TokenSource, withPort } from '@rollcall/http'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import { Parts } from '@rollcall/module'
 import type { HostPort, Verifier } from '@rollcall/protocol'
 import { createRuntime, type Runtime, type RuntimeInit } from '@rollcall/runtime'
+import { VERSION } from '@rollcall/settings'
 import { addPeer } from './add-peer.ts'
 import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
-import { backupHeader, encodeBackup } from './backup/index.ts'
 import { ClosingStack } from './closing-stack.ts'
 import { clusterTokens } from './cluster-tokens.ts'
 import type { Config } from './config/index.ts'
 import { markLargeHeapInBackground } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
-import { KEY_FILE } from './key.ts'
 import { AddressBook } from './membership/address-book.ts'
 import { listsMembers } from './membership/founding.ts'
 import { establishMembership, type Invitation } from './membership/index.ts'
@@ -32,7 +32,6 @@ import { MODULES } from './modules.ts'
 import { meshSettings, runtimeSettings } from './part-settings.ts'
 import { ThreadVerifier } from './signatures/thread-verifier.ts'
 import { type Stage, startError } from './start-error.ts'
-import { createStore } from './store.ts'
 import {
   measureEventLoopLag,
   PinoLog,
@@ -42,7 +41,6 @@ import {
   startMetricsServer,
 } from './telemetry/index.ts'
 import { openTls } from './tls-files.ts'
-import { VERSION } from './version.ts'
 import { readWordVectors } from './word-vectors.ts'
 
 export interface RunningNode {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
+import { CLUSTER_KEY_FILE } from '@rollcall/data'
 import {
-  CLUSTER_KEY_FILE,
   type Config,
   createClusterKey,
   invite,

@@ -3,19 +3,14 @@ import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, afterEach, test } from 'node:test'
+import { CLUSTER_KEY_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE, makeBackup, restoreBackup } from '@rollcall/data'
 import {
-  CLUSTER_KEY_FILE,
   type Config,
   decide,
   type Invitation,
   invite,
-  KEY_FILE,
-  loadNodeKey,
-  MEMBERSHIP_FILE,
-  makeBackup,
   parseInvitation,
   type RunningNode,
-  restoreBackup,
   startNode,
 } from '@rollcall/node'
 import { configIn, newFolder, removeFolders, until } from './node-kit.ts'

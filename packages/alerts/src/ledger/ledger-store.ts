@@ -1,20 +1,21 @@
-/** Keeps the ledger on disk. */
+/** Keeps the ledger on disk. Alerts are still sent while that fails. */
+
 import type { Log } from '@rollcall/core'
 import type { Rows } from '@rollcall/module'
 import { fromUtf8, parseJsonObject, utf8 } from '@rollcall/protocol'
+import { WriteBehind } from '@rollcall/utils'
 import type { Ledger } from './ledger.ts'
 import { isRow, type Row } from './rows.ts'
 
-export class LedgerStore {
+export class LedgerStore extends WriteBehind<Row> {
   readonly #rows: Rows
-  readonly #log: Log
-  readonly #waiting = new Map<string, Row | undefined>()
-  #writing: Promise<void> | undefined
-  #isFailing = false
 
-  constructor(init: { readonly rows: Rows; readonly log: Log }) {
-    this.#rows = init.rows
-    this.#log = init.log
+  constructor({ rows, log }: { readonly rows: Rows; readonly log: Log }) {
+    super({
+      write: (changes) => rows.write(changes.map(([key, row]) => [key, row && utf8(JSON.stringify(row))])),
+      onFailure: (error) => log.warn('cannot store alerts; retrying', { error }),
+    })
+    this.#rows = rows
   }
 
   /** Reads the stored rows into the ledger, and follows its changes from then on. */
@@ -23,29 +24,6 @@ export class LedgerStore {
       const row = parseJsonObject(fromUtf8(value) ?? '')
       if (isRow(row)) ledger.merge(row)
     }
-    ledger.subscribe((key, row) => this.#waiting.set(key, row))
-  }
-
-  /** Writes the changes. After a failure they wait for the next call, and alerts are still sent. */
-  flush(): Promise<void> | undefined {
-    if (this.#waiting.size > 0)
-      this.#writing ??= this.#write().finally(() => {
-        this.#writing = undefined
-      })
-    return this.#writing
-  }
-
-  async #write(): Promise<void> {
-    try {
-      while (this.#waiting.size > 0) {
-        const rows = [...this.#waiting]
-        await this.#rows.write(rows.map(([key, row]) => [key, row && utf8(JSON.stringify(row))]))
-        for (const [key, row] of rows) if (this.#waiting.get(key) === row) this.#waiting.delete(key)
-      }
-      this.#isFailing = false
-    } catch (error) {
-      if (!this.#isFailing) this.#log.warn('cannot store alerts; retrying', { error })
-      this.#isFailing = true
-    }
+    ledger.subscribe((key, row) => this.set(key, row))
   }
 }

@@ -1,5 +1,7 @@
 /** Decides from the answer of a receiver whether and when a message is sent again (W6). */
+
 import type { Clock, Random } from '@rollcall/core'
+import { doubledMs } from '@rollcall/utils'
 import type { PostAnswer } from '../init.ts'
 import type { Delivery } from '../ledger/rows.ts'
 
@@ -30,7 +32,8 @@ export const afterAttempt = (
   if (INVALID_MESSAGE.has(status) && attempt.attempts >= INVALID_ATTEMPTS_MAX)
     return { ...attempt, state: 'failed', error }
   const nowMs = clock.wallMs()
-  const backoffMs = Math.min(RETRY_MAX_MS, FIRST_RETRY_MS * 2 ** (attempt.attempts - 1)) * (0.75 + random.next() / 4)
+  const backoffMs =
+    doubledMs(attempt.attempts - 1, { baseMs: FIRST_RETRY_MS, capMs: RETRY_MAX_MS }) * (0.75 + random.next() / 4)
   const askedMs = /^\d+$/.test(retryAfter) ? 1_000 * Number(retryAfter) : Date.parse(retryAfter) - nowMs || 0
   const nextMs = Math.ceil(nowMs + Math.max(backoffMs, Math.min(askedMs, RETRY_AFTER_MAX_MS)))
   return { ...attempt, state: 'retrying', error, nextMs, ...(status === 413 && { isShort: true }) }

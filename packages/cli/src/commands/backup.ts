@@ -1,5 +1,5 @@
 import { errorOfAnswer, proxiedFetch, RollcallError } from '@rollcall/client'
-import type { BackupSummary } from '@rollcall/node'
+import type { BackupSummary } from '@rollcall/data'
 import type { Command } from 'commander'
 import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { withBackups } from '../local/backup-failure.ts'

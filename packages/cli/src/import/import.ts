@@ -1,6 +1,8 @@
 /** Turns the files of other programs into the file of a watcher. */
-import { existsSync, realpathSync, renameSync, statSync, writeFileSync } from 'node:fs'
+
+import { existsSync, realpathSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { replaceFileSync } from '@rollcall/identity/node'
 import type { JsonObject } from '@rollcall/protocol'
 import { parseService, readLargeText, ServiceError } from '@rollcall/watcher/file'
 import type { Context } from '../program/context.ts'
@@ -151,10 +153,8 @@ const problemOf = (entry: JsonObject): string | undefined => {
 /** A watcher never sees half of the file. */
 const replace = (path: string, text: string): void => {
   const target = existsSync(path) ? realpathSync(path) : path
-  const temporary = `${target}.${process.pid}.tmp`
   try {
-    writeFileSync(temporary, text, existsSync(target) ? { mode: statSync(target).mode } : {})
-    renameSync(temporary, target)
+    replaceFileSync(target, text, { mode: statSync(target, { throwIfNoEntry: false })?.mode })
   } catch (cause) {
     throw new Error(`cannot write ${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
   }

@@ -9,13 +9,13 @@ const EXITS = {
   too_new: EXIT.rejected,
 } as const
 
-/** Runs `work` and converts its `BackupError` to a `CommandError`. Loads the node package on demand. */
-export const withBackups = async <T>(work: (node: typeof import('@rollcall/node')) => Promise<T>): Promise<T> => {
-  const node = await import('@rollcall/node')
+/** Runs `work` and converts its `BackupError` to a `CommandError`. Loads the data package on demand. */
+export const withBackups = async <T>(work: (data: typeof import('@rollcall/data')) => Promise<T>): Promise<T> => {
+  const data = await import('@rollcall/data')
   try {
-    return await work(node)
+    return await work(data)
   } catch (error) {
-    if (!(error instanceof node.BackupError)) throw error
+    if (!(error instanceof data.BackupError)) throw error
     const { code, message } = error
     throw new CommandError({ code, exit: EXITS[code], message, cause: error })
   }

@@ -1,12 +1,12 @@
 /** Describes the store of a data directory for `rollcall node check`. */
 import { join } from 'node:path'
-import type { StoreReport } from '@rollcall/node'
+import type { StoreReport } from '@rollcall/data'
 import type { Json } from '@rollcall/protocol'
 
 export type StoreCheck = { readonly problem: string } | { readonly json: Json; readonly lines: readonly string[] }
 
 export const storeCheck = async (dataDir: string): Promise<StoreCheck> => {
-  const { checkStore, storeSentence } = await import('@rollcall/node')
+  const { checkStore, storeSentence } = await import('@rollcall/data')
   const { StoreError } = await import('@rollcall/core')
   try {
     const report = await checkStore(join(dataDir, 'store'))

@@ -1,6 +1,8 @@
 /** Named contexts: the registries of several clusters, saved in `~/.rollcall/contexts.json`. */
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
+
+import { mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { replaceFileSync } from '@rollcall/identity/node'
 import { foldText, isJsonObject, type Json, withoutCredentials } from '@rollcall/protocol'
 import { type Environment, homeOf, readJsonFile } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
@@ -36,10 +38,7 @@ const isTexts = (value: Json | undefined): value is readonly string[] =>
 export const writeContexts = (environment: Environment, { current, registries }: NamedContexts): void => {
   const path = pathOf(environment)
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  // A rename replaces the file as a whole, even if the process is killed.
-  const temporary = `${path}.${process.pid}`
-  writeFileSync(temporary, `${JSON.stringify({ current, contexts: Object.fromEntries(registries) }, null, 2)}\n`)
-  renameSync(temporary, path)
+  replaceFileSync(path, `${JSON.stringify({ current, contexts: Object.fromEntries(registries) }, null, 2)}\n`)
 }
 
 /** Returns the spelling under which a name is saved, or the trimmed name if it is new. */

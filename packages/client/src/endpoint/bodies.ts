@@ -1,7 +1,7 @@
 /** Reads what an endpoint sends, up to a limit. */
 import { type JsonObject, LIMITS, parseJsonObject } from '@rollcall/protocol'
+import { SseParser } from '@rollcall/utils'
 import { chunksOf } from '../http/exchange.ts'
-import { SseParser } from '../http/sse.ts'
 
 /** A server that answers, but not in a usable way. The message continues a sentence that starts with its URL. */
 export class EndpointFault extends Error {}

@@ -1,5 +1,6 @@
 /** Reads `/v1/events` with `fetch`, because the EventSource of browsers cannot send a token in a header. */
 
+import { SseParser } from '@rollcall/utils/sse'
 import { PREFIX } from './base.ts'
 import { fetchAsUser, RENEWED } from './session.ts'
 
@@ -39,11 +40,15 @@ export const followEvents = ({ since, hasCluster = false, onEvent, onConnection 
     const { ok, body } = await fetchAsUser(`${PREFIX}/v1/events?${query}`, init)
     if (!ok || body === null) return
     onConnection?.(true)
-    for await (const { id, event, data } of messagesOf(body)) {
-      if (signal.aborted) return
+    const [reader, parser] = [body.pipeThrough(new TextDecoderStream()).getReader(), new SseParser()]
+    for (let part = await reader.read(); !part.done && !signal.aborted; part = await reader.read()) {
       expectMore()
-      if (event !== undefined && data !== undefined) onEvent(event, data, cursor)
-      cursor = id ?? cursor
+      for (const { id, event, data } of parser.push(part.value)) {
+        if (signal.aborted) return
+        onEvent(event, data, cursor)
+        cursor = id || cursor
+      }
+      cursor = parser.lastId || cursor
     }
   }
   const connect = async (): Promise<void> => {
@@ -64,17 +69,5 @@ export const followEvents = ({ since, hasCluster = false, onEvent, onConnection 
   return () => {
     removeEventListener(RENEWED, connect)
     close()
-  }
-}
-
-/** Yields the fields of each message. A node writes each field on one line. */
-async function* messagesOf(body: NonNullable<Response['body']>): AsyncGenerator<Partial<Record<string, string>>> {
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader()
-  let rest = ''
-  for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    const messages = (rest + part.value).split('\n\n')
-    rest = messages.pop() ?? ''
-    for (const message of messages)
-      yield Object.fromEntries(message.split('\n').map((line) => /^(\w+): ?(.*)$/s.exec(line)?.slice(1) ?? []))
   }
 }

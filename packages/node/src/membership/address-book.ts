@@ -1,10 +1,11 @@
 /** Saves the addresses of the members while a node runs, and ends the dials to those that have left (G5). */
 import { join } from 'node:path'
 import type { Clock, Log, RegistryState, Store } from '@rollcall/core'
+import { MEMBERSHIP_FILE } from '@rollcall/data'
 import type { LibP2pMesh } from '@rollcall/mesh-libp2p'
 import type { NodeId } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { MEMBERSHIP_FILE, type Membership, saveMembership } from './saved-membership.ts'
+import { type Membership, saveMembership } from './saved-membership.ts'
 
 export interface AddressBookInit {
   readonly config: Config

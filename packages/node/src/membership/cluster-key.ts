@@ -1,11 +1,9 @@
 import { join } from 'node:path'
+import { CLUSTER_KEY_FILE, loadSeedFile, readSeedFile, SEED_BYTES, wrongLength } from '@rollcall/data'
 import { nativeSigner } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { loadSeedFile, readSeedFile, SEED_BYTES, wrongLength } from '../seed-file.ts'
 import { seedOfPreSharedKey } from './pre-shared-key.ts'
-
-export const CLUSTER_KEY_FILE = 'cluster.key'
 
 /** Unusable cluster key file. The message says what to do. */
 export class ClusterKeyError extends Error {

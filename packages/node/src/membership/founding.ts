@@ -2,11 +2,10 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Store } from '@rollcall/core'
+import { CLUSTER_KEY_FILE, KEY_FILE, MEMBERSHIP_FILE } from '@rollcall/data'
 import { equalBytes, type NodeId, utf8 } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { KEY_FILE } from '../key.ts'
-import { CLUSTER_KEY_FILE, clusterKeyFile } from './cluster-key.ts'
-import { MEMBERSHIP_FILE } from './saved-membership.ts'
+import { clusterKeyFile } from './cluster-key.ts'
 
 /** Returns why the node must not create a cluster, as a function of its id. Call it before the node key is created. */
 export const objectionToFounding = async (

@@ -1,6 +1,7 @@
+export { MEMBERSHIP_FILE } from '@rollcall/data'
 export * from './cluster-key.ts'
 export * from './invitation.ts'
 export * from './invite.ts'
 export * from './membership.ts'
-export { MEMBERSHIP_FILE, type Membership } from './saved-membership.ts'
+export type { Membership } from './saved-membership.ts'
 export * from './sign-decision.ts'

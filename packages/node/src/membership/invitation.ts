@@ -2,9 +2,10 @@
  * Invitation of a new node to a cluster, as one line of text. It contains no secret of the cluster but the private key
  * of the new node, so only that machine may receive it.
  */
+
+import { SEED_BYTES } from '@rollcall/data'
 import { CERTIFICATE_BYTES, decodeWith, encode, PUBLIC_KEY_BYTES, type Reader, type Result } from '@rollcall/protocol'
 import { isMultiaddr } from '../config/index.ts'
-import { SEED_BYTES } from '../seed-file.ts'
 
 export interface Invitation {
   /** Seed of the new node's key. Undefined if the invited node already has a key. */

@@ -1,20 +1,14 @@
 /** Determines the key of a node, its cluster, and the certificate that proves its membership (C1, C4). */
 import { join } from 'node:path'
 import type { Log, Store } from '@rollcall/core'
+import { loadNodeKey, MEMBERSHIP_FILE, type NodeKey } from '@rollcall/data'
 import { NativeVerifier } from '@rollcall/identity/node'
 import { certificateCheck, equalBytes, issueCertificate, type NodeId, type Signer } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { loadNodeKey, type NodeKey } from '../key.ts'
 import { ClusterKeyError, clusterKeyFile, createClusterKey, readConfiguredKey } from './cluster-key.ts'
 import { objectionToFounding } from './founding.ts'
 import type { Invitation } from './invitation.ts'
-import {
-  MEMBERSHIP_FILE,
-  type Membership,
-  readMembershipFile,
-  readStoredMembership,
-  saveMembership,
-} from './saved-membership.ts'
+import { type Membership, readMembershipFile, readStoredMembership, saveMembership } from './saved-membership.ts'
 
 export interface MembershipInit {
   readonly config: Config

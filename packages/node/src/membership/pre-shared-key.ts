@@ -1,8 +1,8 @@
 /** Derives a cluster key from the file in `mesh.psk_file`. All later versions must derive the same key. */
 
 import { hkdfSync } from 'node:crypto'
+import { SEED_BYTES } from '@rollcall/data'
 import { decodeLossyText } from '@rollcall/identity/node'
-import { SEED_BYTES } from '../seed-file.ts'
 
 /** Returns undefined if the file is not a swarm key of libp2p. Line endings and the case of digits do not matter. */
 export const seedOfPreSharedKey = (file: Uint8Array): Uint8Array | undefined => {

@@ -1,12 +1,5 @@
-/**
- * Keeps the membership of a node twice: in the store, so that backups include it, and in a file beside the store, so
- * that a node whose store is lost finds its cluster again (C4).
- */
-
-import { open, rename } from 'node:fs/promises'
-import { dirname } from 'node:path'
 import type { Store } from '@rollcall/core'
-import { readTextFile } from '@rollcall/identity/node'
+import { readTextFile, writeSecretFile } from '@rollcall/identity/node'
 import type { KnownPeer } from '@rollcall/mesh-libp2p'
 import {
   CERTIFICATE_BYTES,
@@ -18,12 +11,9 @@ import {
   parseNodeId,
   utf8,
 } from '@rollcall/protocol'
-import { syncFolder } from '../backup/write-file.ts'
 import { isMultiaddr } from '../config/index.ts'
 import { ClusterKeyError } from './cluster-key.ts'
 import { ADDRESSES_MAX, readAddresses } from './invitation.ts'
-
-export const MEMBERSHIP_FILE = 'membership.json'
 
 export interface Membership {
   /** Public key of the cluster. */
@@ -40,7 +30,6 @@ const MEMBERSHIP_KEY = utf8('membership')
 const MEMBERS_KEY = utf8('member_addresses')
 const ROW_BYTES_MAX = 8_192
 /** Room for `LIMITS.membersMax` members with eight long addresses each. */
-const OWNER_ONLY = 0o600
 
 /** @throws ClusterKeyError if the row is damaged. */
 export const readStoredMembership = async (store: Store): Promise<Membership | undefined> => {
@@ -101,17 +90,7 @@ export const saveMembership = async (store: Store, path: string, membership: Mem
     addresses,
     members,
   }
-  // One name for all drafts, so that crashes leave at most one.
-  const draft = `${path}.part`
-  const file = await open(draft, 'w', OWNER_ONLY)
-  try {
-    await file.writeFile(`${JSON.stringify(content, undefined, 2)}\n`)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  await rename(draft, path)
-  await syncFolder(dirname(path))
+  await writeSecretFile(path, `${JSON.stringify(content, undefined, 2)}\n`, { overwrite: true, isOnlyWriter: true })
 }
 
 const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -14,7 +14,7 @@ import {
   makeBackup,
   type Pair,
   restoreBackup,
-} from '@rollcall/node'
+} from '@rollcall/data'
 import { utf8 } from '@rollcall/protocol'
 import { LevelStore } from '@rollcall/store-level'
 import { cases } from '@rollcall/testkit'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
-import { type ServerSentEvent, SseParser } from '../src/http/sse.ts'
+import { type ServerSentEvent, SseParser } from '../src/sse.ts'
 
 const parse = (pieces: readonly string[]): readonly ServerSentEvent[] => {
   const parser = new SseParser()

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { StoreError } from '@rollcall/core'
 import { StoreView } from '@rollcall/store-level'
 import { currentFolder } from '../migration/migrate.ts'
-import { storeSentence } from '../start-error.ts'
+import { storeSentence } from '../store-sentence.ts'
 import { BackupError } from './backup-error.ts'
 
 /**

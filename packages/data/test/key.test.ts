@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { loadNodeKey, NodeKeyError } from '@rollcall/node'
+import { loadNodeKey, NodeKeyError } from '@rollcall/data'
 import { nodeIdOf } from '@rollcall/protocol'
 
 const root = mkdtempSync(join(tmpdir(), 'rollcall-key-'))

@@ -12,8 +12,8 @@
  */
 import { createHash, type Hash } from 'node:crypto'
 import { type JsonObject, parseJsonObject } from '@rollcall/protocol'
+import { VERSION as SOFTWARE } from '@rollcall/settings'
 import { ALL_TABLES, type AnyTable, type RawRow, STORE_FORMAT } from '@rollcall/store-level'
-import { VERSION as SOFTWARE } from '../version.ts'
 import { BackupError } from './backup-error.ts'
 import { ByteReader } from './byte-reader.ts'
 

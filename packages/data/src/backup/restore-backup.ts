@@ -14,18 +14,15 @@ import { existsSync } from 'node:fs'
 import { lchown, mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StoreError } from '@rollcall/core'
-import { readInputFile } from '@rollcall/identity/node'
+import { readInputFile, syncFolder, writeSecretFile } from '@rollcall/identity/node'
 import { writeRows } from '@rollcall/store-level'
-import { ADMIN_TOKEN_FILE } from '../admin-tokens.ts'
+import { ADMIN_TOKEN_FILE, CLUSTER_KEY_FILE, MEMBERSHIP_FILE } from '../file-names.ts'
 import { KEY_FILE } from '../key.ts'
-import { CLUSTER_KEY_FILE } from '../membership/cluster-key.ts'
-import { MEMBERSHIP_FILE } from '../membership/saved-membership.ts'
 import { checkStore } from '../migration/check-store.ts'
 import { BackupError } from './backup-error.ts'
 import type { Pair } from './format.ts'
 import { type BackupSummary, inspectBackup, partsOf } from './inspect-backup.ts'
 import { readStopped } from './open-stopped.ts'
-import { syncFolder, writeWhole } from './write-file.ts'
 
 const OWNER_ONLY_FOLDER = 0o700
 const BATCH_OPS = 1_000
@@ -63,7 +60,7 @@ export const restoreBackup = async (
   try {
     await buildStore(file, join(draft, 'store'))
     const movedTo = existing.length === 0 ? undefined : await moveAside(dataDir, existing)
-    if (seed !== undefined) await writeWhole(join(dataDir, KEY_FILE), once(seed))
+    if (seed !== undefined) await writeSecretFile(join(dataDir, KEY_FILE), seed, { overwrite: true })
     await giveToOwner(dataDir, [join(dataDir, KEY_FILE), join(draft, 'store')])
     await rename(join(draft, 'store'), join(dataDir, 'store'))
     await syncFolder(dataDir)
@@ -140,8 +137,4 @@ const moveAside = async (dataDir: string, names: readonly string[]): Promise<str
   await mkdir(aside, { mode: OWNER_ONLY_FOLDER })
   for (const name of names) await rename(join(dataDir, name), join(aside, name))
   return aside
-}
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes
 }

@@ -1,13 +1,13 @@
 /** Writes backups to files. */
 import { existsSync } from 'node:fs'
-import { rename, rm } from 'node:fs/promises'
+import { rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { writeSecretFile } from '@rollcall/identity/node'
 import { KEY_FILE, loadNodeKey } from '../key.ts'
 import { BackupError } from './backup-error.ts'
 import { backupHeader, encodeBackup, type Pair } from './format.ts'
 import { type BackupSummary, inspectBackup } from './inspect-backup.ts'
 import { readStopped } from './open-stopped.ts'
-import { writeWhole } from './write-file.ts'
 
 /**
  * Writes the store and the private key of a stopped node to `file`, readable only by its owner. The backup has the
@@ -33,10 +33,9 @@ export const makeBackup = async (
       }
     }
     const header = backupHeader(nodeId)
-    const bytes = await writeWhole(
-      file,
-      encodeBackup({ header, key: seed, pairs: pairs(view.pages()), mark: view.mark }),
-    )
+    const chunks = encodeBackup({ header, key: seed, pairs: pairs(view.pages()), mark: view.mark })
+    await writeSecretFile(file, chunks, { overwrite: true })
+    const { size: bytes } = await stat(file)
     return { nodeId, madeAt: header.madeAt, hasKey: true, rows, bytes }
   })
 }
@@ -50,7 +49,7 @@ export const saveBackup = async (
   if (!options.overwrite) rejectExisting(file)
   const draft = `${file}.${process.pid}.unverified`
   try {
-    await writeWhole(draft, chunks)
+    await writeSecretFile(draft, chunks, { overwrite: true })
     const summary = await inspectBackup(draft)
     await rename(draft, file)
     return summary

@@ -1,0 +1,12 @@
+/** The data directory of a node: its key, the store with its migrations, and backups. */
+export * from './backup/backup-error.ts'
+export { type BackupPart, backupHeader, decodeBackup, encodeBackup, type Pair } from './backup/format.ts'
+export type { BackupSummary } from './backup/inspect-backup.ts'
+export * from './backup/make-backup.ts'
+export * from './backup/restore-backup.ts'
+export * from './file-names.ts'
+export * from './key.ts'
+export * from './migration/check-store.ts'
+export * from './seed-file.ts'
+export * from './store.ts'
+export * from './store-sentence.ts'

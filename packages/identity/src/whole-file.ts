@@ -1,0 +1,78 @@
+/** Writes a draft and renames it, so that other processes see the complete file or none, also after a crash. */
+import { randomUUID } from 'node:crypto'
+import { lchownSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { constants, copyFile, link, open, rename, rm, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+
+const OWNER_ONLY = 0o600
+
+export interface WholeFileOptions {
+  readonly overwrite?: boolean
+  /** No other process writes this file. All drafts then have one name, so that crashes leave at most one. */
+  readonly isOnlyWriter?: boolean
+}
+
+/**
+ * Writes a file that only its owner can read, and resolves once it is on disk. Returns false if the file exists and
+ * `overwrite` is not set.
+ */
+export const writeSecretFile = async (
+  path: string,
+  content: string | Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  { overwrite = false, isOnlyWriter = false }: WholeFileOptions = {},
+): Promise<boolean> => {
+  const draft = isOnlyWriter ? `${path}.part` : draftOf(path)
+  const file = await open(draft, isOnlyWriter ? 'w' : 'wx', OWNER_ONLY)
+  try {
+    try {
+      await writeFile(file, content)
+      await file.sync()
+    } finally {
+      await file.close()
+    }
+    if (overwrite) await rename(draft, path)
+    // Unlike a rename, a link fails if the file exists. File systems without links, such as FAT, get a copy, which is not atomic.
+    else await link(draft, path).catch(() => copyFile(draft, path, constants.COPYFILE_EXCL))
+    await syncFolder(dirname(path))
+    return true
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'EEXIST') return false
+    throw error
+  } finally {
+    await rm(draft, { force: true })
+  }
+}
+
+/** Replaces a small file that a command edits. */
+export const replaceFileSync = (
+  path: string,
+  text: string,
+  {
+    mode,
+    owner,
+  }: { readonly mode?: number | undefined; readonly owner?: { uid: number; gid: number } | undefined } = {},
+): void => {
+  const draft = draftOf(path)
+  try {
+    writeFileSync(draft, text, { mode, flag: 'wx', flush: true })
+    if (owner !== undefined) lchownSync(draft, owner.uid, owner.gid)
+    renameSync(draft, path)
+  } finally {
+    rmSync(draft, { force: true })
+  }
+}
+
+/** Errors of systems that cannot sync a directory, such as Windows, and of a directory that may be written but not read. */
+const CANNOT_SYNC: ReadonlySet<unknown> = new Set(['EISDIR', 'EPERM', 'EACCES', 'EINVAL', 'ENOTSUP'])
+
+/** Syncs a directory, so that renames in it survive a power failure. */
+export const syncFolder = async (path: string): Promise<void> => {
+  try {
+    const folder = await open(path)
+    await folder.sync().finally(() => folder.close())
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && CANNOT_SYNC.has(error.code))) throw error
+  }
+}
+
+const draftOf = (path: string): string => `${path}.${randomUUID()}.part`
