@@ -78,10 +78,18 @@ const tryToHold = async (request: NameRequest): Promise<HeldName | undefined> =>
   const name = earlier?.name ?? unusedName(all.find((saved) => saved.host === host)?.name ?? host, alike)
   const base = join(folderOf(keyPath), randomUUID())
   const path = base + HELD
-  await writeFile(base, `${JSON.stringify({ name, host, engine, sources })}\n`)
+  const isWritten = await writeFile(base, `${JSON.stringify({ name, host, engine, sources })}\n`).then(
+    () => true,
+    async (error: unknown) => {
+      await rm(base, { force: true })
+      // On a full disk, the earlier file can still be taken as it is.
+      if (earlier === undefined) throw error
+      return false
+    },
+  )
   const isTaken = earlier !== undefined && !(await unlessMissing(rename(earlier.path, path).then(() => true)))
-  if (isTaken) return rm(base).then(() => undefined)
-  await rename(base, path)
+  if (isTaken) return rm(base, { force: true }).then(() => undefined)
+  await (isWritten ? rename(base, path) : utimes(path, new Date(), new Date()))
   // The file is gone if a later watcher of this host has taken it over.
   const timer = setInterval(() => Promise.allSettled([utimes(path, new Date(), new Date())]), TOUCH_MS).unref()
   const release = async (): Promise<void> => {
