@@ -61,7 +61,6 @@ test('every URL field refuses what no reader can use, with the field and the cau
     ['http://127.0.0.1:$PORT', 'variable was not expanded'],
     ['http://:5000', 'no host'],
     ['http://::1:5000', 'without brackets'],
-    ['http://0.0.0.0:5000', 'server listens'],
     ['http://ada:made-up-word@host/', 'user name or password'],
   ] as const) {
     for (const [field, { status, body }] of [

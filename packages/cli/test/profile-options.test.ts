@@ -19,7 +19,6 @@ test('a wrong option is refused with the cause, and without a password', () =>
       ['--url', 'http://127.0.0.1:$PORT', /a variable was not expanded/],
       ['--url', 'http://:5000', /no host/],
       ['--url', 'http://::1:5000', /brackets/],
-      ['--url', 'http://0.0.0.0:5000', /callers can reach/],
       ['--url', 'http://ada:made-up-word@a.test/', /password/],
       ['--url', 'ada:made-up-word@a.test', /http:\/\//],
       ['--check', 'http://ada:made-up-word@a.test/', /password/],

@@ -26,11 +26,12 @@ test('no view shows the password of a stored URL', async (t) => {
   }
 })
 
-test('an address on which a server only listens is not handed out', async (t) => {
-  const { add, reached } = await startViews(t)
+test('an address on which a server only listens is listed like any other', async (t) => {
+  const { add, json, reached } = await startViews(t)
   for (const [at, host] of ['0.0.0.0', '[::]', '[::1]', 'my_host.example', 'bücher.example'].entries())
     add(at + 1, { name: 'one', url: `http://${host}:${at + 1}` })
-  assert.deepEqual(await reached('one'), [3, 4, 5])
+  assert.deepEqual(await reached('one'), [1, 2, 3, 4, 5])
+  assert.equal((await json('/v1/discovery/prometheus')).length, 5)
 })
 
 test('texts are cut between characters', async (t) => {

@@ -7,7 +7,7 @@ import { type Json, type JsonObject, textsIn } from './canonical-json.ts'
 import { LIMITS } from './limits.ts'
 import { type Failure, fail } from './result.ts'
 import { utf8 } from './text.ts'
-import { parseHttpUrl, withoutCredentials } from './url.ts'
+import { parseHttpUrl, unspecifiedHostWarning, withoutCredentials } from './url.ts'
 
 export interface FieldType<T = unknown> {
   /** Form in which a value is kept: as it is, as a URL, or as JSON text. */
@@ -16,6 +16,8 @@ export interface FieldType<T = unknown> {
   readonly schema: JsonObject
   /** Returns the reason for rejecting a value of a client, or undefined. */
   readonly problem: (value: Json, field: string) => Failure | undefined
+  /** Returns what is wrong with a value that is accepted all the same, or undefined. */
+  readonly warning?: (value: Json, field: string) => string | undefined
   /** Returns the value to show. A value that this version cannot use shows as empty. `text` is its JSON, if at hand. */
   readonly read: (value: Json, text?: string) => T
 }
@@ -62,13 +64,14 @@ export const httpUrl: FieldType<string> = {
   form: 'url',
   schema: urlText.schema,
   problem: (value, field) => urlText.problem(value, field) ?? urlProblem(String(value), field),
+  warning: (value, field) => unspecifiedHostWarning(String(value), field),
   // Clients and proxies follow these URLs, so no other scheme may reach them. Older nodes admitted passwords.
   read: (value) => (typeof value === 'string' && HTTP_URL.test(value) ? withoutCredentials(value.trimEnd()) : ''),
 }
 
 const urlProblem = (text: string, field: string): Failure | undefined => {
   if (text === '') return undefined
-  const url = parseHttpUrl(text, { field })
+  const url = parseHttpUrl(text, { field, allowUnspecified: true })
   if (!url.ok) return url
   return HTTP_URL.test(text) ? undefined : invalid(field, 'starts with a space')
 }

@@ -98,6 +98,13 @@ export const profileProblem = (body: JsonObject): Failure | undefined => {
   return undefined
 }
 
+/** Returns warnings about the fields of a registration or an update that was accepted. */
+export const profileWarnings = (body: JsonObject): string[] =>
+  PROFILE_FIELDS.flatMap((field) => {
+    const value = body[field] ?? ''
+    return (value === '' ? undefined : FIELDS[field].type.warning?.(value, field)) ?? []
+  })
+
 /** Reads a registration that some node admitted, possibly with other limits (V2). Only the identity must be valid. */
 export const readProfile = (body: JsonObject): Result<Profile> => {
   const type = body.entity_type ?? ''

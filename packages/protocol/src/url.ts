@@ -27,6 +27,8 @@ export interface UrlOptions {
   readonly defaultScheme?: 'http' | 'https'
   /** For the URL of a proxy. */
   readonly allowCredentials?: boolean
+  /** For the URL of an entity, which may have the host `0.0.0.0` or `[::]`. Callers on its machine can reach it. */
+  readonly allowUnspecified?: boolean
   /** Subject of the message, such as the name of a field or flag. */
   readonly field?: string
 }
@@ -76,8 +78,7 @@ export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<Htt
   if (url === undefined || isShortIp || !(url.hostname.startsWith('[') || isHostName(url.hostname)))
     return invalid(`has the host${shown(host)}, which is neither a name nor an IP address${variableHint(host)}`)
   const name = url.hostname.replace(/^\[|\]$/g, '')
-  if (isUnspecified(name))
-    return invalid(`has the host ${url.hostname}, on which a server listens; use an address that callers can reach`)
+  if (isUnspecified(name) && options.allowUnspecified !== true) return invalid(onlyListens(url.hostname))
   return ok({
     href: url.origin + url.pathname + url.search + url.hash,
     origin: url.origin,
@@ -89,6 +90,17 @@ export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<Htt
     fragment: url.hash,
     ...(hasCredentials ? { credentials: `${url.username}:${url.password}` } : {}),
   })
+}
+
+const onlyListens = (host: string): string =>
+  `has the host ${host}, on which a server listens; use an address that callers can reach`
+
+/** Returns a warning if the host of a valid URL is `0.0.0.0` or `[::]`. */
+export const unspecifiedHostWarning = (text: string, field: string): string | undefined => {
+  // Lists ask this for each entity, and parsing takes longer than the rest of its JSON.
+  if (!/^https?:\/\/[0[]/i.test(text)) return undefined
+  const url = parseHttpUrl(text, { allowUnspecified: true })
+  return url.ok && isUnspecified(url.value.host) ? `${field} ${onlyListens(url.value.host)}` : undefined
 }
 
 const variableHint = (part: string): string => (/[$%{]/.test(part) ? '; a variable was not expanded' : '')

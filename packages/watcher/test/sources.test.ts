@@ -190,3 +190,8 @@ test('the watch subscribes before it lists, in a version that the engine has, an
       ['/version', ...['41', '44', '50'].flatMap((minor) => [`/v1.${minor}/events`, `/v1.${minor}/containers/json`])],
     )
   }))
+
+test('a service may have a URL on which a server only listens', () => {
+  const [service] = parse('services:\n  a: { url: "http://0.0.0.0:5000" }')
+  assert.equal(service?.fields.entity_url, 'http://0.0.0.0:5000')
+})

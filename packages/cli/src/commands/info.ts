@@ -85,6 +85,7 @@ const entityFacts = (context: Context, entity: Entity): readonly string[] => {
     ['registered', entity.registered_at],
     ['updated', entity.updated_at],
     ['health', entity.health === null || entity.health === undefined ? undefined : JSON.stringify(entity.health)],
+    ['warning', textIn(entity.url_warning)],
     ['warning', entity.duplicate_instance === true ? 'two processes send heartbeats with this key' : undefined],
   ])
 }

@@ -85,6 +85,11 @@ const Content = ({ id }: { id: string }) => {
             nothing healthy matches.
           </p>
         ) : null}
+        {entity.url_warning === undefined ? null : (
+          <p class="problem" role="status">
+            {entity.url_warning}.
+          </p>
+        )}
         {entity.duplicate_instance ? (
           <p class="problem" role="alert">
             Two processes send heartbeats with the key of this agent. Stop one, or give it a key of its own.

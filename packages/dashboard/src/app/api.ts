@@ -18,6 +18,7 @@ export interface Entity {
   readonly updated_at: string
   readonly home_node: string | null
   readonly duplicate_instance: boolean
+  readonly url_warning?: string
   readonly service_endpoint?: string
   readonly openapi_url?: string
   /** Sent by the owner with a heartbeat. `check` is the result of `rollcall run --check`. */

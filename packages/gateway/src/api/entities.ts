@@ -7,6 +7,7 @@ import {
   jsonAnswer,
   mapResult,
   sendFailure,
+  warn,
   withoutEmpty,
   withWarnings,
 } from '@rollcall/http'
@@ -32,7 +33,7 @@ import { LIST_LIMIT_MAX } from '../settings.ts'
 import { withFields } from '../views/entity-view.ts'
 import { EntityRef } from '../views/schemas.ts'
 import { shownEntity } from './entity.ts'
-import { zyndSignaturesDisabled } from './entity-operations.ts'
+import { fieldWarnings, zyndSignaturesDisabled } from './entity-operations.ts'
 import { mayRegister } from './registration-policy.ts'
 import {
   AFTER_ENTITY,
@@ -97,7 +98,7 @@ export const entitiesRoutes = ({ settings }: GatewayContext): readonly Route[] =
       return sendFailure(isVerbatim ? reply : withoutConflictText(reply), failure)
     },
     policy: ({ context, request, body }) => mayRegister(context, request.principal, body),
-    handler: async ({ context, request, body: operation }) => {
+    handler: async ({ context, request, reply, body: operation }) => {
       const id = idOfOperation(operation)
       if (!id.ok) return id
       const paid = payForOperation(context, request.callerAddress, operation)
@@ -106,6 +107,7 @@ export const entitiesRoutes = ({ settings }: GatewayContext): readonly Route[] =
         context.registry.entities.register(operation, requestContext(request)),
       )
       return mapResult(written, (view) => {
+        warn(reply, fieldWarnings(operation))
         const service = view.record.service && context.registry.services.get(view.record.service.id)
         const service_keys = service && serviceEvidenceJson(service.record)
         return withFields(shownEntity(context, view), { message: 'registered', service_keys })

@@ -5,8 +5,10 @@ import {
   type Operation,
   type OperationSigner,
   ok,
+  operationContent,
   parseSignature,
   parseSignedRequest,
+  profileWarnings,
   type Result,
 } from '@rollcall/protocol'
 import type { Input } from '../route.ts'
@@ -90,3 +92,9 @@ export const entityOperations = (kind: SignedCall['kind']): Input<readonly Opera
     ) =>
       operationsOfCall({ kind, body: bodyText(request), authorization: request.headers.authorization, zyndSignatures }),
   )
+
+/** Returns warnings about the fields of an operation that was accepted. */
+export const fieldWarnings = (operation: Operation): readonly string[] => {
+  const content = operationContent(operation)
+  return content.ok ? profileWarnings(content.value.body) : []
+}

@@ -1,7 +1,7 @@
 /** `GET`, `PUT` and `DELETE /v1/entities/{id}`: reads, updates and deregisters one entity. */
 
 import type { EntityView } from '@rollcall/core'
-import { type Field, field, inQuery, mapResult, readDenial } from '@rollcall/http'
+import { type Field, field, inQuery, mapResult, readDenial, warn } from '@rollcall/http'
 import {
   type EntityId,
   equalBytes,
@@ -20,7 +20,7 @@ import { stampOf, stampSchema } from '../views/deprecated.ts'
 import { entityJson, isoTime, withFields } from '../views/entity-view.ts'
 import { ForeignSchema, foreignJson } from '../views/foreign-view.ts'
 import { type EntityJson, EntityRef } from '../views/schemas.ts'
-import { entityOperations, tryOperations } from './entity-operations.ts'
+import { entityOperations, fieldWarnings, tryOperations } from './entity-operations.ts'
 import { findAnywhere, REGISTRY_FIELD } from './find-anywhere.ts'
 import { entityInPath, requestContext } from './request-parts.ts'
 import { withKeyLimit } from './write-limits.ts'
@@ -125,10 +125,12 @@ export const entityRoutes: readonly Route[] = [
       responses: { 200: EntityRef },
     },
     handler: async (call) => {
-      const { context, request, params } = call
-      const written = await write(call, (operation) =>
-        context.registry.entities.update(params.id, operation, requestContext(request)),
-      )
+      const { context, request, reply, params } = call
+      const written = await write(call, async (operation) => {
+        const view = await context.registry.entities.update(params.id, operation, requestContext(request))
+        if (view.ok) warn(reply, fieldWarnings(operation))
+        return view
+      })
       return mapResult(written, (view) => shownEntity(context, view))
     },
   }),

@@ -19,6 +19,7 @@ import {
   registryIdOf,
   toolsHashOf,
   toolsIn,
+  unspecifiedHostWarning,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { stampOf } from './deprecated.ts'
@@ -62,6 +63,7 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     owner: record.developerId ?? record.id,
     entity_type: profile.type,
     entity_url: fields.url,
+    url_warning: urlWarningOf(profile),
     relay_url: view.relayUrl && safeUrl(view.relayUrl),
     category: profile.category,
     tags: profile.tags as string[],
@@ -101,6 +103,9 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
   addOptionalFields(json, profile, charsMax)
   return json
 }
+
+const urlWarningOf = ({ url, serviceEndpoint = '' }: Profile): string | undefined =>
+  unspecifiedHostWarning(url, 'entity_url') ?? unspecifiedHostWarning(serviceEndpoint, 'service_endpoint')
 
 const addOptionalFields = (
   json: Partial<Record<OptionalField, unknown>>,

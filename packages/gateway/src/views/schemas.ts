@@ -92,6 +92,9 @@ export const EntitySchema = Type.Object(
         description: 'Fully qualified name: registry-host/handle/entity-name. Absent if the entity does not hold it.',
       }),
     ),
+    url_warning: Type.Optional(
+      Type.String({ description: 'Present if callers on other machines cannot reach the registered address.' }),
+    ),
     name_error: Type.Optional(
       Type.String({
         description: 'Reason why the entity does not hold the requested name: an error code, a colon and a message.',
