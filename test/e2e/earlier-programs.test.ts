@@ -3,10 +3,13 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { after, test } from 'node:test'
-import type { JsonObject } from '@rollcall/protocol'
+import { after, type TestContext, test } from 'node:test'
+import { generateSeed, nobleSigner, RollcallClient, systemClock } from '@rollcall/client'
+import { readKeyFile } from '@rollcall/identity/node'
+import { FIELDS, type JsonObject } from '@rollcall/protocol'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
+import { runPython, withoutPython } from './support/python-sources.ts'
 import { call, ZyndAgent } from './support/zynd-agent.ts'
 
 const cluster = new LocalCluster()
@@ -14,6 +17,18 @@ const server = createServer((_, response) => response.end('ok')).listen(0, '127.
 after(() => Promise.all([cluster.clear(), server.close()]))
 const [{ url }] = await Promise.all([cluster.start('a', []), once(server, 'listening')])
 const { port } = server.address() as AddressInfo
+
+let latestMs = 0
+/** A node rejects an operation with the time of the previous one. */
+const clock = { ...systemClock, wallMs: () => (latestMs = Math.max(Date.now(), latestMs + 1)) }
+
+const newClient = (warnings: string[] = []): RollcallClient =>
+  new RollcallClient({
+    registries: [url],
+    signer: nobleSigner(generateSeed()),
+    clock,
+    onWarning: (text) => warnings.push(text),
+  })
 
 test('a URL on which a server only listens is accepted, with a warning and a note', async () => {
   for (const host of ['0.0.0.0', '[::]']) {
@@ -37,4 +52,60 @@ test('run starts its command with a URL on which a server only listens', () =>
     assert.match((await desk.call(['info', '--registry', url])).stdout, /warning +entity_url has the host 0\.0\.0\.0/)
     running.kill('SIGTERM')
     await running.ended
+  }))
+
+const withPassword = (password: string): string => `http://ada:${password}@127.0.0.1:${port}/a`
+
+/** Runs `work` while the node admits any `entity_url`, as release 0.1.0 did. */
+const asEarlierNode = async <T>(t: TestContext, work: () => Promise<T>): Promise<T> => {
+  const { mock } = t.mock.method(FIELDS.entity_url.type, 'problem', () => undefined)
+  return work().finally(() => mock.restore())
+}
+
+test('V2: a stored URL that is refused today survives a restart, and no new one is accepted', async (t) => {
+  for (const stored of [withPassword('made-up-word'), `http://127.0.0.1:${port}/a b`]) {
+    const warnings: string[] = []
+    const [client, fields] = [newClient(warnings), { name: 'stored', entity_url: stored }]
+    await asEarlierNode(t, () => client.ensure(fields))
+    warnings.length = 0
+    const { entity } = await client.ensure({ ...fields, summary: 'Changed.' })
+    assert.equal(entity.summary, 'Changed.')
+    assert.match(String(warnings), /^entity_url has a (?:user name or password|space)/)
+    assert.doesNotMatch(JSON.stringify(entity) + warnings, /made-up/)
+    for (const other of [{ entity_url: withPassword('another') }, { openapi_url: stored }])
+      await assert.rejects(client.ensure({ ...fields, ...other }), { code: 'validation_failed' })
+  }
+})
+
+test('Python restarts with a stored URL that has a password', { skip: withoutPython }, (t) =>
+  atBuiltDesk(async (desk) => {
+    const ensure = (password: string): Promise<string> =>
+      runPython(`
+client = Client("${url}", Key.load_or_create("${desk.path('key.json')}"))
+print(outcome(lambda: client.ensure("python", entity_url="${withPassword(password)}")["name"]))`)
+    await asEarlierNode(t, () => ensure('made-up-word'))
+    assert.equal(await ensure('made-up-word'), 'python\n')
+    assert.match(await ensure('another'), /has a user name or password/)
+  }),
+)
+
+test('run restarts with a stored URL that has a password, and refuses a new password', (t) =>
+  atBuiltDesk(async (desk) => {
+    const run = (password: string): string[] => [
+      ...['run', '--registry', url, '--name', 'wrapped', '--url', withPassword(password), '--drain', '0'],
+      ...['--', 'sleep', '600'],
+    ]
+    assert.equal((await desk.call(run('made-up-word'))).code, 2, 'a new key has no stored URL')
+    await desk.call(['register', '--registry', url, '--name', 'wrapped', '--url', `http://127.0.0.1:${port}`])
+    const key = await readKeyFile(desk.path('.rollcall/key.json'))
+    const signer = nobleSigner(key.ok ? key.value.seed : assert.fail(key.message))
+    const owner = new RollcallClient({ registries: [url], signer })
+    await asEarlierNode(t, () => owner.ensure({ entity_url: withPassword('made-up-word') }))
+    const running = desk.start(run('made-up-word'))
+    await running.printed(/is active/)
+    running.kill('SIGTERM')
+    const [ended, refused] = [await running.ended, await desk.start(run('made-up-too')).ended]
+    assert.equal(refused.code, 4)
+    assert.match(refused.stderr, /has a user name or password/)
+    assert.doesNotMatch(JSON.stringify([ended, refused]), /made-up/)
   }))

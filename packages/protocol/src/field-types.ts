@@ -64,7 +64,8 @@ export const httpUrl: FieldType<string> = {
   form: 'url',
   schema: urlText.schema,
   problem: (value, field) => urlText.problem(value, field) ?? urlProblem(String(value), field),
-  warning: (value, field) => unspecifiedHostWarning(String(value), field),
+  // An update may repeat a stored URL that has a problem.
+  warning: (value, field) => urlProblem(String(value), field)?.message ?? unspecifiedHostWarning(String(value), field),
   // Clients and proxies follow these URLs, so no other scheme may reach them. Older nodes admitted passwords.
   read: (value) => (typeof value === 'string' && HTTP_URL.test(value) ? withoutCredentials(value.trimEnd()) : ''),
 }

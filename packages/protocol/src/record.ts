@@ -298,6 +298,14 @@ const nameClaimOf = (operations: readonly TimedOperation[]): number => {
 export const operationsOf = ({ bytes }: EntityRecord): readonly Operation[] =>
   validated(decodeWith('record', bytes, LIMITS.recordBytesMax, readFields)).operations
 
+/** Returns the current fields of a record as they were signed, which can differ from what its profile shows (V2). */
+export const signedFields = (record: EntityRecord): JsonObject =>
+  Object.fromEntries(
+    validated(timedOperations(operationsOf(record)))
+      .filter(({ operation: { kind } }) => kind === 'register' || kind === 'update')
+      .flatMap(({ body }) => Object.entries(body)),
+  )
+
 /** Returns the time of the latest update of each field that an update has set (M9). */
 export const fieldUpdateTimes = (record: EntityRecord): ReadonlyMap<ProfileField, number> =>
   new Map(

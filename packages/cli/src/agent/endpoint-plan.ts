@@ -1,6 +1,6 @@
 /** Turns the options of `rollcall run` into how its endpoint is read and checked. */
 import type { EntityFields } from '@rollcall/client'
-import { parseHttpUrl } from '@rollcall/protocol'
+import { parseHttpUrl, withoutCredentials } from '@rollcall/protocol'
 import { dialable, type Kind, type Self, type Target } from '@rollcall/watcher/command'
 import type { Environment } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
@@ -28,7 +28,9 @@ export const endpointPlan = (
   words: readonly string[],
   environment: Environment,
 ): EndpointPlan => {
-  const { stdio, header, refresh, detect = true } = options
+  const { stdio, header, refresh } = options
+  // Probes send no password, and a path that they find would change a URL that may only stay as it is.
+  const detect = options.detect !== false && withoutCredentials(url ?? '') === (url ?? '')
   const check = url && options.check?.startsWith('/') ? new URL(urlToCheck(url)).origin + options.check : options.check
   const word = check?.trim().toLowerCase()
   const kind = word === 'a2a' || word === 'mcp' ? word : undefined

@@ -13,6 +13,7 @@ import {
   parseLabel,
   quoteText,
   textsIn,
+  type UrlOptions,
 } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { UsageError } from '../program/failure.ts'
@@ -71,14 +72,17 @@ export const withProfileOptions = (command: Command): Command =>
     .option('--developer-key <file>', 'developer key that signs the developer proof of the entity')
     .option('--index <n>', 'derivation index of the entity key (default: from the key file)', count)
 
+/** `allowCredentials`: the record may already have this URL with its password, which only the node can tell. */
+type UrlRules = Pick<UrlOptions, 'allowCredentials'>
+
 /** Converts options to record fields. Omits fields that were not given. @throws UsageError for an invalid value. */
-export const profileFields = (options: FieldOptions): EntityFields => {
+export const profileFields = (options: FieldOptions, rules: UrlRules = {}): EntityFields => {
   const { name, url, category, tags, summary, protocol, version, label, set = [] } = options
-  const assigned = Object.fromEntries(set.map(assignment))
+  const assigned = Object.fromEntries(set.map((text) => assignment(text, rules)))
   const { capability_summary: capabilities } = assigned
   return {
     ...(name === undefined ? {} : { name }),
-    ...(url === undefined ? {} : { entity_url: urlOf(url, '--url') }),
+    ...(url === undefined ? {} : { entity_url: urlOf(url, '--url', rules) }),
     ...(category === undefined ? {} : { category }),
     ...(tags === undefined ? {} : { tags: tags.flatMap(tagsOf) }),
     ...(summary === undefined ? {} : { summary }),
@@ -114,12 +118,12 @@ export const withLabels = (labels: EntityLabels, texts: readonly string[]): Enti
 }
 
 /** Keeps the spelling of a whole URL. Only `HOST:PORT` gets a scheme: without a port, https is as likely as http. */
-const urlOf = (text: string, option: string): string => {
+const urlOf = (text: string, option: string, rules: UrlRules): string => {
   const trimmed = text.trim()
   if (trimmed === '') return ''
   const port = /^[^/]*:(\d+)(?:\/|$)/.exec(trimmed)?.[1]
   const whole = port === undefined ? trimmed : `${port === '443' ? 'https' : 'http'}://${trimmed}`
-  const url = parseHttpUrl(whole, { field: `invalid ${option}: the URL`, allowUnspecified: true })
+  const url = parseHttpUrl(whole, { field: `invalid ${option}: the URL`, allowUnspecified: true, ...rules })
   if (url.ok) return whole
   throw new UsageError(url.message)
 }
@@ -139,7 +143,7 @@ const jsonOf = (text: string, what: string): unknown => {
 }
 
 /** Parses `field=value`: tags as a list, pricing and capabilities as JSON, the rest as text. Empty removes a field. */
-const assignment = (text: string): readonly [string, unknown] => {
+const assignment = (text: string, rules: UrlRules): readonly [string, unknown] => {
   const equals = text.indexOf('=')
   const field = text.slice(0, Math.max(0, equals)).trim().toLowerCase()
   const value = text.slice(equals + 1)
@@ -149,7 +153,7 @@ const assignment = (text: string): readonly [string, unknown] => {
     throw new UsageError(`${problem}; expected one of ${PROFILE_FIELDS.join(', ')}, as FIELD=VALUE.`)
   }
   if (field === 'tags') return [field, tagsOf(value)]
-  if (URL_FIELDS.includes(field)) return [field, urlOf(value, `--set ${field}`)]
+  if (URL_FIELDS.includes(field)) return [field, urlOf(value, `--set ${field}`, rules)]
   if (FIELDS[field as ProfileField].type.schema.type === 'string') return [field, value]
   return [field, value === '' ? null : jsonOf(value, `--set ${field}`)]
 }

@@ -22,7 +22,7 @@ export const runIdentity = async (
   /** URL or command that will be read. */
   endpoint: string | readonly string[] | undefined,
 ): Promise<RunIdentity> => {
-  const fields = profileFields(options)
+  const fields = profileFields(options, { allowCredentials: true })
   const secret = context.environment.ROLLCALL_SERVICE?.trim()
   // An empty variable without a name is most likely a secret that did not arrive.
   if (secret === undefined || (secret === '' && fields.name !== undefined)) {

@@ -26,7 +26,7 @@ const DRAIN_MS = 2_000
 export const runOne = async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
   const localUrl = await exposedUrl(options)
   const local = localUrl === undefined ? options : { ...options, url: localUrl }
-  const plan = endpointPlan(options, profileFields(local), words, context.environment)
+  const plan = endpointPlan(options, profileFields(local, { allowCredentials: true }), words, context.environment)
   const hasChild = words.length > 0 && !options.stdio
   const { urls } = context.registries
   const token = registrationToken(context)

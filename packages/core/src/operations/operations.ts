@@ -9,6 +9,7 @@ import {
   type Entry,
   equalBytes,
   type Failure,
+  FIELDS,
   fail,
   fieldsSet,
   identityFieldIn,
@@ -31,6 +32,7 @@ import {
   recordIn,
   recordWith,
   registrant,
+  signedFields,
   UPDATE_MEMBERS,
 } from '@rollcall/protocol'
 import { writeProblem } from '../admission/capacity.ts'
@@ -103,7 +105,7 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
     const skipped = skippedUpdate(context, record, { operation, body: content.body, known: UPDATE_MEMBERS })
     if (skipped !== undefined) return skipped
   }
-  const invalid = profileProblem(content.body) ?? instanceProblem(record.profile, content.body)
+  const invalid = changeProblem(record, content.body) ?? instanceProblem(record.profile, content.body)
   if (invalid !== undefined) return invalid
   const next = recordWith(record, [operation])
   if (!next.ok) return next
@@ -113,6 +115,17 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
   }
   const claimsName = next.value.name !== record.name
   return write(context, next.value, { claimsName, body: content.body, sent: event.contents })
+}
+
+/**
+ * Validates an update, except for the URLs that it repeats (V2). Nodes show a URL without its password, so a client takes it for
+ * changed at each start.
+ */
+const changeProblem = (record: EntityRecord, body: JsonObject): Failure | undefined => {
+  if (profileProblem(body) === undefined) return undefined
+  const signed = signedFields(record)
+  const checked = PROFILE_FIELDS.filter((field) => FIELDS[field].type.form !== 'url' || body[field] !== signed[field])
+  return profileProblem(Object.fromEntries(checked.map((field) => [field, body[field]])))
 }
 
 /** Later fields share the limit of unknown members (V1). Returns one that an update would push out of the record. */
