@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, type TestContext, test } from 'node:test'
-import { generateSeed, nobleSigner, RollcallClient, systemClock } from '@rollcall/client'
+import { type EntityFields, generateSeed, nobleSigner, RollcallClient, systemClock } from '@rollcall/client'
 import { readKeyFile } from '@rollcall/identity/node'
-import { FIELDS, type JsonObject } from '@rollcall/protocol'
+import { FIELDS, type Json, type JsonObject, LIMITS, textsIn } from '@rollcall/protocol'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 import { runPython, withoutPython } from './support/python-sources.ts'
@@ -109,3 +109,53 @@ test('run restarts with a stored URL that has a password, and refuses a new pass
     assert.match(refused.stderr, /has a user name or password/)
     assert.doesNotMatch(JSON.stringify([ended, refused]), /made-up/)
   }))
+
+test('V2: a value of another type in a field that release 0.1.0 ignored is named in a warning', async () => {
+  const fields = {
+    labels: { replicas: 3, env: 'prod' },
+    tools: ['search', { name: 'fetch' }],
+    instructions: ['Be brief.'],
+    transport: { type: 'http' },
+    observed_by: 7,
+    relay_allow: true,
+  }
+  const warnings: string[] = []
+  const [client, agent] = [newClient(warnings), new ZyndAgent('types')]
+  const named = (texts: unknown): string[] => textsIn(texts as Json).map((text) => text.split(' ')[0] ?? '')
+  // The client sends tools beside the signed text, and Zynd's form has them in it.
+  for (const outcome of ['registered', 'updated']) {
+    const ensured = await client.ensure({ name: 'types', ...fields } as unknown as EntityFields)
+    const { labels, tools, instructions, transport } = ensured.entity
+    assert.deepEqual(
+      [ensured.outcome, labels, tools, instructions, transport],
+      [outcome, { env: 'prod' }, [{ name: 'fetch' }], undefined, undefined],
+    )
+    assert.deepEqual(named(warnings.splice(0)), Object.keys(fields))
+  }
+  assert.equal((await agent.register(url)).status, 201)
+  assert.deepEqual(named((await agent.update(url, fields)).body.warnings), Object.keys(fields))
+  const tooLong = { name: 'types', labels: { replicas: 3, env: 'x'.repeat(LIMITS.labelValueCharsMax + 1) } }
+  await assert.rejects(client.ensure(tooLong as unknown as EntityFields), { code: 'validation_failed' })
+})
+
+test('Python is told of a value of another type once', { skip: withoutPython }, async () => {
+  const printed = await runPython(`
+import logging, sys
+logging.basicConfig(stream=sys.stdout, format="%(message)s")
+Client("${url}", Key.generate()).ensure("python-types", transport={"type": "http"})`)
+  assert.match(printed, /^transport is not a string.*\n$/)
+})
+
+test('a search ignores and names an invalid filter that release 0.1.0 did not know', async () => {
+  const { entity } = await newClient().ensure({ name: 'filtered', version: '2' })
+  const invalid = { version: 1, labels: { replicas: 3 }, all_tags: [1], tool: ['a'], service: {}, group: 'team' }
+  const search = (fields: JsonObject) =>
+    call(`${url}/v1/search`, { method: 'POST', body: JSON.stringify({ name: 'filtered', status: 'any', ...fields }) })
+  const { status, body } = await search(invalid)
+  assert.deepEqual([status, body.total_found, body.ignored_fields], [200, 1, Object.keys(invalid)])
+  assert.match(String(body.warnings), /invalid version: expected a string; it was ignored/)
+  assert.match(JSON.stringify(body.results), new RegExp(entity.entity_id))
+  assert.equal((await search({ ...invalid, version: '1' })).body.total_found, 0)
+  assert.equal((await search({ tags: [1] })).status, 422)
+  assert.match(String((await call(`${url}/v1/search?group=team`)).body.warnings), /^invalid group/)
+})

@@ -1,5 +1,5 @@
 /** Tools and long texts, which a request carries beside the signed text (K2). */
-import { type JsonObject, needsContentsFeature, type SplitBody, splitContents } from '@rollcall/protocol'
+import { type JsonObject, needsContentsFeature, type SplitBody, splitContents, textsIn } from '@rollcall/protocol'
 import type { EntityFields } from './answers.ts'
 import { RollcallError } from './errors.ts'
 
@@ -18,6 +18,10 @@ export const splitBody = (body: JsonObject): SplitBody => {
 
 /** Returns a warning if the entity lacks fields that were just written. */
 export const ignoredFieldsWarning = (entity: JsonObject, fields: EntityFields): string | undefined => {
-  const ignored = LATER_FIELDS.filter((field) => field !== 'tools' && fields[field] && entity[field] === undefined)
+  // A node that knows a field says itself why it ignored a value.
+  const isExplained = (field: string): boolean => textsIn(entity.warnings).some((text) => text.startsWith(`${field} `))
+  const ignored = LATER_FIELDS.filter(
+    (field) => field !== 'tools' && fields[field] && entity[field] === undefined && !isExplained(field),
+  )
   return ignored.length === 0 ? undefined : `the node ignored ${ignored.join(', ')}; upgrade it to version 0.2`
 }

@@ -4,7 +4,7 @@
  */
 import { isJsonObject, isWellFormedJson, type Json, type JsonObject, parseJson } from './canonical-json.ts'
 import { LIMITS } from './limits.ts'
-import { FIELDS, LONG_FIELDS, type ProfileField } from './profile-fields.ts'
+import { FIELDS, fieldProblem, LONG_FIELDS, type ProfileField } from './profile-fields.ts'
 import { fail, ok, type Result } from './result.ts'
 import { sha256 } from './sha256.ts'
 import { base16, utf8 } from './text.ts'
@@ -117,7 +117,7 @@ export const admitContents = (body: JsonObject, texts: readonly string[] = []): 
         `${field} is not JSON, has half a character, or is nested deeper than ${LIMITS.jsonDepthMax} levels`,
         { field },
       )
-    const problem = FIELDS[field].type.problem(parsed, field)
+    const problem = fieldProblem(field, parsed)
     if (problem !== undefined) return problem
     named.push(content)
   }

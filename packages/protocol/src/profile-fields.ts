@@ -2,6 +2,7 @@
  * The fields that the owner of an entity sets. Validation, the profile, the JSON of an entity, OpenAPI and search follow from
  * this table. Records store the signed text, so a new field needs no new format.
  */
+import { isJsonObject, type Json } from './canonical-json.ts'
 import {
   displayName,
   type FieldType,
@@ -15,7 +16,8 @@ import {
 import { labelMap } from './labels.ts'
 import { LIMITS } from './limits.ts'
 import { allowList } from './relay.ts'
-import { toolList } from './tools.ts'
+import type { Failure } from './result.ts'
+import { isTool, toolList } from './tools.ts'
 
 export interface FieldDeclaration<T = unknown> {
   /** Name of the member in a `Profile`. */
@@ -29,7 +31,14 @@ export interface FieldDeclaration<T = unknown> {
   readonly isLong?: true
   /** Only the answer about a single entity shows the value. */
   readonly isDetail?: true
+  /**
+   * Returns the part of a value that has the right type, or null. The rest gets a warning and no refusal, because release
+   * 0.1 ignored the field, and its programs may use the name for something else. `type.read` must skip the same parts.
+   */
+  readonly usable?: (value: Json) => Json
 }
+
+const ifText = (value: Json): Json => (typeof value === 'string' ? value : null)
 
 /** Fields that every entity has, by their names on the wire. */
 const REQUIRED = {
@@ -52,10 +61,19 @@ const OPTIONAL = {
     about: 'Name under the handle of the developer.',
   },
   version: { key: 'version', type: removable(limitedText(LIMITS.versionCharsMax)) },
-  labels: { key: 'labels', type: removable(labelMap), about: 'Keys and values that select instances.' },
+  labels: {
+    key: 'labels',
+    type: removable(labelMap),
+    usable: (value) =>
+      isJsonObject(value)
+        ? Object.fromEntries(Object.entries(value).filter(([, text]) => typeof text === 'string'))
+        : null,
+    about: 'Keys and values that select instances.',
+  },
   tools: {
     key: 'tools',
     type: removable(toolList),
+    usable: (value) => (Array.isArray(value) ? value.filter(isTool) : null),
     isLong: true,
     isDetail: true,
     about: 'Tools or skills, at most 1 MiB as JSON.',
@@ -63,6 +81,7 @@ const OPTIONAL = {
   instructions: {
     key: 'instructions',
     type: removable(limitedText(LIMITS.instructionsCharsMax)),
+    usable: ifText,
     isLong: true,
     isDetail: true,
     about: 'What an MCP server tells the model about its use.',
@@ -77,16 +96,19 @@ const OPTIONAL = {
   transport: {
     key: 'transport',
     type: removable(limitedText(LIMITS.versionCharsMax)),
+    usable: ifText,
     about: 'Transport of an MCP server: streamable-http, sse or stdio.',
   },
   observed_by: {
     key: 'observedBy',
     type: removable(limitedText(LIMITS.nameCharsMax)),
+    usable: ifText,
     about: 'Name of the watcher that checks the endpoint and sends the heartbeats for it.',
   },
   relay_allow: {
     key: 'relayAllow',
     type: removable(allowList),
+    usable: (value) => (Array.isArray(value) ? value : null),
     about: 'Who may call an exposed entity through the relay: anyone, callers, or developer ids of teams.',
   },
 } as const satisfies Record<string, FieldDeclaration>
@@ -114,3 +136,9 @@ export const PROFILE_FIELDS = Object.keys(FIELDS) as readonly ProfileField[]
 export const OPTIONAL_FIELDS = Object.keys(OPTIONAL) as readonly OptionalField[]
 export const MERGED_FIELDS: readonly ProfileField[] = PROFILE_FIELDS.slice(0, FIRST_FIELDS)
 export const LONG_FIELDS: readonly ProfileField[] = PROFILE_FIELDS.filter((field) => FIELDS[field].isLong)
+
+/** Returns the reason for rejecting the value that a client gives a field, or undefined. */
+export const fieldProblem = (field: ProfileField, value: Json): Failure | undefined => {
+  const { type, usable } = FIELDS[field]
+  return type.problem(usable === undefined ? value : usable(value), field)
+}

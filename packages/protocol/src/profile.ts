@@ -11,6 +11,7 @@ import { type DeveloperId, developerIdOf, type EntityType } from './ids.ts'
 import { parseKey, parseSignature } from './keys.ts'
 import {
   FIELDS,
+  fieldProblem,
   MERGED_FIELDS,
   OPTIONAL_FIELDS,
   PROFILE_FIELDS,
@@ -92,17 +93,23 @@ export const profileProblem = (body: JsonObject): Failure | undefined => {
     const value = body[field]
     // `admitContents` validates what a reference names.
     const isAbsent = value === undefined || (FIELDS[field].isLong === true && contentRefIn(value) !== undefined)
-    const problem = isAbsent ? undefined : FIELDS[field].type.problem(value, field)
+    const problem = isAbsent ? undefined : fieldProblem(field, value)
     if (problem !== undefined) return problem
   }
   return undefined
 }
 
-/** Returns warnings about the fields of a registration or an update that was accepted. */
-export const profileWarnings = (body: JsonObject): string[] =>
+/** Returns warnings about the fields of a registration or an update that was accepted. `slots` are those of its record. */
+export const profileWarnings = (body: JsonObject, slots: readonly ContentSlot[] = []): string[] =>
   PROFILE_FIELDS.flatMap((field) => {
     const value = body[field] ?? ''
-    return (value === '' ? undefined : FIELDS[field].type.warning?.(value, field)) ?? []
+    if (value === '') return []
+    const { type, usable } = FIELDS[field]
+    if (usable === undefined) return type.warning?.(value, field) ?? []
+    const isNamed = FIELDS[field].isLong === true && contentRefIn(value) !== undefined
+    const whole = isNamed ? slots.find((slot) => slot.field === field)?.content?.parse() : value
+    const problem = type.problem(whole ?? null, field)
+    return problem === undefined ? [] : `${problem.message}; such values are ignored`
   })
 
 /** Reads a registration that some node admitted, possibly with other limits (V2). Only the identity must be valid. */

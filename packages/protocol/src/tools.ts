@@ -21,7 +21,7 @@ export interface ToolList {
   readonly hash: string
 }
 
-const isTool = (value: Json): value is Tool =>
+export const isTool = (value: Json): value is Tool =>
   isJsonObject(value) &&
   typeof value.name === 'string' &&
   value.name !== '' &&

@@ -149,10 +149,7 @@ test('K1, K2: each refusal names the field and the limit', async () => {
     const [node, agent] = [cluster.node(0), new Agent(1)]
     const refusals: readonly (readonly [JsonObject, RegExp])[] = [
       [{ tools: toolsOf(1_001, 1) }, /tools has 1001 entries, at most 1000/],
-      [
-        { tools: [{ name: 'a' }, { description: 'b' }] },
-        /tools has an entry, number 2, that is not an object with a name/,
-      ],
+      [{ tools: [{ name: 'a' }, { name: 'b'.repeat(1_000) }] }, /tools has an entry, number 2, whose name has 1000/],
       [{ tools: [{ name: '\ud83c' }] }, /tools is not JSON, has half a character/],
       [{ summary: 'x'.repeat(4_001) }, /summary has 4001 characters, at most 4000/],
       [{ summary: { content_sha256: '0'.repeat(64), bytes: 9 } }, /summary names a content, but no text in contents/],

@@ -107,7 +107,7 @@ export const entitiesRoutes = ({ settings }: GatewayContext): readonly Route[] =
         context.registry.entities.register(operation, requestContext(request)),
       )
       return mapResult(written, (view) => {
-        warn(reply, fieldWarnings(operation))
+        warn(reply, fieldWarnings(operation, view.record))
         const service = view.record.service && context.registry.services.get(view.record.service.id)
         const service_keys = service && serviceEvidenceJson(service.record)
         return withFields(shownEntity(context, view), { message: 'registered', service_keys })

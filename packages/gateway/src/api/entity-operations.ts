@@ -1,5 +1,6 @@
 import { bodyText } from '@rollcall/http'
 import {
+  type EntityRecord,
   fail,
   isSignedRequest,
   type Operation,
@@ -94,7 +95,7 @@ export const entityOperations = (kind: SignedCall['kind']): Input<readonly Opera
   )
 
 /** Returns warnings about the fields of an operation that was accepted. */
-export const fieldWarnings = (operation: Operation): readonly string[] => {
+export const fieldWarnings = (operation: Operation, { contents }: EntityRecord): readonly string[] => {
   const content = operationContent(operation)
-  return content.ok ? profileWarnings(content.value.body) : []
+  return content.ok ? profileWarnings(content.value.body, contents) : []
 }

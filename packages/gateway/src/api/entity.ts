@@ -128,7 +128,7 @@ export const entityRoutes: readonly Route[] = [
       const { context, request, reply, params } = call
       const written = await write(call, async (operation) => {
         const view = await context.registry.entities.update(params.id, operation, requestContext(request))
-        if (view.ok) warn(reply, fieldWarnings(operation))
+        if (view.ok) warn(reply, fieldWarnings(operation, view.value.record))
         return view
       })
       return mapResult(written, (view) => shownEntity(context, view))

@@ -52,9 +52,9 @@ const IGNORED_MAX = 10
 const IGNORED_CHARS_MAX = 64
 
 /** Returns the names of the first fields that a search does not read, shortened. */
-const ignoredFields = (fields: JsonObject): string[] =>
+const ignoredFields = (fields: JsonObject, invalid: ReadonlyMap<string, string>): string[] =>
   Object.keys(fields)
-    .filter((name) => !SEARCH_FIELDS.has(name))
+    .filter((name) => !SEARCH_FIELDS.has(name) || invalid.has(name))
     .slice(0, IGNORED_MAX)
     .map((name) => cutText(name, IGNORED_CHARS_MAX))
 
@@ -118,6 +118,18 @@ const FILTERS = {
   skills: field.alias(field.words({ description: 'Raises the score of entities with these skills.' }), 'skill'),
 }
 
+/** Release 0.1 ignored these names, so its programs may send any value under them. */
+const LATER_FILTERS = ['tool', 'all_tags', 'version', 'label', 'labels', 'service', 'group'] as const
+
+/** Returns a warning by name for each later filter that is invalid. A search ignores those. */
+const invalidFilters = (fields: JsonObject): ReadonlyMap<string, string> =>
+  new Map(
+    LATER_FILTERS.flatMap((name) => {
+      const value = FILTERS[name === 'labels' ? 'label' : name].read(fields[name] ?? undefined, name)
+      return value.ok ? [] : [[name, `${value.message}; it was ignored`] as const]
+    }),
+  )
+
 const SearchSchema = schemaOfFields({ ...TARGET, ...FILTERS })
 
 /** Names and aliases of all fields that a search reads. */
@@ -171,6 +183,7 @@ export interface ParsedSearch {
   readonly hasCards: boolean
   readonly isFederated: boolean
   readonly ignored: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 /** Reads a search from the fields that `fieldsOf` finds in a request. */
@@ -181,7 +194,10 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
     if (fields === undefined) return noJsonObject(bodyText(request))
     const enrich = TARGET.enrich.read(fields.enrich, 'enrich')
     const federated = TARGET.federated.read(fields.federated, 'federated')
-    const input = parseSearch(fields, {
+    const invalid = invalidFilters(fields)
+    const valid =
+      invalid.size === 0 ? fields : Object.fromEntries(Object.entries(fields).filter(([name]) => !invalid.has(name)))
+    const input = parseSearch(valid, {
       defaultLimit: settings.search.defaultLimit,
       maxLimit: settings.search.maxLimit,
     })
@@ -189,7 +205,8 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
       input,
       hasCards: enrich.ok && enrich.value,
       isFederated: federated.ok && federated.value,
-      ignored: ignoredFields(fields),
+      ignored: ignoredFields(fields, invalid),
+      warnings: [...invalid.values()],
     }))
   },
 })

@@ -1,9 +1,9 @@
 /** `POST /v1/search` and `GET /v1/search`. */
 
 import { routable, type SearchAnswer, type SearchAnswerHit } from '@rollcall/core'
-import { bodyText, queryOf, type RouteDocs, unknownNames } from '@rollcall/http'
+import { bodyText, queryOf, type RouteDocs, unknownNames, warn } from '@rollcall/http'
 import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
-import type { FastifyRequest } from 'fastify'
+import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import type { CardResult } from '../ports/cards.ts'
 import type { FoundHit, LinkedAnswer } from '../ports/links.ts'
@@ -38,7 +38,7 @@ export const searchRoutes: readonly Route[] = [
       warnings: (request) => unknownNames('member', bodyFields(request) ?? {}, [...SEARCH_FIELDS]),
     },
     docs,
-    handler: ({ context, request, body }) => search(context, body, request),
+    handler: ({ context, reply, body }) => search(context, body, reply),
   }),
   route({
     id: 'searchByQuery',
@@ -48,7 +48,7 @@ export const searchRoutes: readonly Route[] = [
     served: 'forwarded',
     query: searchIn(queryOf),
     docs,
-    handler: ({ context, request, query }) => search(context, query, request),
+    handler: ({ context, reply, query }) => search(context, query, reply),
   }),
 ]
 
@@ -72,10 +72,12 @@ const formFields = (body: string): JsonObject | undefined => {
 
 const search = async (
   context: GatewayContext,
-  { input, hasCards, isFederated, ignored }: ParsedSearch,
-  request: FastifyRequest,
+  { input, hasCards, isFederated, ignored, warnings }: ParsedSearch,
+  reply: FastifyReply,
 ): Promise<Result<SearchAnswerJson>> => {
   const { clock, hourly } = context
+  const { request } = reply
+  warn(reply, warnings)
   const startedMs = clock.monotonicMs()
   hourly.searches.add()
   const caller = isFederated ? context.links.callerOf(request) : undefined

@@ -62,4 +62,6 @@ def same_tools(known: Any, wanted: Any) -> bool:
 
 def ignored_fields(entity: Mapping[str, Any], written: Mapping[str, Any]) -> list[str]:
     """Returns the fields that were just written, but that the entity lacks."""
-    return [field for field in LATER_FIELDS if written.get(field) and field not in entity]
+    # A node that knows a field says itself why it ignored a value.
+    explained = {str(warning).partition(" ")[0] for warning in entity.get("warnings", ())}
+    return [field for field in LATER_FIELDS if written.get(field) and field not in entity and field not in explained]
