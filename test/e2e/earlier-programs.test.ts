@@ -159,3 +159,18 @@ test('a search ignores and names an invalid filter that release 0.1.0 did not kn
   assert.equal((await search({ tags: [1] })).status, 422)
   assert.match(String((await call(`${url}/v1/search?group=team`)).body.warnings), /^invalid group/)
 })
+
+test('only a transport of MCP makes an entity an MCP server', async () => {
+  for (const [transport, isMcp] of [
+    ['grpc', false],
+    ['http', false],
+    ['SSE', true],
+    ['streamable-http', true],
+  ] as const) {
+    const fields = { name: `by-${transport}`, entity_url: `http://127.0.0.1:${port}`, transport }
+    const { entity } = await newClient().ensure(fields)
+    const { body } = await call(`${url}/v1/search?status=any&tag=mcp&name=${fields.name}`)
+    const card = await fetch(`${url}/v1/entities/${entity.entity_id}/server-card`)
+    assert.deepEqual([body.total_found === 1, card.ok, entity.transport], [isMcp, isMcp, transport], transport)
+  }
+})

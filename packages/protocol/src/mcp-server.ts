@@ -7,16 +7,21 @@ import { fail, ok, type Result } from './result.ts'
 import { foldText } from './user-text.ts'
 
 const AGENT_PROTOCOLS = ['mcp', 'a2a'] as const
+const MCP_TRANSPORTS: readonly string[] = ['streamable-http', 'sse', 'stdio']
 const SERVER_NAME = /^(?=.{3,200}$)[a-zA-Z0-9.-]+\/[a-zA-Z0-9._-]+$/
 const VERSION_CHARS_MAX = 255
 
 /** Label with the name in `server_json`. It keeps the time of the claim when a long `server_json` is replaced. */
 export const SERVER_NAME_LABEL = 'mcp-name'
 
+/** Returns true if a field marks an MCP server. Other entities have transports too, such as `grpc`. */
+export const hasServerFields = ({ transport, serverJson }: Profile): boolean =>
+  serverJson !== undefined || (transport !== undefined && MCP_TRANSPORTS.includes(foldText(transport)))
+
 /** Returns the protocols that the owner names. A tag can be a mere topic, so tags count only if no field names one. */
 export const declaredProtocols = (profile: Profile): readonly ('mcp' | 'a2a')[] => {
   const named = protocolsOf(profile.capabilitySummary).map(foldText)
-  if (profile.transport !== undefined || profile.serverJson !== undefined) named.push('mcp')
+  if (hasServerFields(profile)) named.push('mcp')
   const declared = AGENT_PROTOCOLS.filter((protocol) => named.includes(protocol))
   if (declared.length > 0) return declared
   const tags = profile.tags.map(foldText)

@@ -8,6 +8,7 @@ import {
   type EntityType,
   entityTypeOf,
   FIELDS,
+  hasServerFields,
   isJsonObject,
   type Json,
   type Profile,
@@ -56,8 +57,7 @@ export class RecordDocument implements SearchDocument {
     const { profile } = this.record
     const { tags } = profile
     const named = protocolsOf(profile.capabilitySummary)
-    const isServer = profile.transport !== undefined || profile.serverJson !== undefined
-    const protocols = isServer ? [...named, ...declaredProtocols(profile)] : named
+    const protocols = hasServerFields(profile) ? [...named, ...declaredProtocols(profile)] : named
     return protocols.length === 0 ? tags : [...new Set([...protocols, ...tags])]
   }
 
