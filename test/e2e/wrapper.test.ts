@@ -96,6 +96,25 @@ test('no background job, daemon or grandchild survives the command or a failed w
     }
   }))
 
+test('with --keep-daemons, only the command ends, however the wrapper does', (t) =>
+  atBuiltDesk(async (desk) => {
+    const job = `sh -c 'echo "pid $$"; exec sleep 60 >/dev/null 2>&1'`
+    const script = `${job} & (setsid ${job} &); trap 'exit 0' USR1; echo "command $$"; wait`
+    for (const end of ['SIGUSR1', 'SIGTERM', 'SIGKILL', 'deregistered'] as const) {
+      const running = desk.start([...runArgs('keeper'), '--keep-daemons', '--drain', '0', '--', 'sh', '-c', script])
+      for (const line of [/is active/, /command \d+\n/, /(?:pid \d+\n[\s\S]*){2}/]) await running.printed(line)
+      const daemons = running.stdout.match(/(?<=pid )\d+/g) ?? []
+      t.after(() => {
+        for (const pid of daemons) if (stateOf(pid) !== 'Z') process.kill(Number(pid), 'SIGKILL')
+      })
+      if (end === 'deregistered') await desk.call(['deregister', '--registry', url])
+      else running.kill(end)
+      const { stdout } = await within(20_000, end, running.ended)
+      await until(10_000, 'the end of the command', async () => stateOf(/command (\d+)/.exec(stdout)?.[1]) === 'Z')
+      assert.ok(!daemons.map(stateOf).includes('Z'), end)
+    }
+  }))
+
 test('the command ends when the wrapper is killed', () =>
   atBuiltDesk(async (desk) => {
     const running = desk.start([...runArgs('orphan'), '--', 'sh', '-c', 'echo "pid $$"; exec sleep 60'])

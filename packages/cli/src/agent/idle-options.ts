@@ -23,6 +23,11 @@ export const idleOptions = (
   const reasons: readonly (readonly [option: string, given: unknown, reason: string | false])[] = [
     ['--drain', options.drain, !hasChild && expose === undefined && noCommand],
     ['--foreground', options.foreground, !hasChild && noCommand],
+    [
+      '--keep-daemons',
+      options.keepDaemons,
+      !hasChild && (stdio ? 'a server with --stdio ends with all that it started' : noCommand),
+    ],
     ['--header', header, unasked],
     ['--timeout', options.timeout, unasked],
     [

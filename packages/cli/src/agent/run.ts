@@ -19,6 +19,7 @@ export interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags
   /** In milliseconds. */
   readonly drain?: number
   readonly foreground?: boolean
+  readonly keepDaemons?: boolean
 }
 
 const DRAIN_MS = 2_000
@@ -55,7 +56,12 @@ export const runOne = async (context: Context, words: readonly string[], options
     self: { ...plan.self, signer, register: { type, ...proof }, isNamed, isChecked: plan.self.isChecked || !isNamed },
     tunnel,
     child: hasChild
-      ? { command: words, variables: await variables(), isForeground: options.foreground === true }
+      ? {
+          command: words,
+          variables: await variables(),
+          isForeground: options.foreground === true,
+          keepsDaemons: options.keepDaemons === true,
+        }
       : undefined,
     drainMs: hasChild ? (options.drain ?? DRAIN_MS) : tunnel === undefined ? 0 : (options.drain ?? 0),
   })

@@ -24,10 +24,8 @@ export const run = (command: Command) => {
         'time between the goodbye and the end of the command or of --expose (default: 2s with a command)',
         drainMs,
       )
-      .option(
-        '--foreground',
-        'let the command open /dev/tty, as for passwords; Ctrl-C then reaches it without a drain',
-      ),
+      .option('--foreground', 'let the command open /dev/tty, as for passwords; Ctrl-C then reaches it without a drain')
+      .option('--keep-daemons', 'at the end, leave the processes running that the command started'),
   )
   withEndpointOptions(command)
   withExposeOptions(command)

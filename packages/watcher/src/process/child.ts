@@ -18,6 +18,8 @@ export interface ChildInit {
   readonly variables: Environment
   /** Leaves the command in our process group, with our controlling terminal. */
   readonly isForeground: boolean
+  /** Ends only the command itself, and not what it started. */
+  readonly keepsDaemons?: boolean
 }
 
 const KILL_AFTER_MS = 10_000
@@ -34,11 +36,12 @@ export class Child {
   readonly #process: ChildProcess
   readonly #pid: number
   readonly #hasGroup: boolean
-  readonly #descendants: Descendants
+  /** Undefined if they are left running. */
+  readonly #descendants: Descendants | undefined
   readonly #guard: ChildProcess | undefined
 
   /** @throws Error if the program cannot be started. */
-  static async start({ command, variables, isForeground }: ChildInit): Promise<Child> {
+  static async start({ command, variables, isForeground, keepsDaemons }: ChildInit): Promise<Child> {
     const [program = '', ...args] = command
     const runId = randomUUID()
     const runIds = [process.env[RUN_VARIABLE] ?? [], runId].flat().join(',')
@@ -46,15 +49,15 @@ export class Child {
     const env = { ...process.env, ...variables, [RUN_VARIABLE]: runIds }
     const child = spawn(program, args, { stdio: 'inherit', env, detached })
     if (child.pid === undefined) throw (await once(child, 'error'))[0]
-    return new Child(child, child.pid, detached, runId)
+    return new Child(child, child.pid, detached, keepsDaemons ? undefined : new Descendants(child.pid, runId))
   }
 
-  private constructor(child: ChildProcess, pid: number, hasGroup: boolean, runId: string) {
+  private constructor(child: ChildProcess, pid: number, hasGroup: boolean, descendants: Descendants | undefined) {
     this.#process = child
     this.#pid = pid
     this.#hasGroup = hasGroup
-    this.#descendants = new Descendants(pid, runId)
-    this.#guard = hasGroup ? guardGroup(pid) : undefined
+    this.#descendants = descendants
+    this.#guard = hasGroup ? guard(descendants === undefined ? pid : -pid) : undefined
     this.ended = new Promise((resolve) => {
       child.once('exit', (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])))
     })
@@ -64,7 +67,7 @@ export class Child {
   /** Forwards a signal to the command. What a terminal sends goes to its whole process group. */
   forward(signal: NodeJS.Signals): void {
     // Once the command has ended, its children can no longer be recognized by their parent.
-    if (signal === 'SIGTERM' || signal === 'SIGINT') this.#descendants.find()
+    if (signal === 'SIGTERM' || signal === 'SIGINT') this.#descendants?.find()
     const isFromTerminal = hasTerminal() && FROM_TERMINAL.has(signal)
     if (!this.#hasGroup) {
       if (!isFromTerminal) this.#process.kill(signal)
@@ -101,6 +104,7 @@ export class Child {
   /** Returns ids of processes, or the negative id of the group where processes cannot be listed. */
   #running(): readonly number[] {
     const own = this.#process.exitCode === null && this.#process.signalCode === null ? [this.#pid] : []
+    if (this.#descendants === undefined) return own
     const found = this.#descendants.find()
     if (found !== undefined) return [...new Set([...own, ...found])]
     return this.#hasGroup && send(-this.#pid, 0) ? [-this.#pid] : own
@@ -117,11 +121,11 @@ const send = (pid: number, signal: NodeJS.Signals | 0): boolean => {
 }
 
 /**
- * Starts a shell that kills the group when its input closes, which happens if this process is killed. SIGKILL to our
- * own group would otherwise leave the command running. Images without a shell have no guard.
+ * Starts a shell that kills a process or a group when its input closes, which happens if this process is killed. SIGKILL
+ * to our own group would otherwise leave the command running. Images without a shell have no guard.
  */
-const guardGroup = (pid: number): ChildProcess =>
-  spawn('/bin/sh', ['-c', `read _; kill -s KILL -- -${pid}`], {
+const guard = (pid: number): ChildProcess =>
+  spawn('/bin/sh', ['-c', `read _; kill -s KILL -- ${pid}`], {
     stdio: ['pipe', 'ignore', 'ignore'],
     detached: true,
     env: {},
