@@ -309,7 +309,7 @@ export class SearchIndex {
       if (
         passes(shard.flags[slot] ?? 0, flags) &&
         clauses.every((clause) => clause.some((term) => shard.terms.has(term, slot))) &&
-        (tool === undefined || shard.toolsHold(slot, tool))
+        (tool === undefined || tool.some((term) => shard.toolsHold(slot, term)))
       ) {
         ranking.found += 1
         ranking.offer(EXACT_SCORE, 0, shard.idOrder[slot] ?? 0, number, 0)

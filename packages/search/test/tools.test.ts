@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { hashOfTools, type Tool } from '@rollcall/protocol'
-import { type SearchDocument, SearchIndex } from '@rollcall/search'
+import { type SearchDocument, SearchIndex, wantedTerms } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
 import fc from 'fast-check'
 import { answerOf, documentOf, idOf, queryOf } from './documents.ts'
@@ -161,4 +161,31 @@ test('F1h: all pages are weak if only a small part of the text is found', () => 
   assert.deepEqual([weak, next.weak, next.hits.length], [true, true, 1])
   assert.equal(index.search(queryOf({ text: 'violin' })).weak, true)
   for (const text of ['repair my database', '', idOf(1)]) assert.equal(index.search(queryOf({ text })).weak, undefined)
+})
+
+test('the filters by name and by tool ignore case, also where it separates words', () => {
+  const names = ['anyhost', 'AnyHost', 'any-host']
+  const index = indexOf(names.map((name, n) => withTools(n, [{ name }], { name })))
+  for (const filter of ['name', 'tool'])
+    for (const [text, expected] of [
+      ['AnyHost', [0, 1, 2]],
+      ['ANYHOST', [0, 1]],
+      ['aNyHoSt', [0, 1]],
+      ['any host', [1, 2]],
+    ] as const) {
+      const { hits } = index.search(queryOf({ [filter]: text }))
+      assert.deepEqual(hits.map(({ id }) => id).sort(), expected.map((n) => idOf(n)).sort(), `${filter}=${text}`)
+    }
+})
+
+test('X4: a name in camel case asks the links that have either form of it, and stays in the filter as it was', () => {
+  const { clauses } = wantedTerms({ ...queryOf({}), name: 'AnyHost', tool: 'GetRain' })
+  assert.deepEqual(clauses, [
+    ['n:any host', 'n:anyhost'],
+    ['o:get rain', 'o:getrain'],
+  ])
+  const terms = [...indexOf([withTools(1, [{ name: 'GetRain' }], { name: 'AnyHost' })]).terms()]
+  for (const term of clauses.flat()) assert.ok(terms.includes(term), term)
+  // An index that was saved without the second form differs in its sample, and is built again.
+  assert.match(JSON.stringify(new SearchIndex().sample()), /n:weather bot httpserver/)
 })

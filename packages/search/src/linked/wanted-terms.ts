@@ -20,7 +20,7 @@ export const wantedTerms = ({ developerHandle: _, service = '', ...request }: Se
   return {
     clauses: [
       ...clauses,
-      ...(tool === undefined ? [] : [[toolTerm(tool)]]),
+      ...(tool === undefined ? [] : [tool.map(toolTerm)]),
       ...(text.kind === 'id' ? [[text.id]] : []),
     ],
     words: text.kind === 'words' ? text.words.map(stem) : [],

@@ -194,10 +194,12 @@ export class Evaluator {
     for (let slot = 0; slot < slotsEnd; slot += 1) if (satisfied[slot] !== clauses.length) kernel.passes[slot] = 0
   }
 
-  #excludeWithoutTool(term: string): void {
+  #excludeWithoutTool(terms: readonly string[]): void {
     const shard = this.#shard
     const { passes } = shard.kernel
-    const kept = [...shard.lists.keys()].filter((slot) => passes[slot] !== 0 && shard.toolsHold(slot, term))
+    const kept = [...shard.lists.keys()].filter(
+      (slot) => passes[slot] !== 0 && terms.some((term) => shard.toolsHold(slot, term)),
+    )
     const values = kept.map((slot) => passes[slot] as number)
     passes.fill(0, 0, shard.slotsEnd)
     for (const [i, slot] of kept.entries()) passes[slot] = values[i] as number

@@ -5,7 +5,7 @@ import {
   developerTerm,
   handleTerm,
   labelTerm,
-  nameTerm,
+  nameTerms,
   serviceTerm,
   tagTerm,
   versionTerm,
@@ -21,8 +21,8 @@ export interface WeightedTerm {
 export interface Filter {
   readonly flags: FlagTest
   readonly clauses: readonly (readonly string[])[]
-  /** Term of the name that one of the tools must have. */
-  readonly tool: string | undefined
+  /** Terms of a name. One of the tools must have one of them. */
+  readonly tool: readonly string[] | undefined
 }
 
 /** A query by words or by none, ready to run over the shards. */
@@ -50,14 +50,14 @@ export const filterOf = (query: Omit<SearchQuery, 'nowMs'>, anyStatus: boolean):
   const clauses: string[][] = []
   const { categories = [], tags = [], allTags = [], labels = [], version = '' } = query
   if (categories.length > 0) clauses.push(distinct(categories.map(categoryTerm)))
-  if (query.name !== undefined) clauses.push([nameTerm(query.name)])
+  if (query.name !== undefined) clauses.push(nameTerms(query.name))
   if (query.developerId !== undefined) clauses.push([developerTerm(query.developerId)])
   if (query.developerHandle !== undefined) clauses.push([handleTerm(query.developerHandle)])
   if (tags.length > 0) clauses.push(distinct(tags.map(tagTerm)))
   if (version !== '') clauses.push([versionTerm(version)])
   if (query.serviceId !== undefined) clauses.push([serviceTerm(query.serviceId)])
   for (const term of new Set([...allTags.map(tagTerm), ...labels.map(labelTerm)])) clauses.push([term])
-  const tool = query.tool === undefined ? undefined : nameTerm(query.tool)
+  const tool = query.tool === undefined ? undefined : nameTerms(query.tool)
   const { mask, wanted } = flagTest(anyStatus || query.status === 'any' ? undefined : query.status, query.type)
   return { flags: { mask: query.isStandalone === true ? mask | INSTANCE : mask, wanted }, clauses, tool }
 }

@@ -7,7 +7,7 @@ import type { SearchDocument } from '../document.ts'
 import { TAGS_MAX } from '../limits.ts'
 import { FIELDS } from '../ranking/fields.ts'
 import { stem } from './stem.ts'
-import { eachDocumentToken, foldLabel, queryTokens } from './tokenizer.ts'
+import { eachDocumentToken, fold, foldLabel, queryTokens, splitCamelCase } from './tokenizer.ts'
 
 /** Bits of a set of fields. */
 export const FIELD_BITS = 5
@@ -27,6 +27,16 @@ export const labelTerm = ({ key, value }: Label): string =>
 export const fqanTerm = (fqan: string): string => `q:${fqanKey(fqan)}`
 /** Names are equal if their words are: `Weather-Bot` and `weather bot`. */
 export const nameTerm = (name: string): string => `n:${queryTokens(name).join(' ')}`
+/**
+ * Returns the terms under which a name is indexed and looked up: `AnyHost` equals both `any host` and `anyhost`. One term
+ * without spaces would not do, because linked registries of earlier releases look for the first in our filter, and have it in
+ * theirs.
+ */
+export const nameTerms = (name: string): string[] => {
+  const term = nameTerm(name)
+  const joined = splitCamelCase(name, false) === name ? term : nameTerm(fold(name))
+  return joined === term ? [term] : [term, joined]
+}
 /** Distinguishes the name of a tool from that of an entity outside the index, which keeps the two in different tables. */
 export const toolTerm = (term: string): string => (term.startsWith('n:') ? `o:${term.slice(2)}` : term)
 
@@ -50,7 +60,7 @@ const wordsOf = (document: SearchDocument): Set<string> => {
 
 /** The terms that stand for whole values of the document. */
 export const wholeTerms = (document: SearchDocument): string[] => {
-  const terms = [nameTerm(document.name), categoryTerm(document.category)]
+  const terms = [...nameTerms(document.name), categoryTerm(document.category)]
   for (const tag of document.tags.slice(0, TAGS_MAX)) terms.push(tagTerm(tag))
   if (document.developerId !== undefined) terms.push(developerTerm(document.developerId))
   if (document.developerHandle !== undefined) terms.push(handleTerm(document.developerHandle))

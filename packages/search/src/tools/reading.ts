@@ -2,7 +2,7 @@
 import { copyOf, cutText, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
 import { impactOf, occurrenceWeight } from '../ranking/fields.ts'
 import { listImpactOf, TOOL_NAME, TOOL_TAGS, TOOL_TEXT } from '../ranking/tools.ts'
-import { eachWord, nameTerm } from '../text/terms.ts'
+import { eachWord, nameTerms } from '../text/terms.ts'
 
 /** Characters of one step. Scripts without spaces take a few milliseconds. */
 const STEP_CHARS = 2048
@@ -100,7 +100,7 @@ export function* readTerms(tools: readonly Tool[]): Generator<void, ListTerms> {
       if (++count % STEP_TERMS === 0) yield
     }
     // The weight of a whole name includes its impact.
-    add(nameTerm(tool.name), 0, (number << IMPACT_BITS) | 1)
+    for (const term of nameTerms(tool.name)) add(term, 0, (number << IMPACT_BITS) | 1)
   }
   const terms: string[] = []
   const starts = new Uint32Array(byTerm.size + 1)
