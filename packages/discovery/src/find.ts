@@ -21,6 +21,8 @@ export interface Found {
   readonly total: number
   /** True if nothing fits the text well, whatever `accepts` says. */
   readonly weak: boolean
+  /** True if the node has not yet indexed all tools. */
+  readonly partial: boolean
   /** Cursor of the next page, or undefined at the end. */
   readonly next: string | undefined
 }
@@ -42,6 +44,7 @@ export const find = async (
   const spares = new Spares(registry, accepts, request.cursor !== undefined)
   const observed = new Set<string>()
   let next = request.cursor
+  let partial = false
   for (let read = 0; ; ) {
     const paid = payForList(context, caller, PAGE)
     if (!paid.ok) return paid
@@ -51,6 +54,7 @@ export const find = async (
     if (!found.ok) return found
     const { totalFound: total, nextCursor } = found.value
     const weak = found.value.weak === true
+    partial ||= found.value.partial === true
     const last = found.value.hits.at(-1)
     const accepted = found.value.hits.filter(({ entity }) => accepts(entity))
     for (const { entity } of accepted) spares.add(entity)
@@ -60,11 +64,12 @@ export const find = async (
       const key = observedKeyOf(entity)
       if (key !== undefined && observed.size === observed.add(key).size) continue
       hits.push(hit)
-      if (hits.length === limit) return ok({ hits, total, weak, next: hit === last ? nextCursor : hit.cursor?.() })
+      if (hits.length === limit)
+        return ok({ hits, total, weak, partial, next: hit === last ? nextCursor : hit.cursor?.() })
     }
     read += found.value.hits.length
     next = nextCursor
-    if (next === undefined || read >= READ_MAX) return ok({ hits, total, weak, next })
+    if (next === undefined || read >= READ_MAX) return ok({ hits, total, weak, partial, next })
     // Otherwise a filter that matches little would block the event loop for ten searches.
     await nextIteration()
   }

@@ -34,6 +34,7 @@ export const answerLink = async (
     ...(inactive === undefined ? {} : { inactive }),
     // The cast only drops `readonly`.
     ...(statistics === undefined ? {} : { statistics: statistics as NonNullable<AnswerJson['statistics']> }),
+    ...(found.value.partial ? { cut: true } : {}),
     ...listed,
   })
 }

@@ -97,6 +97,6 @@ const ask = async (link: Link, question: Question, depth: number): Promise<Part>
     total: 'search' in question ? Math.max(total, unique.size) : unique.size,
     inactive,
     statistics,
-    failure: cut ? failed('it left out results to keep its answer small') : undefined,
+    failure: cut ? failed('it left out results to keep its answer small, or is still indexing tools') : undefined,
   }
 }

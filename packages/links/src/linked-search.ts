@@ -58,6 +58,7 @@ export const searchWithLinks = async (
     localFound: local.value.totalFound,
     ...(totalFound === 0 && (inactiveFound > 0 || local.value.inactiveFound !== undefined) ? { inactiveFound } : {}),
     ...(isWeak ? { weak: true } : {}),
+    ...(local.value.partial ? { partial: true } : {}),
     nextCursor: merged.hits.length >= end && end < totalFound ? `links.${end}` : undefined,
     asOfMs: local.value.asOfMs,
     links: reportOf(asked.value),

@@ -109,7 +109,11 @@ export const AnswerSchema = Type.Object({
     }),
   ),
   hits: list(HitSchema, DEPTH_MAX),
-  cut: optional(Type.Boolean({ description: 'Hits were left out, because the answer would be too large.' })),
+  cut: optional(
+    Type.Boolean({
+      description: 'Hits were left out, because the answer would be too large or tools are not indexed yet.',
+    }),
+  ),
   contents: Type.Record(Type.String(), Type.String(), { description: 'Long values of the records by their hashes.' }),
 })
 export type AnswerJson = Static<typeof AnswerSchema>

@@ -103,6 +103,11 @@ export class SearchIndex {
     return this.#collection.tools.step()
   }
 
+  /** True while `readTools` has yet to index the tools of some document. */
+  get hasUnreadTools(): boolean {
+    return this.#collection.tools.hasUnread
+  }
+
   /** Returns the document as it was put. Its status may have changed since (`setStatus`). */
   document(id: EntityId): SearchDocument | undefined {
     const number = this.#collection.numberOf(id)

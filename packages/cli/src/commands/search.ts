@@ -126,7 +126,8 @@ const here = async (
   }
   const total = last?.total_found ?? 0
   const { complete = true, links } = incomplete ?? last ?? {}
-  if (context.quiet && !complete) context.warn('the results are incomplete: a link or a node did not answer')
+  if (context.quiet && !complete)
+    context.warn('the results are incomplete: a link did not answer, or the node is still indexing tools')
   return {
     exit: EXIT.ok,
     json: {
@@ -144,12 +145,13 @@ const here = async (
 
 const hitNotes = (shown: number, page: SearchPage | undefined): readonly string[] => {
   const { total_found: total = 0, inactive_found: inactive = 0, complete = true } = page ?? {}
+  const isDueToLinks = page?.links !== undefined && page.links.late.length + page.links.failed.length > 0
   const [match, them] = inactive === 1 ? ['agent matches', 'it'] : ['agents match', 'them']
   return [
     ...(page?.weak && shown > 0 ? ['nothing fits well; these are only the nearest'] : []),
     ...(inactive === 0 ? [] : [`${inactive} inactive ${match}; --status any shows ${them}`]),
     ...(total > shown ? [`showing ${shown} of ${total}; use --limit to see more`] : []),
-    ...(complete || page?.links !== undefined ? [] : ['some nodes did not answer; results may be incomplete']),
+    ...(complete || isDueToLinks ? [] : ['results may be incomplete; the node is still indexing tools']),
   ]
 }
 

@@ -11,6 +11,7 @@ interface Found {
   readonly hits: readonly (SearchAnswerHit & Located)[]
   readonly total: number
   readonly weak: boolean
+  readonly partial?: boolean
   /** Members for the result of the tool. */
   readonly report?: object
 }
@@ -25,11 +26,11 @@ export const findWithLinks = async (
   const read = (limit: number) =>
     context.links.search(context, caller, { kind: 'search', request: { ...request, limit, offset: 0 } })
   const found = await read(isSelective ? READ_MAX : request.limit)
-  return mapResult(found, ({ hits, totalFound, weak, links }) => ({
+  return mapResult(found, ({ hits, totalFound, weak, partial, links }) => ({
     hits: hits.filter(({ entity }) => accepts(entity)).slice(0, request.limit),
     total: totalFound,
     weak: weak === true,
-    report: { complete: unansweredIn(links).length === 0, links },
+    report: { complete: !partial && unansweredIn(links).length === 0, links },
   }))
 }
 

@@ -138,7 +138,7 @@ const search = async (
     ? findWithLinks(context, caller, filtered, { accepts, isSelective: protocol !== undefined })
     : find(context, caller.address, filtered, accepts))
   if (!found.ok) return found
-  const { hits, total, weak, report } = found.value
+  const { hits, total, weak, partial, report } = found.value
   const agents = hits.map(({ entity, origin, matchedTools }) => {
     const instances = origin === undefined ? instancesWith(context, entity, accepts) : []
     // The best match may be inactive while the service runs.
@@ -156,6 +156,7 @@ const search = async (
     ...(mayTryLinks ? { hint: 'federated: true also searches the linked registries.' } : {}),
     agents,
     ...(protocol === undefined ? { total } : {}),
+    ...(partial ? { complete: false } : {}),
     ...report,
   })
 }

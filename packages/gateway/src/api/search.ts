@@ -194,7 +194,7 @@ const answerJson = (
     },
     node_id: context.registry.cluster.nodeId,
     as_of: isoTime(found.asOfMs),
-    complete: unansweredIn(found.links).length === 0,
+    complete: !found.partial && unansweredIn(found.links).length === 0,
     ...(found.links === undefined ? {} : { links: found.links }),
   }
 }

@@ -191,7 +191,9 @@ export const SearchAnswerSchema = Type.Object({
   }),
   node_id: Type.String(),
   as_of: Time,
-  complete: Type.Boolean({ description: 'False if a linked registry was late or failed.' }),
+  complete: Type.Boolean({
+    description: 'False if a linked registry was late or failed, or if the node has not yet indexed all tools.',
+  }),
   unanswered: Type.Optional(deprecated(Type.Array(Type.String()), 'complete')),
 })
 

@@ -87,6 +87,7 @@ export const startRegistry = async (name: string, settings = {}) => {
     url,
     log,
     metrics,
+    index: runtime.inside.projection.index,
     get,
     /** The key follows from `label`. */
     register: async (fields: EntityFields & { readonly name: string }, label = fields.name) =>

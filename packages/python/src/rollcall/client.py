@@ -151,6 +151,8 @@ class Client:
             links = page.get("links", {})
             if missing := [*links.get("late", ()), *(link["name"] for link in links.get("failed", ()))]:
                 log.warning("incomplete results: no valid answer from %s", ", ".join(missing))
+            elif page.get("complete") is False:
+                log.warning("incomplete results: the node is still indexing tools")
             # An agent that changes meanwhile can be on two pages.
             found.update({agent["entity_id"]: agent for agent in page["results"]})
             cursor = page.get("next_cursor")

@@ -53,6 +53,7 @@ export class SearchService implements Search {
     const isLookup = resolved?.text !== request.text
     const nowMs = clock.wallMs()
     const result = resolved === undefined ? EMPTY : projection.index.search({ nowMs, ...resolved })
+    const isPartial = projection.index.hasUnreadTools && resolved !== undefined && readsTools(resolved)
     const isFirstPage = request.cursor === undefined && request.offset === 0
     const isEmpty =
       resolved?.status === 'active' && result.totalFound === 0 && result.problem === undefined && isFirstPage
@@ -79,6 +80,7 @@ export class SearchService implements Search {
       totalFound,
       ...(inactiveFound === undefined ? {} : { inactiveFound }),
       ...(weak ? { weak } : {}),
+      ...(isPartial ? { partial: isPartial } : {}),
       nextCursor,
       ...(statistics === undefined ? {} : { statistics: { isNamed: isLookup, ...statistics } }),
       asOfMs: Math.round(nowMs),
@@ -120,6 +122,9 @@ export class SearchService implements Search {
  * parsing one takes up to 10 ms.
  */
 const SLICE_MS = 5
+
+const readsTools = ({ text, tool, skills = [] }: Pick<SearchRequest, 'text' | 'tool' | 'skills'>): boolean =>
+  text !== '' || tool !== undefined || skills.length > 0
 
 const EMPTY: SearchResult = { hits: [], totalFound: 0 }
 

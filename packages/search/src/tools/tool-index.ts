@@ -63,6 +63,7 @@ export class ToolIndex {
   /** The plan whose scores the columns have. */
   #scored: Plan | undefined
   readonly #work = new Map<IndexedList, Iterator<void>>()
+  readonly #unread = new Set<IndexedList>()
   #steps = 0
 
   /** `vocabulary`: counts each list as one document. */
@@ -77,12 +78,18 @@ export class ToolIndex {
     return this.#lists.size
   }
 
+  /** True while the tools of some document are not searched yet. */
+  get hasUnread(): boolean {
+    return this.#unread.size > 0
+  }
+
   /** Adds a document to the users of a list. */
   take(tools: ToolList): IndexedList {
     let list = this.#lists.get(tools.hash)
     if (list === undefined) {
       list = new IndexedList(tools.hash, this.columns.add())
       this.#lists.set(list.hash, list)
+      this.#unread.add(list)
       this.#work.set(list, this.#read(list, tools))
     }
     list.users += 1
@@ -94,6 +101,7 @@ export class ToolIndex {
     if (list.users > 0) return
     list.isSearched = false
     this.#lists.delete(list.hash)
+    this.#unread.delete(list)
     this.#work.set(list, this.#remove(list))
   }
 
@@ -203,6 +211,7 @@ export class ToolIndex {
       yield
     }
     list.isSearched = true
+    this.#unread.delete(list)
   }
 
   /** Also removes a list that was read in part. */

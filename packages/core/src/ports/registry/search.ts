@@ -22,6 +22,8 @@ export interface SearchAnswer {
   readonly inactiveFound?: number
   /** Present if no entity that passes the filters fits the text well. The hits are only the nearest ones. */
   readonly weak?: true
+  /** Present if matches may be missing, because the node has not yet indexed all tools. */
+  readonly partial?: true
   readonly nextCursor: string | undefined
   /** Present if the request is comparable. */
   readonly statistics?: SearchStatistics | undefined
