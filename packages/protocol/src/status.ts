@@ -23,7 +23,7 @@ export interface NodeStatus {
   readonly url: string
   readonly mode: NodeMode
   readonly version: string
-  /** False until the first sync has completed (S4). */
+  /** False until the first sync has completed (S4), and while the store fails (S3c). */
   readonly ready: boolean
   readonly digest: Uint8Array
   readonly counts: EntryCounts

@@ -175,6 +175,7 @@ class NodeRuntime implements Runtime {
       timers: this.#timers,
       submit: (event) => this.#loop.submit(event),
       settled: (queues) => this.#loop.settled(queues),
+      isFailing: () => this.#loop.failing !== undefined,
       auditHead: () => {
         const { number, hash } = this.#loop.durableAuditHead
         return { number, hash }

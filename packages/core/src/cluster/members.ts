@@ -39,6 +39,10 @@ export const nodeName = (id: NodeId, member: Pick<Member, 'name'> | undefined): 
 /** Returns true for the versions that send no reports and have no features. */
 export const isBeforeReports = ({ version }: NodeStatus): boolean => version.startsWith('0.1.')
 
+/** Returns true for a member that has synced, as its report says, and whose status is not ready all the same (S3c). */
+export const hasFailingStore = ({ status, report }: Member): boolean =>
+  status?.ready === false && report?.ready === true && report.run === status.run
+
 /** A malicious member could otherwise fill the logs of all others. */
 const REWRITE_REPORT_MS = 3_600_000
 /** Twice the longest pause between two dials. */

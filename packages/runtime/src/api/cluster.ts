@@ -42,12 +42,20 @@ const RECENT_MAX = 50
 const STATUS_KINDS: ReadonlySet<string> = new Set(['active', 'inactive'])
 
 export class ClusterService implements Cluster {
+  readonly tokens: Cluster['tokens']
   readonly #init: ClusterServiceInit
   readonly #homes: HomeCounts
 
   constructor(init: ClusterServiceInit) {
     this.#init = init
     this.#homes = new HomeCounts(init)
+    const { tokens } = init.state.decisions
+    const isRevoked = (id: string): boolean => init.peers.decisions.isRevoked(id)
+    this.tokens = {
+      find: (sha256) => tokens.find(sha256),
+      isRevoked,
+      list: () => tokens.list().filter(({ id }) => !isRevoked(id)),
+    }
   }
 
   get nodeId(): NodeId {
@@ -104,10 +112,6 @@ export class ClusterService implements Cluster {
     const decision = decodeDecision(bytes)
     const problem = decision.ok ? problemOfDecision(state, decision.value, clock.wallMs()) : undefined
     return peers.decisions.take(bytes, problem)
-  }
-
-  get tokens(): Cluster['tokens'] {
-    return this.#init.state.decisions.tokens
   }
 
   isClusterKey(publicKey: Uint8Array): boolean {

@@ -68,6 +68,7 @@ export class CatchUp {
     const isPeerReady = report?.ready ?? member?.status?.ready ?? false
     if (state.caughtUpWith.has(peer) && (this.#hasReadySource || !isPeerReady)) return
     await decisions.compare(peer)
+    await settled('both')
     beats.missed(peer, 0)
     const result = await sync.with(peer)
     if (result === 'complete' && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady

@@ -2,6 +2,7 @@
 import {
   type Clock,
   type ClusterView,
+  hasFailingStore,
   isRefused,
   type Log,
   type Member,
@@ -88,6 +89,7 @@ export class ClusterHealth {
     const { id, status } = member
     if (status === undefined) return [`no status received from ${nodeName(id, member)} yet`]
     if (isRefused(state, id)) return [`${status.name} is refused`]
+    if (hasFailingStore(member)) return [`${status.name} cannot use its store`]
     if (!status.ready) return [`${status.name} is still syncing`]
     if (member.report?.lacksDormant === true) return [`${status.name} is still fetching purged tombstones`]
     if (status.full) return [`${status.name} is full and rejects registrations`]

@@ -2,7 +2,7 @@
  * Distributes the decisions of the operator to every node (C3). Each status contains a fingerprint of the decisions
  * that its node has. If it differs, each side requests the decisions that it lacks.
  */
-import type { Log, Mesh, RegistryInput, RegistryState } from '@rollcall/core'
+import type { Clock, Log, Mesh, RegistryInput, RegistryState } from '@rollcall/core'
 import {
   ALL_DECISIONS_MAX,
   base16,
@@ -20,6 +20,7 @@ import {
   type Result,
   type SignedDecision,
 } from '@rollcall/protocol'
+import { inTime } from '../engine/in-time.ts'
 import type { QueueSelection } from '../engine/inbox.ts'
 import type { SignatureVerifier } from './signature-verifier.ts'
 
@@ -27,6 +28,7 @@ export interface DecisionExchangeInit {
   readonly state: RegistryState
   readonly clusterKey: Uint8Array
   readonly mesh: Mesh
+  readonly clock: Clock
   readonly log: Log
   readonly signatures: SignatureVerifier
   readonly submit: (event: RegistryInput) => boolean
@@ -36,6 +38,8 @@ export interface DecisionExchangeInit {
 const TIMEOUT_MS = 5_000
 /** Decisions that share a write to the disk. */
 const TAKEN_AT_ONCE = 32
+/** Time for which further decisions wait for that write. A store that fails must not hold up revocations. */
+const WRITE_WAIT_MS = 250
 const ID_BYTES = 16
 const REQUEST_BYTES_MAX: number = 64 + ALL_DECISIONS_MAX * (ID_BYTES + 1)
 const ANSWER_BYTES = 256 * 1024
@@ -44,6 +48,10 @@ const ANSWER_BYTES_MAX: number = ANSWER_BYTES + LIMITS.decisionBytesMax + 1024
 export class DecisionExchange {
   readonly #init: DecisionExchangeInit
   readonly #running = new Map<NodeId, Promise<void>>()
+  /** Ids of the decisions that wait for the engine. It takes no step while the store fails. */
+  readonly #queued = new Set<string>()
+  /** Tokens that verified decisions revoke, whether or not the engine has applied them. */
+  readonly #revoked = new Set<string>()
 
   constructor(init: DecisionExchangeInit) {
     this.#init = init
@@ -55,6 +63,17 @@ export class DecisionExchange {
    * @param problem rejects the decision. Only the holder of the cluster key learns of it.
    */
   async take(bytes: Uint8Array, problem?: Failure): Promise<Result<SignedDecision>> {
+    const decision = await this.#submit(bytes, problem)
+    if (decision.ok) await this.#init.settled('both')
+    return decision
+  }
+
+  /** Returns true from the moment at which a revocation is verified, also if it cannot be stored (P4). */
+  isRevoked(tokenId: string): boolean {
+    return this.#revoked.has(tokenId) || this.#init.state.decisions.tokens.isRevoked(tokenId)
+  }
+
+  async #submit(bytes: Uint8Array, problem?: Failure): Promise<Result<SignedDecision>> {
     const { state, clusterKey, signatures, submit, settled } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
@@ -65,16 +84,21 @@ export class DecisionExchange {
     if (state.decisions.size >= ALL_DECISIONS_MAX) {
       return fail('rate_limited', `this cluster has ${ALL_DECISIONS_MAX} decisions, the maximum`)
     }
+    const { id, tokenId } = decision.value
+    // Comes first, because a failing store also fills the queue.
+    if (tokenId !== undefined) this.#revoked.add(tokenId)
+    if (this.#queued.has(id)) return decision
     if (!submit({ type: 'decision', decision: decision.value })) {
       return fail('storage_unavailable', 'queue full; the decision was not applied, retry later')
     }
-    await settled('both')
+    this.#queued.add(id)
+    void settled('clients').then(() => this.#queued.delete(id))
     return decision
   }
 
   /**
-   * Requests missing decisions from a peer whose fingerprint differs or is unknown. Joins a request under way: a node that
-   * catches up must not become ready before it knows of tokens and bans. Never rejects.
+   * Requests missing decisions from a peer whose fingerprint differs or is unknown, and submits them to the engine. Joins a
+   * request under way: a node that catches up must not become ready before it knows of tokens and bans. Never rejects.
    */
   async compare(peer: NodeId, digest: Uint8Array = new Uint8Array()): Promise<void> {
     if (equalBytes(digest, this.#init.state.decisions.digest)) return
@@ -111,20 +135,25 @@ export class DecisionExchange {
 
   /** Resolves with the number of new decisions. */
   async #pull(peer: NodeId): Promise<number> {
-    const { mesh, state } = this.#init
-    const ids = [...state.decisions.all()].map(({ id }) => fromBase16(id))
+    const { mesh, clock, settled } = this.#init
+    const known = this.#knownIds()
+    const ids = [...known].map((id) => fromBase16(id))
     const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: ANSWER_BYTES_MAX }
     const answer = await mesh.request(peer, '/rollcall/decisions/1', encode([ids]), options)
     const found = decodeWith('decisions', answer, ANSWER_BYTES_MAX, (reader) =>
       reader.list('decisions', ALL_DECISIONS_MAX, (items) => items.bytes('decision', LIMITS.decisionBytesMax)),
     )
     if (!found.ok) throw new Error(found.message)
-    const before = state.decisions.size
     for (let at = 0; at < found.value.length; at += TAKEN_AT_ONCE) {
       const part = found.value.slice(at, at + TAKEN_AT_ONCE)
-      for (const taken of await Promise.all(part.map((bytes) => this.take(bytes))))
+      for (const taken of await Promise.all(part.map((bytes) => this.#submit(bytes))))
         if (!taken.ok && !isUnknownKind(taken)) throw new Error(taken.message)
+      await inTime(clock, WRITE_WAIT_MS, settled('both'))
     }
-    return state.decisions.size - before
+    return this.#knownIds().size - known.size
+  }
+
+  #knownIds(): ReadonlySet<string> {
+    return new Set([...[...this.#init.state.decisions.all()].map(({ id }) => id), ...this.#queued])
   }
 }

@@ -61,6 +61,7 @@ export interface PeersInit {
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>
   readonly auditHead: () => AuditHead
+  readonly isFailing: () => boolean
   readonly answerModule?: (protocol: ModuleProtocol, body: Uint8Array, from: NodeId) => Uint8Array | undefined
 }
 

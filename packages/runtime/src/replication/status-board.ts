@@ -30,6 +30,8 @@ export interface StatusInit {
   readonly gossip: { readonly run: number; readonly number: number }
   /** Returns the latest durable head of the audit chain. */
   readonly auditHead: () => AuditHead
+  /** Returns true while the engine cannot use the store. */
+  readonly isFailing: () => boolean
   readonly submit: (event: RegistryInput) => boolean
   /** Called for each status that is newer than the last one of its node. */
   readonly onStatus: (origin: NodeId, status: NodeStatus) => void
@@ -89,7 +91,7 @@ export class StatusBoard {
   }
 
   #own(): NodeStatus {
-    const { state, clock, mesh, settings, gossip, signer, auditHead } = this.#init
+    const { state, clock, mesh, settings, gossip, signer, auditHead, isFailing } = this.#init
     return {
       clockMs: Math.max(0, Math.round(clock.wallMs())),
       run: gossip.run,
@@ -99,7 +101,7 @@ export class StatusBoard {
       url: settings.url,
       mode: settings.mode,
       version: settings.version,
-      ready: state.ready,
+      ready: state.ready && !isFailing(),
       digest: state.items.fingerprint(),
       counts: state.counts,
       addresses: mesh.addresses().slice(0, 32),

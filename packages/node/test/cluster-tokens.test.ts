@@ -1,0 +1,61 @@
+/** Tokens of the cluster at nodes that are not well. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type Decision, hashOfToken, signDecision, tokenIdOf } from '@rollcall/protocol'
+import { testClusterSigner } from '@rollcall/testkit'
+import { Agent } from '../../runtime/test/support/agent.ts'
+import { type TestCluster, type TestNode, withCluster } from '../../runtime/test/support/cluster.ts'
+import { clusterTokens } from '../src/cluster-tokens.ts'
+
+const decide = async (cluster: TestCluster, decision: Omit<Decision, 'issuedAtMs' | 'subjects'>): Promise<void> => {
+  const node = cluster.node(0)
+  const signed = signDecision(testClusterSigner, { issuedAtMs: Math.floor(node.nowMs()), subjects: [], ...decision })
+  assert.ok((await cluster.until(node.registry.cluster.decide(signed))).ok)
+  await cluster.pass(1_000)
+}
+
+const grant = (cluster: TestCluster, token: string): Promise<void> =>
+  decide(cluster, {
+    kind: 'grant',
+    grant: { sha256: hashOfToken(token), scopes: ['admin'], teams: [], expiresAtMs: undefined, note: '' },
+  })
+
+const revoke = (cluster: TestCluster, token: string): Promise<void> =>
+  decide(cluster, { kind: 'revoke', tokenId: tokenIdOf(hashOfToken(token)) })
+
+const TOKENS = ['rcc_first', 'rcc_second', 'rcc_kept'] as const
+
+const verdictsAt = (node: TestNode): Promise<unknown[]> =>
+  Promise.all(
+    TOKENS.map(async (token) => {
+      const checked = await clusterTokens(node.registry.cluster, node.clock).check(token)
+      return checked?.ok ? 'ok' : checked?.code
+    }),
+  )
+
+test('P4, S3c: a node whose store fails applies revocations in memory, and its peers know that it is not ready', () =>
+  withCluster(2, async (cluster) => {
+    const [a, b] = [cluster.node(0), cluster.node(1)]
+    const isReadyAtPeer = (): boolean | undefined => a.cluster().nodes.find(({ id }) => id === b.id)?.ready
+    for (const token of TOKENS) await grant(cluster, token)
+    b.failWrites(true)
+    await a.register(new Agent(1))
+    await cluster.pass(6_000)
+    await revoke(cluster, 'rcc_first')
+    await revoke(cluster, 'rcc_second')
+    await cluster.pass(6_000)
+    assert.deepEqual(await verdictsAt(b), ['unauthenticated', 'unauthenticated', 'ok'])
+    assert.deepEqual(
+      [isReadyAtPeer(), a.cluster().healthy, a.cluster().reasons],
+      [false, false, ['node-1 cannot use its store']],
+    )
+
+    b.failWrites(false)
+    await cluster.pass(12_000)
+    assert.deepEqual([isReadyAtPeer(), a.cluster().healthy], [true, true])
+    await a.stop()
+    await b.crash()
+    await cluster.until(b.start())
+    await cluster.pass(12_000)
+    assert.deepEqual(await verdictsAt(b), ['unauthenticated', 'unauthenticated', 'ok'], 'they have reached the disk')
+  }))
