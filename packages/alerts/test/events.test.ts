@@ -59,6 +59,22 @@ test('W1: an agent that dies with its node is reported within 40 s with the node
   assert.deepEqual(world.take(), [`node.down ${name}`])
 })
 
+test('W1: a node whose store fails is down once, until it can write again', async () => {
+  const world = await World.start()
+  const [node, name] = [world.node(0), world.node(1).runtime?.nameOf(world.node(0).id)]
+  await world.pass(45)
+  for (const _ of [1, 2]) {
+    node.failWrites(true)
+    await world.agent(`written ${world.nowMs}`, world.node(1))
+    await world.pass(45)
+    assert.deepEqual(world.take(), [`node.down ${name}`])
+    await world.pass(120)
+    node.failWrites(false)
+    await world.pass(60)
+    assert.deepEqual(world.take(), [])
+  }
+})
+
 test('W1: a node that announced its stop is not down, also for a node that restarts meanwhile', async () => {
   const world = await World.start()
   world.node(2).runtime?.drain()

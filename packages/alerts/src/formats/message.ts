@@ -40,7 +40,7 @@ export const sentenceOf = (event: AlertEvent): string => {
     'service.down': `Service ${name} is down: ${EMPTY[reason] ?? 'no instance is healthy'}`,
     'service.up': `Service ${name} is up again: ${healthy} healthy`,
     'tools.changed': `${serviceId === subject ? `Service ${name}` : instance} has changed its tools`,
-    'node.down': `Node ${name} is down`,
+    'node.down': `Node ${name} is down${reason === 'store_failed' ? ': it cannot use its store' : ''}`,
     test: `Test of alerts from node ${name}`,
   }
   return sentences[type] ?? `The alert about ${name} has ended`

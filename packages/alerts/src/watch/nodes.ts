@@ -14,12 +14,17 @@ export const judgeNode = (scene: Scene, id: NodeId): Verdict => {
     return latest?.type === 'node.down' ? { type: 'left', holdMs: 0, evidence: [latest.id], describe } : undefined
   const silentMs = clock.monotonicMs() - member.heardMs
   const heardMs = Math.round(clock.wallMs() - silentMs)
+  const evidence = [latest?.id ?? '', member.run ?? 0]
+  if (silentMs < vitals.times.suspectMs && member.isFailing) {
+    if (latest?.type === 'node.down') return 'unclear'
+    const failing = () => ({ name: nodeName(id, member), reason: 'store_failed' })
+    return { type: 'node.down', holdMs: scene.downAfterMs, evidence, describe: failing }
+  }
   if (silentMs < vitals.times.suspectMs) {
     if (!isAway || member.run === undefined || heardMs <= latest.atMs) return 'unclear'
     return closing(latest, latest.type === 'left' ? 0 : scene.upAfterMs)
   }
   if (isAway || heardMs + vitals.times.thresholdMs < scene.floorMs) return 'unclear'
-  const evidence = [latest?.id ?? '', member.run ?? 0]
   if (member.isLeaving) return { type: 'left', holdMs: 0, evidence, describe }
   return {
     type: 'node.down',

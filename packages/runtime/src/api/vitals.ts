@@ -1,6 +1,7 @@
 import {
   beatOfUse,
   type EntityVitals,
+  hasFailingStore,
   isSuspect,
   type LivenessTimes,
   type MemberVitals,
@@ -64,7 +65,8 @@ export class VitalsService implements Vitals {
     if (member === undefined) return undefined
     const { name, heardMs, status, isLeaving = false } = member
     const isServing = status?.ready === true && !orphans.unreachable.has(id)
-    return { name, heardMs, run: status?.run, isLeaving, isEdge: status?.mode === 'edge', isServing }
+    const isFailing = hasFailingStore(member)
+    return { name, heardMs, run: status?.run, isLeaving, isEdge: status?.mode === 'edge', isServing, isFailing }
   }
 
   async askPeer(id: EntityId, peer: NodeId, timeoutMs: number): ReturnType<Vitals['askPeer']> {
