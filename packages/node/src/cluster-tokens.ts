@@ -3,8 +3,13 @@ import { type Clock, type Cluster, type ClusterToken, holder, type Principal } f
 import { type TokenSource, UNKNOWN_TOKEN } from '@rollcall/http'
 import { CLUSTER_TOKEN_PREFIX, fail, ok, type Result } from '@rollcall/protocol'
 
+const UNSYNCED = fail('node_not_ready', 'cannot check the token: this node has not yet synced with the cluster')
+
 /** Accepts the tokens of `rollcall token mint --cluster`. */
-export const clusterTokens = (cluster: Pick<Cluster, 'tokens' | 'readiness'>, clock: Clock): TokenSource => {
+export const clusterTokens = (
+  cluster: Pick<Cluster, 'tokens' | 'readiness' | 'knowsRevocations'>,
+  clock: Clock,
+): TokenSource => {
   const holders = new WeakMap<ClusterToken, Result<Principal>>()
   const holderOf = (token: ClusterToken): Result<Principal> => {
     const { id, scopes, teams, expiresAtMs } = token
@@ -27,7 +32,7 @@ export const clusterTokens = (cluster: Pick<Cluster, 'tokens' | 'readiness'>, cl
       if (cluster.tokens.isRevoked(id)) return fail('unauthenticated', `the token ${id} was revoked`)
       if (expiresAtMs !== undefined && expiresAtMs <= clock.wallMs())
         return fail('unauthenticated', `the token ${id} expired at ${new Date(expiresAtMs).toISOString()}`)
-      return holderOf(token)
+      return cluster.knowsRevocations() ? holderOf(token) : UNSYNCED
     },
   }
 }

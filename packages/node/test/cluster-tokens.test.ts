@@ -59,3 +59,22 @@ test('P4, S3c: a node whose store fails applies revocations in memory, and its p
     await cluster.pass(12_000)
     assert.deepEqual(await verdictsAt(b), ['unauthenticated', 'unauthenticated', 'ok'], 'they have reached the disk')
   }))
+
+test('P4: a restarted node accepts no token until it has the decisions of a ready peer, or is ready itself', () =>
+  withCluster(2, async (cluster) => {
+    const [a, b] = [cluster.node(0), cluster.node(1)]
+    for (const token of TOKENS) await grant(cluster, token)
+    await b.stop()
+    await revoke(cluster, 'rcc_first')
+    const mesh = a.mesh ?? assert.fail()
+    const answer = mesh.answer.bind(mesh)
+    const withheld = new Set(['/rollcall/decisions/1', '/rollcall/sync/1'])
+    mesh.answer = async (protocol, body, from) =>
+      withheld.has(protocol) ? { ok: false } : answer(protocol, body, from)
+    await cluster.until(b.start())
+    await cluster.pass(2_000)
+    assert.deepEqual(await verdictsAt(b), Array(3).fill('node_not_ready'))
+    withheld.delete('/rollcall/decisions/1')
+    await cluster.pass(2_000)
+    assert.deepEqual([b.isReady, await verdictsAt(b)], [false, ['unauthenticated', 'ok', 'ok']])
+  }))

@@ -187,6 +187,7 @@ export class ScriptedRegistry implements Registry {
   differences: readonly Difference[] = []
   readonly cluster: Cluster = {
     tokens: new ClusterTokens(),
+    knowsRevocations: () => true,
     isClusterKey: () => false,
     isMember: () => true,
     nodeId: NODE,

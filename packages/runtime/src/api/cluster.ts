@@ -114,6 +114,16 @@ export class ClusterService implements Cluster {
     return peers.decisions.take(bytes, problem)
   }
 
+  knowsRevocations(): boolean {
+    const { state } = this.#init
+    return (
+      state.ready ||
+      [...state.members.all()].some(
+        ({ status }) => status?.ready === true && equalBytes(status.decisions, state.decisions.digest),
+      )
+    )
+  }
+
   isClusterKey(publicKey: Uint8Array): boolean {
     return equalBytes(publicKey, this.#init.clusterKey)
   }

@@ -34,6 +34,8 @@ export interface Cluster {
    */
   decide(decision: Uint8Array): Promise<Result<SignedDecision>>
   readonly tokens: Pick<ClusterTokens, 'find' | 'isRevoked' | 'list'>
+  /** False after a start, until this node is ready or has the decisions of a ready peer. It may lack revocations. */
+  knowsRevocations(): boolean
   isClusterKey(publicKey: Uint8Array): boolean
   /** Returns true for another node of the cluster. */
   isMember(node: NodeId): boolean
