@@ -19,7 +19,9 @@ test('V1, V5: an update of an unknown field fails while an old node is a member,
       await old.stop()
       await startOld(cluster, old)
       await cluster.pass(3_000)
-      await node.register(agent)
+      await node.register(agent, { tools: ['search'] })
+      // No node shows this value, so its client sends it at each start.
+      await node.update(agent, { tools: ['search'] })
       await assert.rejects(node.update(agent, { pricing_plan: 'a' }), /upgrade or forget node-1$/)
       // An old node would reject a record that keeps the first of these updates.
       await node.update(agent, { summary: 'a', pricing_plan: 'a' })

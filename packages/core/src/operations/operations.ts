@@ -103,6 +103,9 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
   }
   if (fieldsSet(content.body).length === 0) {
     const skipped = skippedUpdate(context, record, { operation, body: content.body, known: UPDATE_MEMBERS })
+    // A client repeats at each start the values that nodes do not show.
+    if (skipped?.ok === false && isRepeated(record, content.body))
+      return ok({ id: record.id, timeMs: record.updatedAtMs })
     if (skipped !== undefined) return skipped
   }
   const invalid = changeProblem(record, content.body) ?? instanceProblem(record.profile, content.body)
@@ -126,6 +129,11 @@ const changeProblem = (record: EntityRecord, body: JsonObject): Failure | undefi
   const signed = signedFields(record)
   const checked = PROFILE_FIELDS.filter((field) => FIELDS[field].type.form !== 'url' || body[field] !== signed[field])
   return profileProblem(Object.fromEntries(checked.map((field) => [field, body[field]])))
+}
+
+const isRepeated = (record: EntityRecord, { entity_id: _, ...fields }: JsonObject): boolean => {
+  const signed = signedFields(record)
+  return Object.entries(fields).every(([field, value]) => JSON.stringify(value) === JSON.stringify(signed[field]))
 }
 
 /** Later fields share the limit of unknown members (V1). Returns one that an update would push out of the record. */
