@@ -5,8 +5,8 @@ import { linkTo, startRegistry } from './support.ts'
 
 test('F4: a search that could match tools is incomplete while its node or a link has not indexed all', async (t) => {
   const empty = await startRegistry('empty')
-  const busy = await startRegistry('busy', { links: [linkTo('empty', empty)] })
-  const home = await startRegistry('home', { links: [linkTo('busy', busy)] })
+  const busy = await startRegistry('busy', { 'links.registries': [linkTo('empty', empty)] })
+  const home = await startRegistry('home', { 'links.registries': [linkTo('busy', busy)] })
   t.after(() => Promise.all([home.stop(), busy.stop(), empty.stop()]))
   const byMcp = async (federated: boolean): Promise<boolean> => {
     const params = { name: 'search_agents', arguments: { query: 'tides', federated } }
