@@ -4,9 +4,14 @@
  * Full jitter picks a uniform delay between 0 and the ceiling. It spreads clients that lost a node at the same time
  * better than a fixed delay with small noise. Source: "Exponential backoff and jitter", AWS Architecture Blog.
  */
-import { type BackoffLimits, doubledMs } from '@rollcall/utils'
+import { doubledMs } from '@rollcall/utils'
 
-export type { BackoffLimits }
+export interface BackoffLimits {
+  /** Maximum first delay in milliseconds. */
+  readonly baseMs: number
+  /** Maximum of all delays in milliseconds. */
+  readonly capMs: number
+}
 
 /** From 1 s, doubling up to 60 s: clients reconnect within a minute after any outage. */
 export const HEARTBEAT_BACKOFF: BackoffLimits = { baseMs: 1_000, capMs: 60_000 }
