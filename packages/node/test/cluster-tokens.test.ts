@@ -60,6 +60,21 @@ test('P4, S3c: a node whose store fails applies revocations in memory, and its p
     assert.deepEqual(await verdictsAt(b), ['unauthenticated', 'unauthenticated', 'ok'], 'they have reached the disk')
   }))
 
+test('P4: a revocation that is sent to a node whose store fails counts there, and is not reported as done', () =>
+  withCluster(1, async (cluster) => {
+    const node = cluster.node(0)
+    for (const token of TOKENS) await grant(cluster, token)
+    node.failWrites(true)
+    await Promise.allSettled([node.register(new Agent(1))])
+    const revocation = { kind: 'revoke', tokenId: tokenIdOf(hashOfToken('rcc_first')), subjects: [] } as const
+    const signed = signDecision(testClusterSigner, { issuedAtMs: Math.floor(node.nowMs()), ...revocation })
+    const { code, message } = await cluster.until(node.registry.cluster.decide(signed))
+    assert.deepEqual([code, await verdictsAt(node)], ['storage_unavailable', ['unauthenticated', 'ok', 'ok']])
+    assert.match(message, /send it to another node/)
+    assert.equal(node.registry.cluster.tokens.list().length, TOKENS.length)
+    node.failWrites(false)
+  }))
+
 test('P4: a restarted node accepts no token until it has the decisions of a ready peer, or is ready itself', () =>
   withCluster(2, async (cluster) => {
     const [a, b] = [cluster.node(0), cluster.node(1)]

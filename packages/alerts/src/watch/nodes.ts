@@ -18,7 +18,13 @@ export const judgeNode = (scene: Scene, id: NodeId): Verdict => {
   if (silentMs < vitals.times.suspectMs && member.isFailing) {
     if (latest?.type === 'node.down') return 'unclear'
     const failing = () => ({ name: nodeName(id, member), reason: 'store_failed' })
-    return { type: 'node.down', holdMs: scene.downAfterMs, evidence, describe: failing }
+    // A node that has just become ready looks the same until its next status arrives.
+    return {
+      type: 'node.down',
+      holdMs: Math.max(scene.downAfterMs, vitals.times.suspectMs),
+      evidence,
+      describe: failing,
+    }
   }
   if (silentMs < vitals.times.suspectMs) {
     if (!isAway || member.run === undefined || heardMs <= latest.atMs) return 'unclear'

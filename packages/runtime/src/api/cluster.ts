@@ -50,11 +50,10 @@ export class ClusterService implements Cluster {
     this.#init = init
     this.#homes = new HomeCounts(init)
     const { tokens } = init.state.decisions
-    const isRevoked = (id: string): boolean => init.peers.decisions.isRevoked(id)
     this.tokens = {
       find: (sha256) => tokens.find(sha256),
-      isRevoked,
-      list: () => tokens.list().filter(({ id }) => !isRevoked(id)),
+      isRevoked: (id) => init.peers.decisions.isRevoked(id),
+      list: () => tokens.list(),
     }
   }
 

@@ -31,9 +31,16 @@ export interface DecisionExchangeInit {
   readonly clock: Clock
   readonly log: Log
   readonly signatures: SignatureVerifier
+  /** Returns true while the engine cannot use the store. */
+  readonly isFailing: () => boolean
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>
 }
+
+const NOT_STORED = fail(
+  'storage_unavailable',
+  'this node cannot use its store, so the others do not learn of the decision; send it to another node',
+)
 
 const TIMEOUT_MS = 5_000
 /** Decisions that share a write to the disk. */
@@ -64,7 +71,9 @@ export class DecisionExchange {
    */
   async take(bytes: Uint8Array, problem?: Failure): Promise<Result<SignedDecision>> {
     const decision = await this.#submit(bytes, problem)
-    if (decision.ok) await this.#init.settled('both')
+    if (!decision.ok) return decision
+    if (this.#init.isFailing()) return NOT_STORED
+    await this.#init.settled('both')
     return decision
   }
 
@@ -146,8 +155,9 @@ export class DecisionExchange {
     if (!found.ok) throw new Error(found.message)
     for (let at = 0; at < found.value.length; at += TAKEN_AT_ONCE) {
       const part = found.value.slice(at, at + TAKEN_AT_ONCE)
+      // A full queue must not hide the revocations that follow. The next comparison requests the decision again.
       for (const taken of await Promise.all(part.map((bytes) => this.#submit(bytes))))
-        if (!taken.ok && !isUnknownKind(taken)) throw new Error(taken.message)
+        if (!taken.ok && !isUnknownKind(taken) && taken.code !== 'storage_unavailable') throw new Error(taken.message)
       await inTime(clock, WRITE_WAIT_MS, settled('both'))
     }
     return this.#knownIds().size - known.size
