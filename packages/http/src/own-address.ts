@@ -31,7 +31,7 @@ export class ListenError extends Error {}
 
 /**
  * Calls `listen` with the address in a setting that `loadConfig` has validated.
- * @throws ListenError if `listen` rejects.
+ * @throws ListenError if the system refuses the address.
  */
 export const listenAt = async <T>(key: string, address: string, listen: (at: HostPort) => Promise<T>): Promise<T> => {
   const at = parseHostPort(address)
@@ -39,7 +39,9 @@ export const listenAt = async <T>(key: string, address: string, listen: (at: Hos
   try {
     return await listen(at.value)
   } catch (error) {
-    throw listenError(`${key} ${address}`, error)
+    const isOfAddress =
+      error instanceof Error && 'syscall' in error && /^(?:listen|bind|getaddrinfo)$/.test(String(error.syscall))
+    throw isOfAddress ? listenError(`${key} ${address}`, error) : error
   }
 }
 

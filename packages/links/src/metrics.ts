@@ -5,6 +5,6 @@ export const METRICS = {
   link_searches_total: {
     kind: 'counter',
     labels: ['link', 'outcome'],
-    help: 'Searches and look-ups by link and outcome: answered, skipped, late or failed.',
+    help: 'Searches and look-ups by link and outcome: answered, skipped, late or failed. An incomplete answer counts as failed.',
   },
 } as const satisfies ModuleMetrics

@@ -178,6 +178,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   })
   stack.push('API', () => gateway.stop())
   await listenAt('http.listen', config.http.listen, () => gateway.start(http))
+  at('state')
   // Agents can already send heartbeats, so that none is missed while a large index is built.
   const indexed = once(() => runtime.buildIndex())
   await parts.start(atStop, indexed)

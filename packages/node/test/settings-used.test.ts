@@ -4,8 +4,10 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { MESH_PROTOCOLS, METRICS } from '@rollcall/core'
 import { loadConfig, propertyName, SETTINGS, splitKey } from '@rollcall/node'
 import { readRepo } from '../../../scripts/repo.ts'
+import { MODULES } from '../src/modules.ts'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const defaultToml = join(root, 'deploy/config/default.toml')
@@ -25,6 +27,21 @@ test('every shipped configuration is valid', () => {
     const loaded = loadConfig({ config: join(folder, name) }, {})
     assert.deepEqual(loaded.ok ? [] : loaded.problems, [], name)
   }
+})
+
+test('modules share no name, setting, metric or protocol with each other or with the node', () => {
+  const repeated = (names) => names.filter((name, at) => names.indexOf(name) < at)
+  const ofModules = (read) => MODULES.flatMap((module) => read(module) ?? [])
+  const protocols = ofModules(({ requestProtocol, streamProtocol }) =>
+    [requestProtocol ?? [], streamProtocol ?? []].flat(),
+  )
+  const all = [
+    ofModules(({ name }) => name),
+    SETTINGS.map(({ key }) => key),
+    [...Object.keys(METRICS), ...ofModules(({ metrics = {} }) => Object.keys(metrics))],
+    [...MESH_PROTOCOLS, ...protocols],
+  ]
+  assert.deepEqual(all.flatMap(repeated), [])
 })
 
 test('every setting is read by the node, the API or a module', () => {

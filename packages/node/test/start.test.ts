@@ -106,7 +106,7 @@ describe('a failed start names the cause and leaves nothing open', () => {
     assert.equal(existsSync(join(folder, 'missing.key')), false)
   })
 
-  test('an address of the API, mesh, metrics or DNS is in use', async () => {
+  test('an address of the API, mesh, metrics, DNS or relay is in use', async () => {
     const folder = newFolder()
     await withNode(configIn(newFolder()), async (node) => {
       const http = `${node.http.host}:${node.http.port}`
@@ -116,6 +116,7 @@ describe('a failed start names the cause and leaves nothing open', () => {
         /^metrics\.listen .* is already in use\./,
       )
       assert.match(await rejection(configIn(folder, `dns.listen=${http}`)), /^dns\.listen .* is already in use\./)
+      assert.match(await rejection(configIn(folder, `relay.listen=${http}`)), /^relay\.listen .* is already in use\./)
       const mesh = node.meshAddresses[0]?.replace(/\/p2p\/.*/, '')
       assert.match(await rejection(configIn(folder, `mesh.listen=${mesh}`)), /^mesh\.listen .* is already in use\./)
     })

@@ -56,7 +56,10 @@ export interface RouteRules {
   readonly takesContents?: true
   /** Has the format of another tool, so its inputs decide about warnings of unknown parameters. */
   readonly isForeign?: true
-  /** Takes over the upgrade to a WebSocket, unless it returns a failure. */
+  /**
+   * Takes over the upgrade to a WebSocket, unless it returns a failure. The path must have no parameter. The module closes the
+   * socket itself, also at a stop and when a token ends.
+   */
   readonly upgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer, address: string) => Failure | undefined
   readonly hasHead?: false
   /** Hides the response from web pages of other origins. */
