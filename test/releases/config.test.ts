@@ -23,7 +23,7 @@ const DEPRECATED: Readonly<Record<string, readonly [value: string, successor: Re
 
 test('every file of a release loads, and only deprecated settings cause warnings', () => {
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.toml'))
-  assert.ok(files.length >= 10)
+  assert.ok(files.length >= 15)
   for (const file of files) {
     const warned = load({ config: join(folder, file) }).warnings.map((warning) => warning.split(' ')[0])
     assert.deepEqual(warned, file === join('6e4ca93', 'default.toml') ? Object.keys(DEPRECATED) : [], file)
