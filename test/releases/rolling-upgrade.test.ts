@@ -3,22 +3,23 @@ import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { describe, type TestContext, test } from 'node:test'
 import { promisify } from 'node:util'
 import { HeartbeatSession } from '@rollcall/client'
 import { nodeWebSocket } from '@rollcall/client/node'
-import { repoRoot } from '../../scripts/repo.ts'
+import { readManifest } from '../../scripts/pack/manifest.ts'
 import { areEqual } from '../e2e/support/cluster-view.ts'
 import { agentsNamed, listed } from '../e2e/support/many-agents.ts'
-import { metricsOf, metricsText } from '../e2e/support/metrics.ts'
-import { FAST, NodeProcess } from '../e2e/support/node-process.ts'
+import { metricsOf } from '../e2e/support/metrics.ts'
+import { FAST, NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { Witness } from '../e2e/support/witness.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
 import { buildRelease } from './build-release.ts'
+import { RELEASES, type Release } from './releases.ts'
 import { SteadyWriter } from './steady-writer.ts'
 
-const RELEASE = 'b0feae96'
+const CURRENT_VERSION = readManifest('packages/cli').version
 /** The threshold must outlast a restart on a busy machine. Otherwise the stored heartbeats expire, as they should. */
 const SETTINGS = FAST.map((setting) =>
   setting.replace('inactive_threshold_seconds=10', 'inactive_threshold_seconds=20'),
@@ -26,28 +27,36 @@ const SETTINGS = FAST.map((setting) =>
 /** More heartbeats than a lease lasts. A node that ignored those of the other version would show it. */
 const BEATS_PER_STAGE = 26
 
-const folder = mkdtempSync(join(tmpdir(), 'rollcall-upgrade-'))
-const nodes: NodeProcess[] = []
-const sessions: HeartbeatSession[] = []
-/** Agents that beat, with the time from which every node showed them as active. */
-const activeSinceMs = new Map<string, number>()
-const beats = new Map<string, number>()
+/** The cluster and the agents of one upgrade. */
+interface Upgrade {
+  readonly folder: string
+  readonly nodes: NodeProcess[]
+  readonly sessions: HeartbeatSession[]
+  /** Agents that beat, with the time from which every node showed them as active. */
+  readonly activeSinceMs: Map<string, number>
+  readonly beats: Map<string, number>
+}
 
-after(async () => {
-  await Promise.all(sessions.map((session) => session.stop({ goodbye: false })))
-  await Promise.allSettled(nodes.map((node) => node.kill()))
-  rmSync(folder, { recursive: true, force: true })
-})
+const newUpgrade = (t: TestContext): Upgrade => {
+  const folder = mkdtempSync(join(tmpdir(), 'rollcall-upgrade-'))
+  const upgrade: Upgrade = { folder, nodes: [], sessions: [], activeSinceMs: new Map(), beats: new Map() }
+  t.after(async () => {
+    await Promise.all(upgrade.sessions.map((session) => session.stop({ goodbye: false })))
+    await Promise.allSettled(upgrade.nodes.map((node) => node.kill()))
+    rmSync(folder, { recursive: true, force: true })
+  })
+  return upgrade
+}
 
 /** Each node runs a link, so that an upgrade changes nothing but the program. */
-const install = (name: string, program: string): string => {
+const install = (folder: string, name: string, program: string): string => {
   const link = join(folder, `${name}.js`)
   rmSync(link, { force: true })
   symlinkSync(program, link)
   return link
 }
 
-const startCluster = async (program: string): Promise<void> => {
+const startCluster = async ({ folder, nodes }: Upgrade, program: string): Promise<void> => {
   const start = async (name: string, environment: NodeJS.ProcessEnv): Promise<NodeProcess> => {
     const dataDir = join(folder, name)
     const node = new NodeProcess({
@@ -56,7 +65,7 @@ const startCluster = async (program: string): Promise<void> => {
       settings: SETTINGS,
       join: [],
       environment,
-      program: install(name, program),
+      program: install(folder, name, program),
     })
     nodes.push(node)
     await (await node.start()).ready()
@@ -86,7 +95,7 @@ const notActiveAt = async (node: NodeProcess, ids: Iterable<string>): Promise<st
 }
 
 /** Starts agents whose heartbeats go to `home` as long as it runs. */
-const startAgents = async (home: NodeProcess): Promise<void> => {
+const startAgents = async ({ nodes, sessions, activeSinceMs, beats }: Upgrade, home: NodeProcess): Promise<void> => {
   const entities = agentsNamed(`beating-${sessions.length}-${home.name}`, 3)
   for (const agent of entities) assert.equal((await agent.register(home.url)).status, 201)
   const registries = [...new Set([home.url, ...nodes.map(({ url }) => url)])]
@@ -101,7 +110,7 @@ const startAgents = async (home: NodeProcess): Promise<void> => {
   for (const id of ids) activeSinceMs.set(id, Date.now())
 }
 
-const outlastLeases = async (): Promise<void> => {
+const outlastLeases = async ({ activeSinceMs, beats }: Upgrade): Promise<void> => {
   beats.clear()
   await until(120_000, 'heartbeats of all agents', async () =>
     [...activeSinceMs.keys()].every((id) => (beats.get(id) ?? 0) >= BEATS_PER_STAGE),
@@ -109,7 +118,7 @@ const outlastLeases = async (): Promise<void> => {
 }
 
 /** A second transition to active also counts: it reveals an agent that a restart loaded as inactive. */
-const assertUndisturbed = async (node: NodeProcess): Promise<void> => {
+const assertUndisturbed = async ({ activeSinceMs }: Upgrade, node: NodeProcess): Promise<void> => {
   const { body } = await call(`${node.url}/v1/history?type=active,inactive&limit=1000`)
   assert.ok(Array.isArray(body.transitions), JSON.stringify(body))
   const changes = body.transitions.filter(
@@ -124,29 +133,30 @@ const assertUndisturbed = async (node: NodeProcess): Promise<void> => {
   assert.deepEqual(node.faults, [], `log of ${node.name}`)
 }
 
-const isUpgraded = async ({ url }: NodeProcess): Promise<boolean> =>
-  (await metricsText(url)).includes('rollcall_cluster_healthy')
+const versionOf = async ({ url }: NodeProcess): Promise<unknown> => (await call(`${url}/v1/info`)).body.version
 
-test('three nodes of the last release are upgraded one by one, and no agent is inactive for a moment', async (t) => {
-  await startCluster(await buildRelease(RELEASE, join(folder, 'release')))
+const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
+  const upgrade = newUpgrade(t)
+  const { folder, nodes, activeSinceMs } = upgrade
+  await startCluster(upgrade, await buildRelease(release.commit, join(folder, 'release')))
   const urls = nodes.map(({ url }) => url)
   const witness = new Witness(nodes)
   t.after(() => witness.stop())
-  await Promise.all(nodes.map(startAgents))
+  await Promise.all(nodes.map((node) => startAgents(upgrade, node)))
   const writer = new SteadyWriter(urls)
   t.after(() => writer.stop())
 
   for (const node of nodes) {
     const acknowledged = writer.acknowledged
-    assert.equal(await isUpgraded(node), false)
-    await assertUndisturbed(node)
+    assert.equal(await versionOf(node), release.version)
+    await assertUndisturbed(upgrade, node)
     assert.equal(await node.kill('SIGTERM'), 0)
-    install(node.name, process.env.ROLLCALL_TEST_PROGRAM ?? join(repoRoot, 'packages/cli/bin/rollcall.js'))
+    install(folder, node.name, ROLLCALL)
     await (await node.start()).ready()
     assert.deepEqual(await notActiveAt(node, activeSinceMs.keys()), [], `not active at the upgraded ${node.name}`)
-    assert.equal(await isUpgraded(node), true)
-    await startAgents(node)
-    await outlastLeases()
+    assert.equal(await versionOf(node), CURRENT_VERSION)
+    await startAgents(upgrade, node)
+    await outlastLeases(upgrade)
     assert.ok(writer.acknowledged > acknowledged, 'writes were acknowledged during the stage')
   }
 
@@ -154,7 +164,7 @@ test('three nodes of the last release are upgraded one by one, and no agent is i
   assert.deepEqual(writer.failures, [])
   await until(60_000, 'equal digests', () => areEqual(urls))
   for (const node of nodes) {
-    await assertUndisturbed(node)
+    await assertUndisturbed(upgrade, node)
     const written = [...(await listed(node.url))].filter(([id]) => !activeSinceMs.has(id))
     assert.deepEqual(new Map(written.map(([id, { summary }]) => [id, summary])), writer.summaries, node.name)
   }
@@ -163,4 +173,11 @@ test('three nodes of the last release are upgraded one by one, and no agent is i
     witness.of(activeSinceMs.keys(), 'active').map(({ node, entityId }) => `${node} ${entityId}`),
   )
   assert.equal(witnessed.size, nodes.length * activeSinceMs.size, 'the events of every node show every agent')
+}
+
+// An upgrade mostly waits for leases, so all run at once. Nodes of format 1 cannot connect to later ones.
+describe('three nodes are upgraded one by one, and no agent is inactive for a moment', { concurrency: true }, () => {
+  for (const release of RELEASES.filter(({ storeFormat }) => storeFormat > 1)) {
+    test(`from ${release.name}`, (t) => upgradeFrom(t, release))
+  }
 })

@@ -1,4 +1,4 @@
-/** Each form of `rollcall run` of d1141ed4 is replaced in place by that of this checkout. */
+/** Each form of `rollcall run` of 0.2.0 is replaced in place by that of this checkout. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
