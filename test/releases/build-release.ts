@@ -1,4 +1,4 @@
-/** Builds an earlier release from the history of this repository. It uses the dependencies that are installed here. */
+/** Builds an earlier release from the history of this repository. */
 import { execFile } from 'node:child_process'
 import { mkdirSync, readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,27 +7,40 @@ import { repoRoot } from '../../scripts/repo.ts'
 
 const run = promisify(execFile)
 
-/** Builds `commit` in the new folder `target` and returns the path of its command. Throws if the clone lacks the commit. */
-export const buildRelease = async (commit: string, target: string): Promise<string> => {
+const SOURCES = ['packages', 'package.json', 'package-lock.json', 'tsconfig.base.json']
+
+const linkDependencies = (target: string): void => {
   const modules = join(target, 'node_modules')
   mkdirSync(join(modules, '@rollcall'), { recursive: true })
-  const archive = join(target, 'source.tar')
-  await run('git', ['archive', '--output', archive, commit, 'packages', 'package.json', 'tsconfig.base.json'], {
-    cwd: repoRoot,
-  }).catch((cause) => {
-    throw new Error(`cannot read commit ${commit}: expected a clone with its history (git fetch --unshallow)`, {
-      cause,
-    })
-  })
-  await run('tar', ['-xf', archive, '-C', target])
   for (const name of readdirSync(join(repoRoot, 'node_modules'))) {
     if (name !== '@rollcall') symlinkSync(join(repoRoot, 'node_modules', name), join(modules, name))
   }
   for (const name of readdirSync(join(target, 'packages'))) {
     symlinkSync(join(target, 'packages', name), join(modules, '@rollcall', name))
   }
+}
+
+/**
+ * Builds `commit` in the new folder `target` and returns the path of its command. Throws if the clone lacks the commit.
+ * @param dependencies those that are installed here, which is quick, or those of its lockfile.
+ */
+export const buildRelease = async (
+  commit: string,
+  target: string,
+  dependencies: 'installed' | 'locked' = 'installed',
+): Promise<string> => {
+  mkdirSync(target, { recursive: true })
+  const archive = join(target, 'source.tar')
+  await run('git', ['archive', '--output', archive, commit, ...SOURCES], { cwd: repoRoot }).catch((cause) => {
+    throw new Error(`cannot read commit ${commit}: expected a clone with its history (git fetch --unshallow)`, {
+      cause,
+    })
+  })
+  await run('tar', ['-xf', archive, '-C', target])
+  if (dependencies === 'installed') linkDependencies(target)
+  else await run('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'], { cwd: target })
   // The types were checked at the release, and those of newer dependencies may differ.
-  const compiler = join(repoRoot, 'node_modules/typescript/bin/tsc')
+  const compiler = join(target, 'node_modules/typescript/bin/tsc')
   await run(process.execPath, [compiler, '-b', '--noCheck', 'packages/cli'], { cwd: target })
   return join(target, 'packages/cli/bin/rollcall.js')
 }

@@ -36,12 +36,14 @@ let lastMs = 0
 /** An agent or a developer whose key follows from its label. Labels of developers begin with `dev-`. */
 export class Owner {
   readonly label: string
+  readonly seed: Uint8Array
   readonly signer: Signer
   readonly id: string
 
   constructor(label: string) {
     this.label = label
-    this.signer = nobleSigner(sha256(utf8(`fixture ${label}`)))
+    this.seed = sha256(utf8(`fixture ${label}`))
+    this.signer = nobleSigner(this.seed)
     const { publicKey } = this.signer
     this.id = label.startsWith('dev-') ? developerIdOf(publicKey) : entityIdOf('agent', publicKey)
   }

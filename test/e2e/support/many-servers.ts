@@ -55,6 +55,7 @@ export class ManyServers {
         serverInfo: { name: 'mcp', version: '1' },
       },
       ping: {},
+      'tools/call': { content: [] },
       'tools/list': { tools: names.map((name) => ({ name, description, inputSchema: { type: 'object' } })) },
     }
     const result = results[called]

@@ -150,7 +150,7 @@ export class NodeProcess {
           if (errors.length > 20) errors.shift()
           this.#log.push(line)
           if (this.#log.length > 2_000) this.#log = this.#log.slice(-1_000)
-          const up = /started: API (?<url>\S+), mesh (?<mesh>\S+)/.exec(line)?.groups
+          const up = /(?:started|is up): API (?<url>\S+), mesh (?<mesh>\S+)/.exec(line)?.groups
           const nodeId = /\/p2p\/(?<id>\w+)/.exec(up?.mesh ?? '')?.groups?.id
           if (up?.url !== undefined && up.mesh !== undefined && nodeId !== undefined) {
             resolve({ url: up.url, mesh: up.mesh.replace(/[",].*/, ''), nodeId })

@@ -1,0 +1,51 @@
+/** Replays the requests and command lines that the releases answered. See replay/README.md. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { RollcallClient } from '@rollcall/client'
+import { ROLLCALL } from '../e2e/support/node-process.ts'
+import { RELEASES } from './releases.ts'
+import { CORRECTIONS, KNOWN_BREAKS } from './replay/corrections.ts'
+import { play } from './replay/play.ts'
+import { isAccepted, readCases, readRecording } from './replay/table.ts'
+
+const cases = readCases()
+const recording = readRecording()
+const listed = [...CORRECTIONS, ...KNOWN_BREAKS].flatMap((difference) => difference.cases)
+
+const acceptedBy = (line: string): string[] =>
+  RELEASES.filter((_, at) => isAccepted(recording.get(line)?.[at] ?? '')).map(({ name }) => name)
+
+const assertNone = (what: string, lines: readonly string[]): void =>
+  assert.ok(lines.length === 0, `${what}:\n${lines.join('\n')}`)
+
+test('every case is recorded for every release, in its order', () => {
+  const missing = cases.filter((line) => recording.get(line)?.length !== RELEASES.length)
+  assertNone('not recorded; run `npm run record`', missing)
+  assert.deepEqual(cases, [...recording.keys()], 'cases were removed or moved; run `npm run record`')
+})
+
+test('what a release accepted is still accepted, or is listed with its reason', async (t) => {
+  const played = await play({ path: ROLLCALL, isCurrent: true, Client: RollcallClient, stored: 'read' }, cases)
+  const refused = new Map(
+    [...played].filter(([line, { result }]) => acceptedBy(line).length > 0 && !isAccepted(result)),
+  )
+
+  await t.test('no other case is refused', () =>
+    assertNone(
+      'no longer accepted',
+      [...refused]
+        .filter(([line]) => !listed.includes(line))
+        .map(
+          ([line, { result, output }]) =>
+            `${line}\n  accepted by ${acceptedBy(line).join(', ')}; now ${result}: ${output.trim().slice(0, 200)}`,
+        ),
+    ),
+  )
+
+  await t.test('every listed difference still applies', () =>
+    assertNone(
+      'accepted now, or by no release; remove from corrections.ts',
+      listed.filter((line) => !refused.has(line)),
+    ),
+  )
+})

@@ -1,0 +1,48 @@
+/** Runs the command lines of the cases. */
+import { spawn } from 'node:child_process'
+import { type Desk, Running } from '../../../packages/cli/test/command.ts'
+import { killWithThisProcess } from '../../e2e/support/node-process.ts'
+import { until, within } from '../../e2e/support/wait.ts'
+import type { Case, Outcome } from './table.ts'
+
+export interface Program {
+  /** Path of the command. */
+  readonly path: string
+  /** True for the command of this checkout, which can run in this process. */
+  readonly isCurrent: boolean
+}
+
+/** Splits at spaces, except between single quotes. */
+const wordsOf = (line: string): string[] =>
+  (line.match(/(?:'[^']*'|[^\s'])+/g) ?? []).map((word) => word.replaceAll("'", ''))
+
+export const runCommandLine = async (one: Case, program: Program, desk: Desk): Promise<Outcome> => {
+  const words = wordsOf(one.action)
+  const args = words.slice(words.indexOf('rollcall') + 1)
+  const variables = Object.fromEntries(words.slice(0, words.indexOf('rollcall')).map((word) => word.split(/=(.*)/)))
+  const awaited = one.part('until')
+  // `run` handles the signals of its process, and hands its streams to the wrapped command.
+  if (program.isCurrent && awaited === undefined && args[0] !== 'run') {
+    const { code, stdout, stderr } = await within(60_000, one.action, desk.call(args, variables))
+    return { code: String(code), output: stdout + stderr }
+  }
+  const child = spawn(process.execPath, [program.path, ...args], {
+    cwd: desk.home,
+    env: { ...desk.environment, ...variables },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
+  killWithThisProcess(child, 'SIGTERM')
+  const running = new Running(child)
+  const output = (): string => running.stdout + running.stderr
+  try {
+    if (awaited !== undefined) {
+      await until(30_000, awaited, async () => running.hasEnded || new RegExp(awaited).test(output()))
+      running.kill('SIGTERM')
+    }
+    const { code } = await within(60_000, 'exit', running.ended)
+    return { code: code ?? String(child.signalCode), output: output() }
+  } catch (error) {
+    running.kill('SIGTERM')
+    return { code: 'timeout', output: `${error}\n${output()}` }
+  }
+}

@@ -1,0 +1,68 @@
+/** Cases that a release accepted and that are refused now. docs/compatibility.md tells users of each group. */
+interface Difference {
+  readonly reason: string
+  readonly cases: readonly string[]
+}
+
+/** The earlier result was wrong. */
+export const CORRECTIONS: readonly Difference[] = [
+  {
+    reason: 'Behind a proxy on the same machine, every caller is local and got the metrics without a token.',
+    cases: ['GET /metrics'],
+  },
+  {
+    reason: 'Every reader of the registry saw the credentials.',
+    cases: [
+      'POST /v1/entities | native register | {"entity_url":"https://user@agent.invalid"}',
+      'POST /v1/entities | native register | {"entity_url":"https://user:secret@agent.invalid"}',
+    ],
+  },
+  {
+    reason: 'No client can connect to such a port.',
+    cases: [
+      'POST /v1/entities | native register | {"entity_url":"https://agent.invalid:0"}',
+      'POST /v1/entities | native register | {"entity_url":"https://agent.invalid:99999"}',
+    ],
+  },
+  {
+    reason: 'Nobody can read or type a name without a visible character.',
+    cases: ['POST /v1/entities | native register | {"name":"\\u200b"}'],
+  },
+  {
+    reason: 'Names compare without case, so two entities of a developer answered to one name.',
+    cases: ['POST /v1/entities | native register | of dev-ada | {"name":"Weather"}'],
+  },
+  {
+    reason: "Zynd's signatures cover no time, so whoever saw one could repeat it against a later native record.",
+    cases: [
+      'PUT /v1/entities/<id:native-first> | bearer native-first | {"summary":"other form"}',
+      'DELETE /v1/entities/<id:native-first> | bearer native-first <id:native-first>',
+    ],
+  },
+]
+
+/** The earlier result was right, so these break the promise. Add none: repair the new one instead. */
+export const KNOWN_BREAKS: readonly Difference[] = [
+  {
+    reason: 'Nodes of the later releases reject such an entry, so accepting it needs a feature.',
+    cases: [
+      'POST /v1/entities | native register | {"capability_summary":{"text":"<text:10000>"}}',
+      'POST /v1/entities | native register | {"capability_summary":{"text":"<text:50000>"}}',
+      'PUT /v1/entities/<id:silent> | native update silent | {"entity_id":"<id:silent>","entity_pricing":{"text":"<text:40000>"}}',
+      'PUT /v1/entities/<id:zynd-first> | native update zynd-first | {"entity_id":"<id:zynd-first>","summary":"other form"}',
+    ],
+  },
+  {
+    reason: 'The parser of URLs refuses what only some clients read, although `fetch` does.',
+    cases: [
+      'POST /v1/entities | native register | {"entity_url":"https://agent.invalid/a b"}',
+      'POST /v1/entities | native register | {"entity_url":"https://agent.invalid:"}',
+    ],
+  },
+  {
+    reason: '`labels` was an unknown member, and has rules for its keys now.',
+    cases: [
+      'POST /v1/entities | native register | {"labels":{"app.kubernetes.io/name":"shop","Team Name":"a b","empty":""}}',
+    ],
+  },
+]

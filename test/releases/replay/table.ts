@@ -1,0 +1,65 @@
+/** Reads the cases, and reads and writes their recorded results. README.md describes both files. */
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+
+/** Results of each case by its line, with one result for each release. */
+export type Recording = ReadonlyMap<string, readonly string[]>
+
+const RECORDED = new URL('recorded.txt', import.meta.url)
+
+const linesOf = (file: URL): string[] =>
+  readFileSync(file, 'utf8')
+    .split('\n')
+    .filter((line) => line !== '' && !line.startsWith('#'))
+
+export const readCases = (): readonly string[] => {
+  const cases = linesOf(new URL('cases.txt', import.meta.url))
+  const repeated = cases.filter((line, at) => cases.indexOf(line) !== at)
+  assert.deepEqual(repeated, [], 'a line names its case, so a repeated one needs a `note`')
+  return cases
+}
+
+export const readRecording = (): Recording =>
+  new Map(
+    linesOf(RECORDED).map((line) => {
+      const columns = line.split('\t')
+      return [columns.at(-1) ?? '', columns.slice(0, -1)]
+    }),
+  )
+
+export const writeRecording = (releases: readonly string[], recording: Recording): void => {
+  const rows = [...recording].map(([line, results]) => [...results, line].join('\t'))
+  const head = `# Written by \`npm run record\`. The columns are ${releases.join(', ')} and the case.`
+  writeFileSync(RECORDED, `${[head, ...rows].join('\n')}\n`)
+}
+
+/** Returns true for exit code 0, an opened socket, and a status of 2xx or 3xx. */
+export const isAccepted = (result: string): boolean => /^(?:0|101|[23]\d\d)$/.test(result)
+
+/** A case whose placeholders are filled. */
+export class Case {
+  /** The request or the command line. */
+  readonly action: string
+  readonly parts: readonly string[]
+
+  constructor(line: string) {
+    const [action = '', ...parts] = line.split(' | ')
+    this.action = action
+    this.parts = parts
+  }
+
+  /** Returns the rest of the part that starts with `word`. */
+  part(word: string): string | undefined {
+    return this.parts.find((part) => `${part} `.startsWith(`${word} `))?.slice(word.length + 1)
+  }
+
+  get body(): string | undefined {
+    return this.parts.find((part) => /^[{[]/.test(part)) ?? this.part('body')
+  }
+}
+
+export interface Outcome {
+  /** The status, the exit code or the signal. */
+  readonly code: number | string
+  readonly output: string
+}
