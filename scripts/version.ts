@@ -1,6 +1,6 @@
 /**
- * Prepares a release from the changes in `.changeset`: sets the version of every package and in the lockfile, and adds a section
- * to CHANGELOG.md. All packages share one version and one changelog.
+ * Prepares a release from the changes in `.changeset`: sets the version of every package, in the lockfile and in the
+ * documents, and adds a section to CHANGELOG.md, which takes in the section `Unreleased`. All packages share one version and one changelog.
  *
  *   npm run release:version
  */
@@ -29,15 +29,22 @@ const changes = listRepo((path) => /^\.changeset\/.*\.md$/.test(path)).map((path
 )
 if (changes.length === 0) throw new Error('nothing to release: describe changes with `npx changeset`')
 
+const previous = String(readManifest('packages/cli').version)
 run('npx', 'changeset', 'version')
 const version = String(readManifest('packages/cli').version)
 const section = [
   `## [${version}] - ${new Date().toISOString().slice(0, 10)}`,
   changes.map((text) => `- ${text.replaceAll('\n', '\n  ')}`).join('\n'),
 ]
-edit('CHANGELOG.md', (text) => text.replace(/^(?=## \[)/m, `${section.join('\n\n')}\n\n`))
+edit('CHANGELOG.md', (text) =>
+  text.replace(/^(?:## \[Unreleased\]\n\n|(?=## \[))/m, () => `${section.join('\n\n')}\n\n`),
+)
 edit('packages/client/src/version.ts', (text) => text.replace(/(?<=CLIENT_VERSION = ')[^']+/, version))
 edit('packages/python/pyproject.toml', (text) => text.replace(/(?<=^version = ")[^"]+/m, version))
 edit('deploy/helm/rollcall/Chart.yaml', (text) => text.replace(/(?<=^(?:version|appVersion): ).+/gm, version))
+for (const page of ['docs/walkthrough.md', 'docs/guides/deploy.md']) {
+  edit(page, (text) => text.replaceAll(previous, version))
+}
 run('npm', 'pkg', 'set', `version=${version}`)
 run('npm', 'install', '--package-lock-only', '--no-audit', '--no-fund')
+run('npm', 'run', 'docs')
