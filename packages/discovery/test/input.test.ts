@@ -66,7 +66,6 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     '/v1/health/service/one?filter=(Service.ID == x': /expected \), got the end/,
     '/v1/catalog/service/one?filter=Service.ID == x': /unknown selector/,
     '/v1/health/state/fine': /passing, warning, critical/,
-    '/ard/agents?orderBy=name': /orderBy/,
     '/ard/agents?filter=color=red': /color/,
     '/ard/agents?filter=type=a OR type=b': /joined by AND/,
     '/ard/agents?filter=createdAfter>soon': /createdAfter/,
@@ -78,8 +77,6 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     assert.match(await response.text(), cause)
   }
   const bodies: readonly (readonly [object, RegExp])[] = [
-    [{ filter: {} }, /filter/],
-    [{ query: { filters: {} } }, /filters/],
     [{ query: { filter: 'type = a' } }, /query.filter/],
     [{ query: { filter: { version: 2 } } }, /version/],
     [{ query: { filter: { 'metadata.status': ['up'] } } }, /metadata.status/],
@@ -87,12 +84,18 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
   ]
   for (const [body, cause] of bodies)
     assert.match((await (await postJson(`${url}/ard/explore`, body)).json()).message, cause)
+  const misspelled = { filter: {}, query: { filters: {} }, resultType: { facets: [{ field: 'tags', limt: 1 }] } }
+  const explored = await postJson(`${url}/ard/explore`, misspelled)
+  assert.equal(explored.status, 200)
+  assert.match(explored.headers.get('x-warning'), /"filter" was ignored.*"filters" was ignored.*"limt" was ignored/)
   assert.match((await tool('search_agents', { protocl: 'mcp' })).content[0].text, /protocl/)
+  assert.match((await tool('search_agents', { version: 1 })).content[0].text, /version was ignored/)
   const named = {
     '/v1/health/service/one?near=_agent&stale&dc=rollcall': /^near was ignored$/,
     '/v1/health/service/one?dc=dc1': /^dc was ignored$/,
     '/v1/catalog/services?ns=team&peer=other': /^ns was ignored, peer was ignored$/,
     '/v1/health/service/one?pasing': /"pasing" was ignored; did you mean "passing"/,
+    '/ard/agents?orderBy=name': /"orderBy" was ignored/,
     '/ard/agents?_=123': /"_" was ignored/,
     '/v0.1/servers?serach=x': /"serach" was ignored; did you mean "search"/,
   }

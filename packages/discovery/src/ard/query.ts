@@ -1,7 +1,7 @@
 /** Fields of the requests of ARD. */
 
 import { AnyObject, type Input } from '@rollcall/gateway'
-import { bodyText, type Field, field } from '@rollcall/http'
+import { bodyText, type Field, field, unknownNames } from '@rollcall/http'
 import {
   type Failure,
   fail,
@@ -40,18 +40,13 @@ export interface CatalogQuery {
 
 const invalid = (name: string, problem: string): Failure => fail('validation_failed', `invalid ${name}: ${problem}`)
 
-/** Reads an object that may have only these members. A misspelled one would otherwise select everything. */
-const objectWith = (given: Json | undefined, name: string, members: readonly string[]): Result<JsonObject> => {
+const objectIn = (given: Json | undefined, name: string): Result<JsonObject> => {
   const object = given ?? {}
-  if (!isJsonObject(object)) return invalid(name, 'expected an object')
-  const unknown = Object.keys(object).find((member) => !members.includes(member))
-  if (unknown === undefined) return ok(object)
-  return invalid(name, `unknown member ${quoteText(unknown)}, expected one of ${members.join(', ')}`)
+  return isJsonObject(object) ? ok(object) : invalid(name, 'expected an object')
 }
 
 const readQuery = (given: Json | undefined): Result<CatalogQuery> => {
-  // Entries have only terms of the base context, so a context of the client changes no match.
-  const query = objectWith(given, 'query', ['text', 'filter', '@context'])
+  const query = objectIn(given, 'query')
   if (!query.ok) return query
   const text = TEXT.read(query.value.text ?? undefined, 'text')
   if (!text.ok) return text
@@ -98,14 +93,14 @@ const QUERY: Field<CatalogQuery> = {
 const FACETS: Field<ReadonlyMap<string, JsonObject>> = {
   schema: Type.Optional(AnyObject),
   read: (given) => {
-    const resultType = objectWith(given, 'resultType', ['facets'])
+    const resultType = objectIn(given, 'resultType')
     if (!resultType.ok) return resultType
     const facets = resultType.value.facets ?? []
     if (!Array.isArray(facets) || facets.length > FACETS_MAX)
       return invalid('resultType.facets', `expected a list of at most ${FACETS_MAX} facets`)
     const counted = new Map<string, JsonObject>()
     for (const one of facets) {
-      const facet = objectWith(one, 'facet', ['field', 'limit', 'minCount'])
+      const facet = objectIn(one, 'facet')
       if (!facet.ok) return facet
       const { field: name, limit, minCount } = facet.value
       if (typeof name !== 'string' || name.length > FIELD_CHARS_MAX)
@@ -126,9 +121,6 @@ export const CATALOG_LIST = {
     field.text(1_000, { description: "Such as type = 'a,b' AND updatedAfter > '2026-01-01'." }),
     parseListFilter,
   ),
-  orderBy: {
-    read: (value = '') => (value === '' ? ok(undefined) : fail('validation_failed', 'orderBy is not supported')),
-  } satisfies Field<undefined>,
 }
 
 export const CATALOG_SEARCH = {
@@ -141,15 +133,23 @@ export const CATALOG_SEARCH = {
 
 export const CATALOG_EXPLORATION = { query: QUERY, resultType: FACETS }
 
-/** Fails on members of a body that its schema lacks, as the specification does. */
-export const closed = <T>(body: Input<T>): Input<T> => {
-  const members = Object.keys(body.schema().properties)
-  return {
-    schema: body.schema,
-    read: (request, context) => {
-      const text = bodyText(request)
-      const checked = objectWith(text.trim() === '' ? {} : (parseJsonObject(text) ?? ''), 'body', members)
-      return checked.ok ? body.read(request, context) : checked
-    },
-  }
-}
+/** Entries have only terms of the base context, so a context of the client changes no match. */
+const QUERY_MEMBERS = ['text', 'filter', '@context']
+
+/** Also names the unknown members of inner objects. A misspelled one would otherwise select everything in silence. */
+export const withInnerWarnings = <T>(body: Input<T>): Input<T> => ({
+  ...body,
+  warnings: (request) => {
+    const { query, resultType } = parseJsonObject(bodyText(request)) ?? {}
+    const facets = isJsonObject(resultType) ? [resultType.facets].flat().slice(0, FACETS_MAX) : []
+    return [
+      ...(body.warnings?.(request) ?? []),
+      ...unknownIn(query, QUERY_MEMBERS),
+      ...unknownIn(resultType, ['facets']),
+      ...facets.flatMap((facet) => unknownIn(facet, ['field', 'limit', 'minCount'])),
+    ]
+  },
+})
+
+const unknownIn = (given: Json | undefined, members: readonly string[]): readonly string[] =>
+  isJsonObject(given) ? unknownNames('member', given, members) : []

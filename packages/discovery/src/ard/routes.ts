@@ -31,7 +31,7 @@ import { Type } from '@sinclair/typebox'
 import { find } from '../find.ts'
 import { domainOf } from '../host.ts'
 import { type Catalog, entryOf, idOfEntry } from './entry.ts'
-import { CATALOG_EXPLORATION, CATALOG_LIST, CATALOG_SEARCH, closed, textsOf } from './query.ts'
+import { CATALOG_EXPLORATION, CATALOG_LIST, CATALOG_SEARCH, textsOf, withInnerWarnings } from './query.ts'
 
 const BUCKETS_MAX = 100
 /** Best matches that facets count. Each takes about 30 µs. */
@@ -95,7 +95,7 @@ export const ardRoutes: readonly Route[] = [
     id: 'searchCatalog',
     endpoint: 'POST /ard/search',
     ...RULES,
-    body: closed(inBody(CATALOG_SEARCH)),
+    body: withInnerWarnings(inBody(CATALOG_SEARCH)),
     docs: docsOf('Search the catalog (ARD)'),
     handler: (call) => search(call),
   }),
@@ -103,7 +103,7 @@ export const ardRoutes: readonly Route[] = [
     id: 'exploreCatalog',
     endpoint: 'POST /ard/explore',
     ...RULES,
-    body: closed(inBody(CATALOG_EXPLORATION, 'empty')),
+    body: withInnerWarnings(inBody(CATALOG_EXPLORATION, 'empty')),
     docs: docsOf('Count the entries of the catalog by their fields (ARD)'),
     handler: (call) => explore(call),
   }),

@@ -17,12 +17,13 @@ import {
   protocolOf,
   protocolsSpokenBy,
 } from '@rollcall/gateway'
-import { withoutEmpty } from '@rollcall/http'
+import { unknownNames, withoutEmpty } from '@rollcall/http'
 import {
   cutText,
   fail,
   isSelected,
   isWellFormedJson,
+  type JsonObject,
   type Label,
   LIMITS,
   ok,
@@ -49,12 +50,13 @@ const WEAK_NOTE = 'No agent fits this query well. Those listed are only the near
 const texts = (description: string) =>
   z.array(z.string()).max(LIMITS.queryFilterValuesMax).describe(description).default([])
 
-const SearchInput = z.strictObject({
+/** Models add arguments, and write a version as a number. */
+const SearchInput = z.looseObject({
   query: z.string().max(LIMITS.queryCharsMax).describe('The task, in plain words. Empty lists all agents.').default(''),
   limit: z.number().int().min(1).max(LIMIT_MAX).default(10),
   include_inactive: z.boolean().describe('Also returns agents that do not run now.').default(false),
   protocol: z.enum(['mcp', 'a2a', 'api']).optional().describe('Returns only agents that speak this protocol.'),
-  version: z.string().max(LIMITS.versionCharsMax).optional().describe('Returns only instances of this version.'),
+  version: z.unknown().optional().meta({ type: 'string', description: 'Returns only instances of this version.' }),
   labels: texts('Returns only instances with all of these labels, such as env:prod.'),
   all_tags: texts('Returns only agents with all of these tags.'),
   tags: texts('Returns only agents with any of these tags.'),
@@ -62,7 +64,7 @@ const SearchInput = z.strictObject({
   tool: z.string().max(LIMITS.toolNameCharsMax).optional().describe('Returns only agents with a tool of this name.'),
   federated: z.boolean().describe('Also searches linked registries, such as those of partners.').default(false),
 })
-const GetInput = z.strictObject({ id: z.string().max(200).describe('An id from search_agents, or handle/name.') })
+const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, or handle/name.') })
 
 type ToolResult = {
   content: { type: 'text'; text: string }[]
@@ -151,7 +153,10 @@ const search = async (
     }
   })
   const mayTryLinks = !isLinked && caller.links.length > 0 && (weak || agents.length === 0)
+  const warnings = unknownNames('member', input as JsonObject, Object.keys(SearchInput.shape))
+  if (input.version !== selector.value.version) warnings.push('version was ignored: expected a string')
   return ok({
+    ...(warnings.length === 0 ? {} : { warnings }),
     ...(weak ? { weak, note: WEAK_NOTE } : {}),
     ...(mayTryLinks ? { hint: 'federated: true also searches the linked registries.' } : {}),
     agents,
@@ -168,7 +173,7 @@ const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof S
     if (!label.ok) return label
     labels.push(label.value)
   }
-  return ok({ version, labels, allTags: all_tags, anyTags: tags })
+  return ok({ version: typeof version === 'string' ? version : undefined, labels, allTags: all_tags, anyTags: tags })
 }
 
 /** Returns the instances of the service of an entity to which callers are sent. */

@@ -31,7 +31,7 @@ export const mountRoute = <Context extends HttpContext>(
   const status = Number(success)
   const forwarder = served === 'forwarded' ? init.forwarder : undefined
   const send = declared.sendFailure ?? sendFailure
-  const warningsFor = !declared.isForeign && docs !== 'unlisted' ? unreadParts(declared) : declared.query?.warnings
+  const warningsFor = !declared.isForeign && docs !== 'unlisted' ? unreadParts(declared) : ownWarnings(declared)
   // The documents at other paths have a fixed form.
   const isExtensible = endpoint.includes(' /v1/')
   app.route({
@@ -48,7 +48,7 @@ export const mountRoute = <Context extends HttpContext>(
       if (foreign !== undefined) return send(reply, foreign)
       if (declared.endless !== undefined) endWithToken(shared, reply)
       if (forwarder !== undefined) return forwarder.forward(request, reply)
-      if (warningsFor !== undefined) warn(reply, warningsFor(request))
+      warn(reply, warningsFor(request))
       const call = callOf(declared, shared, request, reply.code(status))
       if (denial !== undefined) {
         const owns = await isOwner(declared, call)
@@ -99,3 +99,11 @@ const answer = <Context>(
   if (declared.policy === undefined) return declared.handler(call)
   return Promise.resolve(declared.policy(call)).then((allowed) => (allowed.ok ? declared.handler(call) : allowed))
 }
+
+/** Clients of other tools send parts that a route need not declare, so only its inputs name what they ignore. */
+const ownWarnings =
+  <Context extends HttpContext>({ query, body }: DeclaredRoute<Context>) =>
+  (request: FastifyRequest): readonly string[] => [
+    ...(query?.warnings?.(request) ?? []),
+    ...(body?.warnings?.(request) ?? []),
+  ]
