@@ -63,7 +63,7 @@ const asEarlierNode = async <T>(t: TestContext, work: () => Promise<T>): Promise
 }
 
 test('V2: a stored URL that is refused today survives a restart, and no new one is accepted', async (t) => {
-  for (const stored of [withPassword('made-up-word'), `http://127.0.0.1:${port}/a b`]) {
+  for (const stored of [withPassword('made-up-word'), 'http://agent.invalid:0/a b']) {
     const warnings: string[] = []
     const [client, fields] = [newClient(warnings), { name: 'stored', entity_url: stored }]
     await asEarlierNode(t, () => client.ensure(fields))
@@ -136,6 +136,20 @@ test('V2: a value of another type in a field that release 0.1.0 ignored is named
   assert.deepEqual(named((await agent.update(url, fields)).body.warnings), Object.keys(fields))
   const tooLong = { name: 'types', labels: { replicas: 3, env: 'x'.repeat(LIMITS.labelValueCharsMax + 1) } }
   await assert.rejects(client.ensure(tooLong as unknown as EntityFields), { code: 'validation_failed' })
+})
+
+test('a URL or a key of a label that only some callers can use is kept, with a warning', async () => {
+  for (const [fields, warning] of [
+    [{ entity_url: 'http://agent.invalid/a b' }, /^entity_url has a space/],
+    [{ entity_url: 'http://agent.invalid:' }, /^entity_url has the port ""/],
+    [{ labels: { 'Team Name': 'a' } }, /^labels has the key "Team Name".*no filter can select it$/],
+  ]) {
+    const warnings = []
+    const { entity } = await newClient(warnings).ensure({ name: 'odd', ...fields })
+    assert.match(String(warnings), warning)
+    assert.deepEqual(entity.labels, fields.labels)
+  }
+  await assert.rejects(newClient().ensure({ name: 'odd', entity_url: 'http://agent.invalid --flag' }), /has a space/)
 })
 
 test('Python is told of a value of another type once', { skip: withoutPython }, async () => {

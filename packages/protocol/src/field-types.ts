@@ -7,7 +7,7 @@ import { type Json, type JsonObject, textsIn } from './canonical-json.ts'
 import { LIMITS } from './limits.ts'
 import { type Failure, fail } from './result.ts'
 import { utf8 } from './text.ts'
-import { parseHttpUrl, unspecifiedHostWarning, withoutCredentials } from './url.ts'
+import { parseHttpUrl, withoutCredentials } from './url.ts'
 
 export interface FieldType<T = unknown> {
   /** Form in which a value is kept: as it is, as a URL, or as JSON text. */
@@ -64,15 +64,17 @@ export const httpUrl: FieldType<string> = {
   form: 'url',
   schema: urlText.schema,
   problem: (value, field) => urlText.problem(value, field) ?? urlProblem(String(value), field),
-  // An update may repeat a stored URL that has a problem.
-  warning: (value, field) => urlProblem(String(value), field)?.message ?? unspecifiedHostWarning(String(value), field),
+  warning: (value, field) => {
+    const url = parseHttpUrl(String(value), { field })
+    return url.ok ? undefined : url.message
+  },
   // Clients and proxies follow these URLs, so no other scheme may reach them. Older nodes admitted passwords.
   read: (value) => (typeof value === 'string' && HTTP_URL.test(value) ? withoutCredentials(value.trimEnd()) : ''),
 }
 
 const urlProblem = (text: string, field: string): Failure | undefined => {
   if (text === '') return undefined
-  const url = parseHttpUrl(text, { field, allowUnspecified: true })
+  const url = parseHttpUrl(text, { field, ofEntity: true })
   if (!url.ok) return url
   return HTTP_URL.test(text) ? undefined : invalid(field, 'starts with a space')
 }

@@ -18,12 +18,14 @@ const KEY = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._/-]*$/u
 
 const invalid = (field: string, what: string): Failure => fail('validation_failed', `${field} ${what}`, { field })
 
+const invalidKey = (field: string, key: string): Failure => {
+  const expected = `1 to ${LIMITS.labelKeyCharsMax} letters, digits, dots, hyphens, underscores and slashes`
+  return invalid(field, `has the key ${quoteText(key)}; expected ${expected}, starting with a letter or digit`)
+}
+
 const labelProblem = (field: string, key: string, value: Json): Failure | undefined => {
   const { labelKeyCharsMax, labelValueCharsMax } = LIMITS
-  if (!KEY.test(key) || [...key].length > labelKeyCharsMax) {
-    const expected = `1 to ${labelKeyCharsMax} letters, digits, dots, hyphens, underscores and slashes`
-    return invalid(field, `has the key ${quoteText(key)}; expected ${expected}, starting with a letter or digit`)
-  }
+  if ([...key].length > labelKeyCharsMax) return invalidKey(field, key)
   if (typeof value !== 'string') return invalid(field, `has a value for ${key} that is not a string`)
   const chars = [...value].length
   return chars > labelValueCharsMax
@@ -45,6 +47,11 @@ export const labelMap: FieldType<EntityLabels | undefined> = {
       return invalid(field, `has ${labels.length} entries, at most ${LIMITS.labelsMax} are allowed`)
     return labels.map(([key, text]) => labelProblem(field, key, text ?? null)).find((problem) => problem !== undefined)
   },
+  // Release 0.1 accepted any key.
+  warning: (value, field) => {
+    const key = Object.keys(isJsonObject(value) ? value : {}).find((one) => !KEY.test(one))
+    return key === undefined ? undefined : `${invalidKey(field, key).message}; no filter can select it`
+  },
   read: (value) => {
     const labels = isJsonObject(value) ? Object.entries(value) : []
     const texts = labels.filter((label): label is [string, string] => typeof label[1] === 'string')
@@ -57,6 +64,7 @@ export const parseLabel = (text: string, field = 'label'): Result<Label> => {
   const at = text.search(/[:=]/)
   const key = (at < 0 ? text : text.slice(0, at)).trim()
   const value = at < 0 ? undefined : text.slice(at + 1).trim()
+  if (!KEY.test(key)) return invalidKey(field, key)
   return labelProblem(field, key, value ?? '') ?? ok({ key, value })
 }
 

@@ -109,7 +109,9 @@ export const profileWarnings = (body: JsonObject, slots: readonly ContentSlot[] 
     const isNamed = FIELDS[field].isLong === true && contentRefIn(value) !== undefined
     const whole = isNamed ? slots.find((slot) => slot.field === field)?.content?.parse() : value
     const problem = type.problem(whole ?? null, field)
-    return problem === undefined ? [] : `${problem.message}; such values count as absent`
+    return problem === undefined
+      ? (type.warning?.(value, field) ?? [])
+      : `${problem.message}; such values count as absent`
   })
 
 /** Reads a registration that some node admitted, possibly with other limits (V2). Only the identity must be valid. */

@@ -27,8 +27,8 @@ export interface UrlOptions {
   readonly defaultScheme?: 'http' | 'https'
   /** For the URL of a proxy. */
   readonly allowCredentials?: boolean
-  /** For the URL of an entity, which may have the host `0.0.0.0` or `[::]`. Callers on its machine can reach it. */
-  readonly allowUnspecified?: boolean
+  /** Also accepts what only some callers can use: the host `0.0.0.0` or `[::]`, an empty port, and spaces after the host. */
+  readonly ofEntity?: boolean
   /** Subject of the message, such as the name of a field or flag. */
   readonly field?: string
 }
@@ -61,11 +61,13 @@ export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<Htt
     return invalid('has a user name or password, which others would see; remove the part before the @')
   if (hasCredentials && !authority.includes('@'))
     return invalid('has a password with /, ? or #; write them as %2F, %3F and %23')
-  if (/[\s\p{Cc}\p{Bidi_Control}]/u.test(rest)) return invalid('has a space or a control character')
+  const checked = options.ofEntity ? authority + rest.slice(authority.length).replaceAll(' ', '') : rest
+  if (/[\s\p{Cc}\p{Bidi_Control}]/u.test(checked)) return invalid('has a space or a control character')
   if (authority.includes('\\')) return invalid('has a backslash in its host')
   // A part of a text with an @ may be a part of a password.
   const shown = (part: string): string => (rest.includes('@') ? '' : ` ${quoteText(part)}`)
-  const [, host = '', port] = HOST_PORT.exec(authority.slice(authority.lastIndexOf('@') + 1)) ?? []
+  const [, host = '', writtenPort] = HOST_PORT.exec(authority.slice(authority.lastIndexOf('@') + 1)) ?? []
+  const port = options.ofEntity && writtenPort === '' ? undefined : writtenPort
   if (port?.includes(':') && /^[0-9a-f:.]*$/i.test(host + port))
     return invalid('has an IPv6 address without brackets; write it as in http://[::1]:5000')
   if (host === '') return invalid('has no host')
@@ -78,7 +80,7 @@ export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<Htt
   if (url === undefined || isShortIp || !(url.hostname.startsWith('[') || isHostName(url.hostname)))
     return invalid(`has the host${shown(host)}, which is neither a name nor an IP address${variableHint(host)}`)
   const name = url.hostname.replace(/^\[|\]$/g, '')
-  if (isUnspecified(name) && options.allowUnspecified !== true) return invalid(onlyListens(url.hostname))
+  if (isUnspecified(name) && options.ofEntity !== true) return invalid(onlyListens(url.hostname))
   return ok({
     href: url.origin + url.pathname + url.search + url.hash,
     origin: url.origin,
@@ -99,8 +101,9 @@ const onlyListens = (host: string): string =>
 export const unspecifiedHostWarning = (text: string, field: string): string | undefined => {
   // Lists ask this for each entity, and parsing takes longer than the rest of its JSON.
   if (!/^https?:\/\/[0[]/i.test(text)) return undefined
-  const url = parseHttpUrl(text, { allowUnspecified: true })
-  return url.ok && isUnspecified(url.value.host) ? `${field} ${onlyListens(url.value.host)}` : undefined
+  const url = parseHttpUrl(text, { ofEntity: true })
+  if (!url.ok || !isUnspecified(url.value.host)) return undefined
+  return `${field} ${onlyListens(new URL(url.value.origin).hostname)}`
 }
 
 const variableHint = (part: string): string => (/[$%{]/.test(part) ? '; a variable was not expanded' : '')

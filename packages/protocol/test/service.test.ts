@@ -46,7 +46,7 @@ test('O7: labels have limits, and each refusal names the cause', () => {
   const many = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, '']))
   const refusals: readonly (readonly [Json, RegExp])[] = [
     [['env:prod'], /labels is not an object/],
-    [{ 'env:x': 'prod' }, /labels has the key "env:x"/],
+    [{ ['k'.repeat(1_000)]: 'prod' }, /labels has the key "k/],
     [{ replicas: 3 }, /value for replicas that is not a string/],
     [{ env: 'x'.repeat(257) }, /257 characters for env, at most 256/],
     [many, /65 entries, at most 64/],
@@ -54,6 +54,7 @@ test('O7: labels have limits, and each refusal names the cause', () => {
   for (const [value, message] of refusals)
     assert.match(FIELDS.labels.type.problem(value, 'labels')?.message ?? '', message)
   assert.equal(FIELDS.labels.type.problem({ 'app.kubernetes.io/name': 'a:b', größe: '' }, 'labels'), undefined)
+  assert.match(FIELDS.labels.type.warning({ 'env:x': 'prod' }, 'labels'), /labels has the key "env:x"/)
 })
 
 test('O7: a selector needs the version, all labels, all of some tags and any of others', () => {

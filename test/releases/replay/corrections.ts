@@ -52,17 +52,4 @@ export const KNOWN_BREAKS: readonly Difference[] = [
       'PUT /v1/entities/<id:zynd-first> | native update zynd-first | {"entity_id":"<id:zynd-first>","summary":"other form"}',
     ],
   },
-  {
-    reason: 'The parser of URLs refuses what only some clients read, although `fetch` does.',
-    cases: [
-      'POST /v1/entities | native register | {"entity_url":"https://agent.invalid/a b"}',
-      'POST /v1/entities | native register | {"entity_url":"https://agent.invalid:"}',
-    ],
-  },
-  {
-    reason: '`labels` was an unknown member, and has rules for its keys now.',
-    cases: [
-      'POST /v1/entities | native register | {"labels":{"app.kubernetes.io/name":"shop","Team Name":"a b","empty":""}}',
-    ],
-  },
 ]

@@ -123,7 +123,7 @@ const urlOf = (text: string, option: string, rules: UrlRules): string => {
   if (trimmed === '') return ''
   const port = /^[^/]*:(\d+)(?:\/|$)/.exec(trimmed)?.[1]
   const whole = port === undefined ? trimmed : `${port === '443' ? 'https' : 'http'}://${trimmed}`
-  const url = parseHttpUrl(whole, { field: `invalid ${option}: the URL`, allowUnspecified: true, ...rules })
+  const url = parseHttpUrl(whole, { field: `invalid ${option}: the URL`, ofEntity: true, ...rules })
   if (url.ok) return whole
   throw new UsageError(url.message)
 }

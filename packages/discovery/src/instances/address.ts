@@ -4,7 +4,7 @@ import { type HttpUrl, parseHttpUrl, withoutCredentials } from '@rollcall/protoc
 
 /** The URL parser takes 0.3 ms to reject such a host, and lists read the addresses of many entities. */
 const LONG_HOST = /^https?:\/\/[^/?#]{513}/i
-const AS_REGISTERED = { allowUnspecified: true }
+const AS_REGISTERED = { ofEntity: true }
 
 /** Returns the address at which an entity is reached, or undefined if HTTP clients cannot use it. */
 export const endpointOf = ({ record: { profile } }: EntityView): HttpUrl | undefined => {

@@ -249,7 +249,7 @@ class Entry {
     if (expanded === undefined) return undefined
     const port = /^[^/]*:(\d+)(?:\/|$)/.exec(expanded)?.[1]
     const whole = port === undefined ? expanded : `${port === '443' ? 'https' : 'http'}://${expanded}`
-    const url = parseHttpUrl(whole, { field: member, allowUnspecified: true })
+    const url = parseHttpUrl(whole, { field: member, ofEntity: true })
     if (url.ok) return whole
     throw new ServiceError(member, member === 'url' ? url.message : `${member} is no http or https URL without a login`)
   }

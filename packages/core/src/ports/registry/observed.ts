@@ -11,7 +11,7 @@ export type Observable = Pick<EntityView, 'status' | 'suspect'> & Partial<Pick<E
 export const observedKeyOf = ({ record }: Pick<Observable, 'record'>): string | undefined => {
   if (record?.profile.observedBy === undefined) return undefined
   const text = record.profile.serviceEndpoint ?? record.profile.url
-  const url = parseHttpUrl(text, { allowUnspecified: true })
+  const url = parseHttpUrl(text, { ofEntity: true })
   return JSON.stringify([record.developerId, record.service?.id ?? record.name, url.ok ? url.value.href : text])
 }
 
