@@ -86,7 +86,7 @@ test('a file that hangs fails after its timeout', async () => {
 })
 
 test('a run succeeds only with tests, without failed checks and without skipped tests that are not listed', () => {
-  const path = 'packages/node/test/backup.test.ts'
+  const path = 'packages/data/test/backup.test.ts'
   const skipping = (reason: string): FileResult[] => [
     {
       path,
