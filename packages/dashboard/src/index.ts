@@ -2,7 +2,7 @@
  * Lists the files of the dashboard by URL path. The browser loads them as they are: `tsc` compiles the modules, and an import
  * map in the page resolves the libraries.
  */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 
 export interface DashboardFile {
   readonly path: string
@@ -27,6 +27,7 @@ export const loadDashboard = (): {
   readonly importMap: string
   readonly files: DashboardFile[]
 } => {
+  if (!existsSync(app)) throw new Error('the dashboard is not built; run `npm run build`')
   const importMap = JSON.stringify({ imports: VENDOR })
   const modules = readdirSync(app).filter((name) => name.endsWith('.js'))
   // Only a login needs that library.

@@ -10,6 +10,8 @@ export const storeSentence = (error: StoreError, dataDir: string): string => {
     case 'corrupt':
       return `the store in ${dataDir} is damaged (${error.message}). Move it away: the node restores its entries from the other nodes. Without other nodes, restore a backup with --force.`
     default:
-      return `cannot open the store in ${dataDir}: ${error.message}`
+      return error.message.startsWith('cannot open')
+        ? error.message
+        : `cannot open the store in ${dataDir}: ${error.message}`
   }
 }
