@@ -234,7 +234,7 @@ test('a running entity reads its fields for each write, and forgets an update th
   const options = { registries: [a], signer: nobleSigner(generateSeed()), clock }
   const entity = await startEntity(() => fields, options)
   t.after(() => entity.stop())
-  assert.equal((await refusalOf(entity.update({ summary: '', tools: [{ name: '' }] }))).code, 'validation_failed')
+  assert.equal((await refusalOf(entity.update({ summary: '', category: 'x'.repeat(1_000) }))).code, 'validation_failed')
   fields = SECOND
   const { entity_url, summary, version } = await entity.update({ version: '2' })
   assert.deepEqual([entity_url, summary, version], [SECOND.entity_url, 'ours', '2'])
