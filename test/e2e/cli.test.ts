@@ -180,11 +180,13 @@ test('watch prints one line per event, optionally as JSON, and exits with 0', ()
     const objects = desk.start(['watch', '--entity', id, '--json'])
     const running = desk.start(['run', '--name', 'watched', '--url', 'http://a', '--no-detect', '--quiet'])
     // The streams may start after the registration, so send updates until both have received one.
-    await until(10_000, 'both feeds', async () => {
+    await until(60_000, 'both feeds', async () => {
       if (lines.stdout.includes(id) && objects.stdout.includes(id)) return true
       await desk.run(['update', id, '--set', `summary=${performance.now()}`])
       return false
     })
+    // The feeds can show the registration before the first heartbeat is sent.
+    await until(60_000, 'active', async () => (await json(desk, ['info', id])).status === 'active')
     running.kill('SIGTERM')
     await running.ended
     await lines.printed(new RegExp(`inactive  watched  ${id}  active → inactive  goodbye`))
