@@ -2,7 +2,14 @@
  * Types and parsers of registry responses. Field names equal those of the HTTP API, so that curl and programs see the
  * same. Validates only the fields that the client uses, and keeps unknown fields of newer nodes.
  */
-import { isJsonObject, type Json, type JsonObject, type Status, type Tool } from '@rollcall/protocol'
+import {
+  type InstanceState,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Status,
+  type Tool,
+} from '@rollcall/protocol'
 import { comparableText } from './comparable-text.ts'
 import { RollcallError } from './errors.ts'
 import type { Answer } from './http/exchange.ts'
@@ -34,6 +41,10 @@ export interface EntityFields {
   readonly observed_by?: string | null
   /** Who may call through the relay. `Tunnel` of @rollcall/client/node provides it. */
   readonly relay_allow?: readonly string[] | null
+  /** Set by a watcher: its own entity, and its signature of the key of this one. */
+  readonly watcher_proof?: Json
+  /** Set by a watcher while the check does not pass, or if there is none. */
+  readonly verdict?: Json
 }
 
 /** Entity as one node returns it. Times are ISO 8601 strings. */
@@ -67,6 +78,10 @@ export interface Entity extends EntityFields, JsonObject {
   readonly suspect?: boolean
   /** Why the entity is inactive, for example the reason of its goodbye. */
   readonly inactive_reason?: string
+  /** Absent at nodes of earlier releases. */
+  readonly state?: InstanceState
+  /** Why it is not healthy. */
+  readonly cause?: string
   readonly health?: JsonObject | null
   /** Last heartbeat that the answering node rejected, while the entity is inactive. */
   readonly last_rejection?: BeatRejection

@@ -1,4 +1,4 @@
-import { type EntityView, observedKeyOf, type Registry, type SearchAnswerHit } from '@rollcall/core'
+import { type EntityView, impliedKeyOf, instanceKeyOf, type Registry, type SearchAnswerHit } from '@rollcall/core'
 import { type GatewayContext, nextIteration, payForList, withDeadline } from '@rollcall/gateway'
 import { type Field, field } from '@rollcall/http'
 import { ok, type Result, type SearchRequest } from '@rollcall/protocol'
@@ -61,7 +61,8 @@ export const find = async (
     for (const hit of accepted) {
       const { entity } = hit
       if (entity.suspect && (request.status ?? 'active') === 'active' && spares.exist(entity)) continue
-      const key = observedKeyOf(entity)
+      if (entity.isOverruled === true && (request.status ?? 'active') === 'active') continue
+      const key = sharedKeyOf(entity, request.group !== undefined)
       if (key !== undefined && observed.size === observed.add(key).size) continue
       hits.push(hit)
       if (hits.length === limit)
@@ -74,6 +75,12 @@ export const find = async (
     await nextIteration()
   }
 }
+
+/** Returns a key that is equal for hits of which one suffices. Strangers who only share a name stay apart. */
+const sharedKeyOf = ({ record }: EntityView, isGrouped: boolean): string | undefined =>
+  isGrouped && record.service === undefined && record.profile.observedBy !== undefined
+    ? impliedKeyOf(record)
+    : instanceKeyOf(record)
 
 const isHealthy = ({ status, suspect }: EntityView): boolean => status === 'active' && suspect !== true
 

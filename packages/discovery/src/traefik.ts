@@ -1,7 +1,7 @@
 /** `GET /v1/discovery/traefik`: active entities as configuration of Traefik, one host name per service. */
 
 import { Readable } from 'node:stream'
-import { type EntityView, type Registry, routable } from '@rollcall/core'
+import { type EntityView, isRouted, type Registry, routable } from '@rollcall/core'
 import {
   AnyObject,
   countOf,
@@ -62,11 +62,11 @@ const acceptsActive = async (registry: Registry, filter: EntityFilter): Promise<
       await nextIteration()
     }
   const wanted = category === undefined ? undefined : foldText(category)
-  return ({ id, status, record: { profile } }) =>
-    status === 'active' &&
-    (!hasDeveloper || ids.has(id)) &&
-    (type === undefined || profile.type === type) &&
-    (wanted === undefined || foldText(profile.category) === wanted)
+  return (entity) =>
+    isRouted(entity) &&
+    (!hasDeveloper || ids.has(entity.id)) &&
+    (type === undefined || entity.record.profile.type === type) &&
+    (wanted === undefined || foldText(entity.record.category) === wanted)
 }
 
 /** A service with the JSON text of its servers. */

@@ -20,6 +20,7 @@ import { socketRoutes } from './api/sockets.ts'
 import { tokenRoutes } from './api/tokens.ts'
 import { tombstoneRoutes } from './api/tombstones.ts'
 import { toolRoutes } from './api/tools.ts'
+import { watcherRoutes } from './api/watchers.ts'
 import type { GatewayContext } from './context.ts'
 import type { EventFeeds } from './feeds/event-feeds.ts'
 import type { GatewayInit } from './init.ts'
@@ -60,6 +61,7 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...handlesRoutes,
   ...namesRoutes,
   ...serviceRoutes,
+  ...watcherRoutes,
   ...inView('events', [...eventsRoutes(feeds, unread), ...historyRoutes, ...tombstoneRoutes]),
   ...toolRoutes,
   ...drainRoutes(init),

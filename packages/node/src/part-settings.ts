@@ -42,6 +42,7 @@ export const runtimeSettings = (
     thresholdMs,
     skewMs: heartbeat.maxClockSkewSeconds * MS,
     retentionMs: tombstone.retentionSeconds * MS,
+    startMs: config.alerts.downAfterSeconds * MS,
     forgetMs: tombstone.forgetAfterSeconds * MS,
     expireUnusedMs: config.registration.expireUnusedSeconds * MS,
     entitiesMax: config.limits.entities || entitiesThatFit(getHeapStatistics().heap_size_limit),

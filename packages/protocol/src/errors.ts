@@ -266,6 +266,13 @@ export const ERRORS = {
     meaning: 'A relayed call broke after the request was sent. The agent may have run it.',
     remedy: 'Repeat the call only if running it twice does no harm.',
   },
+  ambiguous: {
+    http: 409,
+    exit: 2,
+    retryable: false,
+    meaning: 'Several services that run have this name.',
+    remedy: 'Use one of the names or ids in the message.',
+  },
 } as const satisfies Record<string, ErrorSpec>
 
 export interface ErrorSpec {

@@ -11,6 +11,9 @@ const MCP_TRANSPORTS: readonly string[] = ['streamable-http', 'sse', 'stdio']
 const SERVER_NAME = /^(?=.{3,200}$)[a-zA-Z0-9.-]+\/[a-zA-Z0-9._-]+$/
 const VERSION_CHARS_MAX = 255
 
+export const isServerName = (value: Json | undefined): value is string =>
+  typeof value === 'string' && SERVER_NAME.test(value)
+
 /** Label with the name in `server_json`. It keeps the time of the claim when a long `server_json` is replaced. */
 export const SERVER_NAME_LABEL = 'mcp-name'
 
@@ -36,7 +39,7 @@ export const serverJsonIn = ({ serverJson, version = '0.0.0' }: Profile): Result
   const json = parseJsonObject(serverJson) ?? {}
   const invalid = (what: string): Result<never> => fail('validation_failed', `server_json ${what}`)
   const { name } = json
-  if (typeof name !== 'string' || !SERVER_NAME.test(name)) return invalid('has no name of the form com.example/server')
+  if (!isServerName(name)) return invalid('has no name of the form com.example/server')
   for (const member of ['remotes', 'packages', 'icons']) {
     const list = json[member] ?? []
     if (!Array.isArray(list) || !list.every(isJsonObject))

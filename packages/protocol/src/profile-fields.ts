@@ -18,6 +18,7 @@ import { LIMITS } from './limits.ts'
 import { allowList } from './relay.ts'
 import type { Failure } from './result.ts'
 import { isTool, toolList } from './tools.ts'
+import { verdict, watcherProof } from './watch.ts'
 
 export interface FieldDeclaration<T = unknown> {
   /** Name of the member in a `Profile`. */
@@ -110,6 +111,20 @@ const OPTIONAL = {
     type: removable(allowList),
     usable: (value) => (Array.isArray(value) ? value : null),
     about: 'Who may call an exposed entity through the relay: anyone, callers, or developer ids of teams.',
+  },
+  watcher_proof: {
+    key: 'watcherProof',
+    type: removable(watcherProof),
+    usable: (value) => watcherProof.read(value) ?? null,
+    isDetail: true,
+    about: 'The entity of the watcher, and its signature of the key of this entry.',
+  },
+  verdict: {
+    key: 'verdict',
+    type: removable(verdict),
+    usable: (value) => verdict.read(value) ?? null,
+    isDetail: true,
+    about: 'Why the check does not pass, or that there is none. Read state and cause instead.',
   },
 } as const satisfies Record<string, FieldDeclaration>
 

@@ -11,6 +11,7 @@ import type { EntryFormat } from './entry-format.ts'
 import { type DeveloperId, developerIdOf, parseServiceId, type ServiceId } from './ids.ts'
 import { formatKey, PUBLIC_KEY_BYTES, parseKey } from './keys.ts'
 import { LIMITS } from './limits.ts'
+import { isServerName } from './mcp-server.ts'
 import {
   encodeOperation,
   nativeOperationBytes,
@@ -38,6 +39,8 @@ export interface ServiceRecord extends ServiceIdentity {
   readonly keys: readonly ServiceKey[]
   /** Time for which the owner lets an instance stay inactive; undefined for the default (O4). */
   readonly expireMs: number | undefined
+  /** Name in the MCP registry that the owner has reserved, with the time of that claim (H8). */
+  readonly mcpName?: { readonly name: string; readonly claimMs: number } | undefined
   /** Deterministic encoding of id, key and operations. */
   readonly bytes: Uint8Array
 }
@@ -121,6 +124,9 @@ export const parseServiceRecord = (bytes: Uint8Array): Result<ServiceRecord> => 
   const latest = (field: (typeof FIELDS)[number]): Json | undefined =>
     operations.value.findLast(({ body }) => body[field] !== undefined)?.body[field]
   const seconds = latest('expire_seconds')
+  // It is not among the fields, so that it merges as on nodes that do not know it (V1).
+  const reserved = operations.value.findLast(({ body }) => body.mcp_name !== undefined)
+  const mcpName = reserved?.body.mcp_name
   return ok({
     kind: 'service',
     id,
@@ -132,6 +138,7 @@ export const parseServiceRecord = (bytes: Uint8Array): Result<ServiceRecord> => 
     updatedAtMs: operations.value.at(-1)?.timeMs ?? creation.timeMs,
     keys: readServiceKeys(latest('keys')),
     expireMs: typeof seconds === 'number' ? 1_000 * seconds : undefined,
+    ...(reserved && isServerName(mcpName) && { mcpName: { name: mcpName, claimMs: reserved.timeMs } }),
     bytes: new Uint8Array(bytes),
   })
 }

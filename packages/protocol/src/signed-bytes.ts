@@ -25,6 +25,7 @@ export const DOMAINS = {
   key_proof: 'rollcall/key-proof/1',
   caller: 'rollcall/caller/1',
   tunnel: 'rollcall/tunnel/1',
+  watcher: 'rollcall/watcher/1',
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 

@@ -82,3 +82,27 @@ export const toolList: FieldType<ToolList | undefined> = {
       : { text: text ?? JSON.stringify(value), count: tools.length, hash: hashOfTools(tools) }
   },
 }
+
+/** Keywords of JSON Schema whose lists are sets. Some servers write them in another order at each start. */
+const SETS: ReadonlySet<string> = new Set(['required', 'enum', 'type', 'anyOf', 'oneOf', 'allOf'])
+/** Keywords whose values are data, in which every order counts. */
+const DATA: ReadonlySet<string> = new Set(['const', 'default', 'examples', 'enum'])
+/** Keywords whose members have names that the author chose. */
+const NAMED: ReadonlySet<string> = new Set(['properties', 'patternProperties', '$defs', 'definitions'])
+
+const mapMembers = (value: JsonObject, map: (key: string, member: Json) => Json): JsonObject =>
+  Object.fromEntries(Object.entries(value).map(([key, member]) => [key, map(key, member ?? null)]))
+
+const inOrder = (schema: Json): Json => {
+  if (!isJsonObject(schema)) return Array.isArray(schema) ? schema.map(inOrder) : schema
+  return mapMembers(schema, (key, value) => {
+    if (NAMED.has(key) && isJsonObject(value)) return mapMembers(value, (_, member) => inOrder(member))
+    const inner = DATA.has(key) ? value : inOrder(value)
+    if (!SETS.has(key) || !Array.isArray(inner)) return inner
+    return inner.toSorted((a: Json, b: Json) => compareText(canonicalJson(a), canonicalJson(b)))
+  })
+}
+
+/** Returns a tool in a form that is equal for definitions with one meaning (K1). Hashes and signatures use the written one. */
+export const normalTool = (tool: Tool): Tool =>
+  mapMembers(tool, (key, value) => (key === 'inputSchema' || key === 'outputSchema' ? inOrder(value) : value)) as Tool

@@ -29,6 +29,7 @@ import { OwnedServices } from './api/services.ts'
 import { Sessions } from './api/sessions.ts'
 import { Views } from './api/views.ts'
 import { VitalsService } from './api/vitals.ts'
+import { ServiceCatalog } from './catalog/catalog.ts'
 import { StoredAuditChain } from './engine/audit-chain.ts'
 import { DormantStore } from './engine/dormant-store.ts'
 import { Loop } from './engine/loop.ts'
@@ -135,6 +136,7 @@ class NodeRuntime implements Runtime {
   readonly #sessions: Sessions
   readonly #history: TransitionHistory
   readonly #uptime: UptimeRecorder
+  readonly #catalog: ServiceCatalog
   readonly #readiness: Readiness
   readonly #engine: EngineClient
   readonly #cluster: ClusterService
@@ -190,7 +192,7 @@ class NodeRuntime implements Runtime {
     const views = new Views({ ...init, state, directory, rejectedBeats })
     this.#readiness = new Readiness({ ...init, state, loop: this.#loop, membership })
     const ownProblem = (): string | undefined => this.#readiness.readProblem()
-    this.#uptime = new UptimeRecorder({ ...init, state, ownProblem })
+    this.#uptime = new UptimeRecorder({ ...init, state, ownProblem, onService: (id) => this.#catalog.onHistory(id) })
     const history: Registry['history'] = {
       find: (filter) => this.#history.find(filter),
       periods: (id, sinceMs) => this.#uptime.periods(id, sinceMs),
@@ -216,12 +218,15 @@ class NodeRuntime implements Runtime {
     }
     this.#cluster = new ClusterService({ ...service, url: settings.url, peers: this.#peers, history })
     const entities = new EntityService(service)
+    const services = new OwnedServices(service)
+    this.#catalog = new ServiceCatalog({ ...service, services, uptime: this.#uptime })
     this.registry = {
       entities,
       heartbeats: new HeartbeatService({ ...service, sessions: this.#sessions, intervalMs: settings.intervalMs }),
       developers: new DeveloperService({ ...service, dormant: new DormantStore(service) }),
       names: new NameService({ ...service, entities }),
-      services: new OwnedServices(service),
+      services,
+      catalog: this.#catalog,
       search: new SearchService(service),
       cluster: this.#cluster,
       vitals: new VitalsService(service),
@@ -246,6 +251,7 @@ class NodeRuntime implements Runtime {
     this.#timers.every(settings.tickMs, () => {
       this.#loop.submit({ type: 'tick' })
       this.#uptime.tick()
+      this.#catalog.tick()
     })
     this.#timers.every(settings.statusIntervalMs, () => {
       this.#peers.board.publish()
@@ -332,6 +338,7 @@ class NodeRuntime implements Runtime {
     }
     for (const note of effects.suspicions) this.#observer.suspicion(note)
     this.#uptime.observe(effects)
+    this.#catalog.observe(effects)
     for (const change of effects.claims) this.#observer.claim(change)
     this.#tools.observe(effects)
     for (const notice of effects.notices) {

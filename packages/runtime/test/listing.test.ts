@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type EntityId, parseEntityId } from '@rollcall/protocol'
 import { SeededRandom } from '@rollcall/testkit'
-import { OrderedIds } from '../src/search/ordered-ids.ts'
+import { Ordered } from '../src/search/ordered.ts'
 import { Agent } from './support/agent.ts'
 import { TestCluster } from './support/cluster.ts'
 
@@ -127,7 +127,7 @@ test('lists by category and type follow updates and deregistrations', async () =
 
 test('ordered ids equal a sorted set of any size', () => {
   const random = new SeededRandom(1)
-  const ids = new OrderedIds()
+  const ids = new Ordered<EntityId>()
   const expected = new Set<EntityId>()
   for (let step = 0; step < 6_000; step++) {
     const hex = random.below(4_000).toString(16).padStart(32, '0')

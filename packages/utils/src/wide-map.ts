@@ -14,13 +14,13 @@ const hashOf = (key: string): number => {
  *
  * Unlike a Map, it does not iterate in the order of insertion, and an iteration may miss keys that are added meanwhile.
  */
-export class WideMap<Key extends string, Value> {
+export class WideMap<Key extends string | number, Value> {
   readonly #parts: readonly Map<Key, Value>[]
   readonly #partOf: (key: Key) => number
   #size = 0
 
   /** `parts` is a power of two. The lower bits of `partOf(key)` select the part of a key. */
-  constructor(partOf: (key: Key) => number = hashOf, parts: number = PARTS) {
+  constructor(partOf: (key: Key) => number = (key) => hashOf(String(key)), parts: number = PARTS) {
     this.#parts = Array.from({ length: parts }, () => new Map<Key, Value>())
     this.#partOf = partOf
   }

@@ -54,6 +54,8 @@ export interface Suspicion {
   readonly timeMs: number
   readonly count: number
   readonly isRefuted: boolean
+  /** Time at which this node learned of it. */
+  readonly seenMs?: number
 }
 
 /** Returns true if an active entity is probably dead (U1). */

@@ -52,11 +52,19 @@ const refuteIfConnected = (context: StepContext, entity: EntityState): void => {
 
 const publish = (context: StepContext, entity: EntityState, suspicion: Suspicion): void => {
   adopt(context, entity, suspicion)
-  context.gossip({ ...suspicion, kind: 'suspicion', id: entity.entry.id })
+  context.gossip(deltaOf(entity.entry.id, suspicion))
 }
 
+const deltaOf = (id: EntityId, { timeMs, count, isRefuted }: Suspicion): SuspicionDelta => ({
+  kind: 'suspicion',
+  id,
+  timeMs,
+  count,
+  isRefuted,
+})
+
 const adopt = (context: StepContext, { entry, live }: EntityState, { timeMs, count, isRefuted }: Suspicion): void => {
-  live.suspicion = { timeMs, count, isRefuted }
+  live.suspicion = { timeMs, count, isRefuted, seenMs: context.nodeMs }
   context.state.doubts.set(entry.id, context.nodeMs)
   context.checkSuspect(entry.id)
 }
@@ -103,7 +111,7 @@ export const doubtAbout = (state: RegistryState, id: EntityId): BeatDelta | Susp
   const live = state.entities.get(id)?.live
   if (live === undefined) return undefined
   if (live.newest?.status === 'inactive') return { kind: 'beat', id, beat: live.newest.copy() }
-  if (live.suspicion !== undefined) return { kind: 'suspicion', id, ...live.suspicion }
+  if (live.suspicion !== undefined) return deltaOf(id, live.suspicion)
   return live.active || live.silenceMs < 0
     ? undefined
     : { kind: 'suspicion', id, timeMs: live.silenceMs, count: 0, isRefuted: false }

@@ -4,6 +4,7 @@
  */
 import { compareText, type EntityRecord, type Entry, type ServiceRecord, slugOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
+import { isImplied } from '../catalog/implied.ts'
 
 export type Claimant = ServiceRecord | EntityRecord
 
@@ -56,8 +57,7 @@ export class BareNames {
   }
 }
 
-const isClaimant = (entry: Entry): entry is Claimant =>
-  entry.kind === 'service' || (entry.kind === 'record' && entry.service === undefined)
+const isClaimant = (entry: Entry): entry is Claimant => entry.kind === 'service' || isImplied(entry)
 
 const claimMs = (one: Claimant): number => (one.kind === 'service' ? one.registeredAtMs : one.nameClaimMs)
 

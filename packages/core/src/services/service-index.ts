@@ -7,6 +7,8 @@ import {
   type ServiceId,
   type ServiceRecord,
 } from '@rollcall/protocol'
+import { ImpliedServices } from '../catalog/implied.ts'
+import { WatchIndex } from '../catalog/watch-index.ts'
 import { TimeBuckets } from '../liveness/time-buckets.ts'
 import { BareNames } from './bare-names.ts'
 
@@ -14,6 +16,8 @@ const NONE: ReadonlySet<EntityId> = new Set()
 
 export class ServiceIndex {
   readonly names: BareNames
+  readonly implied: ImpliedServices = new ImpliedServices()
+  readonly watches: WatchIndex = new WatchIndex()
   /** Instances by the time at which their key or their life may end (O3, O4). */
   readonly checks: TimeBuckets = new TimeBuckets()
   readonly #services = new Map<ServiceId, ServiceRecord>()
@@ -28,6 +32,8 @@ export class ServiceIndex {
 
   add(entry: Entry): void {
     this.names.add(entry)
+    this.implied.add(entry)
+    this.watches.add(entry)
     if (entry.kind === 'service') {
       this.#services.set(entry.id, entry)
       this.#changed(entry, 1)
@@ -40,6 +46,8 @@ export class ServiceIndex {
 
   remove(entry: Entry): void {
     this.names.remove(entry)
+    this.implied.remove(entry)
+    this.watches.remove(entry)
     if (entry.kind === 'service') {
       this.#services.delete(entry.id)
       this.#changed(entry, -1)

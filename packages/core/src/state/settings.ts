@@ -26,6 +26,8 @@ export interface CoreSettings {
   readonly entitiesPerDeveloperMax: number
   /** Time after a deregistration until its tombstone is purged (T3, T4). */
   readonly retentionMs: number
+  /** Time in which a new instance may fail its check, unless its owner has set another (H3). Default: 30 s. */
+  readonly startMs?: number
 }
 
 export type HeartbeatTimes = Pick<CoreSettings, 'intervalMs' | 'thresholdMs'>

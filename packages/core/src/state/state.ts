@@ -182,9 +182,11 @@ export class RegistryState {
     return this.#entryUnits + this.contents.units
   }
 
+  /** Leaves out the entities of watchers (H6). */
   get counts(): EntryCounts {
-    const { active, inactive, tombstone } = this.#counts
-    return { active, inactive, tombstones: tombstone }
+    const counts = { ...this.#counts }
+    for (const id of this.services.watches.watchers) counts[this.entities.get(id)?.shown ?? 'developer']--
+    return { active: counts.active, inactive: counts.inactive, tombstones: counts.tombstone }
   }
 
   get serviceCount(): number {

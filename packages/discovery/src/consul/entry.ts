@@ -1,6 +1,6 @@
 /** Entities in the format of Consul. */
 
-import type { EntityView } from '@rollcall/core'
+import { type EntityView, healthIn } from '@rollcall/core'
 import { type HeldCards, isoTime, protocolOf } from '@rollcall/gateway'
 import { endpointOf } from '../instances/address.ts'
 import { tagsOf } from '../instances/labels.ts'
@@ -78,7 +78,11 @@ const traefikTagsOf = (service: string): readonly string[] => {
   return [`traefik.http.routers.${key}.service=${key}`, `traefik.http.services.${key}.loadbalancer.passhostheader=true`]
 }
 
-const outputOf = ({ status, suspect, lastBeatMs }: EntityView): string => {
+const outputOf = (entity: EntityView): string => {
+  const { status, suspect, lastBeatMs } = entity
+  const { is, cause } = healthIn(entity)
+  if (is === 'not_checked') return 'not checked'
+  if (is === 'unknown') return `unknown: ${cause}`
   if (status === 'active') return suspect ? 'suspect: its connection is lost' : 'sends heartbeats'
   return lastBeatMs === undefined ? 'no heartbeat yet' : `no heartbeat since ${isoTime(lastBeatMs)}`
 }

@@ -1,5 +1,5 @@
 /** Chooses the entries of Consul's lists. */
-import { type EntityView, mergeObserved } from '@rollcall/core'
+import { type EntityView, isRouted, mergeObserved } from '@rollcall/core'
 import { nextIteration, PAGE, pagesOf } from '@rollcall/gateway'
 import { foldText } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
@@ -23,7 +23,7 @@ export const instancesOf = async (found: Service | undefined, service: string, a
   const suspects: EntityView[] = []
   let read = 0
   for (const entity of found?.entities.values() ?? []) {
-    const isActive = entity.status === 'active'
+    const isActive = isRouted(entity)
     const shown: Shown = { entity, service, state: isActive ? 'passing' : 'critical' }
     if (isActive && entity.suspect) suspects.push(entity)
     else if (accepts(shown)) (isActive ? healthy : inactive).push(shown)

@@ -1,7 +1,7 @@
 /** DNS records of active entities. */
 
 import { isIP } from 'node:net'
-import { type EntityView, observedKeyOf } from '@rollcall/core'
+import { type EntityView, instanceKeyOf } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
 import { labelOfId } from '../instances/labels.ts'
@@ -47,7 +47,13 @@ export const instanceOf = (entity: EntityView): Instance => {
     known ??= selectorsOf(entity)
     return known
   }
-  return { id: entity.id, key: observedKeyOf(entity) ?? entity.id, suspect: entity.suspect === true, selectors, target }
+  return {
+    id: entity.id,
+    key: instanceKeyOf(entity.record) ?? entity.id,
+    suspect: entity.suspect === true,
+    selectors,
+    target,
+  }
 }
 
 /** Returns one instance for each record of a type, without suspects if others have such a record. */

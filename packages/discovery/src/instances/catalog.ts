@@ -1,4 +1,4 @@
-import type { Clock, EntityView } from '@rollcall/core'
+import { type Clock, type EntityView, isRouted } from '@rollcall/core'
 import { type EntityId, foldText } from '@rollcall/protocol'
 import { healthEntry } from '../consul/entry.ts'
 import { endpointOf } from './address.ts'
@@ -123,7 +123,7 @@ export class ServiceCatalog {
   }
 
   #count({ tags }: Service, entity: EntityView, change: 1 | -1): void {
-    if (entity.status !== 'active') return
+    if (!isRouted(entity)) return
     for (const text of ['', ...tagsOf(entity)]) {
       const key = foldText(text)
       const tag = tags.get(key) ?? { text, count: 0 }
@@ -151,6 +151,8 @@ export class ServiceCatalog {
 const areAlike = ({ entity: a, groups }: Placed, { entity: b, groups: others }: Placed): boolean =>
   a.status === b.status &&
   a.suspect === b.suspect &&
+  a.state?.is === b.state?.is &&
+  isRouted(a) === isRouted(b) &&
   String(groups) === String(others) &&
   (a.record === b.record || textOf(a) === textOf(b))
 

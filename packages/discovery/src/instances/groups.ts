@@ -5,14 +5,14 @@
  * or a single entity with a bound name. Its key never changes. Short names, such as `checkout` and `checkout.shop`, point
  * to one group each. They follow from the records alone, so all nodes agree.
  */
-import { type Claim, ClaimIndex, type EntityView, type Names, type Services } from '@rollcall/core'
+import { type Catalog, type Claim, ClaimIndex, type EntityView, isRouted, type Names } from '@rollcall/core'
 import { type EntityId, slugOf } from '@rollcall/protocol'
 import { idsOfLabel, isIdLabel, labelOfId, labelOfName, labelOfService } from './labels.ts'
 
 /** Parts of the registry port that know the holders of names. */
 export interface NameRegistry {
   readonly names: Pick<Names, 'resolve'>
-  readonly services: Pick<Services, 'find'>
+  readonly catalog: Pick<Catalog, 'named' | 'instances' | 'subscribe'>
 }
 
 /** The place of an entity. Each change of the entity replaces it. */
@@ -88,7 +88,7 @@ export class Groups {
       this.#claims.remove(id, claimsOf(before))
       this.#claims.add(id, claimsOf(after))
     }
-    const active = entity?.status === 'active' ? after : undefined
+    const active = entity !== undefined && isRouted(entity) ? after : undefined
     const kept = groupsOf(active)
     for (const group of groupsOf(before)) if (!kept.includes(group)) this.#deactivate(group, id)
     if (active !== undefined) for (const group of kept) this.#activate(group, active)
@@ -122,14 +122,18 @@ export class Groups {
   }
 
   #holderOf(shortName: string): string | undefined {
-    const { services, names } = this.#registry
+    const { catalog, names } = this.#registry
     const [name = '', handle] = shortName.includes('.') ? shortName.split('.') : [shortName]
     if (isIdLabel(shortName) && this.#ownerOfIdLabel(name) !== undefined) return ownGroup(name)
-    const service = services.find(handle === undefined ? { name } : { handle, name })
-    if (service !== undefined) return labelOfService(service.record)
-    const id = handle === undefined ? this.#claims.holder(name) : names.resolve({ handle, name })?.id
-    if (id === undefined) return undefined
-    return handle === undefined ? this.#members.get(id)?.group : ownGroup(labelOfId(id))
+    const [service] = catalog.named(handle === undefined ? name : `${handle}/${name}`)
+    if (service?.declared !== undefined) return labelOfService(service)
+    if (handle === undefined) {
+      const holder = this.#claims.holder(name)
+      return holder && this.#members.get(holder)?.group
+    }
+    // A name is unique below its developer, so such an implied service has one entity.
+    const id = names.resolve({ handle, name })?.id ?? (service && catalog.instances(service.id)[0]?.entityIds[0])
+    return id && ownGroup(labelOfId(id))
   }
 
   #ownerOfIdLabel(label: string): Member | undefined {
@@ -157,7 +161,10 @@ const memberOf = ({ id, record, developerHandle: handle }: EntityView, before: M
   const { service, bindings, nameClaimMs: claimMs } = record
   const known = service === undefined && before?.name === record.name && before.slug !== '' ? before : undefined
   const slug = known?.slug ?? (service === undefined ? slugOf(record.name) : '')
-  const bound = handle === undefined ? NONE : bindings.map(({ name }) => `${name}.${handle}`)
+  const below = new Set(
+    handle === undefined ? NONE : [...bindings.map(({ name }) => name), ...(slug === '' ? NONE : [slug])],
+  )
+  const bound = below.size === 0 ? NONE : [...below].map((name) => `${name}.${handle}`)
   // An entity whose name has no ASCII letter or digit is also reached by its id.
   const own = service === undefined && slug === '' ? [...bound, labelOfId(id)] : bound
   const shared =

@@ -79,7 +79,7 @@ export class InstanceIndex {
   }
 
   async #read(limit: number): Promise<void> {
-    this.#unsubscribe ??= this.#registry.events.subscribe({ listener: (event) => this.#follow(event) })
+    this.#unsubscribe ??= this.#subscribe()
     let after: EntityId | undefined
     do {
       const { entities } = this.#registry.entities.list({ after, limit, offset: 0 })
@@ -87,6 +87,17 @@ export class InstanceIndex {
       after = entities.length < limit ? undefined : entities.at(-1)?.id
       await nextIteration()
     } while (after !== undefined)
+  }
+
+  #subscribe(): () => void {
+    const { events, catalog } = this.#registry
+    const ends = [
+      events.subscribe({ listener: (event) => this.#follow(event) }),
+      catalog.subscribe((id) => this.#set(id, this.entity(id))),
+    ]
+    return () => {
+      for (const end of ends) end()
+    }
   }
 
   #follow({ type, entityId, developerId, serviceId, name }: RegistryEvent): void {

@@ -1,6 +1,6 @@
 /** Names and tags under which tools of other projects group entities. */
 import { hash } from 'node:crypto'
-import type { EntityView } from '@rollcall/core'
+import { type EntityView, plainName } from '@rollcall/core'
 import { type EntityId, foldText, slugOf } from '@rollcall/protocol'
 
 const LABEL_CHARS_MAX = 63
@@ -15,7 +15,7 @@ const SERVICE_DIGITS = 20
  * or Unicode normalization have the same one.
  */
 export const labelOfName = (name: string): string => {
-  const key = foldText(name).replace(/\s+/g, ' ')
+  const key = plainName(name)
   return marked(slugOf(key) || 'name', hash('sha256', key).slice(0, NAME_DIGITS))
 }
 

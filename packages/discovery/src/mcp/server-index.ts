@@ -8,6 +8,7 @@ import {
   type Registry,
   type RegistryEvent,
   type ServerIdentity,
+  type ServiceView,
   serverIdentityOf,
 } from '@rollcall/core'
 import { nextIteration } from '@rollcall/gateway'
@@ -40,6 +41,19 @@ export const derivedName = ({ id, name, fqan, observed }: ServerIdentity, regist
   return `${space}/${slugOf(name)}-${observed ?? id.slice(-32).slice(0, ID_CHARS)}`
 }
 
+interface Reservation {
+  readonly developerId: string
+  readonly claimMs: number
+}
+
+const reservedNames = (services: readonly ServiceView[]): ReadonlyMap<string, Reservation> => {
+  const claims = services.flatMap(({ record: { mcpName, developerId } }) =>
+    mcpName ? { ...mcpName, developerId } : [],
+  )
+  // The earliest is set last.
+  return new Map(claims.sort((a, b) => b.claimMs - a.claimMs).map((claim) => [foldText(claim.name), claim]))
+}
+
 export class ServerIndex {
   readonly #registry: Registry
   readonly #registryHost: string
@@ -49,6 +63,7 @@ export class ServerIndex {
   readonly #holders = new Map<string, Entry | undefined>()
   readonly #titled = new Map<string, Set<EntityId>>()
   #sorted: readonly string[] | undefined
+  #reserved: ReadonlyMap<string, Reservation> | undefined
   readonly built: Promise<void>
   readonly stop: () => void
 
@@ -112,15 +127,33 @@ export class ServerIndex {
     return written === holder.written || (developerId !== undefined && developerId === holder.developerId)
   }
 
-  /** A derived name belongs to its entity. Any other belongs to the earliest claim. */
+  /** A derived name belongs to its entity, and one below a handle to that team. Any other belongs to the earliest claim. */
   #holderOf(name: string): Entry | undefined {
     if (!this.#holders.has(name)) {
-      const all = [...(this.#claimants.get(name) ?? [])]
+      const owner = this.#ownerOf(name)
+      const all = [...(this.#claimants.get(name) ?? [])].filter(
+        ({ developerId }) => (owner ?? developerId) === developerId,
+      )
       const owners = all.filter(({ derived }) => derived === name)
       const claims = (owners.length > 0 ? owners : all).filter(({ declared }) => declared === name)
       this.#holders.set(name, claims.sort((a, b) => a.claimMs - b.claimMs || compareText(a.id, b.id))[0])
     }
     return this.#holders.get(name)
+  }
+
+  /** Returns the developer who alone may have a name: by its handle, or by a service that has reserved it first (H8). */
+  #ownerOf(name: string): string | undefined {
+    const { names, services } = this.#registry
+    const space = `${foldText(reversed(domainOf(this.#registryHost)))}.`
+    const team = name.startsWith(space) ? names.holderOf(name.slice(space.length).replace(/[./].*/s, '')) : undefined
+    if (team !== undefined) return team.id
+    this.#reserved ??= reservedNames(services.list({ limit: Number.MAX_SAFE_INTEGER, offset: 0 }).services)
+    const reserved = this.#reserved.get(name)
+    if (reserved === undefined) return undefined
+    const earlier = [...(this.#claimants.get(name) ?? [])].filter(
+      (one) => one.derived === name || one.claimMs < reserved.claimMs,
+    )
+    return earlier.length > 0 ? undefined : reserved.developerId
   }
 
   async #read(): Promise<void> {
@@ -135,6 +168,10 @@ export class ServerIndex {
 
   #follow({ type, entityId, developerId }: RegistryEvent): void {
     if (entityId !== undefined) this.#entity(entityId)
+    if (type.startsWith('service_') || type.startsWith('handle_')) {
+      this.#reserved = undefined
+      this.#holders.clear()
+    }
     if (!type.startsWith('handle_') || developerId === undefined) return
     const owned = this.#registry.entities.list({ developerId, limit: Number.MAX_SAFE_INTEGER, offset: 0 })
     for (const entity of owned.entities) this.#set(entity.id, entity)

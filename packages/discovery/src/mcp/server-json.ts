@@ -29,7 +29,10 @@ export const serverOf = ({ entity, instances, version, written }: Release, regis
 }
 
 const remoteOf = (entity: EntityView): JsonObject[] => {
-  const url = endpointOf(entity)?.href
+  const { serviceEndpoint, url: registered } = entity.record.profile
+  const href = endpointOf(entity)?.href
+  // Editors fill in variables such as {team}, which the parser escapes.
+  const url = (serviceEndpoint ?? registered).includes('{') ? href?.replace(/%7B|%7D/g, decodeURIComponent) : href
   return url === undefined ? [] : [{ type: entity.record.profile.transport === 'sse' ? 'sse' : 'streamable-http', url }]
 }
 

@@ -6,7 +6,7 @@
  */
 
 import { createMcpHandler, type McpRequestContext, McpServer } from '@modelcontextprotocol/server'
-import { type EntityView, routable } from '@rollcall/core'
+import { type EntityView, healthIn, mergeObserved, routable, type ServiceHealth, titleOf } from '@rollcall/core'
 import {
   findAnywhere,
   type GatewayContext,
@@ -64,7 +64,7 @@ const SearchInput = z.looseObject({
   tool: z.string().max(LIMITS.toolNameCharsMax).optional().describe('Returns only agents with a tool of this name.'),
   federated: z.boolean().describe('Also searches linked registries, such as those of partners.').default(false),
 })
-const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, or handle/name.') })
+const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, a name, or team/name.') })
 
 type ToolResult = {
   content: { type: 'text'; text: string }[]
@@ -142,14 +142,15 @@ const search = async (
   if (!found.ok) return found
   const { hits, total, weak, partial, report } = found.value
   const agents = hits.map(({ entity, origin, matchedTools }) => {
-    const instances = origin === undefined ? instancesWith(context, entity, accepts) : []
+    const service = origin === undefined ? serviceOf(context, entity, accepts) : undefined
+    const routes = service?.routes ?? []
     // The best match may be inactive while the service runs.
-    const shown = instances.some(({ id }) => id === entity.id) ? entity : (instances[0] ?? entity)
+    const shown = routes.some(({ id }) => id === entity.id) ? entity : (routes[0] ?? entity)
     const tools = matchedTools?.() ?? []
     return {
       ...agentJson(shown, context.cards),
       ...(tools.length === 0 ? {} : { matched_tools: tools }),
-      ...(origin === undefined ? serviceJson(entity, instances) : originJson(origin)),
+      ...(origin === undefined ? serviceJson(service) : originJson(origin)),
     }
   })
   const mayTryLinks = !isLinked && caller.links.length > 0 && (weak || agents.length === 0)
@@ -176,13 +177,24 @@ const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof S
   return ok({ version: typeof version === 'string' ? version : undefined, labels, allTags: all_tags, anyTags: tags })
 }
 
-/** Returns the instances of the service of an entity to which callers are sent. */
-const instancesWith = (
-  { registry }: GatewayContext,
-  { record: { service } }: EntityView,
+interface Shown {
+  readonly title: string
+  readonly health: ServiceHealth | undefined
+  /** The instances to which callers are sent. */
+  readonly routes: readonly EntityView[]
+}
+
+/** Returns undefined for an entity that neither an owner nor a watcher has joined with others. */
+const serviceOf = (
+  { registry: { catalog } }: GatewayContext,
+  { id, record }: EntityView,
   accepts: (entity: EntityView) => boolean = () => true,
-): readonly EntityView[] =>
-  service === undefined ? [] : routable(registry.services.instances(service.id).filter(accepts))
+): Shown | undefined => {
+  const service = catalog.of(id)
+  if (service === undefined || (record.service ?? record.profile.observedBy) === undefined) return undefined
+  const routes = routable(catalog.entities(service.id).filter(accepts))
+  return { title: titleOf(service), health: catalog.health(service.id), routes }
+}
 
 const get = async (context: GatewayContext, text: string, caller: LinkCaller): Promise<Result<object>> => {
   const found = await entityNamed(context, caller, text.trim())
@@ -193,7 +205,7 @@ const get = async (context: GatewayContext, text: string, caller: LinkCaller): P
   const card = fetched.ok && !isTooLarge ? parseJsonObject(fetched.value.text) : undefined
   return ok({
     ...agentJson(entity, context.cards),
-    ...(origin === undefined ? serviceJson(entity, instancesWith(context, entity)) : originJson(origin)),
+    ...(origin === undefined ? serviceJson(serviceOf(context, entity)) : originJson(origin)),
     // Strict readers reject the whole answer for half a character.
     card: card !== undefined && isWellFormedJson(card) ? card : null,
     ...(isTooLarge ? { note: `The card is too large to show. GET /v1/entities/${entity.id}/card returns it.` } : {}),
@@ -205,27 +217,30 @@ const entityNamed = async (context: GatewayContext, caller: LinkCaller, text: st
   const id = parseEntityId(text)
   if (id !== undefined) return findAnywhere(context, caller, id, { consistency: 'fresh' })
   const name = parseFqan(text)
-  const service = registry.services.find(name ?? { name: text })
-  const all = service === undefined ? [name && registry.names.resolve(name)] : registry.services.instances(service.id)
-  const version = service === undefined ? undefined : name?.version
-  const selected = all.flatMap((one) => (one !== undefined && isSelected(one.record.profile, { version }) ? one : []))
-  const entity = routable(selected)[0] ?? selected[0]
-  if (entity !== undefined) return ok({ entity })
-  return fail(
-    'entity_not_found',
-    service === undefined ? 'no agent has this id or name' : 'the service has no such instance',
-  )
+  const bound = name && registry.names.resolve(name)
+  if (bound !== undefined) return ok({ entity: bound })
+  const service = registry.catalog.find(text)
+  if (!service.ok)
+    return service.code === 'ambiguous' ? service : fail('entity_not_found', 'no agent has this id or name')
+  const all = registry.catalog.entities(service.value.id)
+  const selected = all.filter(({ record }) => isSelected(record.profile, { version: name?.version }))
+  const routes = routable(selected)
+  if (routes.length > 1 && (await registry.catalog.isContested(service.value.id))) {
+    const ids = routes.slice(0, INSTANCES_MAX).map((one) => one.id)
+    return fail('ambiguous', `agents at different addresses have this name; use ${ids.join(' or ')}`)
+  }
+  const entity = routes[0] ?? mergeObserved(selected)[0]
+  return entity === undefined ? fail('entity_not_found', 'the service has no such instance') : ok({ entity })
 }
 
-const serviceJson = (
-  { record: { service }, developerHandle: handle }: EntityView,
-  instances: readonly EntityView[],
-) => {
+const serviceJson = (service: Shown | undefined) => {
   if (service === undefined) return {}
+  const { title, health, routes } = service
   return {
-    service: handle === undefined ? service.name : `${handle}/${service.name}`,
-    instance_count: instances.length,
-    instances: instances.slice(0, INSTANCES_MAX).map(({ id, record: { profile } }) => ({
+    service: title,
+    service_state: health?.is,
+    instance_count: routes.length,
+    instances: routes.slice(0, INSTANCES_MAX).map(({ id, record: { profile } }) => ({
       id,
       url: publicUrl(profile.serviceEndpoint ?? profile.url),
       ...withoutEmpty({ version: profile.version, labels: profile.labels }),
@@ -235,6 +250,7 @@ const serviceJson = (
 
 const agentJson = (entity: EntityView, cards: HeldCards) => {
   const { name, summary, url, serviceEndpoint, tags } = entity.record.profile
+  const health = healthIn(entity)
   return {
     id: entity.id,
     name,
@@ -243,6 +259,7 @@ const agentJson = (entity: EntityView, cards: HeldCards) => {
     protocol: protocolOf(entity, cards),
     tags: tags.slice(0, TAGS_MAX),
     status: entity.status,
+    ...withoutEmpty({ state: health.is, cause: health.cause }),
     ...(entity.suspect ? { suspect: true } : {}),
     last_heartbeat: entity.lastBeatMs === undefined ? null : isoTime(entity.lastBeatMs),
   }

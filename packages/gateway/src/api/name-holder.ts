@@ -1,7 +1,8 @@
 /** Finds who holds a name under a handle. Services and bound names share one namespace (O6). */
-import type { EntityView, ServiceView } from '@rollcall/core'
+import type { CatalogService, EntityView, ServiceView } from '@rollcall/core'
 import { field, inPath } from '@rollcall/http'
 import { cutText, fail, foldText, ok, type Result } from '@rollcall/protocol'
+import type { GatewayContext } from '../context.ts'
 import { converted } from '../route.ts'
 import { holderOf } from './handles.ts'
 import { HANDLE_SEGMENT } from './request-parts.ts'
@@ -16,7 +17,7 @@ const nameInPath = inPath({
   name: field.convert(field.segment(), (text) => ok(foldText(text))),
 })
 
-export const holderInPath = converted(nameInPath, ({ handle, name }, context): Result<Named> => {
+const holderOfName = ({ handle, name }: Pick<Named, 'handle' | 'name'>, context: GatewayContext): Result<Named> => {
   const holder = holderOf(context, handle)
   if (!holder.ok) return holder
   const entity = context.registry.names.resolve({ handle, name })
@@ -25,4 +26,22 @@ export const holderInPath = converted(nameInPath, ({ handle, name }, context): R
   return service === undefined
     ? fail('not_found', `name ${cutText(`${handle}/${name}`, 100)} is not bound`)
     : ok({ handle, name, service })
+}
+
+export const holderInPath = converted(nameInPath, holderOfName)
+
+interface Reached {
+  readonly name: string
+  /** The entity to which the name is bound. */
+  readonly entity: EntityView | undefined
+  readonly services: readonly CatalogService[]
+}
+
+/** Also reaches the implied services of a team. */
+export const namedInPath = converted(nameInPath, (path, context): Result<Reached> => {
+  const [holder, name] = [holderOfName(path, context), `${path.handle}/${path.name}`]
+  const services = context.registry.catalog.named(name).filter(({ developerId }) => developerId !== undefined)
+  return holder.ok || services.length > 0
+    ? ok({ name, entity: holder.ok ? holder.value.entity : undefined, services })
+    : holder
 })

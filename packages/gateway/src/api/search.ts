@@ -12,7 +12,7 @@ import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
 import { foreignJson, unansweredIn } from '../views/foreign-view.ts'
 import { routesJson } from '../views/instance-view.ts'
 import { GroupedAnswerSchema, HIT_INSTANCES_MAX, type SearchAnswerJson } from '../views/search-schemas.ts'
-import { serviceJson } from '../views/service-view.ts'
+import { readService } from '../views/service-view.ts'
 import { findLocally } from './find.ts'
 import { type ParsedSearch, SEARCH_FIELDS, type SearchInput, searchIn } from './parse-search.ts'
 
@@ -93,8 +93,9 @@ const search = async (
     latencyMs,
   })
   const cards = hasCards ? await cardsOf(context, found.value, request.callerAddress) : undefined
+  const groups = await groupsOf(context, found.value)
   return ok({
-    ...answerJson(context, input, { cards, latencyMs: clock.monotonicMs() - startedMs, ...found.value }),
+    ...answerJson(context, input, { cards, groups, latencyMs: clock.monotonicMs() - startedMs, ...found.value }),
     ...(ignored.length === 0 ? {} : { ignored_fields: [...ignored] }),
   })
 }
@@ -140,14 +141,22 @@ const matchedJson = (hit: SearchAnswerHit) => {
   }
 }
 
-const groupJson = ({ registry: { services, history } }: GatewayContext, { entity, instances }: SearchAnswerHit) => {
-  const id = entity.record.service?.id
-  const view = instances === undefined || id === undefined ? undefined : services.get(id)
-  if (view === undefined) return {}
-  const all = services.instances(view.id)
-  const matching = new Set(instances)
-  const routes = routable(all.filter((instance) => matching.has(instance.id)))
-  return { service: { ...serviceJson(view, all, history.summary(view.id)), ...routesJson(routes, HIT_INSTANCES_MAX) } }
+/** Returns the declared services of a grouped search, by the hits that stand for them. */
+const groupsOf = async (
+  { registry }: GatewayContext,
+  { hits }: SearchAnswer,
+): Promise<ReadonlyMap<SearchAnswerHit, object>> => {
+  const groups = new Map<SearchAnswerHit, object>()
+  for (const hit of hits) {
+    const id = hit.instances && hit.entity.record.service?.id
+    const service = id && registry.catalog.get(id)
+    const reading = service && (await readService(registry, service))
+    if (reading === undefined) continue
+    const matching = new Set(hit.instances)
+    const routes = routable(reading.entities.filter((instance) => matching.has(instance.id)))
+    groups.set(hit, { service: { ...reading.json, ...routesJson(routes, HIT_INSTANCES_MAX) } })
+  }
+  return groups
 }
 
 const originJson = ({ entity, origin, alsoIn }: FoundHit) => ({
@@ -161,7 +170,11 @@ const NO_BREAKDOWN = { text_relevance: 0, semantic_similarity: 0, trust_score: 0
 const answerJson = (
   context: GatewayContext,
   input: SearchInput,
-  found: LinkedAnswer & { readonly cards: ReadonlyMap<EntityId, CardResult> | undefined; readonly latencyMs: number },
+  found: LinkedAnswer & {
+    readonly cards: ReadonlyMap<EntityId, CardResult> | undefined
+    readonly groups: ReadonlyMap<SearchAnswerHit, object>
+    readonly latencyMs: number
+  },
 ): SearchAnswerJson => {
   const ttlSeconds = context.settings.heartbeat.inactiveThresholdSeconds
   const { nodeId } = context.registry.cluster
@@ -174,7 +187,7 @@ const answerJson = (
         score: hit.score,
         score_breakdown: { ...NO_BREAKDOWN, ...hit.breakdown },
         ...matchedJson(hit),
-        ...groupJson(context, hit),
+        ...found.groups.get(hit),
         ...originJson(hit),
         ...cardJson(found.cards?.get(hit.entity.id)),
       }),

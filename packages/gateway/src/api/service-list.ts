@@ -1,17 +1,19 @@
-/** Filters and sorts all services before it cuts a page from them. */
-import type { Registry, ServiceView } from '@rollcall/core'
+/** Lists services. The catalog serves the usual filters and orders; the others read all services first. */
+import { type CatalogQuery, type CatalogService, type Registry, titleOf } from '@rollcall/core'
 import { field, type Values } from '@rollcall/http'
-import { compareText, foldText, LIMITS } from '@rollcall/protocol'
+import { compareText, foldText, LIMITS, SERVICE_STATES, type ServiceState } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { nextIteration, PAGE } from '../paging/pages.ts'
-import { SERVICE_STATUSES, type ServiceJson, ServiceSchema, serviceJson } from '../views/service-view.ts'
+import { pagesOf } from '../paging/pages.ts'
+import { readService, SERVICE_STATUSES, type ServiceJson, ServiceSchema } from '../views/service-view.ts'
 
 type Order = (a: ServiceJson, b: ServiceJson) => number
 
 /** Without an event, only uptimes and flapping change. */
 const FRESH_MS = 2_000
 const CHOICES_MAX = 200
+/** Services that are read for a filter or order that the catalog does not serve. */
+const READ_MAX = 10_000
 
 const ownerOf = (service: ServiceJson): string => service.developer_handle ?? service.developer_id
 const healthyShare = ({ counts }: ServiceJson): number => counts.healthy / Math.max(1, counts.total)
@@ -24,6 +26,8 @@ const severityOf = ({ status, down, flapping }: ServiceJson): number => {
   if (down === undefined) return 2
   return down.state === 'stopped' ? 1 : 0
 }
+
+const rankOf = ({ state, idle }: ServiceJson): number => SERVICE_STATES.indexOf(state as ServiceState) + Number(idle)
 
 const ORDERS: Readonly<Record<string, Order>> = {
   name: (a, b) => compareText(a.name, b.name),
@@ -45,6 +49,15 @@ export const LIST_FIELDS = {
     { '': undefined, ...Object.fromEntries(SERVICE_STATUSES.map((status) => [status, status])) },
     { description: SERVICE_STATUSES.join(', ') },
   ),
+  implied: field.flag({ description: 'Also lists implied services, and adds the member `states`.' }),
+  state: field.choice<ServiceState | undefined>(
+    { '': undefined, ...Object.fromEntries(SERVICE_STATES.map((state) => [state, state])) },
+    { description: SERVICE_STATES.join(', ') },
+  ),
+  idle: field.choice<boolean | undefined>(
+    { '': undefined, true: true, false: false },
+    { description: 'true: only services that have been stopped for more than a day. false: only the others.' },
+  ),
   protocol: text('One of the protocols of the service.'),
   version: text('One of the versions of the service.'),
   flapping: field.flag({ description: 'Only services that are flapping.' }),
@@ -64,6 +77,11 @@ const Choices = Type.Array(Type.String(), { description: `The first ${CHOICES_MA
 export const ServiceListSchema = Type.Object({
   services: Type.Array(ServiceSchema),
   total: Type.Integer(),
+  states: Type.Optional(
+    Type.Object(Object.fromEntries([...SERVICE_STATES, 'idle'].map((state) => [state, Type.Integer()])), {
+      description: 'Numbers of all services, whatever the filters. Idle ones do not count as stopped.',
+    }),
+  ),
   overview: Type.Optional(
     Type.Object(
       {
@@ -81,21 +99,51 @@ export const ServiceListSchema = Type.Object({
 })
 type ServiceList = Static<typeof ServiceListSchema>
 
-export const summary = ({ registry }: Pick<GatewayContext, 'registry'>, view: ServiceView): ServiceJson =>
-  serviceJson(view, registry.services.instances(view.id), registry.history.summary(view.id))
-
-export const listServices = async (context: GatewayContext, query: Query): Promise<ServiceList> => {
-  const { services, names } = context.registry
-  const { name, developer, q, status, protocol, version, flapping, sort, reverse, overview, limit, offset } = query
-  const developerId = developer === '' ? undefined : (names.holderOf(developer.toLowerCase())?.id ?? developer)
-  if (![q, status, protocol, version, flapping, sort, reverse, overview].some(Boolean)) {
-    const found = services.list({ name: name === '' ? undefined : name, developerId, limit, offset })
-    return { services: found.services.map((view) => summary(context, view)), total: found.total }
+export const listServices = async (
+  context: GatewayContext,
+  query: Query,
+  warn: (text: string) => void,
+): Promise<ServiceList> => {
+  const { registry } = context
+  const { name, developer, q, status, state, idle, protocol, version, flapping, sort, reverse, overview } = query
+  const developerId = developer === '' ? undefined : (registry.names.holderOf(developer.toLowerCase())?.id ?? developer)
+  const needsAll = [status, protocol, version, flapping, reverse, overview].some(Boolean)
+  if (!query.implied) {
+    if (needsAll || q !== '' || (sort ?? state ?? idle) !== undefined)
+      return cut(await allServices(context, false), query, developerId, sort)
+    const { services, total } = registry.services.list({ ...query, name: name === '' ? undefined : name, developerId })
+    return {
+      services: await readAll(
+        registry,
+        services.flatMap(({ id }) => registry.catalog.get(id) ?? []),
+      ),
+      total,
+    }
   }
-  const all = await allServices(context)
+  const { counts: states, total: size } = await registry.catalog.list({ order: 'worst', offset: 0, limit: 0 })
+  const isServed = !needsAll && [undefined, ORDERS.name, ORDERS.worst].includes(sort)
+  if (isServed && (q === '' || size > READ_MAX)) {
+    if (q !== '') warn(`q matches only names, because there are more than ${READ_MAX} services`)
+    const order = sort === ORDERS.worst ? 'worst' : 'name'
+    const accepts = acceptsOf(registry, query, developerId)
+    const { services, total } = await registry.catalog.list({ ...query, order, isIdle: idle, accepts })
+    return { services: await readAll(registry, services), total, states }
+  }
+  if (size > READ_MAX) warn(`this filter or order covers only the ${READ_MAX} worst of ${size} services`)
+  const order: Order | undefined = sort === ORDERS.worst ? (a, b) => rankOf(a) - rankOf(b) : sort
+  return { ...cut(await allServices(context, true), query, developerId, order), states }
+}
+
+const cut = (
+  all: readonly ServiceJson[],
+  query: Query,
+  developerId: string | undefined,
+  order: Order | undefined,
+): ServiceList => {
+  const { reverse, overview, limit, offset } = query
   const found = all.filter(matcher(query, developerId))
   // The sort is stable, so equal services stay in the order of their names.
-  if (sort !== undefined) found.sort(sort)
+  if (order !== undefined) found.sort(order)
   if (reverse) found.reverse()
   return {
     services: found.slice(offset, offset + limit),
@@ -104,17 +152,31 @@ export const listServices = async (context: GatewayContext, query: Query): Promi
   }
 }
 
+const wordsOf = ({ q }: Query): readonly string[] => foldText(q).split(/\s+/).filter(Boolean)
+
+const acceptsOf = ({ names }: Registry, query: Query, owner: string | undefined): CatalogQuery['accepts'] => {
+  const [wanted, words] = [foldText(query.name), wordsOf(query)]
+  if (wanted === '' && owner === undefined && words.length === 0) return undefined
+  return ({ name, developerId }) => {
+    if ((owner ?? developerId) !== developerId || (wanted !== '' && foldText(name) !== wanted)) return false
+    const title = foldText(titleOf({ name, developerHandle: developerId && names.handleOf(developerId) }))
+    return words.every((word) => title.includes(word))
+  }
+}
+
 const matcher = (query: Query, developerId: string | undefined): ((service: ServiceJson) => boolean) => {
   const [name, protocol] = [foldText(query.name), foldText(query.protocol)]
-  const words = foldText(query.q).split(/\s+/).filter(Boolean)
+  const words = wordsOf(query)
   const hasWords = (service: ServiceJson): boolean => {
     const described = foldText(`${service.developer_handle ?? ''}/${service.name} ${service.summary}`)
     return words.every((word) => described.includes(word))
   }
   return (service) =>
-    (name === '' || service.name === name) &&
+    (name === '' || foldText(service.name) === name) &&
     (developerId ?? service.developer_id) === service.developer_id &&
     (query.status ?? service.status) === service.status &&
+    (query.state ?? service.state) === service.state &&
+    (query.idle ?? service.idle) === service.idle &&
     (protocol === '' || service.protocols.some((one) => foldText(one) === protocol)) &&
     (query.version === '' || service.versions.includes(query.version)) &&
     (!query.flapping || service.flapping) &&
@@ -123,9 +185,9 @@ const matcher = (query: Query, developerId: string | undefined): ((service: Serv
 
 const overviewOf = (all: readonly ServiceJson[]): NonNullable<ServiceList['overview']> => {
   const counts = { down: 0, degraded: 0, healthy: 0, flapping: all.filter(({ flapping }) => flapping).length }
-  for (const { status } of all) counts[status]++
+  for (const status of SERVICE_STATUSES) counts[status] = all.filter((one) => one.status === status).length
   const choices = (of: (service: ServiceJson) => string | string[]): string[] =>
-    [...new Set(all.flatMap(of))].sort(natural).slice(0, CHOICES_MAX)
+    [...new Set(all.flatMap(of))].filter(Boolean).sort(natural).slice(0, CHOICES_MAX)
   return {
     ...counts,
     owners: choices(ownerOf),
@@ -135,7 +197,7 @@ const overviewOf = (all: readonly ServiceJson[]): NonNullable<ServiceList['overv
 }
 
 interface Snapshot {
-  readonly cursor: string
+  readonly key: string
   readonly untilMs: number
   readonly services: Promise<readonly ServiceJson[]>
 }
@@ -143,20 +205,29 @@ interface Snapshot {
 const snapshots = new WeakMap<Registry, Snapshot>()
 
 /** Returns all services by name. Callers share the work until the next event. */
-const allServices = ({ registry, clock }: GatewayContext): Promise<readonly ServiceJson[]> => {
-  const { cursor } = registry.events
-  const held = snapshots.get(registry)
-  if (held?.cursor === cursor && clock.monotonicMs() < held.untilMs) return held.services
-  const services = readAll(registry)
-  snapshots.set(registry, { cursor, untilMs: clock.monotonicMs() + FRESH_MS, services })
+const allServices = ({ registry, clock }: GatewayContext, hasImplied: boolean): Promise<readonly ServiceJson[]> => {
+  const key = `${hasImplied} ${registry.events.cursor}`
+  const known = snapshots.get(registry)
+  if (known?.key === key && clock.monotonicMs() < known.untilMs) return known.services
+  const services = (hasImplied ? worstServices(registry) : declaredServices(registry)).then((all) =>
+    readAll(registry, all),
+  )
+  snapshots.set(registry, { key, untilMs: clock.monotonicMs() + FRESH_MS, services })
   return services
 }
 
-const readAll = async (registry: Registry): Promise<readonly ServiceJson[]> => {
+const declaredServices = async ({ services, catalog }: Registry): Promise<readonly CatalogService[]> =>
+  services.list({ limit: Number.MAX_SAFE_INTEGER, offset: 0 }).services.flatMap(({ id }) => catalog.get(id) ?? [])
+
+const worstServices = async ({ catalog }: Registry): Promise<readonly CatalogService[]> => {
+  const { services } = await catalog.list({ order: 'worst', offset: 0, limit: READ_MAX })
+  return services.toSorted((a, b) => compareText(foldText(a.name), foldText(b.name)))
+}
+
+const readAll = async (registry: Registry, services: readonly CatalogService[]): Promise<ServiceJson[]> => {
   const all: ServiceJson[] = []
-  for (const view of registry.services.list({ limit: Number.MAX_SAFE_INTEGER, offset: 0 }).services) {
-    all.push(summary({ registry }, view))
-    if (all.length % PAGE === 0) await nextIteration()
-  }
+  for await (const page of pagesOf(services))
+    for (const reading of await Promise.all(page.map((service) => readService(registry, service))))
+      if (reading !== undefined) all.push(reading.json)
   return all
 }

@@ -1,38 +1,29 @@
-/** `/v1/services`: services with an owner, and their instances (O1). */
-import type { ServiceView } from '@rollcall/core'
-import { bodyText, field, filtersInQuery, inPath, mapResult, type Values } from '@rollcall/http'
+/** `/v1/services`: declared and implied services, and their instances (O1, H1). */
+import type { CatalogService, ServiceView } from '@rollcall/core'
+import { bodyText, field, filtersInQuery, inPath, mapResult, type Values, warn } from '@rollcall/http'
 import {
   developerIdOf,
-  type Failure,
   fail,
-  isSelected,
   type Operation,
   ok,
   operationContent,
   parseServiceId,
   parseSignedRequest,
-  quoteText,
   type Result,
   type ServiceIdentity,
   serviceOf,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import type { GatewayContext } from '../context.ts'
 import { payForLookup } from '../request-cost.ts'
 import { type Call, type Input, type Route, route } from '../route.ts'
-import { isoTime, listedEntityJson } from '../views/entity-view.ts'
-import {
-  INSTANCE_STATES,
-  type InstanceState,
-  ServiceDetailSchema,
-  ServiceSchema,
-  serviceJson,
-  stateOf,
-} from '../views/service-view.ts'
+import { isoTime } from '../views/entity-view.ts'
+import { readService, type ServiceJson, ServiceSchema } from '../views/service-view.ts'
 import { holdsHandle } from './handles.ts'
 import { mayCreateService } from './registration-policy.ts'
 import { requestContext } from './request-parts.ts'
-import { SELECTOR_FIELDS, selectorOf } from './selector.ts'
-import { LIST_FIELDS, listServices, ServiceListSchema, summary } from './service-list.ts'
+import { DETAIL_FIELDS, ServiceDetailSchema, serviceDetail } from './service-detail.ts'
+import { LIST_FIELDS, listServices, ServiceListSchema } from './service-list.ts'
 import { signedInput } from './signed-input.ts'
 import { withKeyLimit, withRegistrationLimits } from './write-limits.ts'
 
@@ -54,11 +45,6 @@ const signedByOwner = (kind: Operation['kind']): Input<SignedByOwner> =>
 
 const idInPath = inPath({ id: field.segment({ description: 'Id of the service.' }) })
 
-const ORDER = field.choice<readonly InstanceState[]>(
-  { '': INSTANCE_STATES, best: INSTANCE_STATES, worst: ['suspect', 'failed', 'healthy', 'stopped'] },
-  { description: 'best (default): healthy instances first. worst: suspect and failed ones first.' },
-)
-const DETAIL_FIELDS = { ...SELECTOR_FIELDS, order: ORDER, limit: field.limit(200, 1_000), offset: field.count() }
 const DETAIL_DOCS = { tag, responses: { 200: ServiceDetailSchema } } as const
 
 export const serviceRoutes: readonly Route[] = [
@@ -74,9 +60,7 @@ export const serviceRoutes: readonly Route[] = [
       mayCreateService(context, request.principal, developerIdOf(body.service.publicKey)),
     handler: async ({ context, request, body: { operation, service } }) => {
       const write = () => context.registry.services.apply(operation, requestContext(request))
-      return mapResult(await withRegistrationLimits(context, request, service.id, write), (view) =>
-        summary(context, view),
-      )
+      return written(context, await withRegistrationLimits(context, request, service.id, write))
     },
   }),
   route({
@@ -88,7 +72,7 @@ export const serviceRoutes: readonly Route[] = [
     needsReady: true,
     query: filtersInQuery(LIST_FIELDS),
     docs: { summary: 'List services', tag, responses: { 200: ServiceListSchema } },
-    handler: async ({ context, query }) => ok(await listServices(context, query)),
+    handler: async ({ context, query, reply }) => ok(await listServices(context, query, (text) => warn(reply, [text]))),
   }),
   route({
     id: 'getService',
@@ -103,9 +87,9 @@ export const serviceRoutes: readonly Route[] = [
     absentCode: 'service_not_found',
     isOwner: async (call, key) => {
       const view = await byIdOrName(call)
-      return view.ok && view.value.record.developerId === developerIdOf(key)
+      return view.ok && view.value.developerId === developerIdOf(key)
     },
-    handler: async (call) => mapResult(await byIdOrName(call), (view) => detail(call, view)),
+    handler: async (call) => detail(call, await byIdOrName(call)),
   }),
   route({
     id: 'getServiceByName',
@@ -118,10 +102,7 @@ export const serviceRoutes: readonly Route[] = [
     query: filtersInQuery(DETAIL_FIELDS),
     docs: { summary: 'Get the service of a developer and its instances', ...DETAIL_DOCS },
     isOwner: ({ context, params }, key) => holdsHandle(context, params.handle, key),
-    handler: (call) => {
-      const view = call.context.registry.services.find(call.params)
-      return view === undefined ? unknown(`${call.params.handle}/${call.params.name}`) : ok(detail(call, view))
-    },
+    handler: (call) => detail(call, call.context.registry.catalog.find(`${call.params.handle}/${call.params.name}`)),
   }),
   route({
     id: 'updateService',
@@ -135,7 +116,7 @@ export const serviceRoutes: readonly Route[] = [
     handler: async (call) => {
       const { context, request, body } = call
       const write = () => context.registry.services.apply(body.operation, requestContext(request))
-      return mapResult(await change(call, write), (view) => summary(context, view))
+      return written(context, await change(call, write))
     },
   }),
   route({
@@ -169,37 +150,25 @@ const change = async <T>(
     ? withKeyLimit(context, service.id, write)
     : fail('forbidden', `only its owner can change this service; the request is signed for ${service.id}`)
 
-const unknown = (name: string): Failure => fail('service_not_found', `no service has the name ${quoteText(name)}`)
+const written = async (context: GatewayContext, view: Result<ServiceView>): Promise<Result<ServiceJson>> => {
+  if (!view.ok) return view
+  const service = context.registry.catalog.get(view.value.id)
+  const reading = service && (await readService(context.registry, service))
+  return reading === undefined ? fail('service_not_found', 'the service was removed meanwhile') : ok(reading.json)
+}
 
 const byIdOrName = async ({
   context,
   request,
   params,
-}: Call<{ readonly id: string }>): Promise<Result<ServiceView>> => {
-  const { services } = context.registry
-  const id = parseServiceId(params.id)
-  const known = id === undefined ? services.find({ name: params.id }) : services.get(id)
-  if (known !== undefined) return ok(known)
-  if (id === undefined) {
-    const [other] = services.list({ name: params.id, limit: 1, offset: 0 }).services
-    if (other === undefined) return unknown(params.id)
-    const instead = other.developerHandle === undefined ? other.id : `${other.developerHandle}/${other.record.name}`
-    return fail('service_not_found', `entities without a service hold the name ${other.record.name}; use ${instead}`)
-  }
+}: Call<{ readonly id: string }>): Promise<Result<CatalogService>> => {
+  const { catalog, services } = context.registry
+  const [found, id] = [catalog.find(params.id), parseServiceId(params.id)]
+  if (found.ok || id === undefined) return found
   const paid = payForLookup(context, request.callerAddress)
-  return paid.ok ? services.locate(id) : paid
+  const located = paid.ok ? await services.locate(id) : paid
+  return located.ok ? catalog.find(id) : located
 }
 
-const detail = ({ context, query }: Call<unknown, Values<typeof DETAIL_FIELDS>>, view: ServiceView) => {
-  const { registry, settings } = context
-  const all = registry.services.instances(view.id)
-  const selector = selectorOf(query)
-  const selected = all.filter(({ record }) => isSelected(record.profile, selector))
-  const ordered = query.order.flatMap((state) => selected.filter((instance) => stateOf(instance) === state))
-  const options = { ttlSeconds: settings.heartbeat.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId }
-  return {
-    ...serviceJson(view, all, registry.history.summary(view.id)),
-    instances: ordered.slice(query.offset, query.offset + query.limit).map((one) => listedEntityJson(one, options)),
-    instances_total: selected.length,
-  }
-}
+const detail = ({ context, query }: Call<unknown, Values<typeof DETAIL_FIELDS>>, found: Result<CatalogService>) =>
+  found.ok ? serviceDetail(context, found.value, query) : found

@@ -1,5 +1,5 @@
 /** `/v1/tools`: the tools of an entity or a service, their versions, and what changed between two of them. */
-import { type EntityView, NO_TOOLS, type ToolSet, type ToolVersion } from '@rollcall/core'
+import { type EntityView, isRouted, mergeObserved, NO_TOOLS, type ToolSet, type ToolVersion } from '@rollcall/core'
 import { field, filtersInQuery, inPath } from '@rollcall/http'
 import {
   type EntityId,
@@ -173,20 +173,18 @@ const subjectOf = async (
     const versions = kept.at(-1)?.hash === held[0]?.hash ? kept : [...kept, ...held]
     return ok({ id, name: entity.record.name, versions, variants: [], held })
   }
-  const service = registry.services.get(serviceId)
+  const service = registry.catalog.get(serviceId)
   if (service === undefined) return fail('service_not_found', `the service ${id} does not exist`)
-  const instances = registry.services.instances(serviceId)
+  const instances = registry.catalog.entities(serviceId)
   const paid = payForList(context, asker.address, instances.length)
   if (!paid.ok) return paid
   // An instance without tools may not have read them yet.
   const equipped = instances.filter(({ record: { profile } }) => (profile.tools ?? profile.instructions) !== undefined)
   const [held, kept] = [variantsOf(equipped), registry.tools.versions(id)]
-  const variants = variantsOf(equipped.filter(({ status }) => status === 'active'))
-  const versions =
-    kept.length > 0
-      ? kept
-      : [variants[0] ?? held[0] ?? { hash: NO_TOOLS, count: 0, atMs: service.record.registeredAtMs }]
-  return ok({ id, name: service.record.name, versions, variants, held })
+  const variants = variantsOf(mergeObserved(equipped.filter(isRouted)))
+  const createdMs = (service.declared ?? instances[0])?.record.registeredAtMs ?? 0
+  const versions = kept.length > 0 ? kept : [variants[0] ?? held[0] ?? { hash: NO_TOOLS, count: 0, atMs: createdMs }]
+  return ok({ id, name: service.name, versions, variants, held })
 }
 
 const variantsOf = (entities: readonly EntityView[]): readonly Variant[] => {

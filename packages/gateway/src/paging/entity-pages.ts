@@ -1,4 +1,4 @@
-import type { EntityView, ListFilter, Registry } from '@rollcall/core'
+import { type EntityView, isRouted, type ListFilter, type Registry } from '@rollcall/core'
 import { nextIteration, PAGE } from './pages.ts'
 
 export type EntityFilter = Omit<ListFilter, 'after' | 'limit' | 'offset'>
@@ -25,6 +25,6 @@ export function* entityPages({ entities }: Registry, filter: EntityFilter = {}):
 export async function* liveEntities(registry: Registry, filter: EntityFilter): AsyncGenerator<readonly EntityView[]> {
   for (const page of entityPages(registry, filter)) {
     await nextIteration()
-    yield page.filter(({ status }) => status === 'active')
+    yield page.filter(isRouted)
   }
 }

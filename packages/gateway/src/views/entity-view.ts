@@ -2,7 +2,7 @@
  * Converts entities to JSON: the fields of Zynd's record (zynd-wire.md §4.1), then the fields specific to this registry
  * (api.md).
  */
-import type { BeatRejection, EntityView } from '@rollcall/core'
+import { type BeatRejection, type EntityView, healthIn } from '@rollcall/core'
 import { reasonText } from '@rollcall/http'
 import {
   type DeveloperProof,
@@ -56,6 +56,7 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
   const { record } = view
   const { profile } = record
   const fields = fieldsOf(record)
+  const health = healthIn(view)
   const charsMax = options.freeJsonCharsMax ?? Number.POSITIVE_INFINITY
   const json: EntityJson = omitUndefined({
     entity_id: record.id,
@@ -88,6 +89,8 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     status: view.status,
     suspect: view.suspect === true,
     inactive_reason: view.inactiveReason,
+    state: health.is,
+    cause: health.cause,
     last_heartbeat: view.lastBeatMs === undefined ? null : isoTime(view.lastBeatMs),
     as_of: isoTime(view.asOfMs),
     home_node: view.homeNode ?? null,

@@ -1,21 +1,36 @@
 /** Converts services to JSON. What a service offers is what its instances registered. */
-import type { EntityView, NameClaim, ServiceSummary, ServiceView } from '@rollcall/core'
-import { formatKey, protocolsOf } from '@rollcall/protocol'
+import {
+  type CatalogService,
+  type EntityView,
+  type Instance,
+  isUp,
+  type NameClaim,
+  type Registry,
+  type ServiceHealth,
+  type ServiceSummary,
+  type ServiceView,
+  titleOf,
+} from '@rollcall/core'
+import { formatKey, protocolsOf, SERVICE_STATES } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { isoTime } from './entity-view.ts'
 import { RelayUrl, sharedRelayJson } from './relay-view.ts'
-import { EntityRef } from './schemas.ts'
+import { safeUrl } from './safe-url.ts'
 import { percentOf, UptimePercent } from './uptime-view.ts'
 
 const Time = Type.String({ format: 'date-time' })
 const Count = (description: string) => Type.Integer({ description })
 
 export const SERVICE_STATUSES = ['down', 'degraded', 'healthy'] as const
+/** Instances whose profiles describe a service. */
+const DESCRIBED_MAX = 1_000
 
 export const ServiceSchema = Type.Object({
-  service_id: Type.String({ description: 'Derived from the key of the owner and the name.' }),
+  service_id: Type.String({ description: 'Derived from the owner and the name.' }),
   name: Type.String(),
-  developer_id: Type.String(),
+  title: Type.String({ description: 'TEAM/NAME, or the name if the owner has no handle.' }),
+  implied: Type.Boolean({ description: 'Nobody declared it. It consists of the entities with this owner and name.' }),
+  developer_id: Type.String({ description: 'Empty for an implied service without a developer.' }),
   developer_handle: Type.Optional(Type.String()),
   fqan: Type.Optional(Type.String({ description: 'registry-host/handle/name. Absent if the owner has no handle.' })),
   relay_url: RelayUrl,
@@ -34,16 +49,23 @@ export const ServiceSchema = Type.Object({
       },
     ),
   ),
-  status: Type.Union(
-    SERVICE_STATUSES.map((status) => Type.Literal(status)),
-    { description: 'down: no instance is healthy. degraded: some are suspect or have failed.' },
-  ),
+  state: Type.String({ enum: [...SERVICE_STATES] }),
+  cause: Type.Optional(Type.String({ description: 'Of the latest instance that failed, starts or is unknown.' })),
+  since: Type.Optional(Type.String({ format: 'date-time', description: 'Absent while all is well.' })),
+  idle: Type.Boolean({ description: 'It has been stopped for more than a day.' }),
+  status: Type.String({
+    enum: SERVICE_STATES.filter((state) => state !== 'stopped'),
+    description: 'Like state, but a stopped service is down.',
+  }),
   counts: Type.Object({
-    total: Count('Instances that should run: healthy, suspect and failed ones.'),
+    total: Count('Instances that should run: all but the stopped ones.'),
     healthy: Count('Active and not suspect.'),
+    not_checked: Count('Listed by a watcher that has no check for them.'),
     suspect: Count('Active, but their connection is lost.'),
+    unknown: Count('Their watchers are gone.'),
     failed: Count('Inactive after a silence, a failed check or an exit.'),
-    stopped: Count('Signed off as planned, or not yet started.'),
+    stopped: Count('Signed off as planned, replaced, or not yet started.'),
+    starting: Count('Those of the stopped ones that have not been healthy yet.'),
   }),
   down: Type.Optional(
     Type.Object(
@@ -58,77 +80,110 @@ export const ServiceSchema = Type.Object({
   uptime_percent: UptimePercent,
   flapping: Type.Boolean({ description: 'Instances failed three times in 15 minutes, and came back in between.' }),
   summary: Type.String({ description: 'Of the newest instance.' }),
+  entity_url: Type.Optional(Type.String({ description: 'Of the newest instance.' })),
+  tools_count: Count('Of the newest instance.'),
   versions: Type.Array(Type.String(), { description: 'Of the active instances, or of all if none is active.' }),
   protocols: Type.Array(Type.String()),
   keys: Type.Array(Type.Object({ public_key: Type.String(), until: Type.Optional(Time) }), {
     description: 'Keys of the secrets that may create instances. Those of earlier secrets have an end.',
   }),
-  expire_seconds: Type.Number({ description: 'Time after which inactive instances disappear.' }),
+  expire_seconds: Type.Number({ description: 'Time after which inactive instances disappear. 0: never.' }),
+  mcp_name: Type.Optional(Type.String({ description: 'Name in the MCP registry that the owner has reserved.' })),
   created_at: Time,
   updated_at: Time,
 })
 export type ServiceJson = Static<typeof ServiceSchema>
 
-export const ServiceDetailSchema = Type.Object({
-  ...ServiceSchema.properties,
-  instances: Type.Array(EntityRef, { description: 'The selected instances: healthy ones first, then by id.' }),
-  instances_total: Type.Integer({ description: 'Number of selected instances on all pages.' }),
+/** A service as of one moment. */
+export interface ServiceReading {
+  readonly service: CatalogService
+  readonly entities: readonly EntityView[]
+  readonly instances: readonly Instance[]
+  readonly json: ServiceJson
+}
+
+/** Returns undefined if the service was removed meanwhile. */
+export const readService = async (
+  { catalog, history }: Pick<Registry, 'catalog' | 'history'>,
+  service: CatalogService,
+): Promise<ServiceReading | undefined> => {
+  const { id, name, developerId, developerHandle, declared } = service
+  const past = await history.summary(id)
+  const [health, entities, instances] = [catalog.health(id), catalog.entities(id), catalog.instances(id)]
+  if (health === undefined) return undefined
+  const holdsName = (): boolean => {
+    const found = catalog.find(name)
+    return found.ok && found.value.id === id
+  }
+  const json = {
+    service_id: id,
+    name,
+    title: titleOf(service),
+    implied: declared === undefined,
+    developer_id: developerId ?? '',
+    ...(developerHandle !== undefined && { developer_handle: developerHandle }),
+    ...(declared === undefined ? impliedJson(entities, holdsName()) : declaredJson(declared)),
+    ...healthJson(health, past),
+    ...offerJson(entities, instances),
+  }
+  return { service, entities, instances, json }
+}
+
+const declaredJson = ({ record, fqan, rival, holdsName, expireMs }: ServiceView) => ({
+  ...(fqan !== undefined && { fqan }),
+  holds_name: holdsName,
+  ...(record.mcpName !== undefined && { mcp_name: record.mcpName.name }),
+  ...(rival !== undefined && { name_rival: rivalJson(rival) }),
+  keys: record.keys.map(({ publicKey, untilMs }) => ({
+    public_key: formatKey(publicKey),
+    ...(untilMs !== undefined && { until: isoTime(untilMs) }),
+  })),
+  expire_seconds: expireMs / 1_000,
+  created_at: isoTime(record.registeredAtMs),
+  updated_at: isoTime(record.updatedAtMs),
 })
 
-export const INSTANCE_STATES = ['healthy', 'suspect', 'failed', 'stopped'] as const
-export type InstanceState = (typeof INSTANCE_STATES)[number]
+const impliedJson = (entities: readonly EntityView[], holdsName: boolean) => ({
+  holds_name: holdsName,
+  keys: [],
+  expire_seconds: 0,
+  created_at: isoTime(entities.reduce((ms, { record }) => Math.min(ms, record.registeredAtMs), 2 ** 44)),
+  updated_at: isoTime(entities.reduce((ms, { record }) => Math.max(ms, record.updatedAtMs), 0)),
+})
 
-export const stateOf = ({ status, suspect, inactiveReason = 'stopped' }: EntityView): InstanceState => {
-  if (status === 'active') return suspect === true ? 'suspect' : 'healthy'
-  return inactiveReason === 'stopped' || inactiveReason === 'goodbye' ? 'stopped' : 'failed'
-}
-
-export const countsOf = (instances: readonly EntityView[]): ServiceJson['counts'] => {
-  const counts = { healthy: 0, suspect: 0, failed: 0, stopped: 0 }
-  for (const instance of instances) counts[stateOf(instance)]++
-  return { total: instances.length - counts.stopped, ...counts }
-}
-
-const statusOf = ({ healthy, total }: ServiceJson['counts']): ServiceJson['status'] => {
-  if (healthy === 0) return 'down'
-  return healthy < total ? 'degraded' : 'healthy'
-}
-
-export const serviceJson = (
-  view: ServiceView,
-  instances: readonly EntityView[],
+const healthJson = (
+  { is, counts, total, cause, sinceMs, isIdle }: ServiceHealth,
   past: ServiceSummary | undefined,
-): ServiceJson => {
-  const { record, developerHandle, fqan, rival } = view
-  const active = instances.filter(({ status }) => status === 'active')
-  const profiles = (active.length > 0 ? active : instances)
-    .toSorted((a, b) => b.record.registeredAtMs - a.record.registeredAtMs)
-    .map((instance) => instance.record.profile)
-  const counts = countsOf(instances)
+) => ({
+  state: is,
+  ...(cause !== undefined && { cause }),
+  ...(sinceMs !== undefined && { since: isoTime(sinceMs) }),
+  idle: isIdle,
+  status: is === 'stopped' ? 'down' : is,
+  counts: { total, ...counts, stopped: counts.stopped + counts.starting },
+  ...((is === 'down' || is === 'stopped') && downJson(past?.last)),
+  uptime_percent: past === undefined || is === 'not_checked' ? null : percentOf(past),
+  flapping: past?.isFlapping ?? false,
+})
+
+const offerJson = (entities: readonly EntityView[], instances: readonly Instance[]) => {
+  const [up, active] = [
+    new Set(
+      instances.flatMap(({ health, entityIds }) => (isUp(health) || health.is === 'suspect' ? entityIds[0] : [])),
+    ),
+    entities.filter(({ status }) => status === 'active'),
+  ]
+  const shown = [active.filter(({ id }) => up.has(id)), active].find(({ length }) => length > 0) ?? entities
+  const newest = shown.toSorted((a, b) => b.record.registeredAtMs - a.record.registeredAtMs).slice(0, DESCRIBED_MAX)
+  const profiles = newest.map(({ record }) => record.profile)
+  const url = profiles[0]?.serviceEndpoint ?? profiles[0]?.url
   return {
-    service_id: view.id,
-    name: record.name,
-    developer_id: record.developerId,
-    ...(developerHandle === undefined ? {} : { developer_handle: developerHandle }),
-    ...(fqan === undefined ? {} : { fqan }),
-    ...sharedRelayJson((active.length > 0 ? active : instances).find(({ relayUrl }) => relayUrl !== undefined)),
-    holds_name: view.holdsName,
-    ...(rival === undefined ? {} : { name_rival: rivalJson(rival) }),
-    status: statusOf(counts),
-    counts,
-    ...(counts.healthy === 0 ? downJson(past?.last) : {}),
-    uptime_percent: past === undefined ? null : percentOf(past),
-    flapping: past?.isFlapping ?? false,
+    ...sharedRelayJson(shown.find(({ relayUrl }) => relayUrl !== undefined)),
     summary: profiles[0]?.summary ?? '',
+    ...(url ? { entity_url: safeUrl(url) } : {}),
+    tools_count: profiles[0]?.tools?.count ?? 0,
     versions: [...new Set(profiles.flatMap(({ version }) => version ?? []))],
     protocols: [...new Set(profiles.flatMap(({ capabilitySummary }) => protocolsOf(capabilitySummary)))],
-    keys: record.keys.map(({ publicKey, untilMs }) => ({
-      public_key: formatKey(publicKey),
-      ...(untilMs === undefined ? {} : { until: isoTime(untilMs) }),
-    })),
-    expire_seconds: view.expireMs / 1_000,
-    created_at: isoTime(record.registeredAtMs),
-    updated_at: isoTime(record.updatedAtMs),
   }
 }
 

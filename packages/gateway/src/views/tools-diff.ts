@@ -1,6 +1,6 @@
 /** Compares two versions of tools, word by word. */
 import type { ToolSet } from '@rollcall/core'
-import { canonicalJson, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
+import { canonicalJson, isJsonObject, type Json, normalTool, type Tool } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { nextIteration } from '../paging/pages.ts'
 
@@ -48,7 +48,7 @@ export const diffTools = async (before: ToolSet, after: ToolSet): Promise<ToolCh
     const fields = [{ field: 'instructions', parts: await partsOf(before.instructions, after.instructions) }]
     changes.push({ tool: null, change: changeOf(before.instructions, after.instructions), fields })
   }
-  for (const [at, [from, to]] of pairsOf(before.tools, after.tools).entries()) {
+  for (const [at, [from, to]] of pairsOf(before.tools.map(normalTool), after.tools.map(normalTool)).entries()) {
     const fields: ToolChange['fields'] = []
     for (const [field, old, now] of differences(from, to)) fields.push({ field, parts: await partsOf(old, now) })
     changes.push({ tool: (to ?? from)?.name ?? '', change: changeOf(from, to), fields })

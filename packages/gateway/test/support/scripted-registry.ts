@@ -160,6 +160,21 @@ export class ScriptedRegistry implements Registry {
     instances: () => [],
   }
 
+  readonly catalog: Registry['catalog'] = {
+    get: () => undefined,
+    of: () => undefined,
+    find: () => fail('service_not_found', 'no such service'),
+    named: () => [],
+    entities: () => [],
+    instances: () => [],
+    health: () => undefined,
+    isContested: async () => false,
+    list: async () => ({ services: [], total: 0, counts: {} }),
+    watchers: () => [],
+    watcher: () => undefined,
+    subscribe: () => () => undefined,
+  }
+
   readonly names: Names = {
     apply: async (id, operation, context) =>
       this.#write({ name: 'names.apply', operation, id, context }, () => this.#entity(id)),
@@ -247,7 +262,7 @@ export class ScriptedRegistry implements Registry {
   readonly history: History = {
     find: ({ limit }) => ({ transitions: this.transitions.slice(0, limit), completeSinceMs: WALL_MS - 1_000 }),
     periods: async (id) => this.periods.get(id),
-    summary: (id) => this.summaries.get(id),
+    summary: async (id) => this.summaries.get(id),
   }
 
   readonly tools: Registry['tools'] = { versions: () => [], read: async () => undefined, removedServers: () => [] }

@@ -51,7 +51,9 @@ FIELDS = frozenset(
         "tags",
         "tools",
         "transport",
+        "verdict",
         "version",
+        "watcher_proof",
     }
 )
 

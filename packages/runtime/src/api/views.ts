@@ -6,7 +6,10 @@ import {
   clockOffsetMs,
   type EntityState,
   type EntityView,
+  entityHealth,
+  inactiveReasonOf,
   initialLiveness,
+  isOverruled,
   isSuspect,
   itemOf,
   type Mesh,
@@ -14,7 +17,6 @@ import {
   type RegistryState,
 } from '@rollcall/core'
 import {
-  type Beat,
   base16,
   type EntityId,
   type EntityRecord,
@@ -22,7 +24,6 @@ import {
   exposedPathOf,
   type Failure,
   fail,
-  goodbyeReasonOf,
   type NodeId,
   ok,
   type RelayAddress,
@@ -95,6 +96,7 @@ export class Views {
     const isActive = state.shownNow(entity) === 'active'
     const lastBeat = beatOfUse(entity.live)
     const lastBeatMs = lastBeat?.timeMs
+    const health = entityHealth(state, entity, nowMs)
     const { developerHandle, fqan, nameProblem } = this.#directory.nameOf(record, name)
     const relay = this.#relayAddress?.()
     const exposedPath = relay && exposedPathOf(record)
@@ -103,7 +105,9 @@ export class Views {
       record,
       status: isActive ? 'active' : 'inactive',
       suspect: isSuspect(entity.live),
-      inactiveReason: isActive ? undefined : lastBeat && inactiveReasonOf(lastBeat),
+      inactiveReason: isActive ? undefined : inactiveReasonOf(lastBeat),
+      state: health,
+      isOverruled: isActive && health.is === 'unknown' && isOverruled(state, record.id, nowMs),
       lastBeatMs,
       // Gossip carries only one heartbeat per renewal period for entities at other nodes.
       asOfMs: home === undefined || home === state.self ? nowMs : Math.min(nowMs, newest?.timeMs ?? nowMs),
@@ -195,9 +199,6 @@ export class Views {
     return [mine, ...others.sort((a, b) => (a.id < b.id ? -1 : 1))]
   }
 }
-
-const inactiveReasonOf = (beat: Beat): EntityView['inactiveReason'] =>
-  beat.status === 'active' ? 'silence' : (goodbyeReasonOf(beat) ?? 'goodbye')
 
 const rounded = (ms: number | undefined): number | undefined =>
   ms === undefined ? undefined : Math.round(10 * ms) / 10

@@ -10,6 +10,7 @@ import {
   FIELDS,
   hasServerFields,
   isJsonObject,
+  isWatcher,
   type Json,
   type Profile,
   protocolsOf,
@@ -110,10 +111,10 @@ class SuspectDocument extends RecordDocument {
   }
 }
 
-/** Returns the search document of a registered entity; undefined for tombstones and developers. */
+/** Returns the search document of a registered entity; undefined for tombstones, developers and watchers. */
 export const documentOf = ({ entry, live, shown }: EntityState): RecordDocument | undefined => {
   const record = recordIn(entry)
-  if (record === undefined) return undefined
+  if (record === undefined || isWatcher(record)) return undefined
   // Rank by the last gossiped heartbeat, which is the same on all nodes (F1).
   const beat = live.gossiped ?? live.newest
   const Document = isSuspect(live) ? SuspectDocument : RecordDocument

@@ -9,7 +9,7 @@ import {
   recordIn,
   tombstoneIn,
 } from '@rollcall/protocol'
-import { OrderedIds } from './ordered-ids.ts'
+import { Ordered } from './ordered.ts'
 
 export interface Listed {
   readonly entity: EntityState
@@ -29,9 +29,9 @@ const AFTER_IDS = '~'
 
 export class Listing {
   readonly #state: RegistryState
-  readonly #all = new OrderedIds()
-  readonly #categories = new Map<string, OrderedIds>()
-  readonly #tombstones = new OrderedIds()
+  readonly #all = new Ordered<EntityId>()
+  readonly #categories = new Map<string, Ordered<EntityId>>()
+  readonly #tombstones = new Ordered<EntityId>()
 
   constructor(state: RegistryState) {
     this.#state = state
@@ -49,7 +49,7 @@ export class Listing {
       if (ids?.size === 0) this.#categories.delete(from)
     }
     if (to !== undefined) {
-      const ids = this.#categories.get(to) ?? new OrderedIds()
+      const ids = this.#categories.get(to) ?? new Ordered<EntityId>()
       ids.add(id)
       this.#categories.set(to, ids)
     }
@@ -119,7 +119,7 @@ export class Listing {
  * Without others in their place, a reader could take a short page for the last one.
  */
 const fullPage = <T>(
-  ids: OrderedIds,
+  ids: Ordered<EntityId>,
   { start, end, limit }: { readonly start: number; readonly end: number; readonly limit: number },
   read: (ids: readonly EntityId[]) => readonly T[],
 ): T[] => {

@@ -25,6 +25,7 @@ import {
   type ServiceId,
 } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
+import { ImpliedTracks } from './implied-tracks.ts'
 import { ServiceTracks } from './service-tracks.ts'
 import {
   append,
@@ -49,6 +50,8 @@ export interface UptimeRecorderInit {
   readonly log: Log
   /** Returns why the state of this node could be wrong. */
   readonly ownProblem: () => string | undefined
+  /** The track of a declared service has changed. */
+  readonly onService?: (id: ServiceId) => void
 }
 
 /** Subject of the track of this node. */
@@ -67,6 +70,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
   readonly #tracks: TrackStore
   readonly #witness: Witness
   readonly #services: ServiceTracks
+  readonly #implied: ImpliedTracks
   readonly #startedMs: number
   #own: Track = []
   #tickedMs: number
@@ -85,8 +89,9 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
   constructor(init: UptimeRecorderInit) {
     this.#init = init
     this.#tracks = new TrackStore(init)
-    this.#witness = new Witness(init.state, init.settings.intervalMs + init.settings.suspectMs)
+    this.#witness = new Witness(init.state, init.clock, init.settings.intervalMs + init.settings.suspectMs)
     this.#services = new ServiceTracks(init.state, this.#witness)
+    this.#implied = new ImpliedTracks(init.state, this.#tracks)
     this.#startedMs = this.#nowMs()
     this.#tickedMs = this.#startedMs
   }
@@ -98,7 +103,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
     for await (const [id, track] of this.#tracks.tracks(SERVICE_PREFIX)) this.#services.restore(id, track)
   }
 
-  observe({ transitions, suspicions }: Pick<Effects, 'transitions' | 'suspicions'>): void {
+  observe({ transitions, suspicions, replaced }: Pick<Effects, 'transitions' | 'suspicions' | 'replaced'>): void {
     const { state, settings } = this.#init
     if ((transitions.length === 0 && suspicions.length === 0) || state.isEdge()) return
     const services = new Map<ServiceId, { cause?: Mark; unknownSinceMs?: number | undefined }>()
@@ -122,8 +127,20 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
       const cause = this.#markEntity(id, atMs, serviceId)
       if (serviceId !== undefined) services.set(serviceId, { cause, unknownSinceMs })
     }
+    for (const record of replaced) this.#implied.onReplaced(record)
     for (const [id, { cause, unknownSinceMs }] of services) this.#markService(id, cause, unknownSinceMs)
     if (this.#tracks.waiting >= SLICE && !this.#isFailing) void this.#write()
+  }
+
+  /** Records the marks of entities whose health may have changed without a transition. */
+  review(ids: Iterable<EntityId>): void {
+    for (const id of ids) {
+      const entity = this.#init.state.entities.get(id)
+      if (this.#witness.markOf(entity) === 'not_registered') continue
+      const serviceId = recordIn(entity?.entry)?.service?.id
+      const cause = this.#markEntity(id, this.#nowMs(), serviceId)
+      if (serviceId !== undefined) this.#markService(serviceId, cause)
+    }
   }
 
   /** Follows whether this node knows the state, and starts the work that is due. */
@@ -137,7 +154,8 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
     this.#tickedMs = nowMs
     for (const node of this.#witness.tick(monotonicMs, isAway)) this.#back.add(node)
     const isDue = monotonicMs - this.#writtenMs >= WRITE_MS
-    const hasWork = !this.#isReconciled || this.#back.size > 0 || this.#rowsToSweep >= SLICE
+    const hasWork =
+      !this.#isReconciled || this.#back.size > 0 || this.#rowsToSweep >= SLICE || (isDue && this.#implied.hasWork)
     if (hasWork && !isAway && (isDue || !this.#isFailing)) {
       this.#tending ??= this.#guarded(this.#tend()).finally(() => {
         this.#tending = undefined
@@ -149,26 +167,30 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#tending
+    await this.#guarded(this.#implied.inherit())
     await this.#writing
     if (!this.#init.state.isEdge()) await this.#write()
   }
 
   async periods(id: EntityId, sinceMs: number): Promise<readonly Period[] | undefined> {
+    const implied = isServiceId(id) ? await this.#implied.read(id) : undefined
+    if (implied !== undefined) return this.#periodsOf(implied, sinceMs)
     const track = isServiceId(id) ? this.#services.trackOf(id) : await this.#tracks.read(id)
     return track.length === 0 && !this.#init.state.entities.has(id) ? undefined : this.#periodsOf(track, sinceMs)
   }
 
-  summary(id: ServiceId): ServiceSummary {
-    const track = this.#services.trackOf(id)
-    const mark = lastMarkOf(track)
-    // An outage starts with the first change after the last healthy time.
-    const first = track[track.findLastIndex((change) => markOf(change) === 'healthy') + 1] ?? track.at(-1)
-    const hasRun = first !== undefined && mark !== 'not_registered'
+  async summary(id: ServiceId): Promise<ServiceSummary> {
+    const track = (await this.#implied.read(id)) ?? this.#services.trackOf(id)
     return {
       ...uptimeOf(this.#periodsOf(track, 0)),
-      isFlapping: this.#services.isFlapping(id, this.#nowMs()),
-      last: hasRun ? { fromMs: timeOf(first), ...conditionOf(mark) } : undefined,
+      isFlapping: this.#services.isFlapping(id, track, this.#nowMs()),
+      last: lastIn(track),
     }
+  }
+
+  /** Returns the latest change of a declared service. */
+  lastOf(id: ServiceId): ServiceSummary['last'] {
+    return lastIn(this.#services.trackOf(id))
   }
 
   #periodsOf(track: readonly number[], sinceMs: number): Period[] {
@@ -204,6 +226,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
       this.#services.add(id, change)
       this.#tracks.add(id, change)
     }
+    this.#init.onService?.(id)
   }
 
   #write(): Promise<void> {
@@ -230,6 +253,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
 
   async #tend(): Promise<void> {
     if (!this.#isReconciled) await this.#reconcile()
+    await this.#implied.inherit()
     if (this.#back.size > 0) {
       const back = new Set(this.#back)
       this.#back.clear()
@@ -277,9 +301,16 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
   }
 
   #keeps(id: string, track: Track): boolean {
-    if (id === SELF || this.#init.state.entities.has(id as EntityId)) return true
+    if (id === SELF || this.#init.state.entities.has(id as EntityId) || this.#implied.keeps(id)) return true
     if (timeOf(track.at(-1) ?? 0) > this.#nowMs() - GONE_MS) return true
     if (parseServiceId(id) !== undefined) this.#services.forget(id)
     return false
   }
+}
+
+const lastIn = (track: readonly number[]): ServiceSummary['last'] => {
+  const mark = lastMarkOf(track)
+  // An outage starts with the first change after the last healthy time.
+  const first = track[track.findLastIndex((change) => markOf(change) === 'healthy') + 1] ?? track.at(-1)
+  return first === undefined || mark === 'not_registered' ? undefined : { fromMs: timeOf(first), ...conditionOf(mark) }
 }

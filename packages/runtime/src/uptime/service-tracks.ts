@@ -4,7 +4,7 @@
  */
 import { beatOfUse, type RegistryState } from '@rollcall/core'
 import type { NodeId, ServiceId } from '@rollcall/protocol'
-import { append, CHANGES_MAX, conditionOf, lastMarkOf, type Mark, markOf, type Track, timeOf } from './track.ts'
+import { append, CHANGES_MAX, isDown, isFailure, lastMarkOf, type Mark, markOf, type Track, timeOf } from './track.ts'
 import type { Witness } from './witness.ts'
 
 /** A service is flapping after this many failures within the time, with a recovery between each two. */
@@ -20,8 +20,12 @@ interface Followed {
   silentNode: NodeId | undefined
 }
 
-export const isFailure = (mark: Mark): boolean => mark === 'suspect' || conditionOf(mark).state === 'failed'
-const isDown = (mark: Mark): boolean => mark !== 'healthy' && conditionOf(mark).state !== 'unknown'
+/** Returns the times at which a service lost its last healthy instance by a failure. */
+const failuresIn = (track: readonly number[]): number[] =>
+  track.filter((change, i) => isFailure(markOf(change)) && markOf(track[i - 1] ?? 0) === 'healthy').map(timeOf)
+
+const areFlaps = (failures: readonly number[] | undefined, nowMs: number): boolean =>
+  (failures?.at(-FLAPS) ?? Number.NEGATIVE_INFINITY) > nowMs - FLAPS_WITHIN_MS
 
 export class ServiceTracks {
   readonly #state: RegistryState
@@ -34,10 +38,9 @@ export class ServiceTracks {
   }
 
   restore(id: string, track: Track): void {
-    const failures = track.filter((change, i) => isFailure(markOf(change)) && markOf(track[i - 1] ?? 0) === 'healthy')
     const last = lastMarkOf(track)
     const silentNode = isDown(last) || last === 'not_registered' ? undefined : this.#state.self
-    this.#services.set(id, { track, failures: failures.slice(-FLAPS).map(timeOf), hasRecovered: true, silentNode })
+    this.#services.set(id, { track, failures: failuresIn(track).slice(-FLAPS), hasRecovered: true, silentNode })
   }
 
   forget(id: string): void {
@@ -64,8 +67,9 @@ export class ServiceTracks {
     followed.failures = [...followed.failures, atMs].slice(-FLAPS)
   }
 
-  isFlapping(id: ServiceId, nowMs: number): boolean {
-    return (this.#services.get(id)?.failures.at(-FLAPS) ?? Number.NEGATIVE_INFINITY) > nowMs - FLAPS_WITHIN_MS
+  /** Of an implied service, only the failures in its track are known. */
+  isFlapping(id: ServiceId, track: readonly number[], nowMs: number): boolean {
+    return areFlaps(this.#services.get(id)?.failures ?? failuresIn(track), nowMs)
   }
 
   /** Returns the current mark of a service. @param cause new mark of the instance that has just changed */
@@ -82,7 +86,7 @@ export class ServiceTracks {
         followed.silentNode = undefined
         return mark
       }
-      if (entity === undefined || mark === 'not_registered') continue
+      if (entity === undefined || mark === 'not_registered' || mark === 'starting') continue
       marks.add(mark)
       const beatMs = beatOfUse(entity.live)?.timeMs ?? 0
       if (!isDown(mark)) followed.silentNode = this.#witness.silentNodeOf(entity)
@@ -93,6 +97,11 @@ export class ServiceTracks {
     if (silentNode !== undefined && this.#witness.awaits(silentNode))
       return silentNode === this.#state.self ? 'node_away' : 'cut_off'
     followed.silentNode = undefined
+    if (marks.has('not_checked')) return 'not_checked'
+    if (![...marks].some(isFailure)) {
+      if (marks.has('unobserved') || (marks.size === 0 && before === 'unobserved')) return 'unobserved'
+      if (cause === 'stopped' && marks.has(cause)) return cause
+    }
     // The cause of an outage stays when the instances expire.
     if (isDown(before) && (before !== 'suspect' || marks.has('suspect'))) return before
     if (cause !== undefined && isDown(cause)) return cause

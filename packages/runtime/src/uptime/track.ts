@@ -17,6 +17,9 @@ const CONDITIONS = {
   cut_off: { state: 'unknown', reason: 'cut_off' },
   not_registered: { state: 'unknown', reason: 'not_registered' },
   node_away: { state: 'unknown', reason: 'node_away' },
+  unobserved: { state: 'unknown', reason: 'unobserved' },
+  not_checked: { state: 'unknown', reason: 'not_checked' },
+  starting: { state: 'unknown', reason: 'starting' },
 } as const satisfies Record<string, Condition>
 
 export type Mark = keyof typeof CONDITIONS
@@ -30,6 +33,9 @@ export const changeOf = (atMs: number, mark: Mark): number => Math.floor(atMs) *
 export const timeOf = (change: number): number => Math.floor(change / MARKS_MAX)
 export const markOf = (change: number): Mark => MARKS[change % MARKS_MAX] ?? 'no_record'
 export const conditionOf = (mark: Mark): Condition => CONDITIONS[mark]
+
+export const isFailure = (mark: Mark): boolean => mark === 'suspect' || conditionOf(mark).state === 'failed'
+export const isDown = (mark: Mark): boolean => mark !== 'healthy' && conditionOf(mark).state !== 'unknown'
 
 export const lastMarkOf = (track: readonly number[]): Mark => markOf(track.at(-1) ?? 0)
 

@@ -1,16 +1,18 @@
 /** Tells what this node knows of an entity now. It knows nothing of one that went silent behind a node that it cannot hear. */
-import { beatOfUse, type EntityState, type RegistryState } from '@rollcall/core'
-import { goodbyeReasonOf, type NodeId, recordIn } from '@rollcall/protocol'
+import { beatOfUse, type Clock, type EntityState, entityHealth, type RegistryState } from '@rollcall/core'
+import { type NodeId, recordIn } from '@rollcall/protocol'
 import type { Mark } from './track.ts'
 
 export class Witness {
   readonly #state: RegistryState
+  readonly #clock: Clock
   readonly #returnMs: number
   /** Monotonic times until which the entities of a node may still turn up. This node is listed after it was away. */
   readonly #awaited = new Map<NodeId, number>()
 
   /** @param returnMs time that entities get to turn up after their node is back */
-  constructor(state: RegistryState, returnMs: number) {
+  constructor(state: RegistryState, clock: Clock, returnMs: number) {
+    this.#clock = clock
     this.#state = state
     this.#returnMs = returnMs
     this.#awaited.set(state.self, Number.POSITIVE_INFINITY)
@@ -46,8 +48,8 @@ export class Witness {
     const node = this.silentNodeOf(entity)
     if (node !== undefined && this.#awaited.has(this.#state.self)) return 'node_away'
     if (node !== undefined && this.awaits(node)) return 'cut_off'
-    if (entity.live.active)
-      return node !== undefined || entity.live.suspicion?.isRefuted === false ? 'suspect' : 'healthy'
-    return beat.status === 'active' ? 'crashed' : (goodbyeReasonOf(beat) ?? 'stopped')
+    const { is, reason } = entityHealth(this.#state, entity, this.#clock.wallMs())
+    if (is === 'failed') return reason === 'check_failed' || reason === 'exited' ? reason : 'crashed'
+    return is === 'unknown' ? 'unobserved' : is
   }
 }

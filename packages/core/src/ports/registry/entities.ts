@@ -5,6 +5,7 @@ import type {
   EntityType,
   Failure,
   GoodbyeReason,
+  Health,
   JsonObject,
   NodeId,
   Operation,
@@ -54,6 +55,10 @@ export interface EntityView {
   readonly suspect?: boolean
   /** Why an entity that has sent beats is inactive: the reason of its goodbye, `goodbye` if it stated none, or `silence`. */
   readonly inactiveReason?: GoodbyeReason | 'goodbye' | 'silence' | undefined
+  /** Absent for an entity of a linked registry; `healthIn` reads both. */
+  readonly state?: Health
+  /** It is active only by the last word of a watcher that is gone, and another watcher knows that it is not up (H2). */
+  readonly isOverruled?: boolean
   /** Time of the newest known beat, in the entity's clock; undefined before the first. */
   readonly lastBeatMs: number | undefined
   /** Wall time up to which `lastBeatMs` is known to be the newest. */

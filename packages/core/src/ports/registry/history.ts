@@ -7,8 +7,8 @@ export interface History {
   find(filter: HistoryFilter): { readonly transitions: readonly Transition[]; readonly completeSinceMs: number }
   /** Returns the periods of an entity or a service from `sinceMs` until now. Undefined if this node knows nothing of it. */
   periods(id: EntityId, sinceMs: number): Promise<readonly Period[] | undefined>
-  /** Summarizes the last 30 days of a service without reading the store. */
-  summary(id: ServiceId): ServiceSummary | undefined
+  /** Summarizes the last 30 days of a service. Only an implied one needs the store. */
+  summary(id: ServiceId): Promise<ServiceSummary | undefined>
 }
 
 export const HISTORY_MS: number = 30 * 86_400_000
@@ -23,6 +23,7 @@ export type Condition =
   | { readonly state: 'stopped'; readonly reason?: 'revoked' }
   /** `node_away`: this node was down or not ready. `cut_off`: it did not hear the node of the entity. */
   | { readonly state: 'unknown'; readonly reason: 'no_record' | 'node_away' | 'cut_off' | 'not_registered' }
+  | { readonly state: 'unknown'; readonly reason: 'unobserved' | 'not_checked' | 'starting' }
 
 /** Periods are in ascending order and leave no gaps. */
 export type Period = Condition & { readonly fromMs: number; readonly toMs: number }

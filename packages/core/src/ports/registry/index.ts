@@ -6,6 +6,7 @@
  * call that fails with `node_not_ready` or `storage_unavailable` changed nothing.
  */
 import type { AuditChain } from './audit.ts'
+import type { Catalog } from './catalog.ts'
 import type { Cluster } from './cluster.ts'
 import type { Developers } from './developers.ts'
 import type { Entities } from './entities.ts'
@@ -24,6 +25,7 @@ export interface Registry {
   readonly developers: Developers
   readonly names: Names
   readonly services: Services
+  readonly catalog: Catalog
   readonly search: Search
   readonly cluster: Cluster
   readonly audit: AuditChain
@@ -34,6 +36,7 @@ export interface Registry {
 }
 
 export type * from './audit.ts'
+export * from './catalog.ts'
 export * from './cluster.ts'
 export type * from './developers.ts'
 export type * from './entities.ts'

@@ -1,7 +1,7 @@
 /** Services with an owner, and their instances (O1 to O6). */
 import type { DeveloperId, EntityId, Operation, Result, ServiceId, ServiceRecord } from '@rollcall/protocol'
 import type { Deregistered, EntityView, RequestContext } from './entities.ts'
-import { mergeObserved, type Observable } from './observed.ts'
+import { isRouted, mergeObserved, type Observable } from './observed.ts'
 
 export interface Services {
   /** Creates or updates the service that the operation names. Fails with `already_registered` or `service_not_found`. */
@@ -57,7 +57,7 @@ export interface NameClaim {
  * before calling it, so that a false report can empty no answer. An endpoint with several watchers appears once.
  */
 export const routable = <T extends Observable>(entities: readonly T[]): T[] => {
-  const active = entities.filter(({ status }) => status === 'active')
+  const active = entities.filter(isRouted)
   const healthy = active.filter(({ suspect }) => suspect !== true)
   return mergeObserved(healthy.length > 0 ? healthy : active)
 }

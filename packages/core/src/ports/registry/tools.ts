@@ -34,7 +34,7 @@ export interface ServerIdentity {
   readonly version: string
   readonly fqan?: string | undefined
   readonly developerId?: DeveloperId | undefined
-  /** Result of `observedKeyOf`, hashed. */
+  /** Hash of the owner, name and URL of an endpoint that watchers observe. */
   readonly observed?: string | undefined
   /** Of a valid `server_json`. */
   readonly declared?: { readonly name: string; readonly version: string } | undefined

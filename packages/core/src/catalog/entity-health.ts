@@ -1,0 +1,63 @@
+/** Gives `healthOf` what this node knows of an entity (H3). */
+import {
+  type Beat,
+  type EntityId,
+  goodbyeReasonOf,
+  type Health,
+  healthOf,
+  recordIn,
+  type Signs,
+} from '@rollcall/protocol'
+import { beatOfUse, isSuspect } from '../liveness/rules.ts'
+import type { EntityState, RegistryState } from '../state/state.ts'
+
+const START_DEFAULT_MS = 30_000
+
+export const inactiveReasonOf = (beat: Beat | undefined): Signs['inactiveReason'] =>
+  beat && (beat.status === 'active' ? 'silence' : (goodbyeReasonOf(beat) ?? 'goodbye'))
+
+/** Returns false also if this node lacks the entity of the watcher. */
+export const isWatcherGone = ({ entities }: RegistryState, watcher: EntityId | undefined): boolean => {
+  const live = watcher && entities.get(watcher)?.live
+  return live !== undefined && (isSuspect(live) || (!live.active && beatOfUse(live) !== undefined))
+}
+
+/** Returns the time from which a failing check counts as a failure; 0 if it does at once. */
+export const startEndMs = ({ settings, services }: RegistryState, { entry }: EntityState): number => {
+  const verdict = services.watches.get(entry.id)?.verdict
+  if (verdict?.state !== 'starting') return 0
+  const { started_ms: startedMs = 0, start_seconds: seconds } = verdict
+  const startMs = seconds === undefined ? (settings.startMs ?? START_DEFAULT_MS) : 1_000 * seconds
+  return Math.max(recordIn(entry)?.registeredAtMs ?? 0, startedMs) + startMs
+}
+
+/** @param beat a later one that a peer knows. */
+export const entityHealth = (state: RegistryState, entity: EntityState, nowMs: number, beat?: Beat): Health => {
+  const { entry, live } = entity
+  const watch = state.services.watches.get(entry.id)
+  const isActive = live.active && beat?.status !== 'inactive'
+  const suspect = isSuspect(live)
+  return healthOf({
+    isActive,
+    isSuspect: suspect,
+    inactiveReason: isActive ? undefined : inactiveReasonOf(beat ?? beatOfUse(live)),
+    isOrphan: suspect && live.suspicion?.isRefuted !== false,
+    watcher: watch?.isObserved !== true ? undefined : isWatcherGone(state, watch.watcher) ? 'gone' : 'present',
+    verdict: watch?.verdict,
+    mayStart: watch !== undefined && nowMs < startEndMs(state, entity),
+  })
+}
+
+/** Time from the loss of a connection to its report (U2). */
+const REPORT_MS = 2_000
+
+/** Estimates when an entity that is not healthy stopped being so, or was registered if it never was. */
+export const endMsOf = ({ settings }: RegistryState, { entry, live }: EntityState): number => {
+  const beat = beatOfUse(live)
+  if (beat === undefined) return recordIn(entry)?.registeredAtMs ?? 0
+  if (beat.status === 'inactive') return beat.timeMs
+  const lost = live.suspicion?.isRefuted === false ? live.suspicion : undefined
+  const lastMs = Math.max(beat.timeMs, live.silenceMs, lost?.timeMs ?? 0)
+  const reportedMs = lost?.seenMs === undefined ? Number.POSITIVE_INFINITY : lost.seenMs - REPORT_MS
+  return Math.max(lastMs, Math.min(reportedMs, lastMs + settings.intervalMs))
+}

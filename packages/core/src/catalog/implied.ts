@@ -1,0 +1,124 @@
+/**
+ * Decides to which service an entity belongs (H1). Entities without a declared service form an implied one by their developer and
+ * their name. It has no entry, and one slot in a map.
+ */
+import {
+  base16,
+  type EntityRecord,
+  type Entry,
+  foldText,
+  isWatcher,
+  type ServiceId,
+  sha256,
+  slugOf,
+  utf8,
+} from '@rollcall/protocol'
+import { WideMap } from '@rollcall/utils'
+
+/** The members that the entities of an implied service have in common. */
+export type Named = Pick<EntityRecord, 'name' | 'developerId'>
+
+const PREFIX = 'zns:service:'
+const SLOT_DIGITS = 8
+const HASH_BYTES = 12
+const NONE: readonly never[] = []
+
+/** Names that differ only in case, spaces or Unicode form are one name. */
+export const plainName = (name: string): string => foldText(name).replace(/\s+/g, ' ')
+
+/** FNV-1a, cut to a small integer, which needs no memory of its own. Names with one DNS label share it. */
+const slotOf = (name: string): number => {
+  const plain = plainName(name)
+  const text = slugOf(plain) || plain
+  let hash = 0x811c9dc5 | 0
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
+  return hash >>> 2
+}
+
+export const impliedKeyOf = ({ name, developerId }: Named): string => `${plainName(name)}\n${developerId ?? ''}`
+
+/** The id starts with the slot, so that no map of ids is needed. */
+export const impliedIdOf = (named: Named): ServiceId => {
+  const slot = slotOf(named.name).toString(16).padStart(SLOT_DIGITS, '0')
+  return (PREFIX + slot + base16(sha256(utf8(impliedKeyOf(named))).subarray(0, HASH_BYTES))) as ServiceId
+}
+
+/** Returns the service of an entity, declared or implied. The entity of a watcher has none. */
+export const serviceIdOfEntity = (record: EntityRecord): ServiceId | undefined =>
+  isWatcher(record) ? undefined : (record.service?.id ?? impliedIdOf(record))
+
+export const isImplied = (entry: Entry | undefined): entry is EntityRecord =>
+  entry?.kind === 'record' && entry.service === undefined && !isWatcher(entry)
+
+/** The entities of one implied service. Most have one. */
+export type Namesakes = EntityRecord | Set<EntityRecord>
+
+export const firstOf = (members: Namesakes): EntityRecord =>
+  members instanceof Set ? (members.values().next().value as EntityRecord) : members
+
+export const allOf = (members: Namesakes | undefined): readonly EntityRecord[] =>
+  members instanceof Set ? [...members] : members === undefined ? NONE : [members]
+
+export class ImpliedServices {
+  /** A slot with several services has a map by their keys. */
+  readonly #slots = new WideMap<number, Namesakes | Map<string, Namesakes>>((slot) => slot >>> 14)
+
+  add(entry: Entry): void {
+    if (!isImplied(entry)) return
+    const slot = slotOf(entry.name)
+    const known = this.#slots.get(slot)
+    if (known === undefined) return this.#slots.set(slot, entry)
+    const key = impliedKeyOf(entry)
+    if (known instanceof Map) return void known.set(key, joined(known.get(key), entry))
+    const knownKey = impliedKeyOf(firstOf(known))
+    this.#slots.set(slot, knownKey === key ? joined(known, entry) : new Map([[knownKey, known]]).set(key, entry))
+  }
+
+  remove(entry: Entry): void {
+    if (!isImplied(entry)) return
+    const slot = slotOf(entry.name)
+    const known = this.#slots.get(slot)
+    if (known instanceof Map) {
+      const key = impliedKeyOf(entry)
+      if (isEmptied(known.get(key), entry)) known.delete(key)
+    }
+    if (known instanceof Map ? known.size === 0 : isEmptied(known, entry)) this.#slots.delete(slot)
+  }
+
+  /** Returns the members of the service with this developer and name. */
+  of(named: Named): Namesakes | undefined {
+    const known = this.#slots.get(slotOf(named.name))
+    if (known === undefined || known === named) return known
+    const key = impliedKeyOf(named)
+    if (known instanceof Map) return known.get(key)
+    return impliedKeyOf(firstOf(known)) === key ? known : undefined
+  }
+
+  get(id: ServiceId): Namesakes | undefined {
+    const slot = Number.parseInt(id.slice(PREFIX.length, PREFIX.length + SLOT_DIGITS), 16)
+    return servicesIn(this.#slots.get(slot)).find((members) => impliedIdOf(firstOf(members)) === id)
+  }
+
+  /** Returns the services of all developers that have this name, or have it as their DNS label. */
+  named(name: string): readonly Namesakes[] {
+    const wanted = plainName(name)
+    return servicesIn(this.#slots.get(slotOf(name))).filter((members) => {
+      const own = firstOf(members).name
+      return plainName(own) === wanted || slugOf(own) === wanted
+    })
+  }
+
+  /** Yields one member of each service. */
+  *all(): Generator<EntityRecord> {
+    for (const known of this.#slots.values()) for (const members of servicesIn(known)) yield firstOf(members)
+  }
+}
+
+const servicesIn = (known: Namesakes | Map<string, Namesakes> | undefined): readonly Namesakes[] =>
+  known instanceof Map ? [...known.values()] : known === undefined ? NONE : [known]
+
+const joined = (members: Namesakes | undefined, record: EntityRecord): Namesakes =>
+  members === undefined ? record : (members instanceof Set ? members : new Set([members])).add(record)
+
+const isEmptied = (members: Namesakes | undefined, record: EntityRecord): boolean =>
+  members === record || (members instanceof Set && members.delete(record) && members.size === 0)

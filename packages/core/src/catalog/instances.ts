@@ -1,0 +1,102 @@
+/** Turns the entities of a service into its instances (H2, H4). */
+import {
+  because,
+  compareText,
+  type EntityId,
+  type EntityRecord,
+  type Health,
+  INSTANCE_STATES,
+  recordIn,
+} from '@rollcall/protocol'
+import type { Instance } from '../ports/registry/catalog.ts'
+import type { RegistryState } from '../state/state.ts'
+import { endMsOf, entityHealth, isWatcherGone } from './entity-health.ts'
+import type { Watch } from './watch-index.ts'
+
+/** The verdict of one entity. */
+interface Seen {
+  readonly record: EntityRecord
+  readonly watch: Watch | undefined
+  readonly health: Health
+  readonly endMs: number
+  /** Of the verdicts on one instance, the least counts. */
+  readonly rank: number
+}
+
+type Observers = readonly [best: Seen, ...others: Seen[]]
+
+const REPLACED = because('stopped', 'replaced')
+/** What a watcher that is there says comes before what nobody knows. */
+const STOPPED_RANK = INSTANCE_STATES.indexOf('unknown') - 0.5
+
+export const isUp = ({ is }: Health): boolean => is === 'healthy' || is === 'not_checked'
+export const isFailing = ({ is }: Health): boolean => is === 'failed' || is === 'suspect'
+
+const see = (state: RegistryState, id: EntityId, nowMs: number): Seen | undefined => {
+  const entity = state.entities.get(id)
+  const record = recordIn(entity?.entry)
+  if (entity === undefined || record === undefined) return undefined
+  const [watch, health] = [state.services.watches.get(id), entityHealth(state, entity, nowMs)]
+  const isSeenStopped = health.is === 'stopped' && !isWatcherGone(state, watch?.watcher)
+  const rank = isSeenStopped ? STOPPED_RANK : INSTANCE_STATES.indexOf(health.is)
+  return { record, watch, health, rank, endMs: isUp(health) ? 0 : endMsOf(state, entity) }
+}
+
+const byVerdict = (a: Seen, b: Seen): number =>
+  a.rank - b.rank ||
+  (a.health.is === 'unknown' ? b.endMs - a.endMs : 0) ||
+  a.record.registeredAtMs - b.record.registeredAtMs ||
+  compareText(a.record.id, b.record.id)
+
+/** Returns true if another observer knows that the instance of an entity is not up. */
+export const isOverruled = (state: RegistryState, id: EntityId, nowMs: number): boolean => {
+  const { watches } = state.services
+  const [instance] = instancesOf(state, watches.observersAt(watches.get(id)?.key), nowMs)
+  return instance !== undefined && !isUp(instance.health) && instance.health.is !== 'unknown'
+}
+
+export const instancesOf = (state: RegistryState, ids: Iterable<EntityId>, nowMs: number): readonly Instance[] => {
+  const byKey = new Map<string, [Seen, ...Seen[]]>()
+  for (const id of ids) {
+    const seen = see(state, id, nowMs)
+    if (seen === undefined) continue
+    const key = seen.watch?.key ?? id
+    if (byKey.get(key)?.push(seen) === undefined) byKey.set(key, [seen])
+  }
+  const all = [...byKey.values()].map((observers) => observers.sort(byVerdict))
+  const replaced = new Set(all.length < 2 ? [] : [...restarted(all.map(([best]) => best)), ...moved(all)])
+  return all.map((observers) => ({
+    entityIds: observers.map(({ record }) => record.id) as [EntityId, ...EntityId[]],
+    health: replaced.has(observers[0]) ? REPLACED : observers[0].health,
+    sinceMs: isUp(observers[0].health) ? undefined : observers[0].endMs,
+  }))
+}
+
+/**
+ * A program that restarts has a new key, and the failed one stays listed. Each later start replaces one failure, and a
+ * replacement that fails needs its own. A watcher lists a failed target only while it is wanted, so none of those is replaced.
+ */
+const restarted = (all: readonly Seen[]): readonly Seen[] => {
+  const failed = all.filter(({ health, watch }) => isFailing(health) && watch?.isObserved !== true)
+  if (failed.length === 0) return failed
+  const starts = all.flatMap(({ health, record }) => (health.is === 'starting' ? [] : record.registeredAtMs))
+  starts.sort((a, b) => a - b)
+  let next = 0
+  return failed
+    .sort((a, b) => a.endMs - b.endMs)
+    .filter(({ endMs }) => {
+      while ((starts[next] ?? Number.POSITIVE_INFINITY) <= endMs) next++
+      return next++ < starts.length
+    })
+}
+
+/** A watcher that is gone keeps the old address of a container that another watcher has since seen at a new one. */
+const moved = (all: readonly Observers[]): readonly Seen[] => {
+  const writtenMs = new Map<string | undefined, number>()
+  for (const [{ watch, health, record }] of all)
+    if (watch?.place !== undefined && health.is !== 'unknown')
+      writtenMs.set(watch.place, Math.max(writtenMs.get(watch.place) ?? 0, record.updatedAtMs))
+  return all.flatMap(([best]) =>
+    best.health.is === 'unknown' && (writtenMs.get(best.watch?.place) ?? 0) > best.endMs ? best : [],
+  )
+}

@@ -1,0 +1,115 @@
+/** One service with its instances, and who observes each. */
+import { type CatalogService, type EntityView, healthIn, type Instance } from '@rollcall/core'
+import { field, type Values } from '@rollcall/http'
+import {
+  type EntityId,
+  fail,
+  ID_LABEL,
+  INSTANCE_STATES,
+  type InstanceState,
+  isSelected,
+  ok,
+  type Result,
+} from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import type { GatewayContext } from '../context.ts'
+import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
+import { EntityRef } from '../views/schemas.ts'
+import { readService, ServiceSchema } from '../views/service-view.ts'
+import { SELECTOR_FIELDS, selectorOf } from './selector.ts'
+
+const WORST: readonly InstanceState[] = [
+  'suspect',
+  'failed',
+  'unknown',
+  'starting',
+  'healthy',
+  'not_checked',
+  'stopped',
+]
+const ORDER = field.choice<readonly InstanceState[]>(
+  { '': INSTANCE_STATES, best: INSTANCE_STATES, worst: WORST },
+  { description: 'best (default): healthy instances first. worst: suspect and failed ones first.' },
+)
+export const DETAIL_FIELDS = { ...SELECTOR_FIELDS, order: ORDER, limit: field.limit(200, 1_000), offset: field.count() }
+
+const OBSERVERS_MAX = 20
+
+const InstanceMembers = Type.Object({
+  since: Type.Optional(Type.String({ format: 'date-time', description: 'Since when it is not healthy.' })),
+  checked_at: Type.Optional(
+    Type.String({ format: 'date-time', description: 'Latest heartbeat that confirmed its state at this node.' }),
+  ),
+  container: Type.Optional(Type.String({ description: 'Name of its container, or the id that its owner gave it.' })),
+  observers: Type.Array(Type.Object({ name: Type.String(), entity_id: Type.String(), state: Type.String() }), {
+    description: 'The watchers, each with its entity and its verdict. Empty if the instance reports on itself.',
+  }),
+})
+
+export const ServiceDetailSchema = Type.Object({
+  ...ServiceSchema.properties,
+  contested: Type.Boolean({
+    description: 'Anybody can join this name, and its instances may have different owners. Call one by its id.',
+  }),
+  instances: Type.Array(Type.Intersect([EntityRef, InstanceMembers]), {
+    description: 'The selected instances, each as the entity whose verdict counts: healthy ones first, then by id.',
+  }),
+  instances_total: Type.Integer({ description: 'Number of selected instances on all pages.' }),
+})
+
+export const serviceDetail = async (
+  context: GatewayContext,
+  service: CatalogService,
+  query: Values<typeof DETAIL_FIELDS>,
+): Promise<Result<object>> => {
+  const { registry } = context
+  const contested = await registry.catalog.isContested(service.id)
+  const reading = await readService(registry, service)
+  if (reading === undefined) return fail('service_not_found', 'the service was removed meanwhile')
+  const views = new Map(reading.entities.map((view) => [view.id, view]))
+  const selector = selectorOf(query)
+  const selected = reading.instances
+    .flatMap((instance) => {
+      const view = views.get(instance.entityIds[0])
+      return view !== undefined && isSelected(view.record.profile, selector) ? { instance, view } : []
+    })
+    .sort((a, b) => (a.view.id < b.view.id ? -1 : 1))
+  const ordered = query.order.flatMap((state) => selected.filter(({ instance }) => instance.health.is === state))
+  const page = ordered.slice(query.offset, query.offset + query.limit)
+  return ok({
+    ...reading.json,
+    contested,
+    instances: await Promise.all(page.map(({ instance, view }) => instanceJson(context, instance, view, views))),
+    instances_total: selected.length,
+  })
+}
+
+const instanceJson = async (
+  context: GatewayContext,
+  { health, sinceMs, entityIds }: Instance,
+  view: EntityView,
+  views: ReadonlyMap<EntityId, EntityView>,
+): Promise<object> => {
+  const { registry, settings } = context
+  const options = { ttlSeconds: settings.heartbeat.inactiveThresholdSeconds, nodeId: registry.cluster.nodeId }
+  const container = view.record.profile.labels?.[ID_LABEL]
+  const checkedMs = health.is === 'not_checked' ? undefined : await checkedMsOf(context, view)
+  return withFields(listedEntityJson({ ...view, state: health }, options), {
+    since: sinceMs === undefined ? undefined : isoTime(sinceMs),
+    checked_at: checkedMs === undefined ? undefined : isoTime(checkedMs),
+    container,
+    observers: entityIds.slice(0, OBSERVERS_MAX).flatMap((id) => {
+      const observer = views.get(id)
+      const name = observer?.record.profile.observedBy
+      return observer === undefined || name === undefined ? [] : { name, entity_id: id, state: healthIn(observer).is }
+    }),
+  })
+}
+
+/** A watcher reports a failure once. Its own heartbeats then confirm that nothing has changed. */
+const checkedMsOf = async ({ registry }: GatewayContext, view: EntityView): Promise<number | undefined> => {
+  const id = view.record.profile.watcherProof?.entity_id
+  const watcher = id === undefined || view.status === 'active' ? undefined : await registry.entities.get(id, 'local')
+  const isConfirmed = watcher?.ok === true && healthIn(view).is !== 'unknown' && view.lastBeatMs !== undefined
+  return isConfirmed ? Math.max(view.lastBeatMs, watcher.value.lastBeatMs ?? 0) : view.lastBeatMs
+}

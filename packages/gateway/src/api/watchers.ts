@@ -1,0 +1,68 @@
+/** `/v1/watchers`: the programs that keep instances listed (H6). */
+import type { WatcherView } from '@rollcall/core'
+import { field, inQuery } from '@rollcall/http'
+import { foldText, ID_LABEL, LIMITS, ok } from '@rollcall/protocol'
+import { type Static, Type } from '@sinclair/typebox'
+import { type Route, route } from '../route.ts'
+import { isoTime } from '../views/entity-view.ts'
+
+const Time = Type.String({ format: 'date-time' })
+
+const WatcherSchema = Type.Object({
+  entity_id: Type.String(),
+  name: Type.String(),
+  developer_handle: Type.Optional(Type.String()),
+  version: Type.Optional(Type.String()),
+  sources: Type.String({ description: 'What it reads, such as docker or the name of a file.' }),
+  mark: Type.String({ description: 'Tells watchers with one key and name apart.' }),
+  present: Type.Boolean(),
+  since: Type.Optional(Type.String({ format: 'date-time', description: 'Since when it is gone.' })),
+  last_heartbeat: Type.Optional(Time),
+  home_node: Type.Optional(Type.String()),
+  services: Type.Integer({ description: 'Services in which it has entries.' }),
+  unobserved: Type.Integer({ description: 'Those of them with an instance that nobody observes, while it is gone.' }),
+})
+
+export const watcherRoutes: readonly Route[] = [
+  route({
+    id: 'listWatchers',
+    endpoint: 'GET /v1/watchers',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    needsReady: true,
+    query: inQuery({ name: field.text(LIMITS.nameCharsMax), limit: field.limit(1_000, 1_000), offset: field.count() }),
+    docs: {
+      summary: 'List watchers, those that are gone first',
+      tag: 'entities',
+      responses: { 200: Type.Object({ watchers: Type.Array(WatcherSchema), total: Type.Integer() }) },
+    },
+    handler: ({ context, query: { name, limit, offset } }) => {
+      const all = context.registry.catalog
+        .watchers()
+        .filter((watcher) => name === '' || foldText(watcher.name) === foldText(name))
+        .sort((a, b) => Number(a.isPresent) - Number(b.isPresent))
+      return ok({ watchers: all.slice(offset, offset + limit).map(watcherJson), total: all.length })
+    },
+  }),
+]
+
+const watcherJson = (watcher: WatcherView): Static<typeof WatcherSchema> => {
+  const { entity, name, isPresent, sinceMs, services, unobserved } = watcher
+  const { id, developerHandle, lastBeatMs, homeNode } = entity
+  const { version, summary, labels } = entity.record.profile
+  return {
+    entity_id: id,
+    name,
+    ...(developerHandle !== undefined && { developer_handle: developerHandle }),
+    ...(version !== undefined && { version }),
+    sources: summary,
+    mark: labels?.[ID_LABEL] ?? '',
+    present: isPresent,
+    ...(sinceMs !== undefined && { since: isoTime(sinceMs) }),
+    ...(lastBeatMs !== undefined && { last_heartbeat: isoTime(lastBeatMs) }),
+    ...(homeNode !== undefined && { home_node: homeNode }),
+    services,
+    unobserved,
+  }
+}

@@ -1,0 +1,96 @@
+/** What a watcher writes into records: which entity vouches for an entry, and what its check found (H2, H3). */
+import { isJsonObject, type Json, type JsonObject } from './canonical-json.ts'
+import type { SignatureCheck, Signer } from './crypto.ts'
+import type { FieldType } from './field-types.ts'
+import { type EntityId, entityIdOf, parseEntityId } from './ids.ts'
+import { formatSignature, parseSignature } from './keys.ts'
+import { fail } from './result.ts'
+import { DOMAINS, signedBytes } from './signed-bytes.ts'
+import { cutText } from './user-text.ts'
+
+/** Category of the entity that a watcher has for itself. */
+export const WATCHER_CATEGORY = 'rollcall.watcher'
+/** Label that tells the entries of one name apart. Of a container, it is the name that its replacement also has. */
+export const ID_LABEL = 'rollcall.id'
+
+export const isWatcher = ({ category }: { readonly category: string }): boolean => category === WATCHER_CATEGORY
+
+export interface WatcherProof extends JsonObject {
+  readonly entity_id: EntityId
+  readonly signature: string
+}
+
+export const watcherProofJson = (watcher: Signer, entryKey: Uint8Array): WatcherProof => ({
+  entity_id: entityIdOf('agent', watcher.publicKey),
+  signature: formatSignature(watcher.sign(signedBytes(DOMAINS.watcher, entryKey))),
+})
+
+export const watcherProofCheck = (
+  proof: WatcherProof,
+  watcherKey: Uint8Array,
+  entryKey: Uint8Array,
+): SignatureCheck => ({
+  publicKey: watcherKey,
+  messages: [signedBytes(DOMAINS.watcher, entryKey)],
+  signature: parseSignature(proof.signature) ?? new Uint8Array(),
+})
+
+const VERDICT_STATES = ['starting', 'failed', 'not_checked'] as const
+export const CAUSE_CHARS_MAX = 300
+export const START_SECONDS_MAX = 86_400
+
+/** Absent while the check passes. A goodbye has no room for a cause, and health data stays at one node. */
+export interface Verdict extends JsonObject {
+  readonly state: (typeof VERDICT_STATES)[number]
+  readonly cause?: string
+  /** When a program started under an earlier registration, in milliseconds since the Unix epoch. */
+  readonly started_ms?: number
+  /** Time to start that the owner has set. */
+  readonly start_seconds?: number
+}
+
+const readProof = (value: Json): WatcherProof | undefined => {
+  if (!isJsonObject(value) || typeof value.entity_id !== 'string' || typeof value.signature !== 'string')
+    return undefined
+  const id = parseEntityId(value.entity_id)
+  return id && parseSignature(value.signature) && { entity_id: id, signature: value.signature }
+}
+
+const isUpTo = (value: Json | undefined, max: number): value is number =>
+  typeof value === 'number' && value >= 0 && value <= max
+
+const readVerdict = (value: Json): Verdict | undefined => {
+  if (!isJsonObject(value)) return undefined
+  const { cause, started_ms: startedMs, start_seconds: seconds } = value
+  const state = VERDICT_STATES.find((one) => one === value.state)
+  return (
+    state && {
+      state,
+      ...(typeof cause === 'string' && cause !== '' && { cause: cutText(cause, CAUSE_CHARS_MAX) }),
+      ...(isUpTo(startedMs, 2 ** 44) && { started_ms: startedMs }),
+      ...(isUpTo(seconds, START_SECONDS_MAX) && { start_seconds: seconds }),
+    }
+  )
+}
+
+const objectField = <T>(read: (value: Json) => T | undefined, properties: JsonObject): FieldType<T | undefined> => ({
+  form: 'plain',
+  schema: { type: 'object', properties },
+  problem: (value, field) =>
+    read(value) === undefined
+      ? fail('validation_failed', `${field} is not an object with a valid ${Object.keys(properties)[0]}`, { field })
+      : undefined,
+  read,
+})
+
+export const watcherProof: FieldType<WatcherProof | undefined> = objectField(readProof, {
+  entity_id: { type: 'string' },
+  signature: { type: 'string' },
+})
+
+export const verdict: FieldType<Verdict | undefined> = objectField(readVerdict, {
+  state: { type: 'string', enum: [...VERDICT_STATES] },
+  cause: { type: 'string' },
+  started_ms: { type: 'number' },
+  start_seconds: { type: 'number' },
+})

@@ -1,0 +1,253 @@
+/** Implements the port of the catalog on the rules in `core/src/catalog`. */
+import {
+  addressOf,
+  type Catalog,
+  type CatalogPage,
+  type CatalogQuery,
+  type CatalogService,
+  type Claimant,
+  type Clock,
+  type Effects,
+  type EntityView,
+  endMsOf,
+  type Instance,
+  impliedIdOf,
+  instancesOf,
+  isImplied,
+  isWatcherGone,
+  type RegistryState,
+  routable,
+  type ServiceHealth,
+  type Services,
+  serviceHealth,
+  titleOf,
+  type WatcherView,
+} from '@rollcall/core'
+import {
+  compareText,
+  type EntityId,
+  type EntityRecord,
+  fail,
+  isServiceId,
+  ok,
+  quoteText,
+  type Result,
+  recordIn,
+  type ServiceId,
+  watcherProofCheck,
+} from '@rollcall/protocol'
+import type { Directory } from '../api/directory.ts'
+import type { Views } from '../api/views.ts'
+import type { SignatureVerifier } from '../replication/signature-verifier.ts'
+import type { RuntimeSettings } from '../settings.ts'
+import type { UptimeRecorder } from '../uptime/recorder.ts'
+import { QuietChanges } from './changes.ts'
+import { headOf, headOfEntity, memberIdsOf } from './members.ts'
+import { liveliest, servicesNamed } from './names.ts'
+import { Ranking } from './ranking.ts'
+
+export interface CatalogInit {
+  readonly state: RegistryState
+  readonly settings: Pick<RuntimeSettings, 'isOpenToAll'>
+  readonly clock: Clock
+  readonly signatures: SignatureVerifier
+  readonly directory: Directory
+  readonly views: Views
+  readonly services: Services
+  readonly uptime: Pick<UptimeRecorder, 'lastOf' | 'review'>
+}
+
+const CANDIDATES_MAX = 10
+
+export class ServiceCatalog implements Catalog {
+  readonly #init: CatalogInit
+  readonly #ranking: Ranking
+  readonly #changes: QuietChanges
+  readonly #listeners = new Set<(id: EntityId) => void>()
+  readonly #proofs = new WeakMap<EntityRecord, Promise<boolean>>()
+
+  constructor(init: CatalogInit) {
+    this.#init = init
+    this.#ranking = new Ranking(init.state, init.clock, (head) => this.#healthOf(head))
+    this.#changes = new QuietChanges(init.state, init.clock)
+  }
+
+  get(id: ServiceId): CatalogService | undefined {
+    const head = headOf(this.#init.state, id)
+    return head && this.#service(head)
+  }
+
+  of(entity: EntityId): CatalogService | undefined {
+    const head = headOfEntity(this.#init.state, entity)
+    return head && this.#service(head)
+  }
+
+  named(text: string): readonly CatalogService[] {
+    return servicesNamed(this.#init.state, this.#init.directory, text).map((head) => this.#service(head))
+  }
+
+  find(text: string): Result<CatalogService> {
+    const { state, directory } = this.#init
+    const found = liveliest(state, servicesNamed(state, directory, text))
+    const services = found.slice(0, CANDIDATES_MAX).map((head) => this.#service(head))
+    const [first] = services
+    if (first === undefined) return fail('service_not_found', `no service has the name ${quoteText(text)}`)
+    if (found.length === 1) return ok(first)
+    const candidates = services.map((one) => (one.developerHandle === undefined ? one.id : titleOf(one))).sort()
+    return fail(
+      'ambiguous',
+      `${found.length} services have the name ${quoteText(text)}; use ${candidates.join(' or ')}`,
+      {
+        candidates,
+      },
+    )
+  }
+
+  entities(id: ServiceId): readonly EntityView[] {
+    const { state, views } = this.#init
+    return [...memberIdsOf(state, headOf(state, id))].sort(compareText).flatMap((member) => {
+      const view = views.find(member)
+      return view.ok ? [view.value] : []
+    })
+  }
+
+  instances(id: ServiceId): readonly Instance[] {
+    return this.#instancesOf(headOf(this.#init.state, id))
+  }
+
+  health(id: ServiceId): ServiceHealth | undefined {
+    const head = headOf(this.#init.state, id)
+    return head && this.#healthOf(head)
+  }
+
+  async isContested(id: ServiceId): Promise<boolean> {
+    const { state, settings } = this.#init
+    const head = headOf(state, id)
+    if (head === undefined || head.developerId !== undefined || settings.isOpenToAll === false) return false
+    const entities = this.entities(id)
+    const addresses = new Set(routable(entities).map(({ record }) => addressOf(record)))
+    if (addresses.size < 2) return false
+    const claimed = new Map<EntityId, Map<string, EntityRecord[]>>()
+    for (const { record } of entities) {
+      const [watcher, address] = [state.services.watches.get(record.id)?.watcher, addressOf(record)]
+      if (watcher === undefined || !addresses.has(address)) continue
+      const known = claimed.get(watcher) ?? new Map<string, EntityRecord[]>()
+      claimed.set(watcher, known.set(address, [...(known.get(address) ?? []), record]))
+    }
+    for (const known of claimed.values()) {
+      if (known.size < addresses.size) continue
+      const proofs = [...known.values()].map((records) => Promise.all(records.map((one) => this.#isVouched(one))))
+      if ((await Promise.all(proofs)).every((valid) => valid.includes(true))) return false
+    }
+    return true
+  }
+
+  async list(query: CatalogQuery): Promise<CatalogPage> {
+    const { heads, ...page } = await this.#ranking.page(query)
+    return { ...page, services: heads.map((head) => this.#service(head)) }
+  }
+
+  watchers(): readonly WatcherView[] {
+    const all = [...this.#init.state.services.watches.watchers].flatMap((id) => this.watcher(id) ?? [])
+    return all.sort((a, b) => compareText(a.name, b.name) || compareText(a.entity.id, b.entity.id))
+  }
+
+  watcher(id: EntityId): WatcherView | undefined {
+    const { state, views } = this.#init
+    const { watches } = state.services
+    const [held, view] = [state.entities.get(id), views.find(id)]
+    if (held === undefined || !view.ok || !watches.watchers.has(id)) return undefined
+    const isPresent = !isWatcherGone(state, id)
+    const [services, unobserved] = [new Set<string>(), new Set<string>()]
+    for (const entry of watches.entriesOf(id)) {
+      const head = headOfEntity(state, entry)
+      const service = head?.kind === 'record' ? impliedIdOf(head) : head?.id
+      if (service === undefined || services.size === services.add(service).size || isPresent) continue
+      const isItsOwn = ({ health, entityIds }: Instance): boolean =>
+        health.is === 'unknown' && entityIds.some((one) => watches.get(one)?.watcher === id)
+      if (this.#instancesOf(head).some(isItsOwn)) unobserved.add(service)
+    }
+    const { name, profile } = view.value.record
+    return {
+      entity: view.value,
+      name: profile.observedBy ?? name,
+      isPresent,
+      sinceMs: isPresent ? undefined : endMsOf(state, held),
+      services: services.size,
+      unobserved: unobserved.size,
+    }
+  }
+
+  subscribe(listener: (id: EntityId) => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  observe(effects: Effects): void {
+    const { state } = this.#init
+    if (state.isEdge()) return
+    this.#announce(this.#changes.after(effects))
+    if (!this.#ranking.isKept) return
+    for (const record of effects.replaced) if (isImplied(record)) this.#ranking.touch(record)
+    for (const { id, serviceId } of [...effects.transitions, ...effects.suspicions])
+      this.#ranking.touch(serviceId === undefined ? headOfEntity(state, id) : state.services.get(serviceId))
+    for (const { id, labels } of effects.transitions) {
+      if (!isServiceId(id)) continue
+      // The record of a removed service is gone, and its place follows from these members alone.
+      this.#ranking.touch(state.services.get(id) ?? ({ kind: 'service', id, ...labels } as Claimant))
+    }
+  }
+
+  /** Notes that the history of a declared service has changed. */
+  onHistory(id: ServiceId): void {
+    this.#ranking.touch(this.#init.state.services.get(id))
+  }
+
+  tick(): void {
+    this.#announce(this.#changes.due())
+  }
+
+  #announce(ids: ReadonlySet<EntityId>): void {
+    if (ids.size === 0) return
+    this.#init.uptime.review(ids)
+    for (const id of ids) {
+      this.#ranking.touch(headOfEntity(this.#init.state, id))
+      for (const listener of this.#listeners) listener(id)
+    }
+  }
+
+  #service(head: Claimant): CatalogService {
+    const { directory, services } = this.#init
+    const { name, developerId } = head
+    return {
+      id: head.kind === 'service' ? head.id : impliedIdOf(head),
+      name,
+      developerId,
+      developerHandle: developerId && directory.handleOf(developerId),
+      declared: head.kind === 'service' ? services.get(head.id) : undefined,
+    }
+  }
+
+  #instancesOf(head: Claimant | undefined): readonly Instance[] {
+    const { state, clock } = this.#init
+    return instancesOf(state, memberIdsOf(state, head), clock.wallMs())
+  }
+
+  #healthOf(head: Claimant): ServiceHealth {
+    const { uptime, clock } = this.#init
+    const last = head.kind === 'service' ? uptime.lastOf(head.id) : undefined
+    return serviceHealth(this.#instancesOf(head), { createdAtMs: head.registeredAtMs, last }, clock.wallMs())
+  }
+
+  /** Nodes of earlier releases admit any value as a proof, so it is verified where it matters (H7). */
+  async #isVouched(record: EntityRecord): Promise<boolean> {
+    const { state, signatures } = this.#init
+    const proof = record.profile.watcherProof
+    const watcher = proof && recordIn(state.entities.get(proof.entity_id)?.entry)
+    if (proof === undefined || watcher === undefined) return false
+    const isValid =
+      this.#proofs.get(record) ?? signatures.verify(watcherProofCheck(proof, watcher.publicKey, record.publicKey))
+    this.#proofs.set(record, isValid)
+    return isValid
+  }
+}

@@ -1,0 +1,61 @@
+/**
+ * Finds the entities whose health or routing changes without a transition: by a goodbye of an inactive one, a verdict, the end of
+ * the time to start, the fate of a watcher, or what another observer sees.
+ */
+import { beatOfUse, type Clock, type Effects, instanceKeyOf, type RegistryState, startEndMs } from '@rollcall/core'
+import type { EntityId } from '@rollcall/protocol'
+
+export class QuietChanges {
+  readonly #state: RegistryState
+  readonly #clock: Clock
+  readonly #startEnds = new Map<EntityId, number>()
+
+  constructor(state: RegistryState, clock: Clock) {
+    this.#state = state
+    this.#clock = clock
+    for (const id of state.services.watches.ids()) this.#awaitStart(id)
+  }
+
+  after({ reindex, replaced, transitions, suspicions }: Effects): ReadonlySet<EntityId> {
+    const { entities, services } = this.#state
+    const { watches } = services
+    const changed = new Set<EntityId>()
+    if (reindex.length === 0) return changed
+    const announced = new Set([...transitions, ...suspicions].map(({ id }) => id))
+    for (const id of reindex) {
+      const live = entities.get(id)?.live
+      const isGoodbye = live?.active === false && beatOfUse(live)?.status === 'inactive'
+      if (isGoodbye && !announced.has(id)) changed.add(id)
+      if (!isGoodbye && !announced.has(id)) continue
+      for (const entry of watches.entriesOf(id)) this.#addObservers(changed, entry)
+      this.#addObservers(changed, id)
+      this.#awaitStart(id)
+    }
+    for (const record of replaced) {
+      if (record.profile.verdict !== undefined) changed.add(record.id)
+      for (const other of watches.observersAt(instanceKeyOf(record))) changed.add(other)
+    }
+    return changed
+  }
+
+  /** Returns the entities whose time to start has just ended. */
+  due(): ReadonlySet<EntityId> {
+    const nowMs = this.#clock.wallMs()
+    const due = new Set<EntityId>()
+    for (const [id, endMs] of this.#startEnds) if (endMs <= nowMs && this.#startEnds.delete(id)) due.add(id)
+    return due
+  }
+
+  #addObservers(changed: Set<EntityId>, id: EntityId): void {
+    const { watches } = this.#state.services
+    const watch = watches.get(id)
+    if (watch !== undefined) for (const observer of [id, ...watches.observersAt(watch.key)]) changed.add(observer)
+  }
+
+  #awaitStart(id: EntityId): void {
+    const entity = this.#state.entities.get(id)
+    const endMs = entity === undefined ? 0 : startEndMs(this.#state, entity)
+    if (endMs > 0) this.#startEnds.set(id, endMs)
+    else this.#startEnds.delete(id)
+  }
+}

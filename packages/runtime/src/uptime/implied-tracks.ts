@@ -1,0 +1,98 @@
+/**
+ * Joins the track of an implied service from those of its entities when it is read, so that it takes no memory. Only what removed
+ * entities leave behind is stored for the service.
+ */
+import { allOf, beatOfUse, impliedIdOf, isImplied, type RegistryState } from '@rollcall/core'
+import type { EntityId, EntityRecord, ServiceId } from '@rollcall/protocol'
+import { append, changeOf, isDown, lastMarkOf, type Mark, markOf, type Track, timeOf } from './track.ts'
+import type { TrackStore } from './track-store.ts'
+
+/** Entities whose tracks are read: those that sent beats last. */
+const JOINED_MAX = 64
+/** Services whose removed entities wait to be stored. */
+const WAITING_MAX = 2_000
+const PREFIX = 'implied:'
+
+export class ImpliedTracks {
+  readonly #state: RegistryState
+  readonly #tracks: TrackStore
+  readonly #removed = new Map<ServiceId, EntityId[]>()
+
+  constructor(state: RegistryState, tracks: TrackStore) {
+    this.#state = state
+    this.#tracks = tracks
+  }
+
+  /** Returns undefined if there is no such service. */
+  async read(id: ServiceId): Promise<Track | undefined> {
+    const { services, entities } = this.#state
+    const members = allOf(services.implied.get(id)).map((record) => {
+      const live = entities.get(record.id)?.live
+      return { id: record.id, beatMs: (live && beatOfUse(live)?.timeMs) ?? 0 }
+    })
+    if (members.length === 0) return undefined
+    const latest = members.filter(({ beatMs }) => beatMs > 0).sort((a, b) => b.beatMs - a.beatMs)
+    return this.#join(
+      id,
+      latest.slice(0, JOINED_MAX).map((one) => one.id),
+    )
+  }
+
+  /** Notes a record that was replaced or removed. */
+  onReplaced(record: EntityRecord): void {
+    const { services, entities } = this.#state
+    if (!isImplied(record) || entities.get(record.id)?.entry.kind === 'record') return
+    // A watcher may list the replacement a moment later.
+    if (services.implied.of(record) === undefined && record.profile.observedBy === undefined) return
+    const id = impliedIdOf(record)
+    const waiting = this.#removed.get(id) ?? []
+    if (waiting.length < JOINED_MAX && this.#removed.size < WAITING_MAX) this.#removed.set(id, [...waiting, record.id])
+  }
+
+  get hasWork(): boolean {
+    return this.#removed.size > 0
+  }
+
+  /** Adds the tracks of removed entities to those of their services. Calls must not overlap. */
+  async inherit(): Promise<void> {
+    for (const [id, removed] of [...this.#removed]) {
+      // The first change is dated back, so the joined track replaces the stored one.
+      for (const change of await this.#join(id, [])) this.#tracks.add(PREFIX + id, change)
+      if (this.#removed.get(id) === removed) this.#removed.delete(id)
+    }
+  }
+
+  /** Returns true for the stored track of a service that exists. */
+  keeps(subject: string): boolean {
+    return (
+      subject.startsWith(PREFIX) &&
+      this.#state.services.implied.get(subject.slice(PREFIX.length) as ServiceId) !== undefined
+    )
+  }
+
+  async #join(id: ServiceId, members: readonly EntityId[]): Promise<Track> {
+    const subjects = new Set([PREFIX + id, ...(this.#removed.get(id) ?? []), ...members])
+    return joinTracks(await Promise.all([...subjects].map((subject) => this.#tracks.read(subject))))
+  }
+}
+
+/** A service is healthy while one entity is. Otherwise it has the mark of the one that it lost last, while that one keeps it. */
+const joinTracks = (tracks: readonly Track[]): Track => {
+  const changes = tracks.flatMap((track, member) => track.map((change) => ({ change, member })))
+  const joined: Track = []
+  /** The member that changed last is last. */
+  const marks = new Map<number, Mark>()
+  let lostLast = -1
+  for (const { change, member } of changes.sort((a, b) => a.change - b.change)) {
+    marks.delete(member)
+    if (markOf(change) !== 'not_registered') marks.set(member, markOf(change))
+    const [all, before] = [[...marks.values()], lastMarkOf(joined)]
+    const up = UP.find((mark) => all.includes(mark))
+    if (up === undefined && isDown(before) && marks.get(lostLast) === before) continue
+    lostLast = [...marks.keys()].at(-1) ?? -1
+    append(joined, changeOf(timeOf(change), up ?? all.at(-1) ?? 'not_registered'))
+  }
+  return joined
+}
+
+const UP: readonly Mark[] = ['healthy', 'not_checked']
