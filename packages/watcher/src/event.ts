@@ -11,6 +11,6 @@ export interface RunningWatcher {
   readonly name: string
   /** Resolves after `stop`. Rejects with the error of a source that has failed. */
   readonly ended: Promise<void>
-  /** Says goodbye for all entries. They stay listed as inactive, and the next start takes them up again. */
+  /** Says goodbye for the watcher. Its entries stay listed as unknown, and the next start takes them up again. */
   stop(): Promise<void>
 }

@@ -49,6 +49,17 @@ export interface Target {
   readonly refreshMs?: number | undefined
   /** Why it is down, if that is known without a check. */
   readonly down?: string | undefined
+  /**
+   * How its program has ended, or is about to. `unseen`: it was killed before the source could tell whether that was planned.
+   * Failed checks of a stopped one are no failure.
+   */
+  readonly end?: 'stopped' | 'crashed' | 'unseen' | undefined
+  /** When its program started, if the source knows. Otherwise a new address means a new program. */
+  readonly startedMs?: number | undefined
+  /** Time in which a new program may fail its check. Default: that of the nodes. */
+  readonly startPeriodMs?: number | undefined
+  /** Neither a check nor the source knows whether it runs. */
+  readonly isUnchecked?: boolean | undefined
   /** What the owner has set in vain, and why. */
   readonly warnings: readonly string[]
   readonly optionNames: OptionNames
@@ -94,6 +105,5 @@ export interface SelfListener {
 
 /** Marks the entries of one source of one watcher, so that it finds them after a restart. */
 export const WATCH_LABEL = 'rollcall.watch'
-export const ID_LABEL = 'rollcall.id'
 
 export const keyOf = ({ name, id }: Pick<Target, 'name' | 'id'>): string => JSON.stringify([foldText(name), id])

@@ -13,6 +13,8 @@ export interface EndpointOptions {
   readonly refresh?: number
   /** In milliseconds. */
   readonly timeout?: number
+  /** In milliseconds. */
+  readonly startPeriod?: number
   readonly stdio?: boolean
 }
 
@@ -43,5 +45,10 @@ export const withEndpointOptions = (command: Command): Command =>
     )
     .option('--refresh <time>', 'time after which the tools are read again, or never (default: 5m)', refreshMs)
     .option('--timeout <time>', 'time that the endpoint has for each answer (default: 20s)', timeoutMs)
+    .option(
+      '--start-period <time>',
+      'time in which the check may fail after the start (default: alerts.down_after_seconds)',
+      timeoutMs,
+    )
     .option('--publish-private-tools', 'also list tools that the server shows only to the login of --header')
     .option('--no-detect', 'do not read name, description and tools from --url')

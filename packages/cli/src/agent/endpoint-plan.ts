@@ -54,6 +54,7 @@ export const endpointPlan = (
       headers: parseHeaders(header ?? [], environment),
       publishesPrivateTools: options.publishPrivateTools,
       timeoutMs: options.timeout,
+      startPeriodMs: options.startPeriod,
       refreshMs: detect ? refresh : Number.POSITIVE_INFINITY,
       warnings: [],
       optionNames: options.expose === undefined ? OPTION_NAMES : { ...OPTION_NAMES, path: '--expose PORT/PATH' },

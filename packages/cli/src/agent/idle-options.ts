@@ -30,6 +30,7 @@ export const idleOptions = (
     ],
     ['--header', header, unasked],
     ['--timeout', options.timeout, unasked],
+    ['--start-period', options.startPeriod, unasked],
     [
       '--refresh',
       options.refresh,

@@ -52,7 +52,7 @@ export const runOne = async (context: Context, words: readonly string[], options
     registry: { ...client, ...token },
     onEvent: output.onEvent,
     listener: output,
-    target: { ...plan.target, name: fields.name ?? id, id: '', fields },
+    target: { ...plan.target, name: fields.name ?? id, id: '', fields, startedMs: Date.now() },
     self: { ...plan.self, signer, register: { type, ...proof }, isNamed, isChecked: plan.self.isChecked || !isNamed },
     tunnel,
     child: hasChild
@@ -70,6 +70,9 @@ export const runOne = async (context: Context, words: readonly string[], options
     if (!isUnknown || fields.name !== undefined || !isNamed) throw error
     throw new UsageError(`${id} is not registered; pass --name and --url to register it.`)
   })
-  if ('exit' in end) return end.exit
+  if ('exit' in end) {
+    if (end.cause !== undefined && end.exit !== 0) output.warn(`${words[0]} ${end.cause}`)
+    return end.exit
+  }
   return end.refusal.code === 'entity_deregistered' ? EXIT.notFound : EXIT.rejected
 }

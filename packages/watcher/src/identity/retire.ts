@@ -1,26 +1,44 @@
 /** Removes the entries of a watcher that is gone for good. It needs only its key and its name. */
 import { pause, type RollcallClient, RollcallError, systemClock } from '@rollcall/client'
-import { type EntityId, entityIdOf } from '@rollcall/protocol'
+import { type EntityId, entityIdOf, type Signer } from '@rollcall/protocol'
 import { UsageError } from '../input.ts'
 import { type FleetIdentity, FleetKeys } from '../loop/fleet-keys.ts'
 import { Registry, type RegistryOptions } from '../loop/registry.ts'
+import { objectsIn } from '../sources/keys.ts'
 
 /** Returns the ids that it deregistered. @throws UsageError if the watcher still runs; RollcallError */
 export const retire = async (options: RegistryOptions, identity: FleetIdentity): Promise<readonly EntityId[]> => {
   const [registry, keys] = [new Registry(options), new FleetKeys(identity)]
   const listed = await keys.listed(registry, undefined)
-  if (listed.some(({ isActive }) => isActive))
+  const watchers = await ownWatchers(registry, keys)
+  // Only a watcher of release 0.2 has no entity of its own.
+  if (watchers.length > 0 ? watchers.some(({ isPresent }) => isPresent) : listed.some(({ isActive }) => isActive))
     throw new UsageError(
       `the watcher ${identity.name} still sends heartbeats and would list its entries again; stop it first.`,
     )
-  return Promise.all(
-    listed.map(async ({ key }) => {
-      const signer = keys.signerOf(key)
-      const id = entityIdOf('agent', signer.publicKey)
-      await registry.ask(signer, (client) => deregisterPatiently(client, id))
-      return id
-    }),
-  )
+  const deregister = async (signer: Signer): Promise<EntityId> => {
+    const id = entityIdOf('agent', signer.publicKey)
+    await registry.ask(signer, (client) => deregisterPatiently(client, id))
+    return id
+  }
+  const ids = await Promise.all(listed.map(({ key }) => deregister(keys.signerOf(key))))
+  await Promise.all(watchers.map(({ signer }) => deregister(signer)))
+  return ids
+}
+
+const ownWatchers = async (
+  registry: Registry,
+  keys: FleetKeys,
+): Promise<readonly { signer: Signer; isPresent: boolean }[]> => {
+  const answer = await registry
+    .ask(undefined, (client) => client.read(`/v1/watchers?name=${encodeURIComponent(keys.name)}`))
+    .catch((error: unknown) =>
+      error instanceof RollcallError && error.http === 404 ? undefined : Promise.reject(error),
+    )
+  return objectsIn(answer?.watchers).flatMap(({ mark, entity_id: id, present }) => {
+    const signer = keys.watcherOf(String(mark))
+    return entityIdOf('agent', signer.publicKey) === id ? { signer, isPresent: present === true } : []
+  })
 }
 
 const TRIES_MAX = 10

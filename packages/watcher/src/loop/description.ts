@@ -14,7 +14,7 @@ export interface Described {
   readonly path?: string | undefined
 }
 
-const NOT_DESCRIBED: Described = { fields: {}, isWhole: false }
+export const NOT_DESCRIBED: Described = { fields: {}, isWhole: false }
 
 export class Description {
   /** The tools of a thousand servers would take hundreds of megabytes as objects. Buffers would each hold 16 KiB. */

@@ -9,6 +9,7 @@ import { Observer, observedPart } from './observer.ts'
 import { Publisher } from './publisher.ts'
 import type { RecordRules, Written } from './record-writer.ts'
 import type { Shared } from './shared.ts'
+import { Standing } from './standing.ts'
 import { Verdict } from './verdict.ts'
 
 /** A server that is still starting has this long to tell its name before it is listed under its address. */
@@ -24,6 +25,7 @@ export class Entry {
   readonly #shared: Shared
   readonly #verdict = new Verdict()
   readonly #problems: Partial<Record<Topic, string | undefined>> = {}
+  readonly #standing: Standing
   readonly #startMs: number
   #target: Target
   #observer: Observer
@@ -35,12 +37,17 @@ export class Entry {
   /** The endpoint had its chance to describe itself, so that one write suffices. */
   #isReady: boolean
   #isStale = true
+  /** The verdict for which a write was asked last. */
+  #verdictText = 'null'
+  /** No write is due for anything else, so that its outcome is no news. */
+  #isOnlyVerdict = false
 
   /** @param after the deregistration of an earlier entry with this key. */
   constructor(target: Target, rules: RecordRules, shared: Shared, after?: Promise<void>) {
     this.#target = target
     this.#shared = shared
     this.#name = target.name
+    this.#standing = new Standing(target)
     this.#startMs = shared.clock.monotonicMs()
     this.#isChecked = target.self?.isChecked ?? true
     this.#isUp = this.#isChecked ? undefined : true
@@ -52,6 +59,8 @@ export class Entry {
         target: () => this.#target,
         described: () => this.#description.value,
         isUp: () => this.#isUp,
+        isStopped: () => this.#standing.isStopped(this.#target),
+        verdict: () => this.#verdictJson(),
         health: () => this.#health(),
         onWritten: (written) => this.#onWritten(written),
         warn: (problem) => this.#emit('problem', problem),
@@ -70,6 +79,11 @@ export class Entry {
   change(target: Target): void {
     const before = this.#target
     this.#target = target
+    if (this.#standing.change(before, target, this.#shared.clock.wallMs())) {
+      this.#verdict.restart()
+      // The new program must not become active with the tools of the old one.
+      this.#isReady = false
+    }
     for (const warning of target.warnings) if (!before.warnings.includes(warning)) this.#emit('problem', warning)
     this.#isStale ||= JSON.stringify([target.fields, target.tools]) !== JSON.stringify([before.fields, before.tools])
     if (observedPart(target) === observedPart(before)) this.#observer.change(target)
@@ -103,9 +117,22 @@ export class Entry {
   /** A write ends with an announcement, so that a changed address is listed before its first heartbeat. */
   #publish(): void {
     if (!this.#isReady) return
-    if (this.#isStale) this.publisher.write()
-    else this.publisher.announce()
+    const verdictText: string = JSON.stringify(this.#verdictJson()) ?? this.#verdictText
+    const hasNewVerdict = verdictText !== this.#verdictText
+    this.#verdictText = verdictText
+    if (this.#isStale || hasNewVerdict) {
+      this.#isOnlyVerdict = !this.#isStale && (this.#isOnlyVerdict || !this.publisher.isWriting)
+      this.publisher.write()
+    }
+    if (!this.#isStale) this.publisher.announce()
     this.#isStale = false
+  }
+
+  #verdictJson(): ReturnType<Standing['verdictOf']> {
+    const { self, fields } = this.#target
+    // Somebody else has registered it, perhaps in a form that this watcher cannot update.
+    if (self?.isNamed === true && (fields.name === undefined || !this.#isChecked)) return undefined
+    return this.#standing.verdictOf(this.#target, this.#isUp, this.#cause)
   }
 
   #health(): JsonObject | undefined {
@@ -142,14 +169,20 @@ export class Entry {
     const isUp = this.#verdict.isUp === true || !this.#isChecked
     if (isUp !== (this.#isUp ?? true)) this.#emit(isUp ? 'up' : 'down', isUp ? undefined : this.#cause)
     this.#isUp = isUp
+    this.#standing.onResult(this.#target, isUp)
     // Neither a reading that follows nor a write that fails may delay a goodbye.
-    if (isUp) this.#publish()
-    else this.publisher.announce()
+    if (!isUp) this.publisher.announce()
+    // A new description is written at the end of the visit.
+    if (isUp || !this.#isStale) this.#publish()
   }
 
-  #onWritten({ outcome, name, problem, lacksDeveloper }: Written): void {
-    this.#name = name ?? this.#name
-    if (outcome !== 'unchanged') this.#emit(outcome)
+  #onWritten({ outcome, entity, problem, lacksDeveloper }: Written): void {
+    this.#name = entity.name ?? this.#name
+    this.#standing.onFirstWrite(outcome === 'registered' || entity.inactive_reason === 'stopped')
+    if (outcome === 'registered' || (outcome === 'updated' && !this.#isOnlyVerdict)) this.#emit(outcome)
+    // An earlier run has left it.
+    if (this.#isUp === undefined && entity.verdict !== undefined) this.#verdictText = JSON.stringify(entity.verdict)
+    this.#isOnlyVerdict &&= this.publisher.isDue
     this.#note('registry', problem)
     if (lacksDeveloper) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
   }

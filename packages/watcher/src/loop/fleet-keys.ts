@@ -3,8 +3,8 @@ import { createHmac } from 'node:crypto'
 import type { EntityFields, SearchHit } from '@rollcall/client'
 import { developerProof } from '@rollcall/identity'
 import { nativeSigner } from '@rollcall/identity/node'
-import { entityIdOf, foldText, type Signer } from '@rollcall/protocol'
-import { ID_LABEL, keyOf, WATCH_LABEL } from '../target.ts'
+import { entityIdOf, foldText, ID_LABEL, type Signer, watcherProofJson } from '@rollcall/protocol'
+import { keyOf, WATCH_LABEL } from '../target.ts'
 import { withOwners } from './description.ts'
 import type { RecordRules } from './record-writer.ts'
 import type { Registry } from './registry.ts'
@@ -39,10 +39,22 @@ const BLANK: EntityFields = {
 }
 
 export class FleetKeys {
+  readonly name: string
+  /** Tells this watcher from others with its key and name, which have other sources. */
+  readonly mark: string
+  /** Of the entity of the watcher itself. */
+  readonly ownRules: Omit<RecordRules, 'fieldsOf'>
   readonly #identity: FleetIdentity
 
-  constructor(identity: FleetIdentity) {
+  constructor(identity: FleetIdentity, sources: readonly string[] = []) {
     this.#identity = identity
+    this.name = identity.name
+    this.mark = this.#markOf(JSON.stringify(sources.toSorted()))
+    this.ownRules = this.#registration(this.watcherOf(this.mark))
+  }
+
+  watcherOf(mark: string): Signer {
+    return nativeSigner(this.#derive('watcher', mark))
   }
 
   signerOf(key: string): Signer {
@@ -50,18 +62,21 @@ export class FleetKeys {
   }
 
   rulesOf(key: string, source: string): RecordRules {
-    const { name: watcher, developer } = this.#identity
     const signer = this.signerOf(key)
     const mark = this.#markOf(source)
     return {
-      signer,
-      register: developer === undefined ? {} : { developerProof: developerProof(developer, signer.publicKey, 0) },
+      ...this.#registration(signer),
       // What only the server knows is left out while it does not tell, so that the registry keeps it.
       fieldsOf: async (target, { fields, isWhole, path }) => {
         const isSilent = target.protocol === 'http' || (target.address === undefined && target.down === undefined)
         const blank = isSilent || isWhole ? { ...BLANK, tools: target.tools ?? null } : {}
         const labels = { ...target.fields.labels, [WATCH_LABEL]: mark }
-        return { ...withOwners({ ...blank, ...fields }, target.fields, path), observed_by: watcher, labels }
+        const own = {
+          observed_by: this.name,
+          watcher_proof: watcherProofJson(this.ownRules.signer, signer.publicKey),
+          labels,
+        }
+        return { ...withOwners({ ...blank, ...fields }, target.fields, path), ...own }
       },
       afterWrite: ({ tools }, written, entity) =>
         tools !== undefined && written.tools === undefined && !entity.tools_count ? { tools } : undefined,
@@ -77,6 +92,14 @@ export class FleetKeys {
         found.push(...this.#own(hit))
       return found
     })
+  }
+
+  #registration(signer: Signer): Omit<RecordRules, 'fieldsOf'> {
+    const { developer } = this.#identity
+    return {
+      signer,
+      register: developer === undefined ? {} : { developerProof: developerProof(developer, signer.publicKey, 0) },
+    }
   }
 
   /** Anybody can copy the label. */

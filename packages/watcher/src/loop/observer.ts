@@ -64,7 +64,9 @@ export class Observer {
 
   /** Takes a target with the same `observedPart`. */
   change(target: Target): void {
-    const isUrgent = target.down !== this.#target.down || target.intervalMs !== this.#target.intervalMs
+    const isUrgent = (['down', 'intervalMs', 'startedMs', 'end'] as const).some(
+      (key) => target[key] !== this.#target[key],
+    )
     this.#target = target
     if (isUrgent) this.#wake.abort()
   }

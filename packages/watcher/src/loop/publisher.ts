@@ -1,6 +1,13 @@
 /** Keeps the record and the heartbeats of one entry at the registry, whatever the registry forgets or refuses. */
 import { backoffMs, pause, type Refusal, RollcallError } from '@rollcall/client'
-import type { EntityId, JsonObject, Signer } from '@rollcall/protocol'
+import {
+  type EntityId,
+  type GoodbyeReason,
+  type JsonObject,
+  type Signer,
+  type Verdict,
+  WATCHER_CATEGORY,
+} from '@rollcall/protocol'
 import type { Self, Target } from '../target.ts'
 import type { Described } from './description.ts'
 import { type RecordRules, RecordWriter, type Written } from './record-writer.ts'
@@ -13,6 +20,10 @@ export interface Publication {
   described(): Described
   /** Undefined while it is not known. */
   isUp(): boolean | undefined
+  /** If it is not up, that is planned. */
+  isStopped(): boolean
+  /** Undefined leaves the field as it is. */
+  verdict(): Verdict | null | undefined
   health(): JsonObject | undefined
   onWritten(written: Written): void
   warn(problem: string): void
@@ -26,6 +37,7 @@ export class Publisher implements Member {
   readonly id: EntityId
   readonly signer: Signer
   readonly self: Self | undefined
+  readonly outlivesWatcher: boolean
   readonly #shared: Shared
   readonly #of: Publication
   readonly #writer: RecordWriter
@@ -41,6 +53,9 @@ export class Publisher implements Member {
   #yieldsUntilMs = 0
   /** The state that the session was last given. */
   #announced: string | undefined
+  /** The verdict of the last write, whether or not that succeeded. */
+  #tried: Verdict | null | undefined
+  #isActive = false
   #lastRefusal: string | undefined
 
   /** @param after the deregistration of an earlier entry with this key. */
@@ -48,7 +63,9 @@ export class Publisher implements Member {
     this.#writer = new RecordWriter(shared.registry, rules)
     this.id = this.#writer.record.id
     this.signer = rules.signer
-    this.self = of.target().self
+    const { self, fields } = of.target()
+    this.self = self
+    this.outlivesWatcher = self === undefined && fields.transport !== 'stdio' && fields.category !== WATCHER_CATEGORY
     this.#shared = shared
     this.#of = of
     this.#after = after
@@ -56,6 +73,15 @@ export class Publisher implements Member {
 
   health(): JsonObject | undefined {
     return this.#of.health()
+  }
+
+  get isWriting(): boolean {
+    return this.#writing !== undefined
+  }
+
+  /** A write will follow the one under way. */
+  get isDue(): boolean {
+    return this.#isDue
   }
 
   /** Writes what differs, and tries until that succeeds. */
@@ -70,10 +96,20 @@ export class Publisher implements Member {
     const isUp = this.#of.isUp()
     const isHeldBack = this.#stop.signal.aborted || this.#shared.clock.monotonicMs() < this.#notBeforeMs
     if (isUp === undefined || !this.#writer.record.isAdmitted || isHeldBack) return
-    const state = JSON.stringify([isUp, this.health()])
-    if (state === this.#announced) return
+    const goodbye = isUp ? undefined : this.#goodbye()
+    const state = JSON.stringify([goodbye, this.health()])
+    if (state === this.#announced || (goodbye === 'untold' && !this.#isActive)) return
     this.#announced = state
-    this.#shared.sessions.set(this, isUp ? undefined : 'check_failed')
+    this.#isActive = isUp
+    this.#shared.sessions.set(this, goodbye === 'untold' ? 'stopped' : goodbye)
+  }
+
+  /** `untold`: nodes would take the failed check of a start for a failure, because they lack its verdict yet. */
+  #goodbye(): GoodbyeReason | 'untold' {
+    const verdict = this.#of.verdict()
+    if (this.#of.isStopped()) return 'stopped'
+    const isTold = this.#tried?.state === 'starting' && this.#tried.started_ms === verdict?.started_ms
+    return verdict?.state === 'starting' && !isTold ? 'untold' : 'check_failed'
   }
 
   /** An entry that is down has left its session, and would not learn that the registry has lost something. */
@@ -164,12 +200,13 @@ export class Publisher implements Member {
   /** Returns the error of a write that failed. */
   async #writeOnce(signal: AbortSignal): Promise<unknown> {
     const wasAdmitted = this.#writer.record.isAdmitted
-    const at = this.#at
+    const [at, verdict] = [this.#at, this.#of.verdict()]
     this.#isDue = false
     this.#at = undefined
     try {
       const written = await this.#writer.write(this.#of.target(), () => this.#of.described(), {
         signal,
+        verdict,
         ...(at && { at }),
       })
       this.#lastRefusal = undefined
@@ -181,6 +218,8 @@ export class Publisher implements Member {
       this.#isDue = true
       this.#at ??= at
       return error
+    } finally {
+      this.#tried = verdict
     }
   }
 

@@ -7,7 +7,7 @@ import {
   type RegisterOptions,
   RollcallError,
 } from '@rollcall/client'
-import { cutText, type Signer } from '@rollcall/protocol'
+import { cutText, type Json, type Signer } from '@rollcall/protocol'
 import type { Target } from '../target.ts'
 import type { Described } from './description.ts'
 import type { Registry } from './registry.ts'
@@ -26,7 +26,7 @@ export interface RecordRules {
 
 export interface Written {
   readonly outcome: Ensured
-  readonly name: string | undefined
+  readonly entity: Entity
   /** Why the record lacks what the endpoint says. */
   readonly problem: string | undefined
   /** Only a registration takes the proof of a developer, and this record is older. */
@@ -55,18 +55,24 @@ export class RecordWriter {
   write(
     target: Target,
     described: () => Described,
-    options: { readonly signal: AbortSignal; readonly at?: string },
+    {
+      verdict,
+      ...options
+    }: { readonly signal: AbortSignal; readonly at?: string; readonly verdict?: Json | undefined },
   ): Promise<Written> {
     const { record } = this
     const rules = this.#rules
     const attempt = async (what: Described, problem?: string): Promise<Written> => {
-      const fields = await rules.fieldsOf(target, what, options.signal)
+      const fields = {
+        ...(await rules.fieldsOf(target, what, options.signal)),
+        ...(verdict !== undefined && { verdict }),
+      }
       try {
         const { outcome, entity } = await record.write(fields, options)
         const further = rules.afterWrite?.(target, fields, entity)
         if (further !== undefined) await record.write({ ...fields, ...further }, options)
         const lacksDeveloper = rules.register.developerProof !== undefined && !entity.developer_id
-        return { outcome, name: entity.name, problem, lacksDeveloper }
+        return { outcome, entity, problem, lacksDeveloper }
       } catch (error) {
         if (!(error instanceof RollcallError) || error.retryable || record.isEnd(error)) throw error
         if (rules.avoids?.(error)) return attempt(what, problem)

@@ -9,6 +9,8 @@ export interface Member {
   readonly id: EntityId
   readonly signer: Signer
   readonly self: Self | undefined
+  /** It keeps running when the watcher stops, and so says no goodbye then. */
+  readonly outlivesWatcher: boolean
   health(): JsonObject | undefined
   /** A node has accepted it on a new connection, and has its record as of this time. */
   onServed(updatedAtMs: number | undefined, url: string): void
@@ -27,6 +29,7 @@ interface Open {
   readonly session: HeartbeatSession
   /** A node counts every entity that a connection has ever named, so a seat is never given to another. */
   readonly seats: Map<EntityId, Member | undefined>
+  readonly outlivesWatcher: boolean
   isWaiting: boolean
 }
 
@@ -70,10 +73,15 @@ export class Sessions {
     if (open?.session.entityIds.includes(member.id)) open.session.change([{ ...entityOf(member), goodbye: 'stopped' }])
   }
 
-  async stop(reason: GoodbyeReason): Promise<void> {
+  /** @param isUnderstood the registry tells the end of a watcher from that of its entries. */
+  async stop(reason: GoodbyeReason, isUnderstood: boolean): Promise<void> {
     this.#isStopped = true
     clearTimeout(this.#timer)
-    await Promise.all([...this.#all].map(({ session }) => session.stop({ reason })))
+    await Promise.all(
+      [...this.#all].map(({ session, outlivesWatcher }) =>
+        session.stop({ reason, goodbye: !(outlivesWatcher && isUnderstood) }),
+      ),
+    )
   }
 
   #seatOf(id: EntityId): Open | undefined {
@@ -89,7 +97,10 @@ export class Sessions {
     for (const member of changes.keys()) {
       const open =
         this.#seatOf(member.id) ??
-        [...this.#all].find(({ seats }) => seats.size < LIMITS.sessionEntitiesMax) ??
+        [...this.#all].find(
+          ({ seats, outlivesWatcher }) =>
+            seats.size < LIMITS.sessionEntitiesMax && outlivesWatcher === member.outlivesWatcher,
+        ) ??
         this.#open(member)
       open.seats.set(member.id, member)
       groups.set(open, [...(groups.get(open) ?? []), member])
@@ -109,7 +120,7 @@ export class Sessions {
       WebSocket: nodeWebSocket,
       health: (id) => seats.get(id)?.health(),
     })
-    const open: Open = { session, seats, isWaiting: false }
+    const open: Open = { session, seats, outlivesWatcher: first.outlivesWatcher, isWaiting: false }
     this.#all.add(open)
     // An entity that reports on itself gets all events, and needs no warnings about them.
     const warn = first.self === undefined ? this.#init.warn : () => undefined

@@ -22,6 +22,8 @@ export interface Shared {
   }
   /** An entry was taken over by another process. */
   readonly onYield: () => void
+  /** That process has ended. */
+  readonly onAbandoned: () => void
   readonly emit: (event: WatcherEvent) => void
 }
 

@@ -12,6 +12,12 @@ export class Verdict {
   failures = 0
   #silentMs = 0
 
+  /** Lets the first result of a new program count. */
+  restart(): void {
+    this.isUp = undefined
+    this.failures = 0
+  }
+
   /**
    * One success means up. A service that is up goes down after three failures, or after 20 s without an answer.
    * @param silentMs how long a check has waited. @param isCertain the source knows that the service is down.

@@ -11,6 +11,7 @@ import type { Source } from '../target.ts'
 import { Fleet } from './fleet.ts'
 import { type FleetIdentity, FleetKeys } from './fleet-keys.ts'
 import { Gate } from './gate.ts'
+import { Presence } from './presence.ts'
 import { REFRESH_MS } from './reading-times.ts'
 import { Registry, type RegistryOptions } from './registry.ts'
 import { Sessions } from './sessions.ts'
@@ -52,6 +53,7 @@ export class Watcher {
   #forgetAtMs = 0
   #streams = 0
   #reason: GoodbyeReason = 'stopped'
+  #presence: Presence | undefined
 
   /** Starts the loop. */
   constructor(init: WatcherInit) {
@@ -75,12 +77,13 @@ export class Watcher {
         timeoutMs: init.timeoutMs,
       },
       onYield: () => this.#fleets.map((fleet) => fleet.sweepSoon()),
+      onAbandoned: () => this.#presence?.publisher.onAbandoned(),
       emit: (event) => (event.name === undefined && event.detail ? this.#warn(event.detail) : init.onEvent(event)),
     }
     this.ended = this.#run()
   }
 
-  /** Says goodbye for all entries, and ends all sessions at their servers. Never rejects. */
+  /** Says goodbye for itself and for what ends with it, and ends all sessions at their servers. Never rejects. */
   async stop(reason: GoodbyeReason = 'stopped'): Promise<void> {
     if (!this.#end.signal.aborted) this.#reason = reason
     this.#end.abort()
@@ -90,7 +93,9 @@ export class Watcher {
   async #run(): Promise<void> {
     const { sources, identity, registry } = this.#init
     const { signal } = this.#end
-    const keys = identity && new FleetKeys(identity)
+    const names = sources.map(({ name }) => name)
+    const keys = identity && new FleetKeys(identity, names)
+    this.#presence = keys && new Presence(keys, names, this.#shared)
     const stopped = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()))
     const tasks = [
       watchToken({ ...registry, warn: this.#warn, signal }),
@@ -100,7 +105,11 @@ export class Watcher {
       await Promise.race([stopped, Promise.all([stopped, ...tasks])])
     } finally {
       this.#end.abort()
-      await Promise.all([this.#shared.sessions.stop(this.#reason), ...this.#fleets.map((fleet) => fleet.stop())])
+      await Promise.all([
+        this.#shared.sessions.stop(this.#reason, this.#presence?.isUnderstood === true),
+        this.#presence?.publisher.stop(),
+        ...this.#fleets.map((fleet) => fleet.stop()),
+      ])
     }
   }
 

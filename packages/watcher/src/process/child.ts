@@ -64,6 +64,13 @@ export class Child {
     process.on('exit', this.#killAll)
   }
 
+  /** Says how the command has ended. */
+  get cause(): string {
+    const { exitCode, signalCode } = this.#process
+    if (signalCode === null) return `exited with code ${exitCode}`
+    return `was killed by ${signalCode}${signalCode === 'SIGKILL' ? ', perhaps for lack of memory' : ''}`
+  }
+
   /** Forwards a signal to the command. What a terminal sends goes to its whole process group. */
   forward(signal: NodeJS.Signals): void {
     // Once the command has ended, its children can no longer be recognized by their parent.

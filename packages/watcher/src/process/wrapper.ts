@@ -26,8 +26,8 @@ export interface WrapperInit extends Pick<WatcherInit, 'registry' | 'onEvent'> {
   readonly drainMs: number
 }
 
-/** `exit`: the code of the command, or 0 without one. */
-export type WrapperEnd = { readonly exit: number } | { readonly refusal: Refusal }
+/** `exit`: the code of the command, or 0 without one. `cause`: how a command has ended that nobody asked to. */
+export type WrapperEnd = { readonly exit: number; readonly cause?: string } | { readonly refusal: Refusal }
 
 type End = WrapperEnd | { readonly signal: NodeJS.Signals } | { readonly error: unknown }
 
@@ -64,7 +64,7 @@ export class Wrapper {
       this.#child = child
       void child?.ended.then((exit) => {
         this.#endDrain.abort()
-        finish({ exit })
+        finish({ exit, cause: child.cause })
       })
       this.#watcher = this.#watch(finish)
       this.#watcher.ended.catch((error: unknown) => finish({ error }))

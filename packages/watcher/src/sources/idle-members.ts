@@ -15,6 +15,7 @@ export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, p
     headers: !sendsRequests && 'no HTTP request is sent',
     timeout: !isAsked && 'nothing is checked or read',
     interval: check === 'none' && 'nothing is checked',
+    start_period: check === 'none' && prefix === '' && 'nothing is checked',
     refresh: !isRead && unread,
     private_tools: isRead
       ? (protocol === 'a2a' && 'only MCP has private tools') || (!hasLogin && 'the service has no login')

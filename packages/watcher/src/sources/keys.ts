@@ -65,6 +65,8 @@ export const targetOfKeys = (own: Keys, place: Place, environment: Environment):
   const idle = rest.url === undefined ? [] : ['port', 'path', 'network'].filter((key) => own[key])
   return {
     ...target,
+    // The platform knows whether it runs.
+    isUnchecked: false,
     scope: rest.name === undefined ? place.scope : undefined,
     warnings: [...target.warnings, ...idle.map((key) => `${PREFIX}${key} has no effect beside ${PREFIX}url`)],
   }

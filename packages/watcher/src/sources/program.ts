@@ -18,6 +18,7 @@ export interface ServiceOptions {
   readonly connect?: string
   readonly interval?: Duration
   readonly timeout?: Duration
+  readonly start_period?: Duration
   readonly refresh?: Duration
   readonly summary?: string
   readonly category?: string

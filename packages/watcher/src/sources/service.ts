@@ -2,6 +2,7 @@
 import type { EntityFields } from '@rollcall/client'
 import {
   FIELDS,
+  ID_LABEL,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -14,7 +15,7 @@ import {
   type Tool,
 } from '@rollcall/protocol'
 import type { Environment } from '../input.ts'
-import { ID_LABEL, type OptionNames, type Target, WATCH_LABEL } from '../target.ts'
+import { type OptionNames, type Target, WATCH_LABEL } from '../target.ts'
 import { idleMembers } from './idle-members.ts'
 
 /** An invalid value. The message never quotes a value that may be secret. */
@@ -55,6 +56,7 @@ const MEMBERS: readonly string[] = [
     'headers',
     'interval',
     'timeout',
+    'start_period',
     'refresh',
     'tools',
     'private_tools',
@@ -109,6 +111,8 @@ export const parseService = (
     publishesPrivateTools: entry.choice('private_tools', ['true', 'false']) === 'true',
     intervalMs: entry.period('interval'),
     timeoutMs: entry.period('timeout'),
+    startPeriodMs: entry.period('start_period'),
+    isUnchecked: check === 'none',
     refreshMs: entry.text('refresh')?.toLowerCase() === 'never' ? Number.POSITIVE_INFINITY : entry.period('refresh'),
     optionNames: spelling.optionNames,
     down: address === undefined && entry.text('connect') !== undefined ? 'its address is not set' : undefined,

@@ -9,7 +9,7 @@ import { type EngineAddress, engineAddress } from './address.ts'
 const API_MINOR = 44
 const ANSWER_MS = 10_000
 const ANSWER_BYTES_MAX = 64 * 2 ** 20
-const EVENTS = ['create', 'start', 'die', 'destroy', 'pause', 'unpause', 'rename', 'health_status']
+const EVENTS = ['create', 'start', 'kill', 'oom', 'die', 'destroy', 'pause', 'unpause', 'rename', 'health_status']
 const NETWORK_EVENTS = ['connect', 'disconnect']
 
 export class DockerEngine {

@@ -1,7 +1,7 @@
 /** Reads a service from the labels of a container. */
 import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import type { Json, JsonObject } from '@rollcall/protocol'
+import { type Json, type JsonObject, START_SECONDS_MAX } from '@rollcall/protocol'
 import type { Environment } from '../../input.ts'
 import type { Target } from '../../target.ts'
 import { keysBelow, objectIn, objectsIn, ownKeys, type Place, PREFIX, targetOfKeys } from '../keys.ts'
@@ -49,9 +49,10 @@ export const serviceOfContainer = (container: JsonObject, environment: Environme
     own.url === undefined && isOnHost(container) ? { ...target, warnings: [...target.warnings, ...ofHost] } : target
   if (isRunning) {
     const health = healthOf(container)
-    return health === 'unhealthy' || health === 'starting'
-      ? { ...service, down: `the container is ${health}` }
-      : service
+    if (health === 'unhealthy') return { ...service, down: 'the container is unhealthy' }
+    // The engine ends the start period of its own check.
+    const startPeriodMs = service.startPeriodMs ?? 1_000 * START_SECONDS_MAX
+    return health === 'starting' ? { ...service, down: 'the container is starting', startPeriodMs } : service
   }
   const { entity_url: _, ...fields } = service.fields
   return { ...service, ...(own.url === undefined ? { fields } : {}), down: `the container is ${container.State}` }

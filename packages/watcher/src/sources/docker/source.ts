@@ -7,6 +7,7 @@ import { ServiceError } from '../service.ts'
 import type { DockerEngine } from './engine.ts'
 import { Inspector } from './health.ts'
 import { serviceOfContainer, stableName } from './labels.ts'
+import { Lives } from './lives.ts'
 
 /** A stream can also break in silence. */
 const LIST_MS = 15_000
@@ -40,7 +41,9 @@ const follow = async (
       await engine.negotiate(connection.signal)
       // The engine replays few events, so the subscription precedes the list.
       const events = await engine.events(connection.signal)
+      known.lives.onReconnect()
       events.on('data', (chunk) => {
+        known.lives.onEvents(String(chunk), Date.now())
         inspector.onEvents(String(chunk))
         changed.abort()
       })
@@ -65,13 +68,20 @@ const follow = async (
   }
 }
 
+interface Known {
+  readonly service: Target
+  readonly container: JsonObject
+  readonly goneAtMs?: number
+}
+
 /** The services of the containers that exist or were just removed. */
 export class Containers {
   /** Names of the containers whose labels are invalid. */
   unreadable: readonly string[] = []
+  readonly lives: Lives = new Lives()
   readonly #environment: Environment
   readonly #report: (problem: string) => void
-  readonly #known = new Map<string, { readonly service: Target; readonly goneAtMs?: number }>()
+  readonly #known = new Map<string, Known>()
 
   constructor(environment: Environment, report: (problem: string) => void) {
     this.#environment = environment
@@ -79,29 +89,33 @@ export class Containers {
   }
 
   update(containers: readonly JsonObject[], nowMs: number): readonly Target[] {
-    const present = new Map<string, Target>()
+    const present = new Map<string, Known>()
     const invalid = new Set<string>()
     for (const container of containers) {
       try {
-        const service = serviceOfContainer(container, this.#environment)
-        if (service === undefined) continue
+        const labeled = serviceOfContainer(container, this.#environment)
+        if (labeled === undefined) continue
+        const service = { ...labeled, ...this.lives.of(container, Date.now()) }
         // A container and its replacement exist side by side for a moment. The newer one comes first.
-        const other = present.get(keyOf(service))
+        const other = present.get(keyOf(service))?.service
         if (other === undefined || (other.down !== undefined && service.down === undefined))
-          present.set(keyOf(service), service)
+          present.set(keyOf(service), { service, container })
       } catch (error) {
         if (!(error instanceof ServiceError)) throw error
         invalid.add(stableName(container))
         this.#report(`container ${stableName(container)}: ${error.message}`)
       }
     }
-    for (const [key, { service, goneAtMs = nowMs }] of this.#known) {
+    for (const [key, { service, container, goneAtMs = nowMs }] of this.#known) {
       if (invalid.has(service.id)) continue
+      const life = this.lives.of(container, Date.now(), true)
+      // A crash stays one when its container is removed.
+      const removed = service.end === 'crashed' ? service : { ...service, down: 'the container was removed', ...life }
       if (nowMs - goneAtMs >= GRACE_MS) this.#known.delete(key)
-      else this.#known.set(key, { service: { ...service, down: 'the container was removed' }, goneAtMs })
+      else this.#known.set(key, { service: removed, container, goneAtMs })
     }
     this.unreadable = [...invalid]
-    for (const [key, service] of present) this.#known.set(key, { service })
+    for (const [key, known] of present) this.#known.set(key, known)
     return [...this.#known.values()].map(({ service }) => service)
   }
 }
