@@ -1,6 +1,6 @@
 /** Connects the parts, runs their timer, and implements the port for the API. */
 
-import type { NodeId, ServiceId } from '@rollcall/protocol'
+import type { NodeId } from '@rollcall/protocol'
 import type { Alerts, DeliveryView, Mute, ReceiverView } from './api/views.ts'
 import { byImportance, sentenceOf } from './formats/message.ts'
 import type { AlertsInit } from './init.ts'
@@ -28,7 +28,7 @@ export class AlertService implements Alerts {
   /** Monotonic times of the last tick and prune, until which the ledger may be outdated, and at which this node was not ready. */
   readonly #last = { tickMs: 0, pruneMs: 0, outdatedMs: 0, unreadyMs: 0 }
   #cancelTick = (): void => {}
-  #unsubscribe = (): void => {}
+  #subscriptions: readonly (() => void)[] = []
 
   constructor(init: AlertsInit) {
     this.#init = init
@@ -51,7 +51,10 @@ export class AlertService implements Alerts {
       for (const outcome of ['delivered', 'retrying', 'failed'])
         metrics.count('alert_attempts_total', { receiver: receiver.name, outcome }, 0)
     }
-    this.#unsubscribe = registry.events.subscribe({ listener: (event) => this.#watcher.onRegistry(event) })
+    this.#subscriptions = [
+      registry.events.subscribe({ listener: (event) => this.#watcher.onRegistry(event) }),
+      registry.catalog.subscribe((id) => this.#watcher.onHealth(id)),
+    ]
     const nowMs = clock.monotonicMs()
     Object.assign(this.#last, { tickMs: nowMs, outdatedMs: nowMs + SILENT_MS, unreadyMs: nowMs })
     this.#tick()
@@ -59,7 +62,7 @@ export class AlertService implements Alerts {
 
   async stop(): Promise<void> {
     this.#cancelTick()
-    this.#unsubscribe()
+    for (const unsubscribe of this.#subscriptions) unsubscribe()
     const abort = (): void => {
       for (const sender of this.#senders) sender.abort()
     }
@@ -97,7 +100,7 @@ export class AlertService implements Alerts {
     return this.#ledger.mutesAt(this.#init.clock.wallMs())
   }
 
-  async mute(serviceId: ServiceId, { name, forMs, reason }: Parameters<Alerts['mute']>[1]): Promise<Mute> {
+  async mute(serviceId: string, { name, forMs, reason }: Parameters<Alerts['mute']>[1]): Promise<Mute> {
     let fromMs = Math.floor(this.#init.clock.wallMs())
     // The start is part of the key, and of two rows with one key the shorter wins.
     while (this.#ledger.hasMute(serviceId, fromMs)) fromMs++
@@ -109,7 +112,7 @@ export class AlertService implements Alerts {
     return mute
   }
 
-  async unmute(serviceId: ServiceId): Promise<boolean> {
+  async unmute(serviceId: string): Promise<boolean> {
     const wasMuted = this.#endMutes(serviceId, Math.floor(this.#init.clock.wallMs())).length > 0
     await this.#share()
     return wasMuted
@@ -122,7 +125,7 @@ export class AlertService implements Alerts {
 
   #tick(): void {
     const { clock, registry, metrics } = this.#init
-    const { intervalMs, suspectMs } = registry.vitals.times
+    const { suspectMs } = registry.vitals.times
     const [last, nowMs] = [this.#last, clock.monotonicMs()]
     this.#cancelTick = clock.schedule(TICK_MS, () => this.#tick())
     // After a start or a stall, the peers must first tell what they have done.
@@ -133,7 +136,7 @@ export class AlertService implements Alerts {
     const isCurrent = nowMs > last.outdatedMs && !this.#exchange.isBehind
     this.#watcher.tick({
       turn: isCurrent && last.unreadyMs < nowMs ? this.#exchange.turns().indexOf(registry.cluster.nodeId) : undefined,
-      isWarm: nowMs - last.unreadyMs >= intervalMs + suspectMs,
+      readyForMs: nowMs - last.unreadyMs,
       floorMs: Math.max(
         this.#ledger.horizonMs,
         Math.min(...this.#senders.map(({ receiver }) => this.#ledger.sinceMs(receiver.id))),

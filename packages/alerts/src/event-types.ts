@@ -9,6 +9,7 @@ export const ALERT_TYPES = [
   'service.up',
   'tools.changed',
   'node.down',
+  'watcher.down',
 ] as const
 
 /** Returns true for an event that lasts until the next one of its subject. */

@@ -71,7 +71,7 @@ export const ALERT_SETTINGS = [
     max: 3_600,
     default: 30,
     reason:
-      'Time for which an entity must be suspect, a node silent, or a stopped service empty before an alert. Shorter times also report restarts.',
+      'Time for which an entity must be suspect, a node silent, a watcher gone, or a stopped service empty before an alert. Also the default time to start. Shorter times also report restarts.',
   },
   {
     key: 'alerts.up_after_seconds',

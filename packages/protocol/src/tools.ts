@@ -106,3 +106,13 @@ const inOrder = (schema: Json): Json => {
 /** Returns a tool in a form that is equal for definitions with one meaning (K1). Hashes and signatures use the written one. */
 export const normalTool = (tool: Tool): Tool =>
   mapMembers(tool, (key, value) => (key === 'inputSchema' || key === 'outputSchema' ? inOrder(value) : value)) as Tool
+
+const meanings = new WeakMap<ToolList, string>()
+
+/** Like `toolsHashOf`, but equal for tools with one meaning. */
+export const toolsMeaningOf = ({ tools, instructions }: Parameters<typeof toolsHashOf>[0]): string | undefined => {
+  if (tools === undefined) return toolsHashOf({ instructions })
+  const hash = meanings.get(tools) ?? hashOfTools(toolsIn(tools).map(normalTool))
+  meanings.set(tools, hash)
+  return toolsHashOf({ tools: { ...tools, hash }, instructions })
+}

@@ -5,18 +5,14 @@ import { field, inBody, inPath, inQuery, invalidField, warn } from '@rollcall/ht
 import { fail, foldText, ok, parseDeveloperId, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { AlertsSchema, DeliverySchema, deliveryJson, MuteSchema, muteJson } from './json.ts'
+import { findMutable } from './mutable.ts'
 import { type Alerts, MUTE_MAX_MS, MUTE_REASON_CHARS_MAX } from './views.ts'
 
 const tag = 'node'
 const description = 'Requires an admin token in Authorization: Bearer, and a full node with receivers.'
 const OPERATED = { access: 'admin', cost: 'write', served: 'local' } as const
 
-const SERVICE = inPath({
-  id: field.convert(field.segment({ description: 'Id of the service.' }), (text, name) => {
-    const id = parseServiceId(text)
-    return id === undefined ? invalidField(name, 'the id of a service') : ok(id)
-  }),
-})
+const SERVICE = inPath({ id: field.segment({ description: 'Id or name of a service, a watcher or a node.' }) })
 
 const SECONDS = field.convert(field.count({ description: 'Duration of the mute. Required.' }), (seconds, name) =>
   seconds >= 1 && seconds <= MUTE_MAX_MS / 1_000
@@ -96,11 +92,11 @@ export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readon
         tag,
         responses: { 200: MuteSchema },
       },
-      handler: ({ context: { registry, log }, request, params: { id }, body: { seconds, reason } }) =>
+      handler: ({ context: { registry, log }, request, params: { id: text }, body: { seconds, reason } }) =>
         withAlerts(async (alerts) => {
-          const service = await registry.services.locate(id)
-          if (!service.ok) return service
-          const name = [service.value.developerHandle ?? [], service.value.record.name].flat().join('/')
+          const found = await findMutable(registry, text)
+          if (!found.ok) return found
+          const { id, name } = found.value
           log.info('alerts muted', { ...requestContext(request), by: request.principal.subject, id, seconds })
           return ok(muteJson(await alerts.mute(id, { name, forMs: 1_000 * seconds, reason })))
         }),
@@ -116,8 +112,16 @@ export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readon
         tag,
         responses: { 200: Type.Object({ service_id: Type.String(), was_muted: Type.Boolean() }) },
       },
-      handler: ({ context: { log }, request, params: { id } }) =>
+      handler: ({ context: { registry, log }, request, params: { id: text } }) =>
         withAlerts(async (alerts) => {
+          // A mute can outlast its service.
+          const muted = alerts
+            .mutes()
+            .find(({ serviceId, name }) => serviceId === text || foldText(name) === foldText(text))
+          const known = muted?.serviceId ?? parseServiceId(text)
+          const found = known === undefined ? await findMutable(registry, text) : ok({ id: known })
+          if (!found.ok) return found
+          const { id } = found.value
           log.info('alerts unmuted', { ...requestContext(request), by: request.principal.subject, id })
           return ok({ service_id: id, was_muted: await alerts.unmute(id) })
         }),

@@ -1,5 +1,4 @@
 /** Alerts as their routes call them. Only a full node with receivers has them. */
-import type { ServiceId } from '@rollcall/protocol'
 import type { FormatName } from '../formats/formats.ts'
 
 export const MUTE_MAX_MS: number = 30 * 86_400_000
@@ -13,12 +12,9 @@ export interface Alerts {
   /** Returns the mutes that have not ended. */
   mutes(): readonly Mute[]
   /** Replaces the mute of a service. Resolves when it is stored and the reachable nodes have it. */
-  mute(
-    service: ServiceId,
-    of: { readonly name: string; readonly forMs: number; readonly reason: string },
-  ): Promise<Mute>
+  mute(service: string, of: { readonly name: string; readonly forMs: number; readonly reason: string }): Promise<Mute>
   /** Resolves with false if the service was not muted. */
-  unmute(service: ServiceId): Promise<boolean>
+  unmute(service: string): Promise<boolean>
   /** Sends a message once to the receivers with this name, or to all. Filters do not apply. */
   test(receiver: string | undefined): Promise<readonly DeliveryView[]>
 }

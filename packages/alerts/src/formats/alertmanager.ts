@@ -1,10 +1,10 @@
 /** Version 2 of the API of Alertmanager. It knows states, so a recovery is the end of an alert and not one of its own. */
 
 import { isOpen } from '../event-types.ts'
-import type { Ledger } from '../ledger/ledger.ts'
+import { byTime, type Ledger } from '../ledger/ledger.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
-import { iso, type Message, sentenceOf } from './message.ts'
+import { iso, linkOf, type Message, sentenceOf } from './message.ts'
 
 /** An alert ends by itself if no node repeats it within this time. A change of tools and a test fire this long. */
 const FIRING_MS = 300_000
@@ -16,6 +16,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'service.down': 'RollcallServiceDown',
   'tools.changed': 'RollcallToolsChanged',
   'node.down': 'RollcallNodeDown',
+  'watcher.down': 'RollcallWatcherDown',
   test: 'RollcallTest',
 }
 
@@ -25,7 +26,7 @@ const firingIn = (ledger: Ledger, nowMs: number): AlertEvent[] =>
     chain.filter((event) => isOpen(event) && (ledger.endOf(event)?.atMs ?? nowMs) > nowMs - FIRING_MS),
   )
 
-const bodyOf = ({ events }: Message, { ledger, isWanted, nowMs }: RenderContext): string => {
+const bodyOf = ({ events }: Message, { ledger, isWanted, nowMs, nodeUrl }: RenderContext): string => {
   const withEnded = events.flatMap((event) => {
     const chain = ledger.chainOf(event)
     // Two nodes can report one change, and Alertmanager may have either.
@@ -33,7 +34,11 @@ const bodyOf = ({ events }: Message, { ledger, isWanted, nowMs }: RenderContext)
     const ended = before.slice(before.findLastIndex(({ type }) => type !== before.at(-1)?.type) + 1)
     return [...ended.filter(isOpen), event]
   })
-  const alerts = [...new Set(withEnded)]
+  // Alertmanager takes events with equal labels for one alert, and an older one could end it.
+  const newest = new Map(
+    withEnded.toSorted(byTime).map((event) => [`${event.type} ${event.subject} ${event.toolsHash}`, event]),
+  )
+  const alerts = [...newest.values()]
     .filter((event) => event.type in NAMES && isWanted(event))
     .map((event) => {
       const end = ledger.endOf(event)
@@ -49,6 +54,7 @@ const bodyOf = ({ events }: Message, { ledger, isWanted, nowMs }: RenderContext)
           tools_hash: event.toolsHash,
         },
         annotations: { summary: sentenceOf(event), event_id: event.id, reason: event.reason, end_event_id: end?.id },
+        generatorURL: linkOf(event, nodeUrl),
         startsAt: iso(Math.min(event.atMs, nowMs)),
         endsAt: iso(end === undefined ? nowMs + FIRING_MS : Math.min(end.atMs, nowMs)),
       }

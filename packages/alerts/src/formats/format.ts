@@ -16,6 +16,8 @@ export interface Format {
 export interface RenderContext {
   readonly secret: string
   readonly nowMs: number
+  /** Public URL of this node; empty if it has none. */
+  readonly nodeUrl: string
   readonly ledger: Ledger
   /** Applies the filters of the receiver. */
   readonly isWanted: (event: AlertEvent) => boolean

@@ -1,5 +1,5 @@
 /** What all formats share. */
-import { maskControls } from '@rollcall/protocol'
+import { causeOf, maskControls } from '@rollcall/protocol'
 import type { PostRequest } from '../init.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 
@@ -15,35 +15,58 @@ export type Rendered = Pick<PostRequest, 'headers' | 'body'>
 
 export const iso = (ms: number): string => new Date(ms).toISOString()
 
-const REASONS: Readonly<Record<string, string>> = {
-  connection_lost: 'its connection was lost',
-  node_unreachable: 'its node is unreachable',
-  silence: 'it sends no heartbeats',
-  check_failed: 'its check failed',
-  exited: 'it exited',
-}
-
 const EMPTY: Readonly<Record<string, string>> = {
   stopped: 'its last instance was stopped',
   revoked: 'the secret of its last instance was revoked',
 }
 
+/** Returns the page that tells more. */
+export const linkOf = ({ type, serviceId }: AlertEvent, nodeUrl: string): string | undefined => {
+  const path = serviceId === undefined ? (/^(?:node|watcher)\./.test(type) ? '/nodes' : '/') : `/services/${serviceId}`
+  return nodeUrl === '' ? undefined : nodeUrl.replace(/\/$/, '') + path
+}
+
+export const causeIn = ({ cause, reason = '' }: AlertEvent): string | undefined => cause ?? causeOf(reason)
+
+export const titleIn = ({ name, handle, type }: AlertEvent): string =>
+  maskControls(handle === undefined || type === 'watcher.down' ? name : `${handle}/${name}`)
+
 /** Returns one line for people. It contains text of users, which each format must escape. */
 export const sentenceOf = (event: AlertEvent): string => {
-  const { type, handle, reason = '', healthy = 0, failed = 0, subject, serviceId } = event
-  const name = maskControls(handle === undefined ? event.name : `${handle}/${event.name}`)
-  const instance = serviceId === undefined || serviceId === subject ? name : `Instance …${subject.slice(-6)} of ${name}`
+  const { type, reason = '', healthy = 0, failed = 0, total = 0, subject, serviceId } = event
+  const [name, cause] = [titleIn(event), causeIn(event)]
+  const place = [event.container ?? [], event.address ?? []].flat()
+  const where = place.length === 0 ? '' : ` (${place.join(', ')})`
+  const ofInstance = (what: string): string => `${name} ${total > 1 ? `has an instance that ${what}` : what}`
+  const left = total > 1 ? `; ${healthy} of ${total} healthy` : ''
+  const why = cause === undefined ? '' : `; the last failure: ${cause}`
   const sentences: Readonly<Record<string, string>> = {
-    'entity.down': `${instance} is down: ${REASONS[reason] ?? 'it failed'}`,
-    'entity.up': `${instance} is up again`,
-    'service.degraded': `Service ${name} is degraded: ${healthy} of ${healthy + failed} instances healthy`,
-    'service.down': `Service ${name} is down: ${EMPTY[reason] ?? 'no instance is healthy'}`,
+    'entity.down': `${ofInstance(`is down: ${cause ?? 'it failed'}`)}${where}${left}`,
+    'entity.up': `${ofInstance('is up again')}${where}${left}`,
+    'service.degraded': `Service ${name} is degraded: ${healthy} of ${healthy + failed} instances healthy${why}`,
+    'service.down': `Service ${name} is down: ${EMPTY[reason] ?? `no instance is healthy${why}`}`,
     'service.up': `Service ${name} is up again: ${healthy} healthy`,
-    'tools.changed': `${serviceId === subject ? `Service ${name}` : instance} has changed its tools`,
+    'tools.changed': `${serviceId === subject ? `Service ${name}` : name} has changed its tools${toolsIn(event)}`,
     'node.down': `Node ${name} is down${reason === 'store_failed' ? ': it cannot use its store' : ''}`,
+    'watcher.down': `Watcher ${name} is down: ${cause ?? 'it was stopped'}; ${unobservedIn(event)}`,
     test: `Test of alerts from node ${name}`,
   }
-  return sentences[type] ?? `The alert about ${name} has ended`
+  return maskControls(sentences[type] ?? `The alert about ${name} has ended`)
+}
+
+const unobservedIn = ({ unobserved = 0, total = 0 }: AlertEvent): string =>
+  `nobody observes ${unobserved} of its ${total} ${total === 1 ? 'service' : 'services'} now`
+
+const toolsIn = ({ tools }: AlertEvent): string => {
+  if (tools === undefined) return ''
+  const kinds = (['added', 'changed', 'removed'] as const).filter((kind) => tools[kind].length > 0)
+  const rest = kinds.reduce((count, kind) => count - tools[kind].length, tools.total)
+  const parts = [
+    ...kinds.map((kind) => `${kind} ${tools[kind].join(', ')}`),
+    ...(rest > 0 ? [`${rest} more`] : []),
+    ...(tools.instructions ? ['changed its instructions'] : []),
+  ]
+  return parts.length === 0 ? '' : `: ${parts.join('; ')}`
 }
 
 /** Events about many things come first, so that a shortened list still has them. */

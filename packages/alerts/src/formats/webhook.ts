@@ -2,12 +2,12 @@
 import { createHmac } from 'node:crypto'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
-import { byImportance, iso, type Message, type Rendered, sentenceOf } from './message.ts'
+import { byImportance, causeIn, iso, linkOf, type Message, type Rendered, sentenceOf } from './message.ts'
 
 /** Events that a message describes in full. Further ones have only id, type, subject and name. */
 const DESCRIBED_MAX = 50
 
-const render = ({ id, events, isShort }: Message, { secret, nowMs }: RenderContext): Rendered => {
+const render = ({ id, events, isShort }: Message, { secret, nowMs, nodeUrl }: RenderContext): Rendered => {
   const [first] = events
   const described = new Set(byImportance(events).slice(0, isShort ? DESCRIBED_MAX / 5 : DESCRIBED_MAX))
   const listed = isShort ? events.filter((event) => described.has(event)) : events
@@ -16,7 +16,7 @@ const render = ({ id, events, isShort }: Message, { secret, nowMs }: RenderConte
     timestamp: iso(first?.atMs ?? nowMs),
     data: {
       event_ids: events.map((event) => event.id),
-      events: listed.map((event) => (described.has(event) ? inFull(event) : inBrief(event))),
+      events: listed.map((event) => (described.has(event) ? inFull(event, nodeUrl) : inBrief(event))),
     },
   })
   const timestamp = String(Math.floor(nowMs / 1_000))
@@ -32,18 +32,25 @@ export const webhook: Format = { render }
 
 const inBrief = ({ id, type, subject, name }: AlertEvent): object => ({ id, type, subject, name })
 
-const inFull = (event: AlertEvent): object => ({
+const inFull = (event: AlertEvent, nodeUrl: string): object => ({
   ...inBrief(event),
   text: sentenceOf(event),
   timestamp: iso(event.atMs),
   since: event.sinceMs === undefined ? undefined : iso(event.sinceMs),
+  url: linkOf(event, nodeUrl),
   reason: event.reason,
+  cause: causeIn(event),
+  address: event.address,
+  container: event.container,
   service_id: event.serviceId,
   developer_id: event.team,
   developer_handle: event.handle,
   labels: event.labels?.map(([key, value]) => `${key}:${value}`),
   healthy: event.healthy,
   failed: event.failed,
+  total: event.total,
+  unobserved: event.unobserved,
+  tools: event.tools,
   tools_hash: event.toolsHash,
   previous_tools_hash: event.previousToolsHash,
 })

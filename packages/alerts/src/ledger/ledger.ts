@@ -26,6 +26,9 @@ type Listener = (key: string, row: Row | undefined) => void
 const chainKey = (subject: string, isTools: boolean): string => (isTools ? `${subject} tools` : subject)
 const chainKeyOf = ({ subject, type }: AlertEvent): string => chainKey(subject, type === 'tools.changed')
 
+/** A watcher and a node are muted under their own ids. */
+const mutedAs = ({ serviceId, subject }: AlertEvent): string => serviceId ?? subject
+
 export const byTime = (a: AlertEvent | Delivery, b: AlertEvent | Delivery): number =>
   a.atMs - b.atMs || compareText(a.id, b.id)
 
@@ -91,7 +94,7 @@ export class Ledger {
     if (!isOpen(event) && event.type !== 'tools.changed') return true
     return ![...this.#mutes.values()].some(
       ({ serviceId, fromMs, sinceMs = fromMs, untilMs }) =>
-        serviceId === event.serviceId && sinceMs <= event.atMs && untilMs >= horizonMs,
+        serviceId === mutedAs(event) && sinceMs <= event.atMs && untilMs >= horizonMs,
     )
   }
 
@@ -142,8 +145,8 @@ export class Ledger {
     return [...this.#mutes.values()].some((mute) => mute.serviceId === serviceId && mute.fromMs === fromMs)
   }
 
-  isMuted({ serviceId }: AlertEvent, atMs: number): boolean {
-    return serviceId !== undefined && this.mutesAt(atMs).some((mute) => mute.serviceId === serviceId)
+  isMuted(event: AlertEvent, atMs: number): boolean {
+    return this.mutesAt(atMs).some(({ serviceId }) => serviceId === mutedAs(event))
   }
 
   /** Removes the rows before the horizon, except those that a later event may still end. */

@@ -6,21 +6,28 @@ export const MESSAGE_EVENTS_MAX = 5_000
 export const ROW_BYTES_MAX: number = 160 * 1024
 
 const Id = Type.String({ pattern: '^[\\w:]{1,100}$' })
-const Text = Type.String({ maxLength: 1_000 })
+export const TEXT_CHARS_MAX = 1_000
+const Text = Type.String({ maxLength: TEXT_CHARS_MAX })
 /** The maximum is in the year 2500, so that every value is a date. */
 const Ms = Type.Integer({ minimum: 0, maximum: 2 ** 44 })
 const Count = Type.Integer({ minimum: 0, maximum: 2 ** 32 })
+
+const Names = Type.Array(Text)
 
 const EventRow = Type.Object({
   kind: Type.Literal('event'),
   id: Id,
   /** An `AlertType`, or one of two that no receiver gets: `closed` ends an alert without a recovery, `left` excuses a node. */
   type: Type.String({ maxLength: 64 }),
-  /** Id of an entity, a service or a node. */
+  /** Id of an entity, a service, a watcher or a node. */
   subject: Id,
   name: Text,
   atMs: Ms,
   reason: Type.Optional(Text),
+  /** The reason in the words of the check. */
+  cause: Type.Optional(Text),
+  address: Type.Optional(Text),
+  container: Type.Optional(Text),
   /** Estimated time of the failure. */
   sinceMs: Type.Optional(Ms),
   lastBeatMs: Type.Optional(Ms),
@@ -31,6 +38,14 @@ const EventRow = Type.Object({
   labels: Type.Optional(Type.Array(Type.Tuple([Text, Text]))),
   healthy: Type.Optional(Count),
   failed: Type.Optional(Count),
+  /** Instances that should run; of a watcher, its services. */
+  total: Type.Optional(Count),
+  /** Services that nobody observes without this watcher. */
+  unobserved: Type.Optional(Count),
+  /** The first names of the tools that differ, and the number of all. */
+  tools: Type.Optional(
+    Type.Object({ added: Names, removed: Names, changed: Names, total: Count, instructions: Type.Boolean() }),
+  ),
   toolsHash: Type.Optional(Text),
   previousToolsHash: Type.Optional(Text),
   /** Repeats what was just reported, and causes no message of its own for a while. */

@@ -12,6 +12,9 @@ export interface Receiver extends Pick<ReceiverSettings, 'name' | 'url' | 'forma
   readonly filters: readonly Filter[]
 }
 
+/** Before watchers had alerts, their entries were reported in their place. */
+const STOOD_FOR: Readonly<Record<string, string>> = { 'watcher.down': 'entity.down' }
+
 type Filter = Pick<ReceiverSettings, 'teams' | 'labels' | 'types'>
 
 /** Joins the settings that have one URL and format, so that it gets each event once. */
@@ -31,7 +34,7 @@ export const receiversOf = (settings: readonly ReceiverSettings[]): Receiver[] =
 export const wants = ({ filters }: Receiver, type: string, about: AlertEvent): boolean =>
   filters.some(
     ({ teams, labels, types }) =>
-      (types.length === 0 || types.includes(type)) &&
+      (types.length === 0 || types.includes(type) || types.includes(STOOD_FOR[type] ?? type)) &&
       (teams.length === 0 || teams.some((team) => [about.team, about.handle].includes(foldText(team)))) &&
       labels.every((label) =>
         (about.labels ?? []).some(([key, value]) =>

@@ -161,9 +161,9 @@ export class Sender {
 
   #render(message: Message): Rendered {
     const { format, secret } = this.receiver
-    const nowMs = this.#init.clock.wallMs()
+    const [nowMs, nodeUrl] = [this.#init.clock.wallMs(), this.#init.registry.cluster.self().url]
     const isWanted = (event: AlertEvent): boolean => event.type === 'test' || wants(this.receiver, event.type, event)
-    return FORMATS[format].render(message, { secret, ledger: this.#ledger, isWanted, nowMs })
+    return FORMATS[format].render(message, { secret, ledger: this.#ledger, isWanted, nowMs, nodeUrl })
   }
 
   async #post(rendered: Rendered, timeoutMs: number = TIMEOUT_MS): Promise<PostAnswer> {

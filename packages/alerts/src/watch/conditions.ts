@@ -2,13 +2,17 @@
  * Tells how an entity is doing. A node that was away may have missed a goodbye, and would take the entity for dead. It
  * therefore asks its peers about each end that no node has reported (W1).
  */
-import type { EntityVitals } from '@rollcall/core'
-import { type Beat, type EntityId, type EntityRecord, goodbyeReasonOf, type NodeId } from '@rollcall/protocol'
+import { type EntityVitals, isUp } from '@rollcall/core'
+import type { Beat, EntityId, EntityRecord, NodeId } from '@rollcall/protocol'
 import type { AlertsInit } from '../init.ts'
 
 export type Condition =
   | { readonly is: 'gone' }
-  | { readonly is: 'healthy' | 'stopped'; readonly record: EntityRecord; readonly lastBeatMs: number }
+  | {
+      readonly is: 'healthy' | 'stopped' | 'starting' | 'unknown'
+      readonly record: EntityRecord
+      readonly lastBeatMs: number
+    }
   | Failing
 
 export interface Failing {
@@ -16,6 +20,7 @@ export interface Failing {
   readonly record: EntityRecord
   readonly lastBeatMs: number
   readonly reason: 'connection_lost' | 'node_unreachable' | 'silence' | 'check_failed' | 'exited'
+  readonly cause?: string | undefined
   /** Time of the last beat that all nodes know. */
   readonly evidenceMs: number
   /** Latest time at which it can have become inactive; infinite for a suspect. */
@@ -40,19 +45,35 @@ export class Conditions {
     this.#init = init
   }
 
+  /** Returns the condition of the instance to which an entity belongs. */
   of(id: EntityId): Condition {
-    const entity = this.#init.registry.vitals.entity(id)
+    const { vitals, catalog } = this.#init.registry
+    const asked = vitals.entity(id)
+    const instance = asked?.observed === undefined ? undefined : catalog.instanceOf(id)
+    const entity = instance === undefined ? asked : vitals.entity(instance.entityIds[0])
     if (entity === undefined) return GONE
     const { record, beat: own } = entity
     if (own === undefined) return { is: 'stopped', record, lastBeatMs: 0 }
-    if (entity.isActive && !entity.isSuspect) return { is: 'healthy', record, lastBeatMs: own.timeMs }
-    const opinion = this.#opinions.get(id)
+    if (isUp(entity.health)) return { is: 'healthy', record, lastBeatMs: own.timeMs }
+    const opinion = this.#opinions.get(record.id)
     if (opinion === 'gone') return GONE
     const beat = typeof opinion === 'object' && opinion.timeMs > own.timeMs ? opinion : own
-    if (beat.status === 'active') return this.#silent(entity, beat.timeMs)
-    const [reason = 'stopped', lastBeatMs] = [goodbyeReasonOf(beat), beat.timeMs]
-    if (reason === 'stopped') return { is: 'stopped', record, lastBeatMs }
-    return { is: 'inactive', record, lastBeatMs, reason, evidenceMs: lastBeatMs, endMs: lastBeatMs, isReported: true }
+    const { is, reason, cause } = (beat === own ? entity : (vitals.entity(record.id, beat) ?? entity)).health
+    const lastBeatMs = beat.timeMs
+    if (is === 'stopped' || instance?.health.is === 'stopped') return { is: 'stopped', record, lastBeatMs }
+    // A watcher of release 0.2 has no entity, so that its end shows only in its entries.
+    if (is === 'starting' || (is === 'unknown' && entity.observed === 'vouched')) return { is, record, lastBeatMs }
+    if (reason !== 'check_failed' && reason !== 'exited') return this.#silent(entity, lastBeatMs)
+    return {
+      is: 'inactive',
+      record,
+      lastBeatMs,
+      reason,
+      cause,
+      evidenceMs: lastBeatMs,
+      endMs: lastBeatMs,
+      isReported: true,
+    }
   }
 
   /** Returns whether the peers have the entity, or undefined until they were asked. */

@@ -7,13 +7,17 @@ import { closing, describeEntity, type Finding, recoveryMs, type Scene, type Ver
 
 /** Time from the loss of a connection to its report (U2). */
 const REPORT_MS = 2_000
+/** Time for the cause of a failed check, which follows the goodbye as an update, and for what other observers see. */
+const CAUSE_MS = 1_000
 /** An instance that replaces a failed one and fails within this time is part of a crash loop. */
 const SHORT_LIFE_MS = 60_000
 
 export const judgeEntity = (scene: Scene, id: EntityId): Verdict => {
   const [condition, latest] = [scene.conditions.of(id), scene.ledger.latest(id)]
-  if (latest === undefined || !isOpen(latest))
-    return isNews(scene, condition, latest) ? down(scene, condition, latest) : undefined
+  if (latest === undefined || !isOpen(latest)) {
+    if (!isNews(scene, condition, latest) || condition.record.id !== id) return undefined
+    return isReportedByOther(scene, id) ? 'unclear' : down(scene, condition, latest)
+  }
   if (condition.is === 'gone') return closing(latest, scene.upAfterMs)
   if (condition.is === 'stopped')
     return closing(latest, scene.upAfterMs, Math.max(condition.lastBeatMs, latest.lastBeatMs ?? 0))
@@ -22,6 +26,11 @@ export const judgeEntity = (scene: Scene, id: EntityId): Verdict => {
   const describe = () => ({ ...describeEntity(scene, condition.record), lastBeatMs: condition.lastBeatMs })
   return { type: 'entity.up', holdMs: recoveryMs(scene, id), evidence: [latest.id], describe }
 }
+
+/** The alert of an instance stays with the observer that it named first. */
+const isReportedByOther = ({ registry, vitals, ledger }: Scene, id: EntityId): boolean =>
+  vitals.entity(id)?.observed !== undefined &&
+  (registry.catalog.instanceOf(id)?.entityIds ?? []).some((other) => isOpen(ledger.latest(other)))
 
 /** A node that missed the failure also shows the entity as healthy, but it knows no later beat. */
 export const hasReturned = (condition: Condition, down: AlertEvent): boolean =>
@@ -47,18 +56,30 @@ const down = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): F
   type: 'entity.down',
   holdMs: holdMs(scene, failing, latest),
   evidence: [failing.evidenceMs],
+  of: scene.vitals.entity(failing.record.id),
   describe: (seenMs) => {
-    const { record, reason, lastBeatMs } = failing
+    const { record, reason, cause, lastBeatMs } = failing
     const lateMs = reason === 'connection_lost' ? REPORT_MS : scene.vitals.times.suspectMs
     const sinceMs = failing.is === 'suspect' ? Math.max(lastBeatMs, Math.round(seenMs - lateMs)) : lastBeatMs
     const isRepeat = sinceMs - record.registeredAtMs < SHORT_LIFE_MS && replacesFailed(scene, failing)
-    return { ...describeEntity(scene, record), reason, lastBeatMs, sinceMs, ...(isRepeat && { isRepeat }) }
+    return {
+      ...describeEntity(scene, record),
+      reason,
+      ...(cause && { cause }),
+      lastBeatMs,
+      sinceMs,
+      ...(isRepeat && { isRepeat }),
+    }
   },
 })
 
 const holdMs = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): number => {
   const { conditions, clock, vitals } = scene
-  if (!failing.isReported && (conditions.confirm(failing.record.id) === undefined || !scene.isWarm)) return Infinity
+  if (
+    !failing.isReported &&
+    (conditions.confirm(failing.record.id) === undefined || !scene.hadTimeToReturn(vitals.entity(failing.record.id)))
+  )
+    return Infinity
   if (failing.is === 'suspect') return scene.downAfterMs - (failing.isReported ? 0 : unnoticedMs(scene))
   // This node lacks a beat that a peer knows, and is about to get it.
   if (
@@ -66,7 +87,8 @@ const holdMs = (scene: Scene, failing: Failing, latest: AlertEvent | undefined):
     clock.wallMs() < failing.lastBeatMs + vitals.times.thresholdMs - vitals.times.skewMs
   )
     return Infinity
-  return failing.lastBeatMs < (latest?.lastBeatMs ?? 0) ? scene.downAfterMs : 0
+  if (failing.lastBeatMs < (latest?.lastBeatMs ?? 0)) return scene.downAfterMs
+  return failing.reason === 'check_failed' ? CAUSE_MS : 0
 }
 
 const replacesFailed = ({ vitals, ledger }: Scene, { record }: Failing): boolean => {

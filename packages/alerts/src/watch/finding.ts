@@ -1,9 +1,11 @@
-import type { Vitals } from '@rollcall/core'
-import type { EntityRecord } from '@rollcall/protocol'
+import { addressOf, type EntityVitals, type ServiceHealth, serviceIdOfEntity, type Vitals } from '@rollcall/core'
+import { safeUrl } from '@rollcall/gateway'
+import { cutText, type EntityRecord, ID_LABEL, type ServiceId } from '@rollcall/protocol'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
-import type { AlertEvent } from '../ledger/rows.ts'
+import { type AlertEvent, TEXT_CHARS_MAX } from '../ledger/rows.ts'
 import type { Conditions } from './conditions.ts'
+import type { ToolNames } from './tool-names.ts'
 
 /** What a judge may read. */
 export interface Scene extends Pick<AlertsInit, 'registry' | 'clock'> {
@@ -20,6 +22,11 @@ export interface Scene extends Pick<AlertsInit, 'registry' | 'clock'> {
   readonly floorMs: number
   /** False after a start, until agents and nodes have had their time to come back. */
   readonly isWarm: boolean
+  /** False while a living entity may still be waiting to reconnect. */
+  readonly hadTimeToReturn: (entity: EntityVitals | undefined) => boolean
+  readonly toolNames: ToolNames
+  /** Health of the services in the events of this tick. */
+  readonly healths: Map<ServiceId, ServiceHealth | undefined>
 }
 
 /** A difference between the registry and the ledger. */
@@ -29,6 +36,8 @@ export interface Finding {
   readonly holdMs: number
   /** Gossiped facts from which the id of the event derives. */
   readonly evidence: readonly (string | number)[]
+  /** Of an entity: what was last known of it. */
+  readonly of?: EntityVitals | undefined
   /** @param seenMs time at which this node first had the finding */
   readonly describe: (seenMs: number) => Description
 }
@@ -44,6 +53,7 @@ const FLAPS_WITHIN_MS = 3_600_000
 const DOUBLINGS_MAX = 5
 /** Keeps an event far below the size of a row. */
 const LABEL_CHARS_MAX = 30_000
+export const NAME_CHARS_MAX = 200
 
 /** Returns the time for which a recovery must last. It doubles with each one in the last hour that did not (W2). */
 export const recoveryMs = ({ ledger, upAfterMs, clock }: Scene, subject: string): number => {
@@ -59,7 +69,7 @@ export const labelsOf = (records: readonly EntityRecord[]): Labels => {
   let chars = 0
   return [...new Map(all.map((label) => [JSON.stringify(label), label]))].flatMap(([text, label]) => {
     chars += text.length
-    return chars <= LABEL_CHARS_MAX ? [label] : []
+    return chars <= LABEL_CHARS_MAX && label.every((text) => text.length <= TEXT_CHARS_MAX) ? [label] : []
   })
 }
 
@@ -74,11 +84,21 @@ export const ownership = (
   return { ...(team && { team }), ...(handle && { handle }), ...(labels.length > 0 && { labels }) }
 }
 
-export const describeEntity = (scene: Scene, record: EntityRecord): Description => ({
-  name: record.name,
-  ...(record.service && { serviceId: record.service.id }),
-  ...ownership(scene, record.developerId, [record]),
-})
+export const describeEntity = (scene: Scene, record: EntityRecord): Description => {
+  const { healths, registry } = scene
+  const serviceId = serviceIdOfEntity(record)
+  if (serviceId !== undefined && !healths.has(serviceId)) healths.set(serviceId, registry.catalog.health(serviceId))
+  const health = serviceId && healths.get(serviceId)
+  const [address, container] = [safeUrl(addressOf(record)), record.profile.labels?.[ID_LABEL]]
+  return {
+    name: record.name,
+    ...(serviceId && { serviceId }),
+    ...ownership(scene, record.developerId, [record]),
+    ...(address && { address: cutText(address, NAME_CHARS_MAX) }),
+    ...(container && { container: cutText(container, NAME_CHARS_MAX) }),
+    ...(health && { healthy: health.counts.healthy, total: health.total }),
+  }
+}
 
 /** Returns a finding that ends an alert whose subject is gone. */
 export const closing = (open: AlertEvent, holdMs: number, lastBeatMs = open.lastBeatMs): Finding => ({

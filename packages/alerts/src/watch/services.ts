@@ -1,5 +1,6 @@
 /** Derives the state of a service from the events of its instances, so that nodes agree on it (W1). */
-import type { EntityRecord, ServiceId, ServiceRecord } from '@rollcall/protocol'
+import type { CatalogService } from '@rollcall/core'
+import type { EntityRecord, ServiceId } from '@rollcall/protocol'
 import { isOpen } from '../event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { hasReturned, isNews } from './entities.ts'
@@ -19,6 +20,7 @@ export interface Loss {
   readonly id: string
   readonly atMs: number
   readonly reason: string
+  readonly cause?: string | undefined
   /** Labels of an instance that the registry no longer has. */
   readonly labels?: AlertEvent['labels']
 }
@@ -27,6 +29,8 @@ interface Census {
   readonly records: EntityRecord[]
   healthy: number
   readonly failed: Loss[]
+  /** Failed instances without a replacement. */
+  missing: number
   readonly stopped: Loss[]
   /** Instances that fail and have no event yet. */
   unclear: number
@@ -62,8 +66,9 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
       ...(labels !== undefined && labels.length > 0 && { labels }),
       ...describeService(scene, service, census.records),
       healthy: census.healthy,
-      failed: census.failed.length,
+      failed: census.missing,
       ...(cause && { reason: cause.reason, sinceMs: cause.atMs }),
+      ...(cause?.cause !== undefined && { cause: cause.cause }),
     }),
   })
   if (severity < before) return finding(recoveryMs(scene, id))
@@ -76,7 +81,7 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
 
 export const describeService = (
   scene: Scene,
-  service: ServiceRecord,
+  service: Pick<CatalogService, 'id' | 'name' | 'developerId'>,
   records: readonly EntityRecord[],
 ): Description => ({
   name: service.name,
@@ -84,36 +89,33 @@ export const describeService = (
   ...ownership(scene, service.developerId, records),
 })
 
-const stateOf = ({ healthy, records, failed, unclear }: Census, before: number): string | undefined => {
+const stateOf = ({ healthy, missing, unclear }: Census, before: number): string | undefined => {
   if (healthy === 0) return unclear > 0 ? undefined : 'service.down'
-  return (unclear > 0 && before > 0) || !areReplaced(failed, records) ? 'service.degraded' : 'service.up'
-}
-
-/** A restarted instance has a new key, so the failed one stays listed until it expires. A failed replacement needs its own. */
-const areReplaced = (failed: readonly Loss[], records: readonly EntityRecord[]): boolean => {
-  const starts = records.map(({ registeredAtMs }) => registeredAtMs).sort((a, b) => b - a)
-  const ends = failed.map(({ atMs }) => atMs).sort((a, b) => b - a)
-  return ends.every((atMs, at) => (starts[at] ?? 0) > atMs)
+  return (unclear > 0 && before > 0) || missing > 0 ? 'service.degraded' : 'service.up'
 }
 
 const censusOf = (scene: Scene, id: ServiceId): Census => {
-  const census: Census = { records: [], healthy: 0, failed: [], stopped: [], unclear: 0 }
-  for (const instance of scene.vitals.instances(id)) {
-    const [condition, latest] = [scene.conditions.of(instance), scene.ledger.latest(instance)]
+  const census: Census = { records: [], healthy: 0, failed: [], missing: 0, stopped: [], unclear: 0 }
+  for (const { entityIds, health } of scene.registry.catalog.instances(id)) {
+    const [instance] = entityIds
+    const condition = scene.conditions.of(instance)
+    const latest = entityIds.map((one) => scene.ledger.latest(one)).find(isOpen) ?? scene.ledger.latest(instance)
     if (condition.is === 'gone') continue
     census.records.push(condition.record)
     if (condition.is === 'stopped') census.stopped.push({ id: instance, atMs: condition.lastBeatMs, reason: 'stopped' })
-    else if (latest !== undefined && isOpen(latest) && !hasReturned(condition, latest))
+    else if (latest !== undefined && isOpen(latest) && !hasReturned(condition, latest)) {
       census.failed.push(lossOf(latest))
-    else if (condition.is === 'healthy') census.healthy++
-    else if (isNews(scene, condition, latest)) census.unclear++
+      if (health.reason !== 'replaced') census.missing++
+    } else if (condition.is === 'healthy') census.healthy++
+    else if (condition.is === 'unknown' || isNews(scene, condition, latest)) census.unclear++
   }
   return census
 }
 
-export const lossOf = ({ subject, sinceMs, atMs, reason, labels }: AlertEvent): Loss => ({
+export const lossOf = ({ subject, sinceMs, atMs, reason, cause, labels }: AlertEvent): Loss => ({
   id: subject,
   atMs: sinceMs ?? atMs,
   reason: reason ?? 'silence',
+  cause,
   labels,
 })

@@ -2,8 +2,8 @@
  * Adds an event to the ledger when a difference to the registry has lasted and it is this node's turn (W4). It compares
  * states and does not translate transitions, so it also finds what happened while no node was running.
  */
-import type { RegistryEvent } from '@rollcall/core'
-import { type EntityId, isServiceId, type NodeId, parseEntryId } from '@rollcall/protocol'
+import { type EntityVitals, isUp, type RegistryEvent, serviceIdOfEntity } from '@rollcall/core'
+import { type EntityId, isServiceId, isWatcher, type NodeId, parseEntryId } from '@rollcall/protocol'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
@@ -13,13 +13,17 @@ import { judgeEntity } from './entities.ts'
 import type { Finding, Scene, Verdict } from './finding.ts'
 import { judgeNode } from './nodes.ts'
 import { judgeService, type Loss, lossOf } from './services.ts'
+import { ToolNames } from './tool-names.ts'
 import { judgeTools } from './tools.ts'
+import { judgeWatcher } from './watchers.ts'
 
 /** Time that each node leaves to the one before it. */
 const TURN_MS = 1_500
 /** Work per tick, so that heartbeats never wait long. */
 const SCANNED_MAX = 20_000
 const JUDGED_MAX = 5_000
+/** Longest pause of a client between two tries to connect. */
+const RECONNECT_MS = 60_000
 
 interface Watched {
   readonly subject: string
@@ -32,7 +36,9 @@ interface Watched {
   hasExpired?: boolean
 }
 
-export interface Moment extends Pick<Scene, 'floorMs' | 'isWarm'> {
+export interface Moment extends Pick<Scene, 'floorMs'> {
+  /** Time since this node became ready. */
+  readonly readyForMs: number
   /** Nodes before this one; undefined while its registry or its ledger may be outdated. */
   readonly turn: number | undefined
 }
@@ -41,6 +47,7 @@ export class Watcher {
   readonly #init: AlertsInit
   readonly #ledger: Ledger
   readonly #conditions: Conditions
+  readonly #toolNames: ToolNames
   /** In the order in which they are judged next. */
   readonly #watched = new Map<string, Watched>()
   readonly #lastLabels: Scene['lastLabels'] = new Map()
@@ -50,6 +57,7 @@ export class Watcher {
     this.#init = init
     this.#ledger = ledger
     this.#conditions = new Conditions(init)
+    this.#toolNames = new ToolNames(init)
     this.#scan = init.registry.vitals.ids()
     ledger.subscribe((_, row) => row?.kind === 'event' && this.#onLedger(row))
   }
@@ -69,15 +77,28 @@ export class Watcher {
       service.removed = { id: entityId, atMs, reason: reason === 'revoked' ? reason : 'stopped' }
   }
 
-  tick({ turn, ...moment }: Moment): void {
+  /** Notes an entity whose health may have changed without an event. */
+  onHealth(id: EntityId): void {
+    const serviceId = this.#init.registry.vitals.entity(id)?.record.service?.id
+    if (serviceId !== undefined) this.#watch(serviceId, 'service')
+    this.#watch(id, 'entity')
+  }
+
+  tick({ turn, readyForMs, floorMs }: Moment): void {
     const { registry, config, clock } = this.#init
-    const scene = {
+    const { intervalMs, suspectMs } = registry.vitals.times
+    const isWarm = readyForMs >= intervalMs + suspectMs
+    const scene: Scene = {
       registry,
       clock,
       vitals: registry.vitals,
       downAfterMs: 1_000 * config.alerts.downAfterSeconds,
       upAfterMs: 1_000 * config.alerts.upAfterSeconds,
-      ...moment,
+      floorMs,
+      isWarm,
+      hadTimeToReturn: (entity) => isWarm && readyForMs >= this.#pauseMsOf(entity, readyForMs) + suspectMs,
+      toolNames: this.#toolNames,
+      healths: new Map(),
       ledger: this.#ledger,
       conditions: this.#conditions,
       lastLabels: this.#lastLabels,
@@ -95,6 +116,15 @@ export class Watcher {
       else watched.open = undefined
     }
     if (turn !== undefined) void this.#conditions.ask()
+  }
+
+  /** Returns how long a client may pause after its node is back. Its pauses double, so none is longer than the outage. */
+  #pauseMsOf(entity: EntityVitals | undefined, readyForMs: number): number {
+    const { registry, clock } = this.#init
+    const beatMs = entity?.beat?.timeMs ?? 0
+    const home = entity?.home && registry.vitals.member(entity.home)
+    const hasStayed = home?.isServing === true && (home.run ?? Infinity) < beatMs
+    return hasStayed ? 0 : Math.min(RECONNECT_MS, clock.wallMs() - readyForMs - beatMs)
   }
 
   #onLedger(event: AlertEvent): void {
@@ -122,8 +152,9 @@ export class Watcher {
       else {
         const entity = vitals.entity(id)
         if (isServiceId(id) && vitals.service(id) !== undefined) this.#watch(id, 'service')
-        else if (entity !== undefined && (!entity.isActive || entity.isSuspect)) this.#watch(id, 'entity')
-        if (tools.versions(id).length > 1) this.#watch(id, 'tools')
+        else if (entity !== undefined && !isUp(entity.health)) this.#watch(id, 'entity')
+        const implied = entity?.observed && serviceIdOfEntity(entity.record)
+        for (const one of implied ? [id, implied] : [id]) if (tools.versions(one).length > 1) this.#watch(one, 'tools')
       }
     }
   }
@@ -133,11 +164,15 @@ export class Watcher {
     if (about === 'node') return judgeNode(scene, subject as NodeId)
     if (about === 'tools') return judgeTools(scene, id)
     if (isServiceId(id)) return judgeService(scene, id, removed)
+    const record = scene.vitals.entity(id)?.record
+    if (record === undefined ? scene.ledger.latest(id)?.type === 'watcher.down' : isWatcher(record))
+      return judgeWatcher(scene, id)
     // After a long outage of all nodes, a dead instance expires before it may be reported.
     const isOwed =
       hasExpired === true && open?.finding.type === 'entity.down' && open.after === scene.ledger.latest(id)?.id
     const isConfirmed = isOwed && this.#conditions.confirm(id)
-    if (isOwed && isConfirmed !== false) return { ...open.finding, holdMs: isConfirmed && scene.isWarm ? 0 : Infinity }
+    if (isOwed && isConfirmed !== false)
+      return { ...open.finding, holdMs: isConfirmed && scene.hadTimeToReturn(open.finding.of) ? 0 : Infinity }
     if (hasExpired === true) this.#conditions.forget(id)
     return judgeEntity(scene, id)
   }

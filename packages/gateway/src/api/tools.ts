@@ -12,6 +12,7 @@ import {
   type Result,
   toolsHashOf,
   toolsIn,
+  toolsMeaningOf,
   toolsSetAtMs,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
@@ -146,6 +147,7 @@ interface Variant extends ToolVersion {
 }
 
 interface Subject {
+  /** Under which the versions are kept. */
   readonly id: EntityId
   readonly name: string
   /** Oldest first. */
@@ -180,29 +182,36 @@ const subjectOf = async (
   if (!paid.ok) return paid
   // An instance without tools may not have read them yet.
   const equipped = instances.filter(({ record: { profile } }) => (profile.tools ?? profile.instructions) !== undefined)
-  const [held, kept] = [variantsOf(equipped), registry.tools.versions(id)]
+  const [held, own] = [variantsOf(equipped), registry.tools.versions(id)]
+  // An implied service may have had its changes as those of an entity.
+  const older =
+    service.declared === undefined && own.length < 2
+      ? equipped.find((one) => registry.tools.versions(one.id).length > 1)
+      : undefined
+  const kept = older === undefined ? own : registry.tools.versions(older.id)
   const variants = variantsOf(mergeObserved(equipped.filter(isRouted)))
   const createdMs = (service.declared ?? instances[0])?.record.registeredAtMs ?? 0
   const versions = kept.length > 0 ? kept : [variants[0] ?? held[0] ?? { hash: NO_TOOLS, count: 0, atMs: createdMs }]
-  return ok({ id, name: service.name, versions, variants, held })
+  return ok({ id: older?.id ?? id, name: service.name, versions, variants, held })
 }
 
 const variantsOf = (entities: readonly EntityView[]): readonly Variant[] => {
-  const byHash = new Map<string, Variant>()
+  const byMeaning = new Map<string, Variant>()
   for (const { id, record } of entities) {
     const { profile } = record
     const hash = toolsHashOf(profile) ?? NO_TOOLS
-    const variant = byHash.get(hash) ?? {
+    const meaning = toolsMeaningOf(profile) ?? NO_TOOLS
+    const variant = byMeaning.get(meaning) ?? {
       hash,
       atMs: toolsSetAtMs(record),
       count: profile.tools?.count ?? 0,
       profile,
       ids: [],
     }
-    byHash.set(hash, variant)
+    byMeaning.set(meaning, variant)
     variant.ids.push(id)
   }
-  return [...byHash.values()].sort((a, b) => b.ids.length - a.ids.length)
+  return [...byMeaning.values()].sort((a, b) => b.ids.length - a.ids.length)
 }
 
 /** Reads the latest version whose hash starts with `start`. */

@@ -1,25 +1,32 @@
 import {
   beatOfUse,
+  type Clock,
   type EntityVitals,
+  entityHealth,
   hasFailingStore,
-  isSuspect,
   type LivenessTimes,
   type MemberVitals,
   type RegistryState,
   type Vitals,
 } from '@rollcall/core'
-import { type EntityId, type NodeId, recordIn, type ServiceId, type ServiceRecord } from '@rollcall/protocol'
+import { type Beat, type EntityId, type NodeId, recordIn, type ServiceId, type ServiceRecord } from '@rollcall/protocol'
 import type { Fetcher } from '../replication/fetcher.ts'
 
 export class VitalsService implements Vitals {
   readonly times: LivenessTimes
   readonly #state: RegistryState
+  readonly #clock: Clock
   readonly #fetcher: Fetcher
 
-  constructor({ state, fetcher }: { readonly state: RegistryState; readonly fetcher: Fetcher }) {
+  constructor({
+    state,
+    clock,
+    fetcher,
+  }: { readonly state: RegistryState; readonly clock: Clock; readonly fetcher: Fetcher }) {
     const { intervalMs, thresholdMs, skewMs, suspectMs } = state.settings
     this.times = { intervalMs, thresholdMs, skewMs, suspectMs, leaseMs: state.leaseMs }
     this.#state = state
+    this.#clock = clock
     this.#fetcher = fetcher
   }
 
@@ -31,20 +38,33 @@ export class VitalsService implements Vitals {
     for (const { entry } of this.#state.entities.values()) yield entry.id
   }
 
-  entity(id: EntityId): EntityVitals | undefined {
+  entity(id: EntityId, laterBeat?: Beat): EntityVitals | undefined {
     const entity = this.#state.entities.get(id)
     const record = recordIn(entity?.entry)
     if (entity === undefined || record === undefined) return undefined
     const { live } = entity
+    const { watches } = this.#state.services
+    const watch = watches.get(id)
     return {
       record,
       isActive: live.active,
-      isSuspect: isSuspect(live),
+      health: entityHealth(this.#state, entity, this.#clock.wallMs(), laterBeat),
+      observed:
+        watch?.isObserved !== true
+          ? undefined
+          : watch.watcher && watches.watchers.has(watch.watcher)
+            ? 'vouched'
+            : 'alone',
+      home: live.home,
       beat: beatOfUse(live),
       gossipedMs: live.gossiped?.timeMs,
       lostAfterMs: live.suspicion?.isRefuted === false ? live.suspicion.timeMs : undefined,
       silenceMs: live.silenceMs,
     }
+  }
+
+  entriesOf(watcher: EntityId): ReadonlySet<EntityId> {
+    return this.#state.services.watches.entriesOf(watcher)
   }
 
   service(id: ServiceId): ServiceRecord | undefined {

@@ -115,6 +115,10 @@ export class ServiceCatalog implements Catalog {
     return this.#instancesOf(headOf(this.#init.state, id))
   }
 
+  instanceOf(entity: EntityId): Instance | undefined {
+    return this.#instancesOf(headOfEntity(this.#init.state, entity)).find(({ entityIds }) => entityIds.includes(entity))
+  }
+
   health(id: ServiceId): ServiceHealth | undefined {
     const head = headOf(this.#init.state, id)
     return head && this.#healthOf(head)
@@ -149,7 +153,10 @@ export class ServiceCatalog implements Catalog {
 
   watchers(): readonly WatcherView[] {
     const all = [...this.#init.state.services.watches.watchers].flatMap((id) => this.watcher(id) ?? [])
-    return all.sort((a, b) => compareText(a.name, b.name) || compareText(a.entity.id, b.entity.id))
+    // One that is gone and has no entries was retired, or runs on with other sources.
+    return all
+      .filter(({ isPresent, services }) => isPresent || services > 0)
+      .sort((a, b) => compareText(a.name, b.name) || compareText(a.entity.id, b.entity.id))
   }
 
   watcher(id: EntityId): WatcherView | undefined {

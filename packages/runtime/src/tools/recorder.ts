@@ -12,6 +12,7 @@ import {
   type ServerIdentity,
   type Store,
   serverIdentityOf,
+  serviceIdOfEntity,
   type ToolHistory,
   type ToolSet,
   type ToolVersion,
@@ -24,10 +25,12 @@ import {
   recordIn,
   type ServiceId,
   toolsHashOf,
+  toolsMeaningOf,
   toolsSetAtMs,
 } from '@rollcall/protocol'
 import type { Directory } from '../api/directory.ts'
 import type { EventFeed } from '../api/event-feed.ts'
+import { headOf, memberIdsOf } from '../catalog/members.ts'
 import { RemovedServers } from './removed-servers.ts'
 import { RowWriter } from './row-writer.ts'
 import { VersionStore } from './version-store.ts'
@@ -41,7 +44,7 @@ export interface ToolRecorderInit {
   readonly clock: { wallMs(): number }
 }
 
-/** The active instances of a service that have tools, by their hash. */
+/** The active instances of a service that have tools, by their meaning. */
 type Running = Map<string, Set<EntityId>>
 
 export class ToolRecorder implements ToolHistory {
@@ -85,10 +88,15 @@ export class ToolRecorder implements ToolHistory {
       const after = this.#recordOf(before.id)
       this.#compareServers(before, after)
       this.#compareTools(before, after)
+      const service = this.#followedService(before)
+      // An entity that is gone, or has another name, has no note that names this service.
+      if (service !== undefined && before.service === undefined)
+        this.#reviewService(service, { id: before.id, atMs: this.#init.clock.wallMs() })
     }
     for (const note of transitions) {
+      const service = note.serviceId ?? this.#followedService(this.#recordOf(note.id))
       if (isServiceId(note.id)) this.#running.delete(note.id)
-      else if (note.serviceId !== undefined) this.#reviewService(note.serviceId, note)
+      else if (service !== undefined) this.#reviewService(service, note)
       // An entity cannot hide a change by deregistering first.
       if (this.#versions.of(note.id).length > 0) this.#reviewEntity(this.#recordOf(note.id))
     }
@@ -116,18 +124,36 @@ export class ToolRecorder implements ToolHistory {
     return handle === undefined || name === undefined ? undefined : directory.fqan({ handle, name })
   }
 
+  /** Returns the service whose tools an entity runs. Entities that only share a name may be strangers, and have a history each. */
+  #followedService(record: EntityRecord | undefined): ServiceId | undefined {
+    if (record === undefined || record.service !== undefined) return record?.service?.id
+    const { watches } = this.#init.state.services
+    // The index spares the reading of a profile, but has only current records.
+    const isObserved =
+      record === this.#recordOf(record.id) ? watches.get(record.id)?.isObserved : record.profile.observedBy
+    return isObserved ? serviceIdOfEntity(record) : undefined
+  }
+
   #compareTools(before: EntityRecord, after: EntityRecord | undefined): void {
     const hash = hashOf(before)
     // The service keeps the tools of an instance that is gone.
-    const isKept = after === undefined ? hash !== NO_TOOLS && before.service === undefined : hash !== hashOf(after)
-    if (!isKept) return
-    if (this.#versions.of(before.id).at(-1)?.hash !== hash)
-      this.#versions.add(before.id, { hash, atMs: toolsSetAtMs(before) }, before.profile)
+    const isKept =
+      after === undefined
+        ? hash !== NO_TOOLS && before.service === undefined
+        : hash !== hashOf(after) && meaningOf(before) !== meaningOf(after)
+    // First tools are no change.
+    if (!isKept || (hash === NO_TOOLS && this.#versions.of(before.id).length === 0)) return
+    const service = after && this.#followedService(before)
+    const subjects =
+      service !== undefined && this.#versions.of(service).length === 0 ? [before.id, service] : [before.id]
+    for (const id of subjects)
+      if (!isVersionOf(this.#versions.of(id).at(-1), before))
+        this.#versions.add(id, { hash, atMs: toolsSetAtMs(before) }, before.profile)
     this.#reviewEntity(after)
   }
 
   #reviewEntity(record: EntityRecord | undefined): void {
-    if (record === undefined || this.#versions.of(record.id).at(-1)?.hash === hashOf(record)) return
+    if (record === undefined || isVersionOf(this.#versions.of(record.id).at(-1), record)) return
     const about = { entityId: record.id, ...(record.service && { serviceId: record.service.id }) }
     this.#add(record.id, record, { atMs: toolsSetAtMs(record), about })
   }
@@ -136,34 +162,41 @@ export class ToolRecorder implements ToolHistory {
    * A service gets a new version when tools start to run that no active instance had, and when its latest ones stop while
    * others run on. Old instances that restart during a deployment thus change nothing.
    */
-  #reviewService(id: ServiceId, note: TransitionNote): void {
+  #reviewService(id: ServiceId, note: Pick<TransitionNote, 'id' | 'atMs'>): void {
+    const { state } = this.#init
     const known = this.#running.get(id)
     const versions = this.#versions.of(id)
-    if (known === undefined && versions.length === 0 && this.#runningHashOf(note.id) === undefined) return
+    if (known === undefined && versions.length === 0 && this.#runningAt(id, note.id) === undefined) return
     const running: Running = known ?? new Map()
-    this.#running.set(id, running)
     const earlier = new Set(known?.keys())
-    for (const instance of known === undefined ? this.#init.state.services.instances(id) : [note.id]) {
-      for (const [hash, ids] of running) if (ids.delete(instance) && ids.size === 0) running.delete(hash)
-      const hash = this.#runningHashOf(instance)
-      if (hash !== undefined) running.set(hash, (running.get(hash) ?? new Set<EntityId>()).add(instance))
+    const head = headOf(state, id)
+    if (head === undefined) this.#running.delete(id)
+    else this.#running.set(id, running)
+    for (const instance of known === undefined ? memberIdsOf(state, head) : [note.id]) {
+      for (const [meaning, ids] of running) if (ids.delete(instance) && ids.size === 0) running.delete(meaning)
+      const meaning = this.#runningAt(id, instance)
+      if (meaning !== undefined) running.set(meaning, (running.get(meaning) ?? new Set<EntityId>()).add(instance))
     }
-    const hashes = [...running.keys()]
-    const isNew = (hash: string): boolean =>
-      known === undefined ? versions.every((one) => one.hash !== hash) : !earlier.has(hash)
-    const latest = versions.at(-1)?.hash ?? NO_TOOLS
-    const hash = hashes.findLast(isNew) ?? (running.has(latest) ? latest : hashes.at(-1))
-    const [instance] = (hash !== latest && running.get(hash ?? '')) || []
-    const record = instance && this.#recordOf(instance)
+    const recordWith = (meaning: string | undefined): EntityRecord | undefined => {
+      const [instance] = running.get(meaning ?? '') ?? []
+      return instance && this.#recordOf(instance)
+    }
+    const meanings = [...running.keys()]
+    const isNew = (meaning: string): boolean =>
+      known === undefined ? !versions.some((one) => isVersionOf(one, recordWith(meaning))) : !earlier.has(meaning)
+    const latest = meanings.find((meaning) => isVersionOf(versions.at(-1), recordWith(meaning)))
+    const meaning = meanings.findLast(isNew) ?? latest ?? meanings.at(-1)
+    const record = meaning === latest ? undefined : recordWith(meaning)
     // Another instance of this step may have changed, and its note then follows.
-    if (record === undefined || hashOf(record) !== hash) return
+    if (record === undefined || meaningOf(record) !== meaning) return
     this.#add(id, record, { atMs: Math.round(note.atMs), about: { serviceId: id } })
   }
 
-  #runningHashOf(id: EntityId): string | undefined {
+  /** Returns the meaning of the tools that an entity runs for a service. */
+  #runningAt(service: ServiceId, id: EntityId): string | undefined {
     const entity = this.#init.state.entities.get(id)
     const record = entity?.shown === 'active' ? recordIn(entity.entry) : undefined
-    return record && toolsHashOf(record.profile)
+    return record && this.#followedService(record) === service ? toolsMeaningOf(record.profile) : undefined
   }
 
   #add(id: EntityId, record: EntityRecord, { atMs, about }: { atMs: number; about: Partial<RegistryEvent> }): void {
@@ -178,3 +211,10 @@ export class ToolRecorder implements ToolHistory {
 }
 
 const hashOf = ({ profile }: EntityRecord): string => toolsHashOf(profile) ?? NO_TOOLS
+
+const meaningOf = ({ profile }: EntityRecord): string => toolsMeaningOf(profile) ?? NO_TOOLS
+
+const isVersionOf = (version: ToolVersion | undefined, record: EntityRecord | undefined): boolean =>
+  version !== undefined &&
+  record !== undefined &&
+  (version.hash === hashOf(record) || (version.meaning ?? version.hash) === meaningOf(record))

@@ -1,6 +1,6 @@
 /** Keeps the latest versions of the tools of entities and services on disk. Equal lists are stored once. */
 import type { Store, ToolSet, ToolVersion } from '@rollcall/core'
-import { fromUtf8, type Profile, parseJson, utf8 } from '@rollcall/protocol'
+import { fromUtf8, type Profile, parseJson, toolsMeaningOf, utf8 } from '@rollcall/protocol'
 import type { RowWriter } from './row-writer.ts'
 
 export interface VersionLimits {
@@ -55,6 +55,7 @@ export class VersionStore {
   }
 
   add(id: string, { hash, atMs }: Omit<ToolVersion, 'count'>, { tools, instructions }: Profile): void {
+    const meaning = toolsMeaningOf({ tools, instructions }) ?? hash
     let bytes = this.#lists.get(hash)?.bytes
     if (bytes === undefined) {
       const rest = instructions === undefined ? '' : `,"instructions":${JSON.stringify(instructions)}`
@@ -62,7 +63,7 @@ export class VersionStore {
       this.#rows.set(LIST + hash, row)
       bytes = row.length
     }
-    const version = { hash, atMs, count: tools?.count ?? 0, bytes }
+    const version = { hash, atMs, count: tools?.count ?? 0, bytes, ...(meaning !== hash && { meaning }) }
     this.#use(version)
     const all = [...(this.#subjects.get(id) ?? []), version]
     this.#subjects.delete(id)

@@ -23,6 +23,8 @@ export interface Catalog {
   /** Returns the entities of a service, of any status, in ascending order of id. */
   entities(id: ServiceId): readonly EntityView[]
   instances(id: ServiceId): readonly Instance[]
+  /** Reads all entities of its service. */
+  instanceOf(entity: EntityId): Instance | undefined
   /** Returns the health of a service that exists. */
   health(id: ServiceId): ServiceHealth | undefined
   /** Returns true if strangers may be among the instances that run, so that a call must name one of them. */

@@ -2,7 +2,7 @@
 import type { DeveloperId, EntityId, Tool } from '@rollcall/protocol'
 
 export interface ToolHistory {
-  /** Returns the kept versions of an entity or a service, oldest first. An entity has none until its tools change. */
+  /** Returns the kept versions of an entity or a service, oldest first. An entity has none until its tools change. Of the implied services, only those of watchers have any. */
   versions(id: EntityId): readonly ToolVersion[]
   /** Returns the content of one of these versions. */
   read(id: EntityId, hash: string): Promise<ToolSet | undefined>
@@ -22,6 +22,8 @@ export interface ToolVersion {
   /** Of an entity, the time of the operation that set it. Of a service, the time at which this node saw it active. */
   readonly atMs: number
   readonly count: number
+  /** As `toolsMeaningOf` returns it. Absent if that equals the hash, and in versions that release 0.2 has stored. */
+  readonly meaning?: string
 }
 
 /** Stands for the hash of an entity without tools and instructions. */

@@ -2,7 +2,7 @@
  * The evidence behind the status of entities and members, for those who judge a failure. Unlike the other reads, it answers
  * before the node is ready, and builds no views.
  */
-import type { Beat, EntityId, EntityRecord, NodeId, ServiceId, ServiceRecord } from '@rollcall/protocol'
+import type { Beat, EntityId, EntityRecord, Health, NodeId, ServiceId, ServiceRecord } from '@rollcall/protocol'
 
 export interface Vitals {
   readonly times: LivenessTimes
@@ -10,7 +10,10 @@ export interface Vitals {
   hasCaughtUp(): boolean
   /** Yields the ids of all entries, also of those that arrive meanwhile. */
   ids(): Iterator<EntityId>
-  entity(id: EntityId): EntityVitals | undefined
+  /** @param laterBeat one that a peer knows. It counts for `health` alone. */
+  entity(id: EntityId, laterBeat?: Beat): EntityVitals | undefined
+  /** Returns the entities for which a watcher vouches. */
+  entriesOf(watcher: EntityId): ReadonlySet<EntityId>
   service(id: ServiceId): ServiceRecord | undefined
   instances(id: ServiceId): Iterable<EntityId>
   /** Returns the ids of the other nodes. */
@@ -36,7 +39,11 @@ export interface LivenessTimes {
 export interface EntityVitals {
   readonly record: EntityRecord
   readonly isActive: boolean
-  readonly isSuspect: boolean
+  readonly health: Health
+  /** A watcher sends its beats. `vouched`: this node has the entity of that watcher. */
+  readonly observed: 'vouched' | 'alone' | undefined
+  /** The node that has gossiped its newest beat. */
+  readonly home: NodeId | undefined
   /** The newest known beat. Undefined if the entity never sent one. */
   readonly beat: Beat | undefined
   /** Time of the newest beat that all nodes know. */

@@ -1,0 +1,25 @@
+/** Finds what a mute is for. Whatever can alert can be muted: a service, a watcher or a node. */
+import { type Registry, titleOf } from '@rollcall/core'
+import { cutText, foldText, ok, parseEntityId, parseServiceId, type Result } from '@rollcall/protocol'
+
+export interface Mutable {
+  readonly id: string
+  readonly name: string
+}
+
+/** The id of an entity stands for its service. A service has a name before a watcher, and a watcher before a node. */
+export const findMutable = async ({ catalog, services, cluster }: Registry, text: string): Promise<Result<Mutable>> => {
+  const [serviceId, entityId] = [parseServiceId(text), parseEntityId(text)]
+  if (serviceId !== undefined && catalog.get(serviceId) === undefined) {
+    const located = await services.locate(serviceId)
+    if (!located.ok) return located
+  }
+  const found = catalog.find((entityId && catalog.of(entityId)?.id) ?? text)
+  if (found.ok) return ok({ id: found.value.id, name: titleOf(found.value) })
+  if (found.code === 'ambiguous') return found
+  const watchers = catalog.watchers().toSorted((a, b) => Number(a.isPresent) - Number(b.isPresent))
+  const other = [...watchers.map(({ entity: { id }, name }) => ({ id, name })), ...cluster.view().nodes].find(
+    ({ id, name }) => id === text || foldText(name) === foldText(text),
+  )
+  return other === undefined ? found : ok({ id: other.id, name: cutText(other.name, 200) })
+}

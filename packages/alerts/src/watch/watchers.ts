@@ -1,0 +1,37 @@
+/** Decides when a watcher is down. A planned stop counts too, because nobody observes its entries afterwards (W1). */
+import { cutText, type EntityId } from '@rollcall/protocol'
+import { isOpen } from '../event-types.ts'
+import { closing, NAME_CHARS_MAX, ownership, type Scene, type Verdict } from './finding.ts'
+
+export const judgeWatcher = (scene: Scene, id: EntityId): Verdict => {
+  const { vitals, ledger, registry } = scene
+  const [own, latest, entries] = [vitals.entity(id), ledger.latest(id), vitals.entriesOf(id)]
+  const isPresent = own?.health.is === 'healthy'
+  const beatMs = own?.beat?.timeMs ?? 0
+  if (latest !== undefined && isOpen(latest)) {
+    if (own === undefined || entries.size === 0) return closing(latest, 0)
+    return isPresent && beatMs > (latest.lastBeatMs ?? 0) ? closing(latest, scene.upAfterMs) : 'unclear'
+  }
+  if (own?.beat === undefined || isPresent || entries.size === 0) return undefined
+  if (beatMs + vitals.times.leaseMs < scene.floorMs || beatMs <= (latest?.lastBeatMs ?? 0)) return undefined
+  const isReported = own.beat.status === 'inactive' || own.lostAfterMs !== undefined
+  return {
+    type: 'watcher.down',
+    holdMs: isReported || scene.hadTimeToReturn(own) ? scene.downAfterMs : Infinity,
+    evidence: [latest?.id ?? '', own.lostAfterMs ?? own.gossipedMs ?? beatMs],
+    describe: () => {
+      const watcher = registry.catalog.watcher(id)
+      // Filters that select one of its entries must select it too.
+      const records = [...entries].flatMap((entry) => vitals.entity(entry)?.record ?? [])
+      return {
+        name: cutText(watcher?.name ?? own.record.name, NAME_CHARS_MAX),
+        ...ownership(scene, own.record.developerId, records),
+        reason: own.health.reason ?? 'stopped',
+        lastBeatMs: beatMs,
+        sinceMs: Math.round(watcher?.sinceMs ?? beatMs),
+        total: watcher?.services ?? 0,
+        unobserved: watcher?.unobserved ?? 0,
+      }
+    },
+  }
+}
