@@ -19,7 +19,7 @@ import {
 import { type CallOptions, type ClientOptions, RollcallClient, type TokenOptions } from './client.ts'
 import { systemClock, systemRandom } from './clock.ts'
 import { namePath } from './names.ts'
-import { type ExpiryOptions, type NewSecret, type RotationOptions, ServiceOwner } from './service-owner.ts'
+import { type CreationOptions, type NewSecret, type RotationOptions, ServiceOwner } from './service-owner.ts'
 import type { Service } from './services.ts'
 
 export interface DeveloperFields {
@@ -110,7 +110,7 @@ export class DeveloperClient {
   }
 
   /** Creates a service of this developer, and the secret that starts its instances. */
-  createService(name: string, options: ExpiryOptions & TokenOptions = {}): Promise<NewSecret> {
+  createService(name: string, options: CreationOptions & TokenOptions = {}): Promise<NewSecret> {
     return this.#services.create(name, options)
   }
 
@@ -122,6 +122,11 @@ export class DeveloperClient {
   /** Sets the time after which inactive instances of a service disappear. */
   setServiceExpiry(service: string, expireMs: number, options: CallOptions = {}): Promise<Service> {
     return this.#services.setExpiry(service, expireMs, options)
+  }
+
+  /** Keeps a name in the MCP registry with a service, also while it has no instance. */
+  reserveMcpName(service: string, mcpName: string, options: CallOptions = {}): Promise<Service> {
+    return this.#services.reserveMcpName(service, mcpName, options)
   }
 
   /** Removes a service and ends its instances. */

@@ -19,6 +19,11 @@ export interface ExpiryOptions extends CallOptions {
   readonly expireMs?: number
 }
 
+export interface CreationOptions extends ExpiryOptions {
+  /** Name in the MCP registry, such as `com.example/ledger`. It stays with the service, also without instances. */
+  readonly mcpName?: string
+}
+
 export interface RotationOptions extends CallOptions {
   /** Time for which earlier secrets and their instances stay valid. Default: 10 minutes. */
   readonly overlapMs?: number
@@ -51,9 +56,14 @@ export class ServiceOwner {
     this.#init = init
   }
 
-  create(name: string, options: ExpiryOptions & TokenOptions): Promise<NewSecret> {
+  create(name: string, options: CreationOptions & TokenOptions): Promise<NewSecret> {
     const expiry = options.expireMs === undefined ? {} : { expire_seconds: options.expireMs / 1_000 }
-    return this.#withNewSecret('create_service', foldText(name), { ...expiry, keys: [] }, options)
+    return this.#withNewSecret(
+      'create_service',
+      foldText(name),
+      { ...expiry, ...(options.mcpName && { mcp_name: options.mcpName }), keys: [] },
+      options,
+    )
   }
 
   async rotate(service: string, options: RotationOptions): Promise<NewSecret> {
@@ -72,6 +82,12 @@ export class ServiceOwner {
   async setExpiry(service: string, expireMs: number, options: CallOptions): Promise<Service> {
     const { name } = await this.#own(service, options)
     return this.#write('update_service', name, { expire_seconds: expireMs / 1_000 }, options)
+  }
+
+  async reserveMcpName(service: string, mcpName: string, options: CallOptions): Promise<Service> {
+    const own = await this.#own(service, options)
+    // A repetition would make the claim younger.
+    return own.mcp_name === mcpName ? own : this.#write('update_service', own.name, { mcp_name: mcpName }, options)
   }
 
   async remove(service: string, options: CallOptions): Promise<JsonObject> {
@@ -97,6 +113,8 @@ export class ServiceOwner {
         const message = `the developer of this key, ${developerId}, has no service ${text}; only its owner can change a service`
         throw new RollcallError(error.code, message, error)
       })
+    if (service.implied === true)
+      throw new RollcallError('service_not_found', `nobody has created the service ${text}; it consists of entities`)
     if (service.developer_id === developerId) return service
     throw new RollcallError('forbidden', `${text} belongs to ${service.developer_id}, and this key to ${developerId}`)
   }

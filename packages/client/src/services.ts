@@ -35,6 +35,8 @@ export interface Service extends JsonObject {
   readonly keys: readonly { readonly public_key: string; readonly until?: string }[]
   /** Time after which inactive instances disappear. */
   readonly expire_seconds: number
+  /** Name in the MCP registry that the owner has reserved. */
+  readonly mcp_name?: string
 }
 
 export interface ServiceDetail extends Service {

@@ -66,7 +66,7 @@ const acceptsActive = async (registry: Registry, filter: EntityFilter): Promise<
     isRouted(entity) &&
     (!hasDeveloper || ids.has(entity.id)) &&
     (type === undefined || entity.record.profile.type === type) &&
-    (wanted === undefined || foldText(entity.record.category) === wanted)
+    (wanted === undefined || foldText(entity.record.profile.category) === wanted)
 }
 
 /** A service with the JSON text of its servers. */

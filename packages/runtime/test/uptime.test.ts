@@ -80,19 +80,19 @@ test('each end has its own cause, and a service is up while one instance is heal
     async (cluster) => {
       const [node, fleet] = [cluster.node(0), new Fleet(cluster)]
       await fleet.create()
-      assert.equal(node.registry.history.summary(checkout.id)?.last, undefined)
+      assert.equal((await node.registry.history.summary(checkout.id))?.last, undefined)
       const [steady, moody] = [await fleet.instance(1), await fleet.instance(2)]
       for (const reason of ['stopped', 'check_failed', 'exited'] as const) {
         await fleet.signOff(moody, reason)
         await fleet.start(moody)
       }
-      assert.equal(node.registry.history.summary(checkout.id)?.isFlapping, false, 'a sign-off is no failure')
+      assert.equal((await node.registry.history.summary(checkout.id))?.isFlapping, false, 'a sign-off is no failure')
       fleet.kill(moody)
       await fleet.pass(12)
       const story = 'no_record healthy stopped healthy check_failed healthy exited healthy suspect crashed'
       assert.equal(await storyOf(node, moody), story)
       assert.equal(await storyOf(node, checkout), 'no_record healthy')
-      assert.equal(node.registry.history.summary(checkout.id)?.isFlapping, true)
+      assert.equal((await node.registry.history.summary(checkout.id))?.isFlapping, true)
 
       await fleet.signOff(steady, 'check_failed')
       await fleet.pass(60)

@@ -1,11 +1,11 @@
 /** Chooses the instance that a call goes to, and the way to it. */
-import { randomInt } from 'node:crypto'
 import type { Entity, ServiceDetail } from '@rollcall/client'
 import { compareText, parseEntityId } from '@rollcall/protocol'
 import { ago } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import { findEntityOrService } from '../remote/find-service.ts'
+import { ambiguous } from '../remote/find-entity.ts'
+import { anyRoute, findNamed, routesOf } from '../remote/find-service.ts'
 import { getAnywhere } from '../remote/get-anywhere.ts'
 
 export interface Target {
@@ -21,9 +21,9 @@ export interface Target {
 
 /** @throws CommandError `agent_offline` if no instance is active. */
 export const findTarget = async (context: Context, text: string): Promise<Target> => {
-  const named = await findEntityOrService(context, text)
-  const entity = 'service' in named ? instanceOf(named.service) : await getAnywhere(context.client(), named.id)
-  const name = 'service' in named ? named.service.name : (entity?.name ?? text)
+  const named = await findNamed(context, text)
+  const entity = named.id === undefined ? instanceOf(named.service) : await getAnywhere(context.client(), named.id)
+  const name = named.service?.name ?? entity?.name ?? text
   if (entity?.status !== 'active') throw offline(context, name, entity?.last_heartbeat)
   const isRelayed = typeof entity.relay_url === 'string'
   if (!isRelayed && entity.relay_allow !== undefined && context.token !== undefined)
@@ -42,13 +42,18 @@ export const findTarget = async (context: Context, text: string): Promise<Target
   return { id: entity.entity_id, name, url: origin + pathname + search, root: origin + prefix.join('/'), isRelayed }
 }
 
-/** Returns a random healthy instance, or else a suspect one, or else the one that was alive last. */
-const instanceOf = ({ instances }: ServiceDetail): Entity | undefined => {
-  const active = instances.filter(({ status }) => status === 'active')
-  const healthy = active.filter(({ suspect }) => suspect !== true)
-  const best = healthy.length > 0 ? healthy : active
-  if (best.length > 0) return best[randomInt(best.length)]
-  return instances.toSorted((a, b) => compareText(a.last_heartbeat ?? '', b.last_heartbeat ?? '')).at(-1)
+/** Returns an instance to which callers are sent, or else the one that was alive last. */
+const instanceOf = (service: ServiceDetail): Entity | undefined => {
+  const { name, instances, contested } = service
+  if (contested === true)
+    throw ambiguous(
+      `anybody can join the name ${name}, and it runs at several addresses: pass one of these ids`,
+      routesOf(service),
+    )
+  return (
+    anyRoute(service) ??
+    instances.toSorted((a, b) => compareText(a.last_heartbeat ?? '', b.last_heartbeat ?? '')).at(-1)
+  )
 }
 
 export const offline = (context: Context, name: string, lastHeartbeat: unknown, cause?: string): CommandError => {

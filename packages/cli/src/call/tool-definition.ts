@@ -1,5 +1,5 @@
 /** Compares the definition of a tool that a server gives now with the one that its owner registered. */
-import { canonicalJson, cutText, hashOfTools, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
+import { canonicalJson, cutText, hashOfTools, isJsonObject, type Json, normalTool, type Tool } from '@rollcall/protocol'
 import { pick, TOOL_MEMBERS } from '@rollcall/watcher/mcp'
 import { revealed } from '../output/tools.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
@@ -29,7 +29,7 @@ export const registeredTool = async ({ context, target }: Call, name: string): P
 
 /** @throws CommandError that shows the difference. */
 export const requireSame = (target: Target, registered: Tool, live: Tool | undefined): void => {
-  if (live !== undefined && hashOfTools([live]) === hashOfTools([registered])) return
+  if (live !== undefined && hashOfTools([normalTool(live)]) === hashOfTools([normalTool(registered)])) return
   const members = TOOL_MEMBERS.filter((member) => canonicalJson(live?.[member]) !== canonicalJson(registered[member]))
   const changes = live
     ? members.map((member) => `${member} ${difference(registered[member], live[member])}`).join('; ')

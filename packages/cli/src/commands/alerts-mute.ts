@@ -3,6 +3,7 @@ import { durationMs } from '../agent/duration-option.ts'
 import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { span } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
+import { mutedId } from '../remote/find-service.ts'
 
 interface MuteOptions {
   readonly for: number
@@ -12,15 +13,15 @@ interface MuteOptions {
 /** `rollcall alerts mute`: holds back the alerts of a service on all nodes. */
 export const alertsMute = (command: Command) => {
   withTokenOption(command.description('mute the alerts of a service and its instances for some time'))
-    .argument('<service>', 'name, handle/name or id of the service')
+    .argument('<service>', 'name, handle/name or id of the service, or of a watcher or a node')
     .requiredOption('--for <time>', 'duration, such as 30m or 2h; at most 30d', durationMs)
     .option('--reason <text>', 'shown with the mute')
   return async (context: Context, service: string, options: MuteOptions): Promise<undefined> => {
     const token = adminToken(context, 'Muting')
     const [client, seconds] = [adminClient(context, token), Math.ceil(options.for / 1_000)]
-    const { service_id } = await client.service(service, { limit: 1 })
+    const id = await mutedId(client, service)
     const mute = { seconds, reason: options.reason ?? '' }
-    const answer = await context.progress('muting', client.muteAlerts(service_id, mute, token))
+    const answer = await context.progress('muting', client.muteAlerts(id, mute, token))
     context.result({
       json: answer,
       quiet: [String(answer.until)],

@@ -3,11 +3,11 @@ import type { KeyPair } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf, fail, parseEntityId } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { CHECKS, type CheckResult, runChecks } from '../doctor/checks.ts'
-import { entityHealth } from '../output/health.ts'
+import { healthIn } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, LocalError } from '../program/failure.ts'
 import { ENTITY } from '../remote/find-entity.ts'
-import { findEntityOrService } from '../remote/find-service.ts'
+import { findNamed } from '../remote/find-service.ts'
 
 /** `rollcall doctor`: diagnoses why an entity is not shown as active. Exits with the code of the first failed check. */
 export const doctor = (command: Command) => {
@@ -59,8 +59,8 @@ export const doctor = (command: Command) => {
 /** Returns undefined if the node cannot answer now. The checks then report why. */
 const findIfAnswered = async (context: Context, text: string): Promise<EntityId | undefined> => {
   try {
-    const named = await findEntityOrService(context, text)
-    return 'id' in named ? named.id : worstInstance(context, named.service)
+    const named = await findNamed(context, text)
+    return named.id !== undefined ? named.id : worstInstance(context, named.service)
   } catch (error) {
     if (error instanceof RollcallError && error.retryable) return undefined
     throw error
@@ -69,8 +69,8 @@ const findIfAnswered = async (context: Context, text: string): Promise<EntityId 
 
 /** Returns the instance that most needs a diagnosis. */
 const worstInstance = (context: Context, { name, instances }: ServiceDetail): EntityId => {
-  const [worst] = ['suspect', 'failed', 'healthy', 'stopped'].flatMap((state) =>
-    instances.filter((instance) => (entityHealth(instance)?.state ?? 'stopped') === state),
+  const [worst] = ['suspect', 'failed', 'unknown', 'starting', 'healthy', 'not_checked', 'stopped'].flatMap((state) =>
+    instances.filter((instance) => healthIn(instance).is === state),
   )
   const id = parseEntityId(worst?.entity_id ?? '')
   if (id === undefined) throw new LocalError(fail('entity_not_found', `the service ${name} has no instance`))

@@ -1,20 +1,11 @@
 import { RollcallError } from '@rollcall/client'
-import {
-  type EntityId,
-  isJsonObject,
-  isServiceId,
-  type Json,
-  type JsonObject,
-  parseDuration,
-  parseEntryId,
-  parseServiceId,
-} from '@rollcall/protocol'
+import { type EntityId, isJsonObject, type Json, type JsonObject, parseDuration } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { clockTime, type Transition, timelineLine, timelineOf } from '../output/timeline.ts'
 import { percentText, type UptimeReport, uptimeLines } from '../output/uptime.ts'
 import type { Context, Views } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import { findEntity } from '../remote/find-entity.ts'
+import { findNamed } from '../remote/find-service.ts'
 
 /** Maximum that a node returns. */
 const LIMIT = 1_000
@@ -35,17 +26,20 @@ export const history = (command: Command) => {
     options: { readonly since?: string },
   ): Promise<undefined> => {
     const sinceMs = durationOf(context, options.since ?? '24h')
-    const id = (await findService(context, text)) ?? (await findEntity(context, text))
-    const path = `/v1/history/${id}?since=${sinceMs}ms`
-    if (!isServiceId(id) && options.since === undefined) {
+    const named = await findNamed(context, text)
+    // Programs that name the only entity of an implied service expect the answer about an entity.
+    const id = named.service === undefined || named.service.implied ? named.id : undefined
+    const subject = named.service?.service_id ?? id
+    const path = `/v1/history/${subject}?since=${sinceMs}ms`
+    if (id !== undefined && options.since === undefined) {
       context.result(await outages(context, id, path))
       return
     }
     const json = await context.progress('fetching the history', context.client().read(path)).catch(explainOldNode)
     const report = reportIn(json)
-    const isService = isServiceId(id)
+    const isService = id === undefined
     context.result({
-      json: { [isService ? 'service_id' : 'entity_id']: id, ...json },
+      json: isService ? { service_id: subject, ...json } : { entity_id: id, ...json, id },
       quiet: [String(report.uptime_percent ?? 'unknown')],
       human: uptimeLines(report, { isService, style: context.style, nowMs: context.nowMs() }),
     })
@@ -73,18 +67,6 @@ const explainOldNode = (error: unknown): never => {
   throw new CommandError({ code: error.code, exit: EXIT.notFound, message, cause: error })
 }
 
-/** Returns the service that `text` names. A bare name that entities without a service hold names none. */
-const findService = async (context: Context, text: string | undefined): Promise<EntityId | undefined> => {
-  if (text === undefined || parseEntryId(text) !== undefined) return parseServiceId(text ?? '')
-  const parts = text.trim().split('/').slice(-2)
-  if (!parts.every((part) => /^[a-z0-9-]+$/i.test(part))) return undefined
-  const found = await context
-    .client()
-    .read(`/v1/services/${parts.join('/')}?limit=1`)
-    .catch(unlessNotFound)
-  return parseServiceId(String(found?.service_id))
-}
-
 /** Shows the transitions of the last day, which nodes of every version know. */
 const outages = async (context: Context, id: EntityId, uptimePath: string): Promise<Views> => {
   const client = context.client()
@@ -99,7 +81,13 @@ const outages = async (context: Context, id: EntityId, uptimePath: string): Prom
   const lines = timeline.map((entry) => timelineLine(entry, nowMs))
   const more = 'add --since 30d for every period and its cause'
   return {
-    json: { entity_id: id, complete_since: since, timeline, transitions: newestFirst, ...uptime },
+    json: {
+      entity_id: id,
+      complete_since: since,
+      timeline,
+      transitions: newestFirst,
+      ...(uptime && { ...uptime, id }),
+    },
     quiet: lines,
     human: lines.length === 0 ? ['no changes'] : lines,
     notes: [

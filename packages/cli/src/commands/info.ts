@@ -1,7 +1,7 @@
 import type { Entity, RollcallClient } from '@rollcall/client'
 import { type EntityId, isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { entityHealth } from '../output/health.ts'
+import { healthIn, healthInWords, painted } from '../output/health.ts'
 import { statusStyle } from '../output/style.ts'
 import { facts, table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
@@ -10,7 +10,7 @@ import { EXIT } from '../program/failure.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll, type NodeAnswer } from '../remote/ask-all.ts'
 import { ENTITY_OR_OWN, findEntity, ownersClient } from '../remote/find-entity.ts'
-import { findEntityOrService } from '../remote/find-service.ts'
+import { findNamed, type Named } from '../remote/find-service.ts'
 import { getAnywhere } from '../remote/get-anywhere.ts'
 import { showService } from './service-info.ts'
 
@@ -18,7 +18,7 @@ import { showService } from './service-info.ts'
 export const info = (command: Command) => {
   command
     .alias('get')
-    .description('show an entity, or the service with this name')
+    .description('show the health and the addresses of a service or an entity')
     .argument('[entity]', ENTITY_OR_OWN)
     .option('--all-nodes', 'query every node and compare the answers')
   withWatchOption(command)
@@ -28,9 +28,9 @@ export const info = (command: Command) => {
     options: WatchOptions & { readonly allNodes?: boolean },
   ): Promise<number> => {
     // Nodes are compared for one entity.
-    const named =
-      options.allNodes === true ? { id: await findEntity(context, text) } : await findEntityOrService(context, text)
-    if ('service' in named) return showService(context, named.service.service_id, options)
+    const named: Named =
+      options.allNodes === true ? { id: await findEntity(context, text) } : await findNamed(context, text)
+    if (named.id === undefined) return showService(context, named.service.service_id, options)
     const { id } = named
     const client = await ownersClient(context)
     return printAnswer(context, options, (signal) =>
@@ -53,9 +53,12 @@ const here = async (context: Context, id: EntityId, client: RollcallClient, sign
 
 const entityFacts = (context: Context, entity: Entity): readonly string[] => {
   const lastHeartbeat = entity.last_heartbeat
+  const health = healthIn(entity)
   const labels = isJsonObject(entity.labels) ? Object.entries(entity.labels) : []
   return facts([
     ['name', entity.name],
+    ['state', painted(context.style, health.is, healthInWords(health))],
+    ['url', entity.entity_url],
     ['id', entity.entity_id],
     ['type', entity.entity_type],
     [
@@ -64,14 +67,12 @@ const entityFacts = (context: Context, entity: Entity): readonly string[] => {
         `${entity.registry.name} (${entity.registry.url}); it reports the status, which is not verified`,
     ],
     ['status', statusStyle(context.style, entity.status)],
-    ['state', entityHealth(entity)?.words],
     [
       'last heartbeat',
       lastHeartbeat === null || lastHeartbeat === undefined
         ? 'never'
         : `${lastHeartbeat} (${ago(lastHeartbeat, Date.now())})`,
     ],
-    ['url', entity.entity_url],
     ['transport', textIn(entity.transport)],
     ['observed by', textIn(entity.observed_by)],
     ['tools', typeof entity.tools_count === 'number' ? `${entity.tools_count}; rollcall tools lists them` : undefined],

@@ -1,8 +1,9 @@
-import type { RollcallClient, SearchHit, SearchPage, SearchQuery } from '@rollcall/client'
+import { RollcallClient, RollcallError, type SearchHit, type SearchPage, type SearchQuery } from '@rollcall/client'
 import { cutText, type EntityType, type Status } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { fullNameOf, healthOf, stateOf } from '../output/service.ts'
-import { statusStyle } from '../output/style.ts'
+import { countsInWords, healthIn, painted, stateOfService } from '../output/health.ts'
+import { fullNameOf } from '../output/service.ts'
+import { listNotes, serviceTable } from '../output/service-table.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
@@ -31,6 +32,7 @@ interface Options extends WatchOptions {
 
 /** Default number of hits: fits on one screen. */
 const LIMIT = 20
+const LISTED_MAX = 1_000
 const TOOL_CHARS_MAX = 64
 const STATUSES: readonly string[] = ['active', 'inactive', 'any']
 
@@ -38,7 +40,7 @@ const STATUSES: readonly string[] = ['active', 'inactive', 'any']
 export const search = (command: Command) => {
   command
     .aliases(['ls', 'list'])
-    .description('search entities; without words, list them')
+    .description('search by words and filters; without any, list all services, worst first')
     .argument('[words...]', 'search words')
     .addOption(
       new Option('--status <status>', 'status of the entity (default: active)')
@@ -94,9 +96,35 @@ export const search = (command: Command) => {
       ...(type === undefined ? {} : { type }),
     }
     const client = context.client()
-    return printAnswer(context, options, (signal) =>
-      options.allNodes === true ? everywhere(context, query) : here(context, client, { ...query, limit }, signal),
-    )
+    const isList = isGrouped && !context.json && !context.quiet && isUnfiltered(query)
+    return printAnswer(context, options, async (signal) => {
+      if (options.allNodes === true) return everywhere(context, query)
+      return (isList && (await list(context, limit, signal))) || here(context, client, { ...query, limit }, signal)
+    })
+  }
+}
+
+const isUnfiltered = ({ limit: _, group: __, ...filters }: SearchQuery): boolean =>
+  Object.values(filters).every((value) => String(value) === '')
+
+/** Returns undefined if the node is of a release without that list. */
+const list = async (context: Context, limit: number, signal: AbortSignal): Promise<Answer | undefined> => {
+  const query = { implied: true, sort: 'worst', idle: false, limit: Math.min(limit, LISTED_MAX) } as const
+  // An older node would warn of the parameters.
+  const client = new RollcallClient({ ...context.clientOptions(context.registries.urls), onWarning: () => undefined })
+  const page = await context.progress('listing', client.services(query, { signal })).catch((error: unknown) => {
+    if (error instanceof RollcallError && error.http === 404) return undefined
+    throw error
+  })
+  if (page?.states === undefined) return undefined
+  const { services } = page
+  return {
+    exit: EXIT.ok,
+    json: {},
+    quiet: [],
+    human: services.length === 0 ? ['no results'] : serviceTable(context, services),
+    notes: listNotes(page),
+    version: JSON.stringify(services.map(({ service_id, state, counts, cause }) => [service_id, state, counts, cause])),
   }
 }
 
@@ -195,16 +223,10 @@ const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string
   )
 }
 
-const statusText = ({ style }: Context, hit: SearchHit): string => {
-  const { service } = hit
-  if (service !== undefined) {
-    const { healthy, total } = service.counts
-    return (healthy === 0 ? style.red : healthy < total ? style.yellow : style.green)(healthOf(service))
-  }
-  if (hit.service_id === undefined) return statusStyle(style, hit.suspect === true ? 'suspect' : hit.status)
-  const state = stateOf(hit)
-  return state === 'healthy' ? style.green(state) : style.yellow(state)
-}
+const statusText = ({ style }: Context, hit: SearchHit): string =>
+  hit.service === undefined
+    ? painted(style, healthIn(hit).is)
+    : painted(style, stateOfService(hit.service), countsInWords(hit.service))
 
 /** For a service: the URL of one instance, and the number of the others to which callers are sent. */
 const urlText = ({ entity_url: url, service }: SearchHit): string => {

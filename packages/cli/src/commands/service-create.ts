@@ -6,7 +6,7 @@ import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
 import { developerInUse } from '../credentials/developer.ts'
-import { fullNameOf, rivalLine, secretViews } from '../output/service.ts'
+import { fullNameOf, mcpNameOption, rivalLine, secretViews } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 
@@ -19,9 +19,14 @@ export const serviceCreate = (command: Command) => {
     command
       .description('create a service and print the secret that starts its instances; creates a missing key')
       .argument('<name>', 'name of a-z, 0-9 and -')
-      .option('--expire <time>', 'time after which inactive instances disappear (default: 10m)', durationMs),
+      .option('--expire <time>', 'time after which inactive instances disappear (default: 10m)', durationMs)
+      .addOption(mcpNameOption()),
   )
-  return async (context: Context, name: string, options: { readonly expire?: number }): Promise<undefined> => {
+  return async (
+    context: Context,
+    name: string,
+    options: { readonly expire?: number; readonly mcpName?: string },
+  ): Promise<undefined> => {
     const problem = nameProblem(foldText(name))
     if (problem !== undefined) throw new UsageError(`invalid name ${quoteText(name)}: ${problem}.`)
     const token = registrationToken(context)
@@ -29,7 +34,10 @@ export const serviceCreate = (command: Command) => {
     const developer = await developerInUse(context)
     const expiry = options.expire === undefined ? {} : { expireMs: options.expire }
     const yielding = await ownHolders(context.client(), developer.id, foldText(name))
-    const created = await context.progress('creating', developer.createService(name, { ...token, ...expiry }))
+    const created = await context.progress(
+      'creating',
+      developer.createService(name, { ...token, ...expiry, ...(options.mcpName && { mcpName: options.mcpName }) }),
+    )
     const { service } = created
     const notes = service.developer_handle === undefined ? [HANDLE_HINT] : []
     context.result({ ...secretViews(context, created, `Created the service ${fullNameOf(service)}.`), notes })

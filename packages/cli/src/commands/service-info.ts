@@ -1,6 +1,8 @@
 import type { Entity, ServiceDetail } from '@rollcall/client'
+import { isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { fullNameOf, healthOf, rivalLine, SERVICE_ARGUMENT, stateOf } from '../output/service.ts'
+import { countsInWords, healthIn, healthInWords, painted, stateOfService } from '../output/health.ts'
+import { fullNameOf, rivalLine, SERVICE_ARGUMENT } from '../output/service.ts'
 import { facts, table } from '../output/table.ts'
 import { span } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
@@ -35,41 +37,65 @@ export const showService = (context: Context, name: string, options: Options): P
   return printAnswer(context, options, async (signal) => {
     const service = await client.service(name, { ...options, labels: options.label ?? [], limit: PAGE }, { signal })
     const { instances, instances_total: total } = service
-    const rows = instances.map(rowOf)
     return {
       exit: EXIT.ok,
       json: service,
       quiet: [service.status],
       human: [
+        headline(context, service),
+        ...(instances.length === 0 ? [] : ['', ...instanceTable(context, instances)]),
+        '',
         ...serviceFacts(service),
-        ...(rows.length === 0 ? [] : ['', ...table(['INSTANCE', 'STATUS', 'URL', 'VERSION', 'LABELS'], rows)]),
       ],
       notes: instances.length < total ? [`${instances.length} of ${total} instances; --offset shows others`] : [],
     }
   })
 }
 
+const headline = ({ style }: Context, service: ServiceDetail): string =>
+  `${fullNameOf(service)}  ${painted(style, stateOfService(service))}, ${countsInWords(service)}${service.instances.length === 0 && service.cause ? `; ${service.cause}` : ''}`
+
 const serviceFacts = (service: ServiceDetail): readonly string[] =>
   facts([
-    ['service', fullNameOf(service)],
     ['id', service.service_id],
     ['owner', service.developer_id],
-    ['status', `${service.status}, ${healthOf(service)}`],
+    ['uptime', typeof service.uptime_percent === 'number' ? `${service.uptime_percent} % in 30 days` : undefined],
+    ['tools', service.tools_count ? `${service.tools_count}; rollcall tools lists them` : undefined],
     ['versions', service.versions.join(', ')],
-    ['expiry', `inactive instances disappear after ${span(service.expire_seconds)}`],
+    ['expiry', service.implied ? undefined : `inactive instances disappear after ${span(service.expire_seconds)}`],
     [
       'earlier secrets',
       service.keys.flatMap(({ until }) => (until === undefined ? [] : `valid until ${until}`)).join(', '),
     ],
-    ['name', rivalLine(service)],
+    ['MCP name', service.mcp_name],
+    ['name', service.contested ? 'anybody can join it; call an instance by its id' : rivalLine(service)],
   ])
 
-const rowOf = (instance: Entity): readonly string[] => [
-  instance.entity_id,
-  stateOf(instance),
-  instance.entity_url ?? '',
-  instance.version ?? '',
-  Object.entries(instance.labels ?? {})
-    .map(([key, value]) => `${key}:${value}`)
-    .join(', '),
-]
+const observersOf = ({ observers }: Entity): string =>
+  (Array.isArray(observers) ? observers.filter(isJsonObject) : [])
+    .map(({ name, state }) => (state === 'unknown' ? `${name} (gone)` : name))
+    .join(', ')
+
+/** The labels of watchers have columns of their own. */
+const labelsOf = ({ labels }: Entity): string =>
+  Object.entries(labels ?? {})
+    .flatMap(([key, value]) => (key.startsWith('rollcall.') ? [] : `${key}:${value}`))
+    .join(', ')
+
+/** Leaves out the columns that no instance fills. */
+const instanceTable = ({ style }: Context, instances: readonly Entity[]): readonly string[] => {
+  const all: Readonly<Record<string, (instance: Entity) => string>> = {
+    URL: ({ entity_url: url }) => url ?? '',
+    STATE: (instance) => painted(style, healthIn(instance).is, healthInWords(healthIn(instance))),
+    CONTAINER: ({ container }) => String(container ?? ''),
+    VERSION: ({ version }) => version ?? '',
+    'OBSERVED BY': observersOf,
+    LABELS: labelsOf,
+    ID: ({ entity_id: id }) => id,
+  }
+  const columns = Object.entries(all).filter(([, cell]) => instances.some((instance) => cell(instance) !== ''))
+  return table(
+    columns.map(([heading]) => heading),
+    instances.map((instance) => columns.map(([, cell]) => cell(instance))),
+  )
+}

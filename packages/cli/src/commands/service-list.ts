@@ -1,6 +1,8 @@
 import type { Service, ServicesQuery } from '@rollcall/client'
+import { stateInWords } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { fullNameOf, healthOf } from '../output/service.ts'
+import { countsInWords, stateOfService } from '../output/health.ts'
+import { fullNameOf } from '../output/service.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
@@ -12,10 +14,11 @@ const PAGE = 1_000
 export const serviceList = (command: Command) => {
   withWatchOption(
     command
-      .description('list services and their healthy instances')
-      .option('--developer <owner>', 'only services of this handle or developer id'),
+      .description('list declared services and their healthy instances')
+      .option('--developer <owner>', 'only services of this handle or developer id')
+      .option('--implied', 'also those that nobody declared, such as the entries of watchers'),
   )
-  return (context: Context, options: WatchOptions & Pick<ServicesQuery, 'developer'>): Promise<number> => {
+  return (context: Context, options: WatchOptions & Pick<ServicesQuery, 'developer' | 'implied'>): Promise<number> => {
     const client = context.client()
     return printAnswer(context, options, async (signal) => {
       const found = new Map<string, Service>()
@@ -28,8 +31,8 @@ export const serviceList = (command: Command) => {
       const rows = services.map((service) => [
         service.name,
         service.developer_handle ?? service.developer_id,
-        service.status,
-        healthOf(service),
+        stateInWords(stateOfService(service)),
+        countsInWords(service),
         service.versions.join(', '),
       ])
       return {

@@ -1,20 +1,38 @@
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { developerInUse } from '../credentials/developer.ts'
-import { fullNameOf, SERVICE_ARGUMENT } from '../output/service.ts'
+import { fullNameOf, mcpNameOption, SERVICE_ARGUMENT } from '../output/service.ts'
 import { span } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
 
-/** `rollcall service update`: changes the time of expiry, and keeps the secret. */
+interface Options {
+  readonly expire?: number
+  readonly mcpName?: string
+}
+
+/** `rollcall service update`: changes the time of expiry or the name in the MCP registry, and keeps the secret. */
 export const serviceUpdate = (command: Command) => {
   command
-    .description('change the time after which inactive instances of a service disappear')
+    .description('change the time after which inactive instances of a service disappear, or reserve its MCP name')
     .argument('<service>', SERVICE_ARGUMENT)
-    .requiredOption('--expire <time>', 'new time, such as 1h', durationMs)
-  return async (context: Context, name: string, { expire }: { readonly expire: number }): Promise<undefined> => {
+    .option('--expire <time>', 'new time, such as 1h', durationMs)
+    .addOption(mcpNameOption())
+  return async (context: Context, name: string, { expire, mcpName }: Options): Promise<undefined> => {
+    if (expire === undefined && mcpName === undefined) throw new UsageError('pass --expire or --mcp-name.')
     const developer = await developerInUse(context)
-    const service = await context.progress('updating', developer.setServiceExpiry(name, expire))
-    const line = `inactive instances of ${fullNameOf(service)} disappear after ${span(service.expire_seconds)}`
-    context.result({ json: service, quiet: [service.service_id], human: [line] })
+    const reserved =
+      mcpName === undefined ? undefined : await context.progress('updating', developer.reserveMcpName(name, mcpName))
+    const service =
+      expire === undefined ? reserved : await context.progress('updating', developer.setServiceExpiry(name, expire))
+    if (service === undefined) return
+    const title = fullNameOf(service)
+    const human = [
+      ...(mcpName === undefined ? [] : [`${title} has reserved ${mcpName}; only an earlier claim comes before it`]),
+      ...(expire === undefined
+        ? []
+        : [`inactive instances of ${title} disappear after ${span(service.expire_seconds)}`]),
+    ]
+    context.result({ json: service, quiet: [service.service_id], human })
   }
 }

@@ -15,7 +15,7 @@ import {
 } from '../output/tools.ts'
 import type { Context, Views } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import { findEntityOrService, findService } from '../remote/find-service.ts'
+import { findNamed } from '../remote/find-service.ts'
 
 interface Options {
   readonly diff?: boolean
@@ -51,9 +51,10 @@ export const tools = (command: Command) => {
 
 /** A service goes before its only instance, whose history ends with each deployment. */
 const subjectOf = async (context: Context, text: string | undefined): Promise<string> => {
-  const service = text === undefined ? undefined : await findService(context, text)
-  const named = service === undefined ? await findEntityOrService(context, text) : { service }
-  return 'service' in named ? named.service.service_id : named.id
+  const named = await findNamed(context, text)
+  if (named.id === undefined) return named.service.service_id
+  const isOwnService = named.service?.implied === true && named.service.instances[0]?.observed_by === undefined
+  return isOwnService ? named.id : (named.service?.service_id ?? named.id)
 }
 
 const read = async <T>(context: Context, path: string): Promise<JsonObject & T> => {

@@ -1,6 +1,6 @@
 import type { TransitionEvent } from '@rollcall/client'
 import type { Command } from 'commander'
-import { inactiveHealth } from '../output/health.ts'
+import { healthIn, healthInWords } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
@@ -57,7 +57,7 @@ const eventLine = (context: Context, event: TransitionEvent): string => {
     text('entity_id') || text('developer_id'),
     change,
     text('reason'),
-    text('goodbye_reason') && inactiveHealth(text('goodbye_reason')).words,
+    text('goodbye_reason') && healthInWords(healthIn({ inactive_reason: text('goodbye_reason') })),
   ]
   return parts.filter((part) => part !== '').join('  ')
 }

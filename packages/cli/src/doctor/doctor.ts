@@ -15,6 +15,7 @@ import {
 } from '@rollcall/client'
 import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf, entityTypeOf } from '@rollcall/protocol'
+import { healthIn } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import type { ClusterStatus } from '../remote/cluster-health.ts'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
@@ -85,7 +86,7 @@ export class Doctor {
 
   /** The entity is active, and not only because of the heartbeat of the doctor. */
   get isHealthy(): boolean {
-    return this.#entity?.status === 'active' && this.#entity.suspect !== true && this.#activated === undefined
+    return this.#entity !== undefined && healthIn(this.#entity).is === 'healthy' && this.#activated === undefined
   }
 
   /** Restores the status of the entity. Resolves with true if a goodbye was sent. */

@@ -1,8 +1,8 @@
 /** Checks the record and status of the entity, also on a second node. */
 
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
-import { type EntityId, formatKey } from '@rollcall/protocol'
-import { entityHealth } from '../output/health.ts'
+import { type EntityId, formatKey, type Health } from '@rollcall/protocol'
+import { healthIn, healthInWords } from '../output/health.ts'
 import { ago } from '../output/time.ts'
 import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, notApplicable, passed, skipped } from './checks.ts'
@@ -23,18 +23,30 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
       ? 'no heartbeat yet'
       : `last heartbeat ${ago(lastHeartbeat, Date.now())}`
   const reason = rejection === undefined ? '' : `; ${rejectionText(rejection)}`
-  const health = entityHealth(entity)
-  if (health?.state === 'suspect') {
+  const health = healthIn(entity)
+  const watcher = entity.observed_by
+  if (watcher && health.is !== 'healthy') {
+    const text = `${healthInWords(health)}, by the word of the watcher ${watcher}, ${when}`
+    return health.is === 'not_checked' ? passed(text) : failed(text, watchedRemedy(health, watcher), EXIT.failed)
+  }
+  if (health.is === 'suspect') {
     const remedy = 'Check that its process still runs, and the network and proxies between it and its node.'
-    return failed(`active, but ${health.words}, ${when}${reason}`, remedy, EXIT.failed)
+    return failed(`active, but ${healthInWords(health)}, ${when}${reason}`, remedy, EXIT.failed)
   }
   if (entity.status === 'active') return passed(`active, ${when}${reason}`)
-  const cause = `inactive, ${health === undefined ? '' : `${health.words}, `}${when}${reason}`
+  const cause = `inactive, ${lastHeartbeat ? `${healthInWords(health)}, ` : ''}${when}${reason}`
   if (rejection !== undefined) return failed(cause, rejectionRemedy(rejection), exitOf(rejection.error))
   const remedy =
     GOODBYE_REMEDIES[String(entity.inactive_reason)] ??
     'Send heartbeats with rollcall run, or check the log, key and registry URL of the process that should send them.'
   return failed(cause, remedy, EXIT.failed)
+}
+
+const watchedRemedy = ({ is }: Health, watcher: string): string => {
+  if (is === 'unknown')
+    return `Start the watcher ${watcher} again, or remove its entries with rollcall deregister --watcher.`
+  if (is === 'stopped') return `Start it again, or take it out of what ${watcher} watches.`
+  return `Read the log of the service, and request its URL from the machine of the watcher ${watcher}.`
 }
 
 const GOODBYE_REMEDIES: Readonly<Record<string, string>> = {
@@ -103,6 +115,7 @@ const viewOf = async (client: RollcallClient, id: EntityId): Promise<string> => 
 export const checkKey = (entity: Entity, publicKey: Uint8Array, path: string): Finding => {
   const held = formatKey(publicKey)
   if (entity.public_key === held) return passed('the key matches the record')
+  if (entity.observed_by) return notApplicable(`the watcher ${entity.observed_by} has the key of this entry`)
   if (entity.status === 'active') return notApplicable(`${path} is another key, and the entity is active with its own`)
   const remedy =
     'If the entity is yours, use its key file: --key FILE or ROLLCALL_KEY. If it is not, only its owner can start it.'

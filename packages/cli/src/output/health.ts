@@ -1,27 +1,59 @@
-/** Words for the health of an entity. They refine its status, which is only active or inactive. */
-import type { JsonObject } from '@rollcall/protocol'
+/** Words for the health of entities and services. */
+import type { Service } from '@rollcall/client'
+import {
+  GOODBYE_REASONS,
+  type Health,
+  healthOf,
+  INSTANCE_STATES,
+  type InstanceState,
+  type JsonObject,
+  type ServiceState,
+  stateInWords,
+} from '@rollcall/protocol'
+import type { Style } from './style.ts'
 
-export interface Health {
-  readonly state: 'healthy' | 'suspect' | 'failed' | 'stopped'
-  /** The state with its cause. */
-  readonly words: string
+const INACTIVE_REASONS = [...GOODBYE_REASONS, 'goodbye', 'silence'] as const
+
+/** Returns what the node says. For a node of an earlier release, it applies the same rule to what that tells. */
+export const healthIn = ({
+  state,
+  cause,
+  status,
+  suspect,
+  inactive_reason: reason,
+  last_heartbeat: at,
+}: JsonObject): Health => {
+  const is = INSTANCE_STATES.find((known) => known === state)
+  if (is !== undefined) return { is, ...(typeof cause === 'string' && { cause }) }
+  // Release 0.1 tells no reason.
+  const inactiveReason = INACTIVE_REASONS.find((known) => known === reason) ?? (at ? 'silence' : undefined)
+  return healthOf({ isActive: status === 'active', isSuspect: suspect === true, inactiveReason })
 }
 
-const FAILURES: Readonly<Record<string, string>> = {
-  silence: 'crashed',
-  check_failed: 'check failed',
-  exited: 'exited',
+export const healthInWords = ({ is, cause }: Health): string =>
+  cause === undefined ? stateInWords(is) : `${stateInWords(is)} (${cause})`
+
+export const stateOfService = ({ state, status }: Service): ServiceState => state ?? status
+
+/** Returns a text such as `2 of 3 healthy`. */
+export const countsInWords = ({ counts }: Service): string => {
+  const { total, healthy, not_checked: unchecked = 0, unknown = 0, starting = 0 } = counts
+  const parts = [
+    ...(total > unchecked + unknown || healthy > 0 ? [`${healthy} of ${total} healthy`] : []),
+    ...(unchecked > 0 ? [`${unchecked} not checked`] : []),
+    ...(unknown > 0 ? [`${unknown} unknown`] : []),
+    ...(starting > 0 ? [`${starting} starting`] : []),
+  ]
+  return parts.join(', ') || 'no instance'
 }
 
-/** Returns undefined if the node does not tell: it is of an earlier release, or the entity never sent a heartbeat. */
-export const entityHealth = ({ status, suspect, inactive_reason: reason }: JsonObject): Health | undefined => {
-  if (status === 'active' && suspect === true) return { state: 'suspect', words: 'suspect (connection lost)' }
-  if (status === 'active') return suspect === false ? { state: 'healthy', words: 'healthy' } : undefined
-  return typeof reason === 'string' ? inactiveHealth(reason) : undefined
+/** What is stopped, starting or unknown is calm. */
+export const painted = (
+  style: Style,
+  state: InstanceState | ServiceState,
+  text: string = stateInWords(state),
+): string => {
+  if (state === 'healthy') return style.green(text)
+  if (state === 'failed' || state === 'down') return style.red(text)
+  return state === 'suspect' || state === 'degraded' ? style.yellow(text) : text
 }
-
-/** @param reason `inactive_reason` of an entity, or `goodbye_reason` of an event. */
-export const inactiveHealth = (reason: string): Health =>
-  reason === 'stopped' || reason === 'goodbye'
-    ? { state: 'stopped', words: 'stopped' }
-    : { state: 'failed', words: `failed (${FAILURES[reason] ?? reason})` }

@@ -1,14 +1,22 @@
 /** Text about services. */
-import type { Entity, NewSecret, Service } from '@rollcall/client'
+import type { NewSecret, Service } from '@rollcall/client'
+import { isServerName } from '@rollcall/protocol'
+import { InvalidArgumentError, Option } from 'commander'
 import type { Context, Views } from '../program/context.ts'
 
 export const SERVICE_ARGUMENT = 'name, handle/name or id of the service'
 
+export const mcpNameOption = (): Option =>
+  new Option(
+    '--mcp-name <name>',
+    'name in the MCP registry that stays with the service, such as com.example/ledger',
+  ).argParser((text) => {
+    if (isServerName(text)) return text
+    throw new InvalidArgumentError('Expected a name such as com.example/ledger.')
+  })
+
 export const fullNameOf = ({ name, developer_handle: handle }: Pick<Service, 'name' | 'developer_handle'>): string =>
   handle === undefined ? name : `${handle}/${name}`
-
-export const healthOf = ({ counts: { healthy, total } }: Service): string =>
-  total === 0 ? 'no instance' : `${healthy} of ${total} healthy`
 
 /** Says who else claims the name without a handle. */
 export const rivalLine = (service: Service): string | undefined => {
@@ -41,10 +49,3 @@ export const secretViews = (context: Context, { secret, service }: NewSecret, he
 }
 
 const shellWord = (text: string): string => (/^[\w:/.,%-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`)
-
-/** Returns the word for the state of an instance, as the dashboard has it. */
-export const stateOf = ({ status, suspect, inactive_reason: reason = 'stopped' }: Entity): string => {
-  if (status === 'active') return suspect === true ? 'suspect' : 'healthy'
-  if (reason === 'stopped' || reason === 'goodbye') return 'stopped'
-  return reason === 'check_failed' || reason === 'exited' ? reason.replace('_', ' ') : 'crashed'
-}

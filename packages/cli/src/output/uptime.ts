@@ -27,6 +27,8 @@ const REASONS: Readonly<Record<string, string>> = {
   node_away: 'this node was down or not ready',
   cut_off: 'cut off from its node',
   not_registered: 'not registered',
+  unobserved: 'no watcher observed it',
+  not_checked: 'not checked',
 }
 
 const duration = (seconds: number): string => (seconds > 0 && seconds < 1 ? '<1 s' : span(Math.round(seconds)))

@@ -45,15 +45,16 @@ export interface Candidate {
   readonly entity_id: string
   readonly name: string
   readonly status: string
+  readonly entity_url?: string
 }
 
 /** An argument names several entities. */
 export class AmbiguousError extends Error {
   readonly candidates: readonly Candidate[]
 
-  /** @param total number of matches, of which `candidates` are the first. */
-  constructor(text: string, candidates: readonly Candidate[], total: number) {
-    super(`${total} entities match ${text}: pass the id, or more of it`)
+  /** @param candidates the first of the matches. */
+  constructor(message: string, candidates: readonly Candidate[]) {
+    super(message)
     this.name = 'AmbiguousError'
     this.candidates = candidates
   }
@@ -108,6 +109,8 @@ export const reportText = (report: Report): string => {
 
 /** Lists the candidates of an ambiguous argument, one per line. */
 export const candidateLines = ({ candidates = [] }: Report): readonly string[] =>
-  candidates.map(({ entity_id: id, name, status }) => `  ${id}  ${status}  ${name}`)
+  candidates.map(({ entity_id: id, name, status, entity_url: url = '' }) =>
+    `  ${id}  ${status}  ${name}  ${url}`.trimEnd(),
+  )
 
 const sentence = (text: string): string => (/[.!?…)]$/.test(text) ? text : `${text}.`)

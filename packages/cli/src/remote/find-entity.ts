@@ -42,7 +42,7 @@ export const findEntity = async (context: Context, text: string | undefined): Pr
   const [first, second] = found
   const only = second === undefined ? parseEntityId(String(first?.entity_id)) : undefined
   if (only !== undefined) return only
-  if (found.length > 0) throw new AmbiguousError(text, found.slice(0, CANDIDATES_MAX).map(candidate), found.length)
+  if (found.length > 0) throw ambiguous(`${found.length} entities match ${text}: pass the id, or more of it`, found)
   const words = text.startsWith('zns:') ? '' : ` ${text}`
   throw new CommandError({
     code: 'entity_not_found',
@@ -115,8 +115,12 @@ const byPrefix = async (client: RollcallClient, text: string): Promise<readonly 
   return listed.filter(({ entity_id }) => prefixes.some((start) => String(entity_id).startsWith(start)))
 }
 
-const candidate = ({ entity_id, name, status }: JsonObject) => ({
+export const ambiguous = (message: string, entities: readonly JsonObject[]): AmbiguousError =>
+  new AmbiguousError(message, entities.slice(0, CANDIDATES_MAX).map(candidate))
+
+const candidate = ({ entity_id, name, status, entity_url }: JsonObject) => ({
   entity_id: String(entity_id),
   name: String(name ?? ''),
   status: String(status ?? ''),
+  ...(entity_url ? { entity_url: String(entity_url) } : {}),
 })

@@ -1,40 +1,69 @@
-/** Lets commands for entities take the name of a service. */
-
-import { RollcallError, type ServiceDetail } from '@rollcall/client'
-import { type EntityId, parseFqan } from '@rollcall/protocol'
+/** Finds what a name means. The node decides that, by the same rule as for all its other answers. */
+import { randomInt } from 'node:crypto'
+import { type Entity, type RollcallClient, RollcallError, type ServiceDetail } from '@rollcall/client'
+import { type EntityId, foldText, parseEntityId, parseFqan, parseServiceId } from '@rollcall/protocol'
+import { healthIn } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
-import { AmbiguousError, CommandError, EXIT } from '../program/failure.ts'
+import { AmbiguousError } from '../program/failure.ts'
 import { findEntity } from './find-entity.ts'
 
 const INSTANCES_MAX = 1_000
+/** No such service, a node of a release without services, or a private one that may still show the caller's own entity. */
+const NO_ANSWER = [400, 401, 403, 404]
 
-/** Returns undefined if there is no such service, or if the node is of a release without services. */
+/** `id` is the only entity of the service, or one that was named without any. */
+export type Named =
+  | { readonly id: EntityId; readonly service?: ServiceDetail }
+  | { readonly id?: undefined; readonly service: ServiceDetail }
+
 export const findService = async (context: Context, text: string): Promise<ServiceDetail | undefined> => {
   try {
-    return await context.client().service(text, { limit: INSTANCES_MAX })
+    return await context.progress(`looking for ${text}`, context.client().service(text, { limit: INSTANCES_MAX }))
   } catch (error) {
-    if (error instanceof RollcallError && (error.http === 404 || error.http === 400)) return undefined
+    if (!(error instanceof RollcallError)) throw error
+    if (NO_ANSWER.includes(error.http ?? 0)) return undefined
+    // Programs read the entities among which they can choose.
+    if (error.code === 'ambiguous') await findEntity(context, text).catch((found: unknown) => rethrow(found, error))
     throw error
   }
 }
 
-/** Like `findEntity`, but returns the service that has this full name, or this name if no single entity has it. */
-export const findEntityOrService = async (
-  context: Context,
-  text: string | undefined,
-): Promise<{ readonly id: EntityId } | { readonly service: ServiceDetail }> => {
+const rethrow = (found: unknown, { message }: RollcallError): void => {
+  if (found instanceof AmbiguousError) throw new AmbiguousError(message, found.candidates)
+}
+
+/** Takes a name, `TEAM/NAME`, an id or its start; or nothing for the entity of the current key. */
+export const findNamed = async (context: Context, text: string | undefined): Promise<Named> => {
   const fqan = parseFqan(text ?? '')
-  // Nodes resolve the full name of a service to one of its instances.
-  const owned = fqan?.version === '' ? await findService(context, `${fqan.handle}/${fqan.name}`) : undefined
-  if (owned !== undefined) return { service: owned }
+  const isEntity = text === undefined || parseEntityId(foldText(text)) !== undefined || Boolean(fqan?.version)
+  const service = isEntity ? undefined : await findService(context, fqan ? `${fqan.handle}/${fqan.name}` : text)
+  if (service === undefined) return { id: await findEntity(context, text) }
+  const [only, other] = service.instances
+  const isAsked = parseServiceId(foldText(text ?? '')) !== undefined || (fqan !== undefined && service.implied !== true)
+  const isAlone = other === undefined && !(Array.isArray(only?.observers) && only.observers.length > 1)
+  const id = isAlone && !isAsked ? parseEntityId(only?.entity_id ?? '') : undefined
+  return id === undefined ? { service } : { id, service }
+}
+
+/** Nodes of release 0.2 mute only by the id of a service. Later ones also find watchers, nodes and entities by the text. */
+export const mutedId = async (client: RollcallClient, text: string): Promise<string> => {
   try {
-    return { id: await findEntity(context, text) }
+    return (await client.service(text, { limit: 1 })).service_id
   } catch (error) {
-    const service = text !== undefined && isNoSingleEntity(error) ? await findService(context, text) : undefined
-    if (service === undefined) throw error
-    return { service }
+    if (error instanceof RollcallError && error.code === 'service_not_found') return text
+    throw error
   }
 }
 
-const isNoSingleEntity = (error: unknown): boolean =>
-  error instanceof AmbiguousError || (error instanceof CommandError && error.exit === EXIT.notFound)
+/** Returns the instances to which callers are sent. */
+export const routesOf = ({ instances }: ServiceDetail): readonly Entity[] => {
+  const routed = instances.filter(({ status }) => status === 'active')
+  const up = routed.filter((instance) => ['healthy', 'not_checked'].includes(healthIn(instance).is))
+  return up.length > 0 ? up : routed
+}
+
+/** Chooses at random, so that callers spread over the instances. */
+export const anyRoute = (service: ServiceDetail): Entity | undefined => {
+  const routes = routesOf(service)
+  return routes[randomInt(Math.max(1, routes.length))]
+}

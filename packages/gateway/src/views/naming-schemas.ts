@@ -152,6 +152,7 @@ export const ResolvedSchema = Type.Object({
   verification_tier: Type.String(),
   status: Type.String(),
   suspect: Type.Boolean(),
+  state: Type.String(),
   service_id: Type.Optional(Type.String({ description: 'Present if a service holds the name.' })),
   ...routesSchema(RESOLVED_INSTANCES_MAX),
 })

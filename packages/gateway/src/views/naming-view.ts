@@ -1,5 +1,5 @@
 /** Converts developers, handles and names to JSON with the fields that Zynd's clients read (zynd-wire.md §4.3). */
-import type { DeveloperView, EntityView, ServiceView } from '@rollcall/core'
+import { type DeveloperView, type EntityView, healthIn, type ServiceView } from '@rollcall/core'
 import {
   type Fqan,
   formatKey,
@@ -162,6 +162,7 @@ export const resolvedJson = (view: EntityView, routes: readonly EntityView[]) =>
     verification_tier: 'self-announced',
     status: view.status,
     suspect: view.suspect === true,
+    state: healthIn(view).is,
     ...(service === undefined ? {} : { service_id: service.id }),
     ...routesJson(routes, RESOLVED_INSTANCES_MAX),
   }
