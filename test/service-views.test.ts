@@ -84,9 +84,10 @@ const start = async (t: TestContext) => {
     const claim = (text: string) => ({ developer_id: developerIdOf(ownerKey), handle: text })
     return {
       id: serviceIdOf(ownerKey, name),
-      create: () =>
+      create: (fields: JsonObject = {}) =>
         write(owner, 'create_service', 'POST /v1/services', {
           ...service,
+          ...fields,
           keys: [{ public_key: formatKey(secret.publicKey) }],
         }),
       remove: () => write(owner, 'remove_service', `DELETE /v1/services/${serviceIdOf(ownerKey, name)}`, service),
@@ -247,4 +248,46 @@ test('info shows a long summary whole in short lines, and who observes the entit
     assert.match(stdout, /^observed by +quay$/m)
     assert.equal(stdout.match(/water\.$/gm)?.length, 148)
   })
+})
+
+test('H8: a name in the MCP registry stays with its service, and one below a handle with its team', async (t) => {
+  const { url, run, team } = await start(t)
+  const server = (name: string, path: string) => ({
+    server_json: { name, version: '1.0.0', remotes: [{ type: 'streamable-http', url: `http://127.0.0.1:1/${path}` }] },
+  })
+  const reached = async (name: string) => {
+    const { body } = await call(`${url}/v0.1/servers/${encodeURIComponent(name)}/versions/latest`)
+    return body.server?.remotes[0].url.split('/').at(-1)
+  }
+  const [payments, support] = [await team('payments'), await team('support')]
+  await payments.create({ mcp_name: 'com.acme/ledger' })
+  await support.create()
+  const old = await payments.instance(1, server('com.acme/ledger', 'payments'))
+  await support.instance(2, server('com.acme/ledger', 'support'))
+  await run(3, 'stranger', () => server('internal.rollcall.payments/books', 'stranger'))
+  assert.equal(await reached('com.acme/ledger'), 'payments')
+  await old.deregister()
+  assert.deepEqual(
+    [await reached('com.acme/ledger'), await reached('internal.rollcall.payments/books')],
+    [undefined, undefined],
+  )
+  await payments.instance(4, server('com.acme/ledger', 'deployed'))
+  assert.equal(await reached('com.acme/ledger'), 'deployed')
+})
+
+test('the MCP registry shows the variables in a URL as they were registered', async (t) => {
+  const { url, run } = await start(t)
+  await run(1, 'wiki', () => ({ entity_url: 'http://127.0.0.1:1/{team}/mcp', transport: 'streamable-http' }))
+  assert.equal(
+    (await call(`${url}/v0.1/servers`)).body.servers[0].server.remotes[0].url,
+    'http://127.0.0.1:1/{team}/mcp',
+  )
+})
+
+test('H7: the implied service of a team has its name below the handle in every view', async (t) => {
+  const { url, team, reached } = await start(t)
+  await (await team('shop')).bound(7, 'refunds')
+  assert.deepEqual(await reached('agent-7.shop'), [7])
+  for (const path of ['resolve', 'services'])
+    assert.match(JSON.stringify((await call(`${url}/v1/${path}/shop/agent-7`)).body.instances), /127.0.0.1:7/)
 })

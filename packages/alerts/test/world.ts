@@ -52,7 +52,7 @@ export class World {
   #agents = 0
 
   constructor(size: number, receivers: readonly ReceiverSettings[]) {
-    this.cluster = new TestCluster(size, { tickMs: 1_000 })
+    this.cluster = new TestCluster(size, { tickMs: 1_000, url: 'http://registry.invalid' })
     for (const node of this.cluster.nodes) this.receivers.set(node, receivers)
   }
 

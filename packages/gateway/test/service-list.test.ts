@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Condition, EntityView, ServiceView } from '@rollcall/core'
+import { type Condition, type EntityView, type ServiceView, serviceHealth } from '@rollcall/core'
 import { developerIdOf, type ServiceRecord, serviceIdOf } from '@rollcall/protocol'
 import { addEntity, startGateway } from './support/harness.ts'
 import { WALL_MS } from './support/scripted-registry.ts'
@@ -34,7 +34,16 @@ test('GET /v1/services sorts and filters all services before it cuts a page', as
     registry.summaries.set(idOf(name), { ...uptime, isFlapping, last: last && { ...last, fromMs: WALL_MS } })
   }
   registry.services.list = () => ({ services: rows.map(([name]) => serviceOf(name, 'shop')), total: rows.length })
-  registry.services.instances = (id) => rows.find(([name]) => idOf(name) === id)?.[1] ?? []
+  const rowOf = (id) => rows.find(([name]) => idOf(name) === id) ?? assert.fail(id)
+  const instances = (id) =>
+    rowOf(id)[1].map((one) => ({ entityIds: [one.id], health: { is: one.suspect ? 'suspect' : 'healthy' } }))
+  Object.assign(registry.catalog, {
+    get: (id) => ({ id, name: rowOf(id)[0], developerHandle: 'shop', declared: serviceOf(rowOf(id)[0], 'shop') }),
+    entities: (id) => rowOf(id)[1],
+    instances,
+    health: (id) =>
+      serviceHealth(instances(id), { createdAtMs: WALL_MS, last: registry.summaries.get(id)?.last }, WALL_MS),
+  })
   const list = async (query: string) => (await fetch(`${url}/v1/services?${query}`)).json()
   for (const [query, expected] of [
     ['sort=worst', 'fedcba'],

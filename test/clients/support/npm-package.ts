@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { existsSync, rmSync } from 'node:fs'
+import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -24,13 +24,17 @@ export const npmPackage = async (spec: string): Promise<NpmPackage | { readonly 
   if (!existsSync(complete)) {
     const signal = AbortSignal.timeout(INSTALL_MS)
     try {
-      await mkdir(folder, { recursive: true })
-      await writeFile(join(folder, 'package.json'), '{"private":true}')
+      // Two test files can ask for one package at the same time.
+      const draft = `${folder}.${process.pid}`
+      await mkdir(draft, { recursive: true })
+      await writeFile(join(draft, 'package.json'), '{"private":true}')
       await promisify(execFile)('npm', ['install', '--no-audit', '--no-fund', '--ignore-scripts', spec], {
-        cwd: folder,
+        cwd: draft,
         signal,
       })
-      await writeFile(complete, '')
+      await writeFile(join(draft, 'complete'), '')
+      if (!existsSync(complete)) rmSync(folder, { recursive: true, force: true })
+      await rename(draft, folder).catch(() => rm(draft, { recursive: true }))
     } catch (error) {
       const why = signal.aborted ? `not within ${INSTALL_MS / 1_000} s` : String(error).split('\n')[0]
       return { missing: `${spec} is not installed: ${why}` }

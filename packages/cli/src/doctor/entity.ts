@@ -34,7 +34,7 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
     return failed(`active, but ${healthInWords(health)}, ${when}${reason}`, remedy, EXIT.failed)
   }
   if (entity.status === 'active') return passed(`active, ${when}${reason}`)
-  const cause = `inactive, ${lastHeartbeat ? `${healthInWords(health)}, ` : ''}${when}${reason}`
+  const cause = `inactive, ${entity.inactive_reason || lastHeartbeat ? `${healthInWords(health)}, ` : ''}${when}${reason}`
   if (rejection !== undefined) return failed(cause, rejectionRemedy(rejection), exitOf(rejection.error))
   const remedy =
     GOODBYE_REMEDIES[String(entity.inactive_reason)] ??

@@ -11,7 +11,7 @@ import {
   type ServiceView,
   titleOf,
 } from '@rollcall/core'
-import { formatKey, protocolsOf, SERVICE_STATES } from '@rollcall/protocol'
+import { formatKey, protocolsOf, SERVICE_STATES, type ServiceState } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { isoTime } from './entity-view.ts'
 import { RelayUrl, sharedRelayJson } from './relay-view.ts'
@@ -22,6 +22,15 @@ const Time = Type.String({ format: 'date-time' })
 const Count = (description: string) => Type.Integer({ description })
 
 export const SERVICE_STATUSES = ['down', 'degraded', 'healthy'] as const
+
+const STATUS_OF: Readonly<Record<ServiceState, (typeof SERVICE_STATUSES)[number]>> = {
+  down: 'down',
+  degraded: 'degraded',
+  unknown: 'down',
+  healthy: 'healthy',
+  not_checked: 'healthy',
+  stopped: 'down',
+}
 /** Instances whose profiles describe a service. */
 const DESCRIBED_MAX = 1_000
 
@@ -54,8 +63,8 @@ export const ServiceSchema = Type.Object({
   since: Type.Optional(Type.String({ format: 'date-time', description: 'Absent while all is well.' })),
   idle: Type.Boolean({ description: 'It has been stopped for more than a day.' }),
   status: Type.String({
-    enum: SERVICE_STATES.filter((state) => state !== 'stopped'),
-    description: 'Like state, but a stopped service is down.',
+    enum: [...SERVICE_STATUSES],
+    description: 'The state in three words: stopped and unknown are down, and not_checked is healthy.',
   }),
   counts: Type.Object({
     total: Count('Instances that should run: all but the stopped ones.'),
@@ -159,7 +168,7 @@ const healthJson = (
   ...(cause !== undefined && { cause }),
   ...(sinceMs !== undefined && { since: isoTime(sinceMs) }),
   idle: isIdle,
-  status: is === 'stopped' ? 'down' : is,
+  status: STATUS_OF[is],
   counts: { total, ...counts, stopped: counts.stopped + counts.starting },
   ...((is === 'down' || is === 'stopped') && downJson(past?.last)),
   uptime_percent: past === undefined || is === 'not_checked' ? null : percentOf(past),
