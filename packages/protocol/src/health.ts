@@ -75,7 +75,7 @@ export const healthOf = (signs: Signs): Health => {
   if (watcher === 'gone') return because('unknown', 'unobserved')
   if (end === undefined) return because('starting', 'no_heartbeat')
   if (end === 'silence') return because('failed', end)
-  const isStarting = end === 'check_failed' && verdict?.state === 'starting' && signs.mayStart === true
+  const isStarting = end === 'check_failed' && signs.mayStart === true
   return because(isStarting ? 'starting' : 'failed', end, verdict?.cause)
 }
 

@@ -23,8 +23,11 @@ export const isWatcherGone = ({ entities }: RegistryState, watcher: EntityId | u
 }
 
 /** Returns the time from which a failing check counts as a failure; 0 if it does at once. */
-export const startEndMs = ({ settings, services }: RegistryState, { entry }: EntityState): number => {
-  const verdict = services.watches.get(entry.id)?.verdict
+export const startEndMs = ({ settings, services }: RegistryState, { entry, live }: EntityState): number => {
+  const { verdict, passedMs = 0 } = services.watches.get(entry.id) ?? {}
+  const beat = beatOfUse(live)
+  // The record of a recovery comes before its beat.
+  if (beat?.status === 'inactive' && passedMs > beat.timeMs) return passedMs + START_DEFAULT_MS
   if (verdict?.state !== 'starting') return 0
   const { started_ms: startedMs = 0, start_seconds: seconds } = verdict
   const startMs = seconds === undefined ? (settings.startMs ?? START_DEFAULT_MS) : 1_000 * seconds

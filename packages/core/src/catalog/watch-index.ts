@@ -3,6 +3,7 @@ import {
   type EntityId,
   type EntityRecord,
   type Entry,
+  fieldUpdateTimes,
   ID_LABEL,
   isWatcher,
   utf8,
@@ -17,6 +18,8 @@ export interface Watch {
   /** Absent for the entries of a watcher of release 0.2. */
   readonly watcher: EntityId | undefined
   readonly verdict: Verdict | undefined
+  /** When its verdict was removed, because its check passed. */
+  readonly passedMs: number | undefined
   /** Result of `instanceKeyOf`. */
   readonly key: string | undefined
   /** Its container, or the id that its owner gave it. */
@@ -71,10 +74,11 @@ export class WatchIndex {
 const watchOf = (record: EntityRecord): Watch | undefined => {
   if (!mayBeMarked(record.bytes)) return undefined
   const { observedBy, watcherProof, verdict, labels } = record.profile
-  if (observedBy === undefined && verdict === undefined) return undefined
+  const passedMs = verdict === undefined ? fieldUpdateTimes(record).get('verdict') : undefined
+  if ((observedBy ?? verdict ?? passedMs) === undefined) return undefined
   const isObserved = observedBy !== undefined
   const watcher = isObserved ? watcherProof?.entity_id : undefined
-  return { isObserved, watcher, verdict, key: instanceKeyOf(record), place: labels?.[ID_LABEL] }
+  return { isObserved, watcher, verdict, passedMs, key: instanceKeyOf(record), place: labels?.[ID_LABEL] }
 }
 
 const V = 0x76

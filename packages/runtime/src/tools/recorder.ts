@@ -194,8 +194,11 @@ export class ToolRecorder implements ToolHistory {
 
   /** Returns the meaning of the tools that an entity runs for a service. */
   #runningAt(service: ServiceId, id: EntityId): string | undefined {
-    const entity = this.#init.state.entities.get(id)
-    const record = entity?.shown === 'active' ? recordIn(entity.entry) : undefined
+    const { entities, services } = this.#init.state
+    const entity = entities.get(id)
+    // The beat of a new program can overtake its record, which then still has the tools of the old one.
+    const isOutdated = ['starting', 'failed'].includes(services.watches.get(id)?.verdict?.state ?? '')
+    const record = entity?.shown === 'active' && !isOutdated ? recordIn(entity.entry) : undefined
     return record && this.#followedService(record) === service ? toolsMeaningOf(record.profile) : undefined
   }
 

@@ -56,6 +56,8 @@ export class Publisher implements Member {
   /** The verdict of the last write, whether or not that succeeded. */
   #tried: Verdict | null | undefined
   #isActive = false
+  #isInFlight = false
+  #hasWriteFailed = false
   #lastRefusal: string | undefined
 
   /** @param after the deregistration of an earlier entry with this key. */
@@ -96,6 +98,8 @@ export class Publisher implements Member {
     const isUp = this.#of.isUp()
     const isHeldBack = this.#stop.signal.aborted || this.#shared.clock.monotonicMs() < this.#notBeforeMs
     if (isUp === undefined || !this.#writer.record.isAdmitted || isHeldBack) return
+    // It would be active with the address and the tools of the program before it.
+    if (isUp && !this.#isActive && (this.#isDue || this.#isInFlight) && !this.#hasWriteFailed) return
     const goodbye = isUp ? undefined : this.#goodbye()
     const state = JSON.stringify([goodbye, this.health()])
     if (state === this.#announced || (goodbye === 'untold' && !this.#isActive)) return
@@ -187,7 +191,10 @@ export class Publisher implements Member {
         await pause(clock, heldMs, this.#wake.signal)
         continue
       }
+      this.#isInFlight = true
       const error = await this.#writeOnce(signal)
+      this.#isInFlight = false
+      this.#hasWriteFailed = error !== undefined
       const retryInMs = error === undefined || signal.aborted ? undefined : this.#onFailure(error, failures)
       failures = error === undefined ? 0 : failures + 1
       // Heartbeats need no token, so a node may accept them although it refuses a write.
