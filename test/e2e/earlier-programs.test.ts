@@ -134,8 +134,33 @@ test('V2: a value of another type in a field that release 0.1.0 ignored is named
   }
   assert.equal((await agent.register(url)).status, 201)
   assert.deepEqual(named((await agent.update(url, fields)).body.warnings), Object.keys(fields))
-  const tooLong = { name: 'types', labels: { replicas: 3, env: 'x'.repeat(LIMITS.labelValueCharsMax + 1) } }
-  await assert.rejects(client.ensure(tooLong as unknown as EntityFields), { code: 'validation_failed' })
+})
+
+test('V2: labels, a transport and a watcher beyond their limits are kept, with a warning', async () => {
+  const many = Object.fromEntries(Array.from({ length: LIMITS.labelsMax + 1 }, (_, at) => [`key-${at}`, 'a']))
+  const long = 'x'.repeat(LIMITS.labelValueCharsMax + 1)
+  const warnings: string[] = []
+  const client = newClient(warnings)
+  for (const [field, value] of [
+    ['labels', many],
+    ['labels', { [long]: 'a' }],
+    ['labels', { note: long }],
+    ['transport', long],
+    ['observed_by', long],
+  ] as const) {
+    const { entity } = await client.ensure({ name: 'beyond', [field]: value })
+    assert.deepEqual(entity[field], value)
+    assert.match(
+      String(warnings.splice(0)),
+      new RegExp(`^${field} has [^;]*(?:; expected [^;]*)?; the value is kept anyway$`),
+    )
+  }
+  const { entity } = await client.ensure({
+    name: 'beyond',
+    labels: { ...many, replicas: 3 },
+  } as unknown as EntityFields)
+  assert.deepEqual(entity.labels, many)
+  assert.match(String(warnings), /^labels has a value for replicas .* absent,labels has 65 entries.* kept anyway$/)
 })
 
 test('a URL or a key of a label that only some callers can use is kept, with a warning', async () => {

@@ -1,5 +1,5 @@
 /** Labels of entities, and the selection of instances by version, labels and tags (O7). */
-import { isJsonObject, type Json } from './canonical-json.ts'
+import { isJsonObject } from './canonical-json.ts'
 import type { FieldType } from './field-types.ts'
 import { LIMITS } from './limits.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
@@ -23,10 +23,9 @@ const invalidKey = (field: string, key: string): Failure => {
   return invalid(field, `has the key ${quoteText(key)}; expected ${expected}, starting with a letter or digit`)
 }
 
-const labelProblem = (field: string, key: string, value: Json): Failure | undefined => {
+const labelProblem = (field: string, key: string, value: string): Failure | undefined => {
   const { labelKeyCharsMax, labelValueCharsMax } = LIMITS
   if ([...key].length > labelKeyCharsMax) return invalidKey(field, key)
-  if (typeof value !== 'string') return invalid(field, `has a value for ${key} that is not a string`)
   const chars = [...value].length
   return chars > labelValueCharsMax
     ? invalid(field, `has ${chars} characters for ${key}, at most ${labelValueCharsMax} are allowed`)
@@ -43,9 +42,12 @@ export const labelMap: FieldType<EntityLabels | undefined> = {
   problem: (value, field) => {
     if (!isJsonObject(value)) return invalid(field, 'is not an object, such as {"env": "prod"}')
     const labels = Object.entries(value)
+    // Types come before limits, so that a warning names the label that is left out.
+    const other = labels.find(([, text]) => typeof text !== 'string')
+    if (other !== undefined) return invalid(field, `has a value for ${other[0]} that is not a string`)
     if (labels.length > LIMITS.labelsMax)
       return invalid(field, `has ${labels.length} entries, at most ${LIMITS.labelsMax} are allowed`)
-    return labels.map(([key, text]) => labelProblem(field, key, text ?? null)).find((problem) => problem !== undefined)
+    return labels.map(([key, text]) => labelProblem(field, key, String(text))).find((problem) => problem !== undefined)
   },
   // Release 0.1 accepted any key.
   warning: (value, field) => {

@@ -139,6 +139,9 @@ export const LONG_FIELDS: readonly ProfileField[] = PROFILE_FIELDS.filter((field
 
 /** Returns the reason for rejecting the value that a client gives a field, or undefined. */
 export const fieldProblem = (field: ProfileField, value: Json): Failure | undefined => {
-  const { type, usable } = FIELDS[field]
-  return type.problem(usable === undefined ? value : usable(value), field)
+  const { type, usable, isLong } = FIELDS[field]
+  if (usable === undefined) return type.problem(value, field)
+  // Release 0.1 accepted any value that fits into the signed text, and all nodes read it (V2). A long value can exceed that
+  // size, and clients learn from the refusal that it is too large.
+  return isLong ? type.problem(usable(value), field) : undefined
 }

@@ -108,10 +108,13 @@ export const profileWarnings = (body: JsonObject, slots: readonly ContentSlot[] 
     if (usable === undefined) return type.warning?.(value, field) ?? []
     const isNamed = FIELDS[field].isLong === true && contentRefIn(value) !== undefined
     const whole = isNamed ? slots.find((slot) => slot.field === field)?.content?.parse() : value
-    const problem = type.problem(whole ?? null, field)
-    return problem === undefined
-      ? (type.warning?.(value, field) ?? [])
-      : `${problem.message}; such values count as absent`
+    const problem = type.problem(whole ?? null, field)?.message
+    if (problem === undefined) return type.warning?.(value, field) ?? []
+    const excess = type.problem(usable(whole ?? null), field)?.message
+    return [
+      ...(problem === excess ? [] : [`${problem}; such values count as absent`]),
+      ...(excess === undefined ? [] : [`${excess}; the value is kept anyway`]),
+    ]
   })
 
 /** Reads a registration that some node admitted, possibly with other limits (V2). Only the identity must be valid. */

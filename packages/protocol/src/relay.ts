@@ -40,6 +40,7 @@ export const exposedPathOf = ({ id, profile }: Exposable): string | undefined =>
 }
 
 const ALLOWED_MAX = 64
+const EXPECTED = `a list of 1 to ${ALLOWED_MAX} of: anyone, callers, or the developer id of a team`
 
 const isAllowance = (entry: unknown): boolean =>
   entry === 'anyone' || entry === 'callers' || (typeof entry === 'string' && parseDeveloperId(entry) !== undefined)
@@ -48,13 +49,14 @@ export const allowList: FieldType<readonly string[]> = {
   form: 'plain',
   schema: { type: 'array', items: { type: 'string' }, minItems: 1, maxItems: ALLOWED_MAX },
   problem: (value, field) =>
-    Array.isArray(value) && value.length > 0 && value.length <= ALLOWED_MAX && value.every(isAllowance)
-      ? undefined
-      : fail(
-          'validation_failed',
-          `${field} is not a list of 1 to ${ALLOWED_MAX} of: anyone, callers, or the developer id of a team`,
-          { field },
-        ),
+    Array.isArray(value) ? undefined : fail('validation_failed', `${field} is not ${EXPECTED}`, { field }),
+  // Release 0.1 accepted any list. An unknown entry matches no caller, so it cannot widen access.
+  warning: (value, field) => {
+    if (!Array.isArray(value)) return undefined
+    if (value.length === 0 || !value.every(isAllowance))
+      return `${field} is not ${EXPECTED}; other entries allow nobody`
+    return value.length > ALLOWED_MAX ? `${field} is not ${EXPECTED}; the value is kept anyway` : undefined
+  },
   read: textsIn,
 }
 

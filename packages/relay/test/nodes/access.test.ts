@@ -103,6 +103,18 @@ test('R2: the agent keeps to its own list if its record allows more', async (t) 
   })
 })
 
+test('R2: a record whose list has no known entry allows nobody, and its owner is warned', async (t) => {
+  const { id, client } = await exposedTo(t, 'anyone')
+  const status = async () => (await fetch(`${relays[0]}/${id}/hello`, { headers: bearer(tokens.member) })).status
+  for (const allow of [['billing'], []]) {
+    await client.update(id, { relay_allow: ['anyone'] })
+    await until(10_000, 'an allowed call', async () => (await status()) === 200)
+    const { warnings } = await client.update(id, { relay_allow: allow })
+    assert.match(String(warnings), /^relay_allow is not a list of .*; other entries allow nobody$/)
+    await until(10_000, 'a refused call', async () => (await status()) === 403)
+  }
+})
+
 test('R2: a caller that may not read cannot tell a connected, an offline and an unknown agent apart', async (t) => {
   const [connected, offline, open] = [
     await exposedTo(t, 'billing'),
