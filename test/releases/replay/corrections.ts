@@ -52,4 +52,29 @@ export const KNOWN_BREAKS: readonly Difference[] = [
       'PUT /v1/entities/<id:zynd-first> | native update zynd-first | {"entity_id":"<id:zynd-first>","summary":"other form"}',
     ],
   },
+  {
+    reason:
+      'Clients of 0.2.0 learn from the refusal that their tools are too large, and links limit the names of tools.',
+    cases: [
+      'POST /v1/entities | native register | {"tools":<tools:1001>}',
+      'POST /v1/entities | native register | {"tools":[{"name":"<text:513>"}]}',
+      'PUT /v1/entities/<id:beyond> | native update beyond | {"entity_id":"<id:beyond>","tools":[{"name":"<text:513>"}]}',
+    ],
+  },
+  {
+    reason: 'Such an object names a content, and nodes hold a record only together with its contents.',
+    cases: [
+      'POST /v1/entities | native register | {"instructions":{"content_sha256":"unknown"}}',
+      'POST /v1/entities | native register | {"server_json":{"content_sha256":"438ead6485e7509051cd9c5d64ac6897c984a95c68ff8b8fe79a55e15ec0720d","bytes":59}}',
+    ],
+  },
+  {
+    reason: 'The entity would be listed outside its service, and a secret sent in place of the proof would be stored.',
+    cases: [
+      'POST /v1/entities | native register | {"service_proof":"yes"}',
+      'POST /v1/entities | native register | {"service_proof":{"name":"shop"}}',
+      'POST /v1/entities | zynd | {"service_proof":"yes"}',
+      'PUT /v1/entities/<id:beyond> | native update beyond | {"entity_id":"<id:beyond>","summary":"second","service_proof":"yes"}',
+    ],
+  },
 ]

@@ -46,6 +46,9 @@ const fill = async (line: string, values: ReadonlyMap<string, string>, desk: Des
     key: (label) => new Owner(label).key,
     text: (length) => 'x'.repeat(Number(length)),
     tags: (count) => JSON.stringify(Array.from({ length: Number(count) }, (_, at) => `tag-${at}`)),
+    labels: (count) =>
+      JSON.stringify(Object.fromEntries(Array.from({ length: Number(count) }, (_, at) => [`key-${at}`, 'a']))),
+    tools: (count) => JSON.stringify(Array(Number(count)).fill({ name: 'a' })),
     file: (name) => desk.path(name),
     'free-port': () => String(ports.pop()),
   }
