@@ -16,6 +16,9 @@ export interface Label {
 /** Admits the keys of Kubernetes and Docker. Without a colon or an equals sign, `key:value` has one meaning. */
 const KEY = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._/-]*$/u
 
+/** Records can have other keys, which selectors do not match. */
+export const isLabelKey = (key: string): boolean => KEY.test(key)
+
 const invalid = (field: string, what: string): Failure => fail('validation_failed', `${field} ${what}`, { field })
 
 const invalidKey = (field: string, key: string): Failure => {
@@ -51,8 +54,8 @@ export const labelMap: FieldType<EntityLabels | undefined> = {
   },
   // Release 0.1 accepted any key.
   warning: (value, field) => {
-    const key = Object.keys(isJsonObject(value) ? value : {}).find((one) => !KEY.test(one))
-    return key === undefined ? undefined : `${invalidKey(field, key).message}; no filter can select it`
+    const key = Object.keys(isJsonObject(value) ? value : {}).find((one) => !isLabelKey(one))
+    return key === undefined ? undefined : `${invalidKey(field, key).message}; the filter label cannot select it`
   },
   read: (value) => {
     const labels = isJsonObject(value) ? Object.entries(value) : []
@@ -66,7 +69,7 @@ export const parseLabel = (text: string, field = 'label'): Result<Label> => {
   const at = text.search(/[:=]/)
   const key = (at < 0 ? text : text.slice(0, at)).trim()
   const value = at < 0 ? undefined : text.slice(at + 1).trim()
-  if (!KEY.test(key)) return invalidKey(field, key)
+  if (!isLabelKey(key)) return invalidKey(field, key)
   return labelProblem(field, key, value ?? '') ?? ok({ key, value })
 }
 
@@ -103,5 +106,6 @@ const hasLabel = (labels: EntityLabels, wanted: Label): boolean =>
   Object.entries(labels).some(
     ([key, value]) =>
       foldText(key) === foldText(wanted.key) &&
+      isLabelKey(key) &&
       (wanted.value === undefined || foldText(value) === foldText(wanted.value)),
   )

@@ -51,6 +51,13 @@ test('O7: labels match whole, also the longest, and their words are no text', ()
   assert.deepEqual(pages(index, { text: 'payments' }), [])
 })
 
+test('O7: a label with an invalid key is not indexed', () => {
+  const all = [{ env: 'prod' }, { 'env:prod': 'no' }, { ' env': 'prod' }]
+  const index = indexOf(all.map((labels, n) => documentOf(n, { labels })))
+  for (const value of ['prod', undefined])
+    assert.deepEqual(numbers(pages(index, { labels: [{ key: 'env', value }] })), [0])
+})
+
 test('O7: the sample of a saved index shows whether it has versions, labels and services', () => {
   const terms = new SearchIndex().sample().flatMap((part) => (part.kind === 'terms' ? part.terms : []))
   for (const start of ['v:', 'l:', 's:'])

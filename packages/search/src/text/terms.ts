@@ -2,7 +2,7 @@
  * Terms by which documents are found. Words are stemmed. Values that are compared as a whole (category, tag, label, name and
  * others) begin with a letter and a colon, which no word contains.
  */
-import { foldText, foldVersion, type Label } from '@rollcall/protocol'
+import { foldText, foldVersion, isLabelKey, type Label } from '@rollcall/protocol'
 import type { SearchDocument } from '../document.ts'
 import { TAGS_MAX } from '../limits.ts'
 import { FIELDS } from '../ranking/fields.ts'
@@ -21,7 +21,7 @@ export const developerTerm = (developerId: string): string => `d:${foldLabel(dev
 export const handleTerm = (handle: string): string => `h:${foldLabel(handle)}`
 export const versionTerm = (version: string): string => `v:${foldVersion(version)}`
 export const serviceTerm = (serviceId: string): string => `s:${serviceId}`
-/** Keys contain no colon. Values are not cut, because long ones such as URLs differ at their end. */
+/** Valid keys contain no colon. Values are not cut, because long ones such as URLs differ at their end. */
 export const labelTerm = ({ key, value }: Label): string =>
   value === undefined ? `l:${foldText(key)}` : `l:${foldText(key)}:${foldText(value)}`
 export const fqanTerm = (fqan: string): string => `q:${fqanKey(fqan)}`
@@ -70,7 +70,7 @@ export const wholeTerms = (document: SearchDocument): string[] => {
   if (serviceId !== undefined) terms.push(serviceTerm(serviceId))
   if (labels === undefined) return terms
   for (const [key, value] of Object.entries(labels))
-    terms.push(labelTerm({ key, value: undefined }), labelTerm({ key, value }))
+    if (isLabelKey(key)) terms.push(labelTerm({ key, value: undefined }), labelTerm({ key, value }))
   return terms
 }
 
