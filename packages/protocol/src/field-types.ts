@@ -7,7 +7,7 @@ import { type Json, type JsonObject, textsIn } from './canonical-json.ts'
 import { LIMITS } from './limits.ts'
 import { type Failure, fail } from './result.ts'
 import { utf8 } from './text.ts'
-import { parseHttpUrl, withoutCredentials } from './url.ts'
+import { parseHttpUrl, urlWarning, withoutCredentials } from './url.ts'
 
 export interface FieldType<T = unknown> {
   /** Form in which a value is kept: as it is, as a URL, or as JSON text. */
@@ -64,10 +64,7 @@ export const httpUrl: FieldType<string> = {
   form: 'url',
   schema: urlText.schema,
   problem: (value, field) => urlText.problem(value, field) ?? urlProblem(String(value), field),
-  warning: (value, field) => {
-    const url = parseHttpUrl(String(value), { field })
-    return url.ok ? undefined : url.message
-  },
+  warning: (value, field) => urlWarning(String(value), field),
   // Clients and proxies follow these URLs, so no other scheme may reach them. Older nodes admitted passwords.
   read: (value) => (typeof value === 'string' && HTTP_URL.test(value) ? withoutCredentials(value.trimEnd()) : ''),
 }

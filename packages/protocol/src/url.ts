@@ -27,7 +27,10 @@ export interface UrlOptions {
   readonly defaultScheme?: 'http' | 'https'
   /** For the URL of a proxy. */
   readonly allowCredentials?: boolean
-  /** Also accepts what only some callers can use: the host `0.0.0.0` or `[::]`, an empty port, and spaces after the host. */
+  /**
+   * Also accepts what only some callers can use: the host `0.0.0.0` or `[::]`, a short form of IPv4, an empty port, and
+   * spaces after the host.
+   */
   readonly ofEntity?: boolean
   /** Subject of the message, such as the name of a field or flag. */
   readonly field?: string
@@ -77,7 +80,9 @@ export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<Htt
   const url = host.length <= HOST_CHARS_MAX && URL.canParse(whole) ? new URL(whole) : undefined
   // URL parsers disagree about short forms of IPv4, such as 127.1 and 5000.
   const isShortIp = url !== undefined && /^[\d.]+$/.test(url.hostname) && url.hostname !== host
-  if (url === undefined || isShortIp || !(url.hostname.startsWith('[') || isHostName(url.hostname)))
+  // A port without a host, as in http://5000, reads as an address in 0.0.0.0/8, which leads nowhere.
+  const isTolerated = options.ofEntity === true && !/^0\.(?!0\.0\.0$)/.test(url?.hostname ?? '')
+  if (url === undefined || (isShortIp && !isTolerated) || !(url.hostname.startsWith('[') || isHostName(url.hostname)))
     return invalid(`has the host${shown(host)}, which is neither a name nor an IP address${variableHint(host)}`)
   const name = url.hostname.replace(/^\[|\]$/g, '')
   if (isUnspecified(name) && options.ofEntity !== true) return invalid(onlyListens(url.hostname))
@@ -92,6 +97,18 @@ export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<Htt
     fragment: url.hash,
     ...(hasCredentials ? { credentials: `${url.username}:${url.password}` } : {}),
   })
+}
+
+/** Returns what keeps some clients from using a URL, or undefined. */
+export const urlWarning = (text: string, field: string): string | undefined => {
+  // The parser stops at the first problem, so it also gets the URL without its credentials, its path and its port.
+  const shown = withoutCredentials(text)
+  const origin = /^[^/]*\/\/[^/?#]*/.exec(shown)?.[0] ?? shown
+  const problems = [text, shown, origin, origin.replace(/:\d*$/, '')].flatMap((part) => {
+    const url = parseHttpUrl(part, { field })
+    return url.ok ? [] : url.message
+  })
+  return problems.length === 0 ? undefined : [...new Set(problems)].join('; ')
 }
 
 const onlyListens = (host: string): string =>

@@ -4,12 +4,14 @@ import fc from 'fast-check'
 import {
   cutText,
   foldText,
+  isSelected,
   jsonProblem,
   maskControls,
   parseDuration,
   parseHostPort,
   parseHttpUrl,
   parseIp,
+  profileWarnings,
   type Result,
   withoutCredentials,
 } from '../src/index.ts'
@@ -50,6 +52,30 @@ test('ordinary URLs are accepted', () => {
     const url = parseHttpUrl(text, { defaultScheme: 'http' })
     assert.equal(url.ok && url.value.href, href)
   }
+})
+
+test('the URL of an entity may have a short form of IPv4, unless it leads nowhere', () => {
+  const hostOf = (text: string): string | false => {
+    const url = parseHttpUrl(text, { ofEntity: true })
+    return url.ok && url.value.host
+  }
+  assert.deepEqual(['http://127.1:5000', 'http://0:5000', 'http://5000'].map(hostOf), ['127.0.0.1', '0.0.0.0', false])
+})
+
+test('the warning about a URL names each of its problems once', () => {
+  for (const [text, warning] of [
+    ['http://agent.invalid:0/a b', /^entity_url has a space[^;]*; entity_url has the port "0"[^;]*$/],
+    ['http://0.0.0.0:/a b', /has a space.*has the port "".*has the host 0\.0\.0\.0/],
+    ['http://ada:made-up@agent.invalid:0', /^(?!.*made-up).*password.*has the port "0"/],
+    ['http://[::1]/a b', /^entity_url has a space[^;]*$/],
+  ] as const)
+    assert.match(String(profileWarnings({ entity_url: text })), warning)
+})
+
+test('O7: a selector does not match a label with an invalid key', () => {
+  const labels = [{ key: 'env', value: undefined }]
+  const selects = (key: string): boolean => isSelected({ tags: [], labels: { [key]: 'prod' } }, { labels })
+  assert.deepEqual(['Env', ' env'].map(selects), [true, false])
 })
 
 test('a password is refused, removed and never quoted', () => {

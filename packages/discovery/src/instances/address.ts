@@ -9,7 +9,7 @@ const AS_REGISTERED = { ofEntity: true }
 /** Returns the address at which an entity is reached, or undefined if HTTP clients cannot use it. */
 export const endpointOf = ({ record: { profile } }: EntityView): HttpUrl | undefined => {
   if (profile.transport === 'stdio') return undefined
-  // A stored record can have a password, or a spelling that registrations may not use, such as a space in the path.
+  // A stored record can have a password, or a spelling that registrations may not use, such as a tab in the path.
   const text = withoutCredentials(profile.serviceEndpoint ?? profile.url)
   const url = parseHttpUrl(text, AS_REGISTERED)
   if (url.ok) return url.value
