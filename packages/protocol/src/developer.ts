@@ -272,6 +272,10 @@ export const developerProblem = (operation: Operation, body: JsonObject): Failur
   return handle.ok ? undefined : handle
 }
 
+/** Returns warnings about the fields of a registration or an update that was accepted. */
+export const developerWarnings = (body: JsonObject): string[] =>
+  FIELD_NAMES.flatMap((field) => (body[field] ? (FIELDS[field].warning?.(body[field], field) ?? []) : []))
+
 /**
  * Returns the fields set by an operation; a claim or release of a handle sets `handle`. The result is empty if an
  * update sets none.

@@ -3,8 +3,8 @@
  * §4.3).
  */
 
-import { bodyText, field, inPath, inQuery, jsonAnswer, mapResult, withWarnings } from '@rollcall/http'
-import { developerIdOf, developerOf, ok } from '@rollcall/protocol'
+import { bodyText, field, inPath, inQuery, jsonAnswer, mapResult, warn, withWarnings } from '@rollcall/http'
+import { developerIdOf, developerOf, developerWarnings, ok } from '@rollcall/protocol'
 import { readListPage } from '../paging/list-page.ts'
 import { converted, type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
@@ -71,10 +71,11 @@ export const developersRoutes: readonly Route[] = [
       responses: { 201: DeveloperAnswerSchema },
     },
     policy: ({ context, request, body }) => mayRegisterDeveloper(context, request.principal, body.id),
-    handler: async ({ context, request, body: { id, operation, body } }) => {
+    handler: async ({ context, request, reply, body: { id, operation, body } }) => {
       const written = await withRegistrationLimits(context, request, id, () =>
         context.registry.developers.apply(id, operation, requestContext(request)),
       )
+      if (written.ok) warn(reply, developerWarnings(body))
       const unsigned = operation.form === 'zynd' && typeof body.handle === 'string' && body.handle !== ''
       return mapResult(written, (view) => ({
         ...developerJson(view, context.registry.cluster.nodeId),
@@ -112,10 +113,11 @@ export const developersRoutes: readonly Route[] = [
       tag,
       responses: { 200: DeveloperRef },
     },
-    handler: async ({ context, request, params: { id }, body }) => {
+    handler: async ({ context, request, reply, params: { id }, body }) => {
       const written = await withKeyLimit(context, id, () =>
         context.registry.developers.apply(id, body.operation, requestContext(request)),
       )
+      if (written.ok) warn(reply, developerWarnings(body.body))
       return mapResult(written, (view) => developerJson(view, context.registry.cluster.nodeId))
     },
   }),
