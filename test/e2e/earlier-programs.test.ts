@@ -6,7 +6,18 @@ import type { AddressInfo } from 'node:net'
 import { after, type TestContext, test } from 'node:test'
 import { type EntityFields, generateSeed, nobleSigner, RollcallClient, systemClock } from '@rollcall/client'
 import { readKeyFile } from '@rollcall/identity/node'
-import { FIELDS, type Json, type JsonObject, LIMITS, textsIn } from '@rollcall/protocol'
+import {
+  canonicalJson,
+  developerIdOf,
+  FIELDS,
+  formatKey,
+  formatSignature,
+  type Json,
+  type JsonObject,
+  LIMITS,
+  textsIn,
+  utf8,
+} from '@rollcall/protocol'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 import { runPython, withoutPython } from './support/python-sources.ts'
@@ -52,6 +63,20 @@ test('run starts its command with a URL on which a server only listens', () =>
     assert.match((await desk.call(['info', '--registry', url])).stdout, /warning +entity_url has the host 0\.0\.0\.0/)
     running.kill('SIGTERM')
     await running.ended
+  }))
+
+test('run checks a URL that only some callers can use', () =>
+  atBuiltDesk(async (desk) => {
+    for (const [address, ...check] of [
+      [`http://127.0.0.1:${port}/a b`],
+      [`http://127.0.0.1:${port}/a b`, '--check', '/health'],
+      [`http://127.1:${port}`],
+    ] as const) {
+      const args = ['--registry', url, '--name', 'lenient', '--url', address, ...check, '--drain', '0']
+      const { code, stdout, stderr } = await desk.start(['run', ...args, '--', 'echo', 'started']).ended
+      assert.equal(code, 0, stderr)
+      assert.match(stdout, /started/)
+    }
   }))
 
 const withPassword = (password: string): string => `http://ada:${password}@127.0.0.1:${port}/a`
@@ -167,7 +192,8 @@ test('a URL or a key of a label that only some callers can use is kept, with a w
   for (const [fields, warning] of [
     [{ entity_url: 'http://agent.invalid/a b' }, /^entity_url has a space/],
     [{ entity_url: 'http://agent.invalid:' }, /^entity_url has the port ""/],
-    [{ labels: { 'Team Name': 'a' } }, /^labels has the key "Team Name".*no filter can select it$/],
+    [{ entity_url: `http://127.1:${port}` }, /^entity_url has the host "127.1"/],
+    [{ labels: { 'Team Name': 'a' } }, /^labels has the key "Team Name".*the filter label cannot select it$/],
   ]) {
     const warnings = []
     const { entity } = await newClient(warnings).ensure({ name: 'odd', ...fields })
@@ -175,6 +201,25 @@ test('a URL or a key of a label that only some callers can use is kept, with a w
     assert.deepEqual(entity.labels, fields.labels)
   }
   await assert.rejects(newClient().ensure({ name: 'odd', entity_url: 'http://agent.invalid --flag' }), /has a space/)
+})
+
+test('the URL of a developer that only some callers can use is kept, with a warning', async () => {
+  const signer = nobleSigner(generateSeed())
+  const [id, key] = [developerIdOf(signer.publicKey), formatKey(signer.publicKey)]
+  const signatureOf = (text: string): string => formatSignature(signer.sign(utf8(text)))
+  const fields = { github: '', name: 'Ada', profile_url: 'http://ada.invalid/a b', public_key: key }
+  const body = JSON.stringify({ ...fields, signature: signatureOf(canonicalJson(fields)) })
+  const registered = await call(`${url}/v1/developers`, { method: 'POST', body })
+  assert.match(String(registered.body.warnings), /^profile_url has a space/)
+  const update = async (changed: JsonObject): Promise<Json | undefined> => {
+    const text = JSON.stringify(changed)
+    const headers = { authorization: `Bearer ${signatureOf(text)}` }
+    const updated = await call(`${url}/v1/developers/${id}`, { method: 'PUT', headers, body: text })
+    assert.equal(updated.status, 200)
+    return updated.body.warnings
+  }
+  assert.match(String(await update({ profile_url: 'http://ada.invalid:' })), /^profile_url has the port ""/)
+  assert.equal(await update({ profile_url: '' }), undefined)
 })
 
 test('Python is told of a value of another type once', { skip: withoutPython }, async () => {

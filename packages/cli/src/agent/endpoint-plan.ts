@@ -31,7 +31,8 @@ export const endpointPlan = (
   const { stdio, header, refresh } = options
   // Probes send no password, and a path that they find would change a URL that may only stay as it is.
   const detect = options.detect !== false && withoutCredentials(url ?? '') === (url ?? '')
-  const check = url && options.check?.startsWith('/') ? new URL(urlToCheck(url)).origin + options.check : options.check
+  const check =
+    url && options.check?.startsWith('/') ? new URL(urlToCheck(url, '--url')).origin + options.check : options.check
   const word = check?.trim().toLowerCase()
   const kind = word === 'a2a' || word === 'mcp' ? word : undefined
   const checksOwn = kind !== undefined || word === 'auto'
@@ -40,10 +41,10 @@ export const endpointPlan = (
     throw new UsageError('a server with --stdio has no URL: omit --url, --check and --header.')
   if (check !== undefined && !/[.:]/.test((checksOwn ? url : check) ?? ''))
     throw new UsageError('invalid --check: expected a URL; or a path, auto, a2a or mcp together with --url')
-  const checkUrl = check === undefined || checksOwn ? undefined : urlToCheck(check)
+  const checkUrl = check === undefined || checksOwn ? undefined : urlToCheck(check, '--check')
   if (!url && !stdio && (refresh !== undefined || (header !== undefined && checkUrl === undefined)))
     throw new UsageError('--header and --refresh need --url.')
-  const address = url && (detect || checksOwn) ? urlToCheck(url) : undefined
+  const address = url && (detect || checksOwn) ? urlToCheck(url, '--url') : undefined
   const isAsked = address !== undefined && (checksOwn || (header ?? refresh) !== undefined)
   return {
     target: {
@@ -66,8 +67,9 @@ export const endpointPlan = (
   }
 }
 
-const urlToCheck = (text: string): string => {
-  const parsed = parseHttpUrl(dialable(text), { defaultScheme: 'http', field: 'invalid --check: the URL' })
+const urlToCheck = (text: string, option: '--url' | '--check'): string => {
+  const field = `invalid ${option}: the URL`
+  const parsed = parseHttpUrl(dialable(text), { defaultScheme: 'http', field, ofEntity: option === '--url' })
   if (parsed.ok) return parsed.value.href
   throw new UsageError(parsed.message)
 }
