@@ -312,7 +312,7 @@ describe('the ARD catalog', () => {
     assert.deepEqual(body.facets.capabilities.buckets, [{ value: 'a', count: 64 }])
   })
 
-  test('rejects filters and facets that are long, because each is compared with many entries', async (t) => {
+  test('rejects long filters and skips long facets, because each is compared with many entries', async (t) => {
     const { url, registry } = await startGateway(t)
     addEntity(registry, 1)
     const path = '.'.repeat(60_000)
@@ -325,7 +325,7 @@ describe('the ARD catalog', () => {
       assert.equal((await post(`${url}/ard/explore`, { query: { text: '', filter } })).status, 400)
     const facets = [{ field: path }, { field: 'tags' }]
     const { body } = await post(`${url}/ard/explore`, { query: { text: '' }, resultType: { facets } })
-    assert.match(body.message, /at most 64 characters/)
+    assert.deepEqual(Object.keys(body.facets), ['tags'])
   })
 
   test('answers invalid requests with the codes of the specification', async (t) => {

@@ -1,6 +1,7 @@
 /** Texts, URLs and parameters as people write them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { JsonObject } from '@rollcall/protocol'
 import { change, postJson, startViews } from './harness.ts'
 
 test('no view shows the password of a stored URL', async (t) => {
@@ -76,14 +77,6 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     assert.ok([400, 422].includes(response.status), path)
     assert.match(await response.text(), cause)
   }
-  const bodies: readonly (readonly [object, RegExp])[] = [
-    [{ query: { filter: 'type = a' } }, /query.filter/],
-    [{ query: { filter: { version: 2 } } }, /version/],
-    [{ query: { filter: { 'metadata.status': ['up'] } } }, /metadata.status/],
-    [{ resultType: { facets: Array(11).fill({ field: 'tags' }) } }, /at most 10/],
-  ]
-  for (const [body, cause] of bodies)
-    assert.match((await (await postJson(`${url}/ard/explore`, body)).json()).message, cause)
   const misspelled = { filter: {}, query: { filters: {} }, resultType: { facets: [{ field: 'tags', limt: 1 }] } }
   const explored = await postJson(`${url}/ard/explore`, misspelled)
   assert.equal(explored.status, 200)
@@ -104,6 +97,67 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     assert.deepEqual(await response.json(), await (await fetch(url + path.replace(/\?.*/, ''))).json(), path)
     assert.match(response.headers.get('x-warning'), warning)
   }
+})
+
+test('ARD answers despite a member of another type, and names it', async (t) => {
+  const { add, url } = await startViews(t)
+  add(1, { name: 'one' })
+  const searches: readonly (readonly [object, found: number, RegExp])[] = [
+    [{ query: { text: 'one', filter: 'type = a' } }, 1, /^query.filter was ignored: expected an object$/],
+    [{ query: { text: 'one', filter: { 'metadata.status': ['up'] } } }, 1, /^"up" in metadata.status was ignored/],
+    [{ query: { text: 'one', filter: { version: 2 } } }, 0, /^values of "version" that are not strings/],
+    [{ query: { text: 'one', filter: { label: 'a b' } } }, 0, /^label has the key "a b".*no entry matches$/],
+    [{ query: { text: 'one' }, federation: true }, 1, /^invalid federation.*it was ignored$/],
+  ]
+  for (const [body, found, warning] of searches) {
+    const response = await postJson(`${url}/ard/search`, body)
+    assert.equal((await response.json()).results?.length, found, String(warning))
+    assert.match(response.headers.get('x-warning'), warning)
+  }
+  const facets = (...all: unknown[]): string => JSON.stringify({ resultType: { facets: all } })
+  for (const [body, warning] of [
+    ['{"query":"x"}', /^query was ignored: expected an object$/],
+    ['{"resultType":{"facets":"tags"}}', /^resultType.facets was ignored/],
+    [facets(...Array(11).fill({ field: 'tags' })), /^facets after the first 10 were ignored$/],
+    [facets('tags', { field: 'tags', limit: '1' }), /^a facet was ignored.*limit of a facet was ignored/],
+    ['{"query":', /^the body was ignored: /],
+    ['', /^$/],
+  ] as const) {
+    const response = await fetch(`${url}/ard/explore`, { method: 'POST', body })
+    assert.equal((await response.json()).resultType, 'facets', body)
+    assert.match(response.headers.get('x-warning') ?? '', warning)
+  }
+})
+
+test('search_agents ignores and names an invalid argument that release 0.1.0 did not know', async (t) => {
+  const { add, tool } = await startViews(t)
+  add(1, { name: 'one', tags: ['eu'] })
+  add(2, { name: 'two', tags: ['us'] })
+  const search = async (input: JsonObject) => (await tool('search_agents', input)).structuredContent
+  const single = await search({ tags: 'eu' })
+  assert.deepEqual([single?.agents.length, single?.warnings], [1, undefined])
+  for (const input of [
+    { labels: { env: 'prod' } },
+    { labels: ['a b'] },
+    { all_tags: [1] },
+    { name: 1 },
+    { tool: ['a'] },
+    { federated: 'yes' },
+  ]) {
+    const { agents, warnings } = await search(input)
+    assert.equal(agents.length, 2)
+    assert.match(String(warnings), new RegExp(`^${Object.keys(input)} was ignored: `))
+  }
+})
+
+test('search_agents limits the length of a version', async (t) => {
+  const { url, tool } = await startViews(t)
+  const { warnings } = (await tool('search_agents', { version: 'x'.repeat(65) })).structuredContent
+  assert.match(String(warnings), /^version was ignored: .*64/)
+  const headers = { accept: 'application/json, text/event-stream' }
+  const listed = await postJson(`${url}/mcp`, { jsonrpc: '2.0', id: 1, method: 'tools/list' }, headers)
+  const { properties, required } = JSON.parse(/{.*}/.exec(await listed.text())?.[0] ?? '').result.tools[0].inputSchema
+  assert.deepEqual([properties.version.maxLength, properties.tags.type, required], [64, 'array', undefined])
 })
 
 test('the filters of Consul, ARD and the MCP registry select entries', async (t) => {

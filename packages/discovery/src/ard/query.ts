@@ -40,32 +40,42 @@ export interface CatalogQuery {
 
 const invalid = (name: string, problem: string): Failure => fail('validation_failed', `invalid ${name}: ${problem}`)
 
-const objectIn = (given: Json | undefined, name: string): Result<JsonObject> => {
-  const object = given ?? {}
-  return isJsonObject(object) ? ok(object) : invalid(name, 'expected an object')
+/** Takes a warning. Release 0.1 skipped the members that it could not use, so they are no reason to refuse a request. */
+type Warn = (text: string) => void
+const SILENT: Warn = () => undefined
+
+const objectIn = (given: Json | undefined, name: string, warn: Warn): JsonObject => {
+  if (isJsonObject(given)) return given
+  if (given !== undefined && given !== null) warn(`${name} was ignored: expected an object`)
+  return {}
 }
 
-const readQuery = (given: Json | undefined): Result<CatalogQuery> => {
-  const query = objectIn(given, 'query')
-  if (!query.ok) return query
-  const text = TEXT.read(query.value.text ?? undefined, 'text')
+const readQuery = (given: Json | undefined, warn: Warn): Result<CatalogQuery> => {
+  const query = objectIn(given, 'query', warn)
+  const text = TEXT.read(query.text ?? undefined, 'text')
   if (!text.ok) return text
-  const fields = query.value.filter ?? {}
-  if (!isJsonObject(fields)) return invalid('query.filter', 'expected an object')
-  const problem = filterProblem(fields)
+  const fields = objectIn(query.filter, 'query.filter', warn)
+  const { 'metadata.status': statuses, ...filter } = fields
+  const problem = filterProblem(filter)
   if (problem !== undefined) return invalid('query.filter', problem)
-  const { 'metadata.status': statuses = 'active', ...filter } = fields
-  const wanted = new Set(textsOf(statuses).map(foldText))
-  const [status, ...others] = STATUSES.filter((one) => wanted.delete(one))
-  if (status === undefined || wanted.size > 0) return invalid('metadata.status', `expected ${STATUSES.join(', ')}`)
-  const labels: Label[] = []
-  for (const one of textsOf(filter.label)) {
+  for (const [name, wanted] of Object.entries(fields))
+    if (textsOf(wanted).length < [wanted].flat().length)
+      warn(`values of ${quoteText(name)} that are not strings were ignored`)
+  const labels = textsOf(filter.label).flatMap((one) => {
     const label = parseLabel(one)
-    if (!label.ok) return label
-    labels.push(label.value)
-  }
-  const selected = { labels, allTags: textsOf(filter.allTags) }
-  return ok({ text: text.value, status: others.length > 0 ? 'any' : status, filter, ...selected })
+    if (!label.ok) warn(`${label.message}; no entry matches`)
+    return label.ok ? [label.value] : []
+  })
+  return ok({ text: text.value, status: statusOf(statuses, warn), filter, labels, allTags: textsOf(filter.allTags) })
+}
+
+const statusOf = (given: Json | undefined, warn: Warn): CatalogQuery['status'] => {
+  const wanted = new Set(textsOf(given).map(foldText))
+  const [status = 'active', ...others] = STATUSES.filter((one) => wanted.delete(one))
+  const [unknown] = wanted
+  if (unknown !== undefined)
+    warn(`${quoteText(unknown)} in metadata.status was ignored: expected ${STATUSES.join(', ')}`)
+  return others.length > 0 ? 'any' : status
 }
 
 const filterProblem = (filter: JsonObject): string | undefined => {
@@ -73,8 +83,6 @@ const filterProblem = (filter: JsonObject): string | undefined => {
   if (fields.length > FIELDS_MAX) return `expected at most ${FIELDS_MAX} fields, got ${fields.length}`
   if (fields.some(([field]) => field.length > FIELD_CHARS_MAX))
     return `expected names of at most ${FIELD_CHARS_MAX} characters`
-  const other = fields.find(([, wanted]) => textsOf(wanted).length < [wanted].flat().length)
-  if (other !== undefined) return `expected texts as values of ${quoteText(other[0])}`
   const { queryFilterValuesMax: valuesMax } = LIMITS
   return fields.some(([, wanted]) => textsOf(wanted).length > valuesMax)
     ? `expected at most ${valuesMax} values per field`
@@ -86,31 +94,41 @@ export const textsOf = (value: Json | undefined): readonly string[] =>
 
 const QUERY: Field<CatalogQuery> = {
   schema: Type.Optional(Type.Object({ text: Type.Optional(Type.String()), filter: Type.Optional(AnyObject) })),
-  read: readQuery,
+  read: (given) => readQuery(given, SILENT),
 }
 
-/** Facets by their field, because each field is counted once however often it is named. */
+/** Returns facets by their field, because each field is counted once however often it is named. */
+const readFacets = (given: Json | undefined, warn: Warn): ReadonlyMap<string, JsonObject> => {
+  const counted = new Map<string, JsonObject>()
+  const facets = objectIn(given, 'resultType', warn).facets ?? []
+  if (!Array.isArray(facets)) {
+    warn('resultType.facets was ignored: expected a list')
+    return counted
+  }
+  if (facets.length > FACETS_MAX) warn(`facets after the first ${FACETS_MAX} were ignored`)
+  for (const facet of facets.slice(0, FACETS_MAX)) {
+    if (!isJsonObject(facet) || typeof facet.field !== 'string' || facet.field.length > FIELD_CHARS_MAX) {
+      warn(`a facet was ignored: expected an object with a field of at most ${FIELD_CHARS_MAX} characters`)
+      continue
+    }
+    for (const name of ['limit', 'minCount'])
+      if (typeof (facet[name] ?? 0) !== 'number') warn(`${name} of a facet was ignored: expected a number`)
+    counted.set(facet.field, facet)
+  }
+  return counted
+}
+
 const FACETS: Field<ReadonlyMap<string, JsonObject>> = {
   schema: Type.Optional(AnyObject),
-  read: (given) => {
-    const resultType = objectIn(given, 'resultType')
-    if (!resultType.ok) return resultType
-    const facets = resultType.value.facets ?? []
-    if (!Array.isArray(facets) || facets.length > FACETS_MAX)
-      return invalid('resultType.facets', `expected a list of at most ${FACETS_MAX} facets`)
-    const counted = new Map<string, JsonObject>()
-    for (const one of facets) {
-      const facet = objectIn(one, 'facet')
-      if (!facet.ok) return facet
-      const { field: name, limit, minCount } = facet.value
-      if (typeof name !== 'string' || name.length > FIELD_CHARS_MAX)
-        return invalid('facet', `expected a field of at most ${FIELD_CHARS_MAX} characters`)
-      if (!Number.isInteger(limit ?? 0) || !Number.isInteger(minCount ?? 0))
-        return invalid('facet', 'expected integers as limit and minCount')
-      counted.set(name, facet.value)
-    }
-    return ok(counted)
-  },
+  read: (given) => ok(readFacets(given, SILENT)),
+}
+
+const FEDERATION = field.choice({ '': 'auto', auto: 'auto', referrals: 'referrals', none: 'none' })
+
+const readFederation = (given: Json | undefined, warn: Warn): string => {
+  const federation = FEDERATION.read(given ?? undefined, 'federation')
+  if (!federation.ok) warn(`${federation.message}; it was ignored`)
+  return federation.ok ? federation.value : 'auto'
 }
 
 const CATALOG_PAGE = { pageSize: field.limit(10, 100), pageToken: PAGE_CURSOR }
@@ -128,7 +146,7 @@ export const CATALOG_SEARCH = {
     query.text === '' ? fail('validation_failed', 'query.text is required') : ok(query),
   ),
   ...CATALOG_PAGE,
-  federation: field.choice({ '': 'auto', auto: 'auto', referrals: 'referrals', none: 'none' }),
+  federation: { ...FEDERATION, read: (given: Json | undefined) => ok(readFederation(given, SILENT)) },
 }
 
 export const CATALOG_EXPLORATION = { query: QUERY, resultType: FACETS }
@@ -136,14 +154,20 @@ export const CATALOG_EXPLORATION = { query: QUERY, resultType: FACETS }
 /** Entries have only terms of the base context, so a context of the client changes no match. */
 const QUERY_MEMBERS = ['text', 'filter', '@context']
 
-/** Also names the unknown members of inner objects. A misspelled one would otherwise select everything in silence. */
+/** Also names the unknown and invalid members of inner objects. A misspelled one would otherwise select everything in silence. */
 export const withInnerWarnings = <T>(body: Input<T>): Input<T> => ({
   ...body,
   warnings: (request) => {
-    const { query, resultType } = parseJsonObject(bodyText(request)) ?? {}
+    const { query, resultType, federation } = parseJsonObject(bodyText(request)) ?? {}
+    const ignored = new Set<string>()
+    const warn: Warn = (text) => ignored.add(text)
+    readQuery(query, warn)
+    readFacets(resultType, warn)
+    readFederation(federation, warn)
     const facets = isJsonObject(resultType) ? [resultType.facets].flat().slice(0, FACETS_MAX) : []
     return [
       ...(body.warnings?.(request) ?? []),
+      ...ignored,
       ...unknownIn(query, QUERY_MEMBERS),
       ...unknownIn(resultType, ['facets']),
       ...facets.flatMap((facet) => unknownIn(facet, ['field', 'limit', 'minCount'])),

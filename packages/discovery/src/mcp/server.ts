@@ -50,19 +50,49 @@ const WEAK_NOTE = 'No agent fits this query well. Those listed are only the near
 const texts = (description: string) =>
   z.array(z.string()).max(LIMITS.queryFilterValuesMax).describe(description).default([])
 
-/** Models add arguments, and write a version as a number. */
-const SearchInput = z.looseObject({
+const FirstInput = z.object({
   query: z.string().max(LIMITS.queryCharsMax).describe('The task, in plain words. Empty lists all agents.').default(''),
   limit: z.number().int().min(1).max(LIMIT_MAX).default(10),
   include_inactive: z.boolean().describe('Also returns agents that do not run now.').default(false),
   protocol: z.enum(['mcp', 'a2a', 'api']).optional().describe('Returns only agents that speak this protocol.'),
-  version: z.unknown().optional().meta({ type: 'string', description: 'Returns only instances of this version.' }),
-  labels: texts('Returns only instances with all of these labels, such as env:prod.'),
+})
+
+/** Release 0.1 dropped these arguments, so an invalid one is ignored instead of refused. */
+const LaterInput = z.object({
+  version: z.string().max(LIMITS.versionCharsMax).optional().describe('Returns only instances of this version.'),
+  labels: texts('Returns only instances with all of these labels, such as env:prod.').refine(
+    (labels) => labels.every((text) => parseLabel(text).ok),
+    'expected labels such as env:prod',
+  ),
   all_tags: texts('Returns only agents with all of these tags.'),
   tags: texts('Returns only agents with any of these tags.'),
   name: z.string().max(LIMITS.nameCharsMax).optional().describe('Returns only agents with this name.'),
   tool: z.string().max(LIMITS.toolNameCharsMax).optional().describe('Returns only agents with a tool of this name.'),
   federated: z.boolean().describe('Also searches linked registries, such as those of partners.').default(false),
+})
+
+/** The schemas of `LaterInput` as clients see them. They let any value pass. */
+const UNCHECKED = Object.fromEntries(
+  Object.entries(z.toJSONSchema(LaterInput, { io: 'input' }).properties ?? {}).map(([name, schema]) => [
+    name,
+    z
+      .unknown()
+      .optional()
+      .meta(typeof schema === 'object' ? schema : {}),
+  ]),
+)
+
+/** Models add arguments, write a version as a number, and write a list of one text as that text. */
+const SearchInput = z.looseObject({ ...FirstInput.shape, ...UNCHECKED }).transform((given: Record<string, unknown>) => {
+  const warnings = unknownNames('member', given as JsonObject, Object.keys({ ...FirstInput.shape, ...UNCHECKED }))
+  const valid: Record<string, unknown> = {}
+  for (const [name, schema] of Object.entries(LaterInput.shape)) {
+    const value = given[name] ?? undefined
+    const read = schema.safeParse(typeof value === 'string' && schema.unwrap() instanceof z.ZodArray ? [value] : value)
+    if (read.success) valid[name] = read.data
+    else warnings.push(`${name} was ignored: ${read.error.issues[0]?.message}`)
+  }
+  return { ...FirstInput.parse(given), ...LaterInput.parse(valid), warnings }
 })
 const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, or handle/name.') })
 
@@ -153,8 +183,7 @@ const search = async (
     }
   })
   const mayTryLinks = !isLinked && caller.links.length > 0 && (weak || agents.length === 0)
-  const warnings = unknownNames('member', input as JsonObject, Object.keys(SearchInput.shape))
-  if (input.version !== selector.value.version) warnings.push('version was ignored: expected a string')
+  const { warnings } = input
   return ok({
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(weak ? { weak, note: WEAK_NOTE } : {}),
@@ -173,7 +202,7 @@ const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof S
     if (!label.ok) return label
     labels.push(label.value)
   }
-  return ok({ version: typeof version === 'string' ? version : undefined, labels, allTags: all_tags, anyTags: tags })
+  return ok({ version, labels, allTags: all_tags, anyTags: tags })
 }
 
 /** Returns the instances of the service of an entity to which callers are sent. */

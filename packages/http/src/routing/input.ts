@@ -53,12 +53,17 @@ export const filtersInQuery = <F extends Fields>(fields: F): Input<Values<F>> =>
 /** Returns the failure for a body that is no JSON object, with the position of the error. */
 export const noJsonObject = (text: string): Failure => fail('malformed', `invalid body: ${jsonObjectProblem(text)}`)
 
-/** Reads a JSON object. Other bodies fail, or count as empty if `other` is `empty`. */
+/** Reads a JSON object. Other bodies fail, or count as empty, with a warning, if `other` is `empty`. */
 export const inBody = <F extends Fields>(fields: F, other: 'fails' | 'empty' = 'fails'): Input<Values<F>> => ({
   schema: () => schemaOfFields(fields),
   read: (request) => {
     const body = parseJsonObject(bodyText(request))
     return body === undefined && other === 'fails' ? noJsonObject(bodyText(request)) : parseFields(fields, body ?? {})
   },
-  warnings: (request) => unknownNames('member', parseJsonObject(bodyText(request)) ?? {}, namesOfFields(fields)),
+  warnings: (request) => {
+    const text = bodyText(request)
+    const body = parseJsonObject(text)
+    if (body !== undefined) return unknownNames('member', body, namesOfFields(fields))
+    return other === 'empty' && text.trim() !== '' ? [`the body was ignored: ${jsonObjectProblem(text)}`] : []
+  },
 })
