@@ -6,7 +6,7 @@ import { ROLLCALL } from '../e2e/support/node-process.ts'
 import { RELEASES } from './releases.ts'
 import { CORRECTIONS, KNOWN_BREAKS } from './replay/corrections.ts'
 import { play } from './replay/play.ts'
-import { isAccepted, readCases, readRecording } from './replay/table.ts'
+import { isAccepted, isRefusal, readCases, readRecording } from './replay/table.ts'
 
 const cases = readCases()
 const recording = readRecording()
@@ -24,6 +24,11 @@ test('every case is recorded for every release, in its order', () => {
   assert.deepEqual(cases, [...recording.keys()], 'cases were removed or moved; run `npm run record`')
 })
 
+test('a failure of the node, a timeout and a signal are no refusals', () => {
+  const results = ['422', '404?', '2', '4', '200', '200?', '500', '1', '5', 'timeout', 'SIGKILL']
+  assert.deepEqual(results.filter(isRefusal), ['422', '404?', '2', '4'])
+})
+
 test('what a release accepted is still accepted, or is listed with its reason', async (t) => {
   const played = await play({ path: ROLLCALL, isCurrent: true, Client: RollcallClient, stored: 'read' }, cases)
   const refused = new Map(
@@ -39,6 +44,15 @@ test('what a release accepted is still accepted, or is listed with its reason', 
           ([line, { result, output }]) =>
             `${line}\n  accepted by ${acceptedBy(line).join(', ')}; now ${result}: ${output.trim().slice(0, 200)}`,
         ),
+    ),
+  )
+
+  await t.test('every listed difference is a refusal', () =>
+    assertNone(
+      'failed instead of being refused',
+      [...refused]
+        .filter(([line, { result }]) => listed.includes(line) && !isRefusal(result))
+        .map(([line, { result, output }]) => `${line}\n  now ${result}: ${output.trim().slice(0, 200)}`),
     ),
   )
 

@@ -36,6 +36,9 @@ export const writeRecording = (releases: readonly string[], recording: Recording
 /** Returns true for exit code 0, an opened socket, and a status of 2xx or 3xx. */
 export const isAccepted = (result: string): boolean => /^(?:0|101|[23]\d\d)$/.test(result)
 
+/** Returns true for a status of 4xx, and for the exit codes of usage, not found and rejected. A crash also exits with 1. */
+export const isRefusal = (result: string): boolean => /^(?:4\d\d|[2-4])\??$/.test(result)
+
 /** A case whose placeholders are filled. */
 export class Case {
   /** The request or the command line. */
