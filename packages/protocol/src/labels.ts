@@ -1,5 +1,5 @@
 /** Labels of entities, and the selection of instances by version, labels and tags (O7). */
-import { isJsonObject, type Json } from './canonical-json.ts'
+import { isJsonObject } from './canonical-json.ts'
 import type { FieldType } from './field-types.ts'
 import { LIMITS } from './limits.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
@@ -16,6 +16,9 @@ export interface Label {
 /** Admits the keys of Kubernetes and Docker. Without a colon or an equals sign, `key:value` has one meaning. */
 const KEY = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._/-]*$/u
 
+/** Records can have other keys, which selectors do not match. */
+export const isLabelKey = (key: string): boolean => KEY.test(key)
+
 const invalid = (field: string, what: string): Failure => fail('validation_failed', `${field} ${what}`, { field })
 
 const invalidKey = (field: string, key: string): Failure => {
@@ -23,10 +26,9 @@ const invalidKey = (field: string, key: string): Failure => {
   return invalid(field, `has the key ${quoteText(key)}; expected ${expected}, starting with a letter or digit`)
 }
 
-const labelProblem = (field: string, key: string, value: Json): Failure | undefined => {
+const labelProblem = (field: string, key: string, value: string): Failure | undefined => {
   const { labelKeyCharsMax, labelValueCharsMax } = LIMITS
   if ([...key].length > labelKeyCharsMax) return invalidKey(field, key)
-  if (typeof value !== 'string') return invalid(field, `has a value for ${key} that is not a string`)
   const chars = [...value].length
   return chars > labelValueCharsMax
     ? invalid(field, `has ${chars} characters for ${key}, at most ${labelValueCharsMax} are allowed`)
@@ -43,14 +45,17 @@ export const labelMap: FieldType<EntityLabels | undefined> = {
   problem: (value, field) => {
     if (!isJsonObject(value)) return invalid(field, 'is not an object, such as {"env": "prod"}')
     const labels = Object.entries(value)
+    // Types come before limits, so that a warning names the label that is left out.
+    const other = labels.find(([, text]) => typeof text !== 'string')
+    if (other !== undefined) return invalid(field, `has a value for ${other[0]} that is not a string`)
     if (labels.length > LIMITS.labelsMax)
       return invalid(field, `has ${labels.length} entries, at most ${LIMITS.labelsMax} are allowed`)
-    return labels.map(([key, text]) => labelProblem(field, key, text ?? null)).find((problem) => problem !== undefined)
+    return labels.map(([key, text]) => labelProblem(field, key, String(text))).find((problem) => problem !== undefined)
   },
   // Release 0.1 accepted any key.
   warning: (value, field) => {
-    const key = Object.keys(isJsonObject(value) ? value : {}).find((one) => !KEY.test(one))
-    return key === undefined ? undefined : `${invalidKey(field, key).message}; no filter can select it`
+    const key = Object.keys(isJsonObject(value) ? value : {}).find((one) => !isLabelKey(one))
+    return key === undefined ? undefined : `${invalidKey(field, key).message}; the filter label cannot select it`
   },
   read: (value) => {
     const labels = isJsonObject(value) ? Object.entries(value) : []
@@ -64,7 +69,7 @@ export const parseLabel = (text: string, field = 'label'): Result<Label> => {
   const at = text.search(/[:=]/)
   const key = (at < 0 ? text : text.slice(0, at)).trim()
   const value = at < 0 ? undefined : text.slice(at + 1).trim()
-  if (!KEY.test(key)) return invalidKey(field, key)
+  if (!isLabelKey(key)) return invalidKey(field, key)
   return labelProblem(field, key, value ?? '') ?? ok({ key, value })
 }
 
@@ -101,5 +106,6 @@ const hasLabel = (labels: EntityLabels, wanted: Label): boolean =>
   Object.entries(labels).some(
     ([key, value]) =>
       foldText(key) === foldText(wanted.key) &&
+      isLabelKey(key) &&
       (wanted.value === undefined || foldText(value) === foldText(wanted.value)),
   )
