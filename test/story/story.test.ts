@@ -1,0 +1,231 @@
+/** One story on real processes. After each step, all surfaces of all nodes must agree, and the receiver must have heard the truth. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { startWebhook } from '../../packages/alerts/test/nodes/receivers.ts'
+import { Desk } from '../../packages/cli/test/command.ts'
+import { SingleNodeAgent } from '../e2e/support/beating.ts'
+import { freePort } from '../e2e/support/free-port.ts'
+import { ManyServers } from '../e2e/support/many-servers.ts'
+import { Cluster } from '../e2e/support/node-process.ts'
+import { until } from '../e2e/support/wait.ts'
+import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+import { surfacesOf } from './surfaces.ts'
+
+/** Nodes report a watcher after this time, so a restart on a busy machine must take less. */
+const DOWN_AFTER_SECONDS = 20
+const SETTINGS = [
+  'heartbeat.interval_seconds=2',
+  'heartbeat.inactive_threshold_seconds=120',
+  'heartbeat.max_clock_skew_seconds=10',
+  'sync.interval_seconds=2',
+  `alerts.down_after_seconds=${DOWN_AFTER_SECONDS}`,
+  'alerts.up_after_seconds=1',
+  'access.read=token',
+  'access.open_networks=127.0.0.0/8',
+  'limits.reads_per_address_per_minute=10000000',
+]
+
+const onHost = (name) => {
+  const patch = `import os from 'node:os'; import module from 'node:module'; os.hostname = () => '${name}'; module.syncBuiltinESMExports()`
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(patch)}` }
+}
+
+test('the story', async (t) => {
+  const desk = new Desk(mkdtempSync(join(tmpdir(), 'rollcall-story-')), [])
+  const hook = await startWebhook()
+  const servers = []
+  const serve = async (description) => {
+    const server = await new ManyServers().start()
+    server.description = description ?? server.description
+    servers.push(server)
+    return Object.assign(server, { origin: server.url })
+  }
+  const token = (await desk.call(['token', 'mint', '--quiet', '--file', desk.path('tokens')])).stdout.trim()
+  const environment = { ROLLCALL_ALERTS_WEBHOOK_URL: `${hook.url}/hook`, ROLLCALL_ALERTS_WEBHOOK_SECRET: hook.secret }
+  const cluster = await Cluster.start(0, [...SETTINGS, `security.admin_token_file=${desk.path('tokens')}`], environment)
+  const agents = []
+  t.after(async () => {
+    for (const server of [hook, ...servers]) server.stop()
+    await Promise.all([...agents.map((one) => one.stop()), desk.clear(), cluster.stop()])
+  })
+  const nodes = []
+  for (const _ of [1, 2, 3]) {
+    const dns = `127.0.0.1:${await freePort()}`
+    const node = await cluster.add({ settings: [`dns.listen=${dns}`] })
+    await node.ready()
+    nodes.push(surfacesOf({ url: node.url, dns, token }))
+  }
+  Object.assign(desk.environment, {
+    ROLLCALL_REGISTRY_URL: cluster.nodes.map(({ url }) => url).join(),
+    ROLLCALL_TOKEN: token,
+  })
+
+  const others = await serve()
+  const replicas = { 'ledger-1': await serve(), 'ledger-2': await serve() }
+  const writeFile = () => {
+    const services = [
+      ...Object.entries(replicas).map(([id, { origin }]) => ({
+        name: 'ledger',
+        id,
+        url: `${origin}/mcp/`,
+        interval: '500ms',
+      })),
+      { name: 'planner', url: `${others.url}/a2a/planner` },
+      { name: 'shop', url: `${others.url}/shop`, protocol: 'http' },
+      { name: 'files', transport: 'stdio' },
+    ]
+    writeFileSync(desk.path('next.yaml'), JSON.stringify({ services }))
+    renameSync(desk.path('next.yaml'), desk.path('services.yaml'))
+  }
+  const watch = (key, host) =>
+    desk.start(['run', '--file', desk.path('services.yaml'), '--key', desk.path(key, 'key.json')], onHost(host))
+
+  const wanted = {
+    planner: ['healthy', '1 of 1'],
+    shop: ['healthy', '1 of 1'],
+    files: ['not_checked', '0 of 2'],
+    weather: ['healthy', '1 of 1'],
+  }
+  /** Waits until every node says this of the ledger, and the usual of the others. */
+  const agree = async (state = 'healthy', count = '2 of 2', live = Object.values(replicas)) => {
+    const routes = live.map(({ origin }) => origin).sort()
+    for (const [at, node] of nodes.entries())
+      for (const [name, expected] of Object.entries({ ...wanted, ledger: [state, count, routes] }))
+        await until(60_000, `${name} at node ${at}`, async () => {
+          const seen = await node.compare(name)
+          assert.deepEqual([seen?.state, seen?.count, seen?.routes].slice(0, expected.length), expected)
+          assert.deepEqual(seen.disagreements, [])
+          return true
+        })
+  }
+  let heard = 0
+  /** Waits for these alerts. Any other fails this or a later step. */
+  const hears = async (...patterns) => {
+    const events = () => [...new Map(hook.seen.events.map((event) => [event.id, event])).values()]
+    await until(90_000, `alerts ${patterns}`, async () => events().length >= heard + patterns.length)
+    const texts = events()
+      .slice(heard)
+      .map(({ text }) => text)
+    heard += texts.length
+    assert.equal(texts.length, patterns.length, JSON.stringify(events().slice(-texts.length), undefined, 1))
+    for (const [at, pattern] of patterns.entries()) assert.match(texts[at], pattern)
+  }
+  /** The new program starts to answer only after the watchers have its address. */
+  const replace = async (id, description) => {
+    const [old, next] = [replicas[id], await serve(description)]
+    next.failing.add('/mcp/')
+    replicas[id] = next
+    writeFile()
+    await until(30_000, `${id} starts`, async () => {
+      const { instances } = await nodes[2].ask('/v1/services/ledger')
+      return instances.length === 2 && instances.some((one) => one.container === id && one.state === 'starting')
+    })
+    old.stop()
+    next.failing.clear()
+    await agree()
+  }
+
+  writeFile()
+  const watchers = { first: watch('first', 'host-a'), second: watch('second', 'host-b') }
+
+  await t.test('1. two watchers and an agent make one catalog', async () => {
+    const agent = new ZyndAgent('weather')
+    assert.equal((await agent.register(cluster.node(2).url, { entity_url: `${others.url}/weather` })).status, 201)
+    agents.push(new SingleNodeAgent(agent, cluster.node(2)))
+    await agree()
+    await until(30_000, 'both observe all', async () =>
+      (await nodes[0].ask('/v1/services/ledger')).instances.every(({ observers }) => observers.length === 2),
+    )
+    assert.deepEqual(
+      (await nodes[1].ask('/v1/watchers')).watchers.map(({ name, services }) => [name, services]),
+      [
+        ['host-a', 4],
+        ['host-b', 4],
+      ],
+    )
+    assert.equal((await nodes[1].ask('/v1/services')).total, 0, 'released programs see what they saw')
+    assert.match(await nodes[1].command('tools', 'ledger'), /tide_9/)
+    assert.match(await nodes[1].command('history', 'ledger'), /uptime +100 %/)
+    assert.match(await nodes[1].command('call', 'ledger', 'tide_1', '--json'), /"content"/)
+    await hears()
+  })
+
+  await t.test('3. a deployment alerts nobody, and one that changes a tool alerts once', async () => {
+    for (const id of Object.keys(replicas)) await replace(id)
+    await hears()
+    for (const id of Object.keys(replicas)) await replace(id, 'Returns the tides of next week')
+    await hears(/^Service ledger has changed its tools: changed tide_0, /)
+  })
+
+  await t.test('4. a crash is one alert, and the service can be muted for its repair', async () => {
+    replicas['ledger-1'].stop()
+    await agree('degraded', '1 of 2', [replicas['ledger-2']])
+    await hears(/^ledger has an instance that is down: .+ \(ledger-1, http:.+\); 1 of 2 healthy$/)
+    for (const _ of [1, 2, 3]) await nodes[0].command('call', 'ledger', 'tide_1')
+    assert.match(await nodes[0].command('alerts', 'mute', 'ledger', '--for', '10m'), /^ledger is muted/)
+    replicas['ledger-1'] = await serve('Returns the tides of next week')
+    writeFile()
+    await agree()
+    await hears(/^ledger has an instance that is up again/)
+    await nodes[0].command('alerts', 'unmute', 'ledger')
+  })
+
+  await t.test(
+    '5. a killed watcher is one alert, and the restart of the other changes nothing in routing',
+    async () => {
+      watchers.first.kill('SIGKILL')
+      await hears(/^Watcher host-a is down: its connection was lost; nobody observes 1 of its 4 services now$/)
+      await agree()
+      watchers.second.kill('SIGTERM')
+      await watchers.second.ended
+      const routes = Object.values(replicas)
+        .map(({ origin }) => origin)
+        .sort()
+      await until(30_000, 'unknown, and still routed', async () => {
+        const seen = await nodes[1].compare('ledger')
+        assert.deepEqual([seen?.state, seen?.routes, seen?.disagreements], ['unknown', routes, []])
+        return true
+      })
+      watchers.second = watch('second', 'host-c')
+      await agree()
+      assert.equal((await nodes[0].ask('/v1/entities')).total, 11, 'nothing is listed twice')
+      await hears()
+    },
+  )
+
+  await t.test('7. the nodes restart, lose one for a while, and are restored from a backup', async () => {
+    const backup = desk.path('nodes.backup')
+    await nodes[0].command('backup', backup, '--online')
+    await replace('ledger-2', 'Returns the tides of next week')
+    for (const node of cluster.nodes) {
+      await node.kill('SIGTERM')
+      await (await node.start()).ready()
+    }
+    await agree()
+    cluster.node(1).signal('SIGSTOP')
+    replicas['ledger-1'] = await serve('Returns the tides of next week')
+    writeFile()
+    await until(60_000, 'the others go on', async () =>
+      (await nodes[0].ask('/v1/resolve/ledger')).instances.some(({ entity_url: url }) =>
+        url.startsWith(replicas['ledger-1'].origin),
+      ),
+    )
+    cluster.node(1).signal('SIGCONT')
+    await agree()
+    await Promise.all(cluster.nodes.map((node) => node.kill()))
+    for (const node of cluster.nodes) rmSync(join(node.dataDir, 'store'), { recursive: true })
+    const restored = await desk.run(['restore', backup, '--data', cluster.node(0).dataDir, '--force'])
+    assert.equal(restored.code, 0, restored.stderr)
+    await Promise.all(cluster.nodes.map(async (node) => (await node.start()).ready()))
+    await agree()
+    assert.equal(watchers.second.hasEnded, false)
+    assert.deepEqual(
+      hook.seen.events.slice(heard).filter(({ type }) => type === 'entity.down'),
+      [],
+      'nothing that runs is reported',
+    )
+  })
+})
