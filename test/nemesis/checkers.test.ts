@@ -137,3 +137,12 @@ test('a refused write that a node shows is reported', () => {
   const refused = write(2, 'update', { field: 'summary', outcome: 'refused', error: 'stale_write' })
   assert.deepEqual(failing(REGISTERED, refused, ...end(shown(1, 2))), ['refused but applied'])
 })
+
+test('surfaces that disagree, a name at a stranger and a stopped program are violations', () => {
+  const comparison = { type: 'comparison', node: 'n1', name: 'shop', atMs: 0, state: 'down', disagreements: [] }
+  const found = (...more) => Object.keys(check([...more, ...end()]))
+  assert.deepEqual(found(comparison, { ...comparison, holder: 'a', owner: 'a' }), [])
+  assert.deepEqual(found({ ...comparison, disagreements: ['dns says more'] }), ['surfaces disagree'])
+  assert.deepEqual(found({ ...comparison, holder: 'b', owner: 'a' }), ['name taken'])
+  assert.deepEqual(found({ type: 'stopped', program: 'east', cause: 'ended with 4', atMs: 0 }), ['program stopped'])
+})

@@ -100,6 +100,16 @@ export const CHECKERS: Readonly<Record<string, (history: History) => readonly st
   crash: (history) => allOf(history, 'crash').map(({ node, cause, atMs }) => `${node} at ${time(atMs)}: ${cause}`),
   'healthy but behind': healthyButBehind,
   'refused but applied': refusedButApplied,
+  'surfaces disagree': (history) =>
+    allOf(history, 'comparison').flatMap(({ node, atMs, disagreements }) =>
+      disagreements.map((text) => `${node} at ${time(atMs)}: ${text}`),
+    ),
+  'name taken': (history) =>
+    allOf(history, 'comparison')
+      .filter(({ holder, owner }) => holder !== owner)
+      .map(({ node, atMs, name, holder }) => `${node} at ${time(atMs)}: ${name} reaches ${holder}`),
+  'program stopped': (history) =>
+    allOf(history, 'stopped').map(({ program, cause, atMs }) => `${program} at ${time(atMs)}: ${cause}`),
 }
 
 /** Returns the violations by the name of their checker. Checkers that found none are omitted. */

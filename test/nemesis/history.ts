@@ -45,7 +45,24 @@ export interface Kill {
   readonly keptUntilMs?: number
 }
 
+/** All surfaces of a node were asked about one name. */
+export interface Comparison {
+  readonly type: 'comparison'
+  readonly node: string
+  readonly name: string
+  readonly atMs: number
+  readonly state: string
+  readonly disagreements: readonly string[]
+  /** For the name of a declared service: the service that it reached, and the declared one. */
+  readonly holder?: string
+  readonly owner?: string
+}
+
 export type Happening =
+  | Comparison
+  /** A watcher or a wrapped program ended by itself. */
+  | { readonly type: 'stopped'; readonly program: string; readonly cause: string; readonly atMs: number }
+  | { readonly type: 'alerts'; readonly types: readonly string[] }
   | Write
   | Reading
   | Kill

@@ -14,6 +14,8 @@ export interface Host {
 export const PRIVATE: readonly string[] = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
 
 const SUBNET = '10.77.0'
+/** Address of this process on the bridge. */
+export const OWN_IP = `${SUBNET}.254`
 const EMPTY_FILTER = 'table inet faults { chain input { type filter hook input priority 0; }; }'
 
 /** Returns the reason why this machine cannot run the network, if there is one. */
@@ -40,7 +42,7 @@ export const createHosts = (count: number): Host[] => {
   execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', '/run'])
   ip('link set lo up')
   ip('link add bridge0 up type bridge')
-  ip(`address add ${SUBNET}.254/24 dev bridge0`)
+  ip(`address add ${OWN_IP}/24 dev bridge0`)
   return Array.from({ length: count }, (_, index) => {
     const host = { name: `n${index + 1}`, ip: `${SUBNET}.${index + 1}` }
     ip(`netns add ${host.name}`)

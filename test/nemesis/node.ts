@@ -19,6 +19,9 @@ const SETTINGS = [
   'heartbeat.inactive_threshold_seconds=30',
   'heartbeat.max_clock_skew_seconds=5',
   'tombstone.retention_seconds=12',
+  'alerts.down_after_seconds=10',
+  'alerts.up_after_seconds=5',
+  'limits.reads_per_address_per_minute=0',
 ]
 
 export interface Backup {
@@ -30,17 +33,27 @@ export class Node implements Host {
   readonly name: string
   readonly ip: string
   readonly url: string
+  readonly dns: string
   readonly dataDir: string
   readonly backups: Backup[] = []
   readonly #program: string
   readonly #folder: string
   readonly #recorder: Recorder
+  readonly #environment: Readonly<Record<string, string>>
   #child: ChildProcess | undefined
 
-  constructor(host: Host, program: string, folder: string, recorder: Recorder) {
+  constructor(
+    host: Host,
+    program: string,
+    folder: string,
+    recorder: Recorder,
+    environment: Readonly<Record<string, string>>,
+  ) {
     this.name = host.name
     this.ip = host.ip
     this.url = `http://${host.ip}:8081`
+    this.dns = `${host.ip}:5300`
+    this.#environment = environment
     this.dataDir = join(folder, host.name)
     this.#program = program
     this.#folder = folder
@@ -57,7 +70,7 @@ export class Node implements Host {
   start(invitation?: string): void {
     const options = ['--name', this.name, '--data', this.dataDir, '--http', `${this.ip}:8081`]
     options.push('--mesh', `/ip4/${this.ip}/tcp/9001/ws`)
-    for (const setting of [...SETTINGS, `security.admin_token_file=${this.dataDir}.tokens`]) {
+    for (const setting of [...SETTINGS, `dns.listen=${this.dns}`, `security.admin_token_file=${this.dataDir}.tokens`]) {
       options.push('--set', setting)
     }
     const log = openSync(`${this.dataDir}.log`, 'a')
@@ -66,7 +79,11 @@ export class Node implements Host {
       ['netns', 'exec', this.name, process.execPath, this.#program, 'node', 'start', ...options],
       {
         stdio: ['ignore', log, log],
-        env: { ...process.env, ...(invitation === undefined ? {} : { ROLLCALL_JOIN: invitation }) },
+        env: {
+          ...process.env,
+          ...this.#environment,
+          ...(invitation === undefined ? {} : { ROLLCALL_JOIN: invitation }),
+        },
       },
     )
     closeSync(log)

@@ -6,15 +6,17 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { HeartbeatSession } from '@rollcall/client'
 import { nodeWebSocket } from '@rollcall/client/node'
 import { SeededRandom } from '@rollcall/testkit'
+import { startWebhook } from '../../packages/alerts/test/nodes/receivers.ts'
 import { stageProgram } from '../../scripts/pack/program.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { agentsNamed } from '../e2e/support/many-agents.ts'
 import { stretched, until } from '../e2e/support/wait.ts'
+import { startCatalog } from './catalog.ts'
 import { differences } from './checkers.ts'
 import { pick, shuffled } from './choices.ts'
 import { FAULTS } from './faults.ts'
 import { nowMs, type Recorder } from './history.ts'
-import { createHosts, dropNothing } from './network.ts'
+import { createHosts, dropNothing, type Host, OWN_IP } from './network.ts'
 import { Node } from './node.ts'
 import { Observer } from './observer.ts'
 import { Workload } from './workload.ts'
@@ -44,9 +46,11 @@ const packProgram = async (target: string): Promise<string> => {
 }
 
 /** Starts the founder, and the others with its invitations. */
-const startNodes = async ({ folder, recorder }: RunOptions): Promise<readonly [Node, ...Node[]]> => {
-  const program = await packProgram(join(folder, 'program'))
-  const [founder, ...others] = createHosts(NODES).map((host) => new Node(host, program, folder, recorder))
+const startNodes = async (
+  hosts: readonly Host[],
+  nodeAt: (host: Host) => Node,
+): Promise<readonly [Node, ...Node[]]> => {
+  const [founder, ...others] = hosts.map(nodeAt)
   assert.ok(founder)
   founder.start()
   await founder.answers('/ready')
@@ -121,19 +125,31 @@ const settle = async (nodes: readonly Node[], observer: Observer, recorder: Reco
 }
 
 export const run = async (options: RunOptions): Promise<void> => {
-  const { seed, recorder, say } = options
-  const nodes = await startNodes(options)
+  const { seed, folder, recorder, say } = options
+  const program = await packProgram(join(folder, 'program'))
+  const hosts = createHosts(NODES)
+  const hook = await startWebhook(undefined, OWN_IP)
+  const environment = { ROLLCALL_ALERTS_WEBHOOK_URL: `${hook.url}/hook`, ROLLCALL_ALERTS_WEBHOOK_SECRET: hook.secret }
+  const nodes = await startNodes(hosts, (host) => new Node(host, program, folder, recorder, environment))
+  const random = new SeededRandom(seed).split('catalog')
+  const stopCatalog = await startCatalog({ nodes, program, folder, recorder, random })
   const sessions = await startHeartbeats(nodes)
   const observer = new Observer(nodes, recorder)
   const workload = new Workload(nodes, recorder, new SeededRandom(seed))
   try {
     await pause(WARM_UP_MS)
     await injectFaults(nodes, observer, options)
-    await workload.stop()
+    await Promise.all([workload.stop(), stopCatalog()])
     say('waiting for equal, healthy nodes')
     await settle(nodes, observer, recorder)
+    recorder.add({ type: 'alerts', types: hook.seen.events.map(({ type }) => type) })
   } finally {
-    await Promise.all([workload.stop(), observer.stop(), ...sessions.map((one) => one.stop({ goodbye: false }))])
+    await Promise.all([
+      workload.stop(),
+      stopCatalog(),
+      observer.stop(),
+      ...sessions.map((one) => one.stop({ goodbye: false })),
+    ])
     await Promise.all(nodes.map((node) => node.kill()))
   }
 }

@@ -31,5 +31,10 @@ test('five real nodes lose nothing, revive nothing and end equal after each kind
   assert.deepEqual(Object.keys(summary.acknowledged).sort(), ['deregister', 'register', 'update'], output)
   assert.deepEqual(Object.keys(summary.readings).sort(), ['healthy', 'not healthy'], output)
   assert.ok(Math.max(...Object.values(summary.purged)) > 0, output)
+  for (const name of ['ledger', 'checkout'])
+    assert.ok(
+      Object.keys(summary.comparisons).some((key) => key.startsWith(name)),
+      output,
+    )
   rmSync(folder, { recursive: true })
 })

@@ -10,6 +10,9 @@ export interface Summary {
   readonly acknowledged: Counts
   readonly errors: Counts
   readonly readings: Counts
+  /** By name and state. */
+  readonly comparisons: Counts
+  readonly alerts: Counts
   readonly allowedLosses: Counts
   /** Purged tombstones of each node at the end. */
   readonly purged: Counts
@@ -33,6 +36,8 @@ export const summarize = (history: History): Summary => {
     acknowledged: count(writes.map(({ outcome, action }) => (outcome === 'acknowledged' ? action : undefined))),
     errors: count(writes.map(({ error }) => error)),
     readings: count(readings.map(({ healthy }) => (healthy ? 'healthy' : 'not healthy'))),
+    comparisons: count(allOf(history, 'comparison').map(({ name, state }) => `${name} ${state}`)),
+    alerts: count(allOf(history, 'alerts').flatMap(({ types }) => types)),
     allowedLosses: count(finalGaps(history).map(({ excuse }) => excuse)),
     purged: Object.fromEntries(allOf(history, 'purged').map(({ node, tombstones }) => [node, tombstones])),
     violations: check(history),
@@ -51,6 +56,8 @@ export const summaryText = (summary: Summary): string =>
     `acknowledged: ${countsText(summary.acknowledged)}`,
     `errors: ${countsText(summary.errors)}`,
     `readings: ${countsText(summary.readings)}`,
+    `comparisons: ${countsText(summary.comparisons)}`,
+    `alerts: ${countsText(summary.alerts)}`,
     `purged tombstones: ${countsText(summary.purged)}`,
     `allowed losses: ${countsText(summary.allowedLosses)}`,
     ...Object.keys(CHECKERS).flatMap((name) => {

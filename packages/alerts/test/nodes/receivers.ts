@@ -24,7 +24,10 @@ export interface Arrival {
 }
 
 /** Verifies what arrives at `/hook`. `/hangs` never answers, and `/fails` answers 500. */
-export const startWebhook = async (beforeAnswer: (message: number) => Promise<void> = async () => undefined) => {
+export const startWebhook = async (
+  beforeAnswer: (message: number) => Promise<void> = async () => undefined,
+  host = '127.0.0.1',
+) => {
   const secret = newSecret()
   const seen = { events: [] as Arrival[], messages: 0, invalid: 0, hanging: 0, authorization: '' }
   const server = createServer(async (request, response) => {
@@ -42,13 +45,13 @@ export const startWebhook = async (beforeAnswer: (message: number) => Promise<vo
     }
     await beforeAnswer(seen.messages)
     response.writeHead(204).end()
-  }).listen(0, '127.0.0.1')
+  }).listen(0, host)
   await once(server, 'listening')
   const stop = (): void => {
     server.closeAllConnections()
     server.close()
   }
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, secret, seen, stop }
+  return { url: `http://${host}:${(server.address() as AddressInfo).port}`, secret, seen, stop }
 }
 
 const PROGRAM = 'prometheus-alertmanager'
