@@ -213,3 +213,24 @@ test('W5: after down, up and down, Alertmanager gets only the newest alert', asy
   const [alert, ...others] = JSON.parse(world.sent.at(-1).body)
   assert.deepEqual([others, Date.parse(alert.endsAt) > world.nowMs], [[], true])
 })
+
+test('H3, K1: the record and the first beat of a new program may arrive in either order', async () => {
+  const world = await World.start(1)
+  const [watcher, node] = [await watcherIn(world, 'a'), world.node(0)]
+  const [old, next] = [[{ name: 'pay' }], [{ name: 'refund' }]]
+  const entries = [
+    await watcher.list('ledger', 'ledger-1', 1, { tools: old }),
+    await watcher.list('ledger', 'ledger-2', 2, { tools: old }),
+  ]
+  await world.pass(60)
+  for (const [at, entry] of entries.entries()) {
+    await watcher.fail(entry, { state: 'starting', started_ms: Math.round(node.nowMs()) })
+    await world.pass(1)
+    const steps = [() => node.update(entry, { verdict: null, tools: next }), () => world.connect(entry, node)]
+    for (const step of at === 0 ? steps : steps.reverse()) {
+      await step()
+      await world.pass(10)
+    }
+  }
+  assert.deepEqual(world.take(), ['tools.changed ledger'])
+})

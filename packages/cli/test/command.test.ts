@@ -280,6 +280,7 @@ describe('run without a registry', () => {
       const ended = await desk.run([...args, 'sh', '-c', 'echo "$0 $1"; exit 7', '--quiet', '--json'])
       assert.equal(ended.stdout, '--quiet --json\n', 'only the output of the command')
       assert.equal(ended.code, 7)
+      assert.match(ended.stderr, /sh exited with code 7/)
     }))
 
   test('forwards signals to the wrapped command and waits for it', () =>
