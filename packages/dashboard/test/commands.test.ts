@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Entity } from '../src/app/api.ts'
-import { toolsOf, usesOf } from '../src/app/commands.ts'
+import { callsOf, toolsOf, usesOf } from '../src/app/commands.ts'
 import { entity } from './support/entity.ts'
 
 const ORIGIN = 'http://node:8081'
@@ -13,6 +13,20 @@ test('the first way to use an agent depends on the protocol that it speaks', () 
   assert.deepEqual(labelsOf('api'), ['Request', 'Record as JSON'])
   assert.deepEqual(labelsOf('a2a'), ['A2A client for JavaScript', 'Record as JSON'])
   assert.deepEqual(labelsOf('mcp', 'a2a'), ['Claude Code', 'A2A client for JavaScript', 'Record as JSON'])
+})
+
+test('a command names a service by its id unless its title is a plain word that reaches it', () => {
+  const service = { service_id: 'zns:service:1', holds_name: true, contested: false, protocols: ['mcp'] }
+  const callOf = (title: string, change: object = {}, tool = 'high_water'): string | undefined => {
+    const example = { name: tool, inputSchema: { properties: { port: {}, days: {} }, required: ['port'] } }
+    return callsOf({ ...service, name: title, title, ...change }, example, ORIGIN)[0]?.text
+  }
+  assert.equal(callOf('tides'), `rollcall call tides high_water --data '{"port":…}' --registry ${ORIGIN}`)
+  assert.match(callOf('harbor/tides', { name: 'tides', holds_name: false }) ?? '', /^rollcall call harbor\/tides /)
+  assert.match(callOf('tides', { contested: true }) ?? '', /^rollcall call INSTANCE_ID /)
+  assert.match(callOf('tides', { holds_name: false }) ?? '', /^rollcall call zns:service:1 /)
+  for (const odd of ['a b', '$(a)', '--help', 'a\n'])
+    assert.match(callOf(odd, {}, odd) ?? '', /^rollcall call zns:service:1 TOOL /)
 })
 
 test('only a node that answers at /mcp offers itself as an MCP server', () => {

@@ -1,23 +1,60 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { daysOf, dayTone } from '../src/app/days.ts'
-import { conditionOf, conditionText, toneOf } from '../src/app/service-words.ts'
+import { listQuery } from '../src/app/service-query.ts'
+import { countText, servicesHeadline, toneOf } from '../src/app/service-words.ts'
+import { argumentsOf } from '../src/app/tool-arguments.ts'
 import { eventText } from '../src/app/words.ts'
-import { entity } from './support/entity.ts'
 
-test('a sign-off has other words and another tone than each kind of failure', () => {
-  for (const [change, expected] of [
-    [{}, 'healthy alive'],
-    [{ suspect: true }, 'suspect silent'],
-    [{ status: 'inactive', inactive_reason: 'silence' }, 'crashed gone'],
-    [{ status: 'inactive', inactive_reason: 'check_failed' }, 'check failed gone'],
-    [{ status: 'inactive', inactive_reason: 'exited' }, 'exited gone'],
-    [{ status: 'inactive', inactive_reason: 'goodbye' }, 'stopped stopped'],
-  ] as const) {
-    const condition = conditionOf(entity(change))
-    assert.equal(`${conditionText(condition)} ${toneOf(condition)}`, expected)
-  }
+test('only failures are red, and only healthy is green', () => {
+  const states = ['healthy', 'down', 'failed', 'degraded', 'suspect', 'unknown', 'not_checked', 'stopped', 'starting']
+  assert.equal(states.map(toneOf).join(' '), 'alive gone gone silent silent waiting waiting stopped stopped')
   assert.equal(eventText({ type: 'inactive', reason: 'goodbye', goodbye_reason: 'check_failed' }), 'failed its check')
+})
+
+test('the headline counts stopped and unchecked services only if there are no others', () => {
+  const textOf = (states: Record<string, number>): string =>
+    servicesHeadline(states)
+      .map(({ text }) => text)
+      .join(' ')
+  const calm = { not_checked: 1, stopped: 2, idle: 3 }
+  assert.equal(
+    textOf({ ...calm, down: 1, unknown: 2, healthy: 1_200 }),
+    '1 service is down, 2 are unknown, 1,200 are healthy.',
+  )
+  assert.equal(textOf(calm), '1 service is not checked, 5 are stopped.')
+  assert.equal(textOf({}), 'No services yet.')
+})
+
+test('starting instances stand beside the count, and unobserved ones are not counted as unhealthy', () => {
+  const textOf = (state: string, counts: object): string =>
+    countText({ state, counts: { total: 0, healthy: 0, not_checked: 0, unknown: 0, starting: 0, ...counts } })
+  assert.equal(textOf('degraded', { total: 4, healthy: 3, starting: 1 }), '3 of 4 healthy, 1 starting')
+  assert.equal(textOf('unknown', { total: 2, unknown: 2 }), '2 of 2 unknown')
+  assert.equal(textOf('stopped', {}), 'none running')
+})
+
+test('the list asks for what reads every service only if its URL does', () => {
+  const asked = (query: string): string => `${listQuery(new URLSearchParams(query))}`
+  assert.equal(asked(''), 'sort=worst&limit=50&offset=0&idle=false')
+  assert.equal(asked('q=pay&page=2&state=down'), 'sort=worst&limit=50&offset=50&q=pay&state=down')
+  assert.match(asked('version=1.0'), /overview=true&version=1\.0$/)
+})
+
+test('the arguments of a tool are read from a schema of any shape', () => {
+  const textOf = (inputSchema: unknown): readonly string[] =>
+    argumentsOf({ name: 'a', inputSchema }).map(
+      ({ name, type, isRequired }) => `${name}${isRequired ? '' : '?'} ${type}`,
+    )
+  const properties = {
+    days: { anyOf: [{ type: 'integer' }, { type: 'null' }] },
+    port: { type: 'string' },
+    units: { type: 'array', items: { enum: ['m', 'ft'] } },
+    odd: { type: { toString: 1 }, description: 7 },
+  }
+  const expected = ['port string', 'days? integer | null', 'units? ("m" | "ft")[]', 'odd? ']
+  assert.deepEqual(textOf({ properties, required: ['port'] }), expected)
+  for (const odd of [undefined, null, 'text', { properties: ['a'], required: 7 }]) assert.deepEqual(textOf(odd), [])
 })
 
 test('periods are divided at midnight, and unknown time colors no day', () => {

@@ -2,14 +2,15 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Cluster, ClusterNode, Transition } from '../src/app/api.ts'
 import {
+  agreement,
   auditText,
   comparisonTitle,
   differenceText,
   duration,
   eventText,
   explain,
-  headline,
   healthText,
+  isJoining,
   lossText,
   nodeState,
 } from '../src/app/words.ts'
@@ -39,39 +40,27 @@ const cluster = (change: Partial<ClusterNode>, others: readonly ClusterNode[] = 
   const healthy = converged && missing.length === 0
   return { converged, missing, healthy, lag_seconds: 0, warnings: [], reasons: [], node_id: 'a', nodes }
 }
-const sentence = (state: Cluster, silent = 0): string =>
-  headline(state, silent)
+const sentence = (state: Cluster): string =>
+  agreement(state)
     .map(({ text }) => text)
     .join(' ')
 
-describe('the headline', () => {
+describe('the sentence about the nodes', () => {
   const others = [node({ name: 'node-b' }), node({ name: 'node-c' })]
-  const cases: readonly (readonly [string, Cluster, number])[] = [
-    ['212 agents are alive. 3 fell silent in the last hour. All 3 nodes agree.', cluster({}, others), 3],
-    ['212 agents are alive. Both nodes agree.', cluster({}, others.slice(1)), 0],
-    ['1 agent is alive. One node.', cluster({ entities: { active: 1, inactive: 0, tombstones: 0 } }), 0],
-    ['No agents yet. One node.', cluster({ entities: { active: 0, inactive: 0, tombstones: 9 } }), 0],
-    [
-      'This node is joining its cluster.',
-      cluster({ ready: false, entities: { active: 0, inactive: 0, tombstones: 0 } }),
-      0,
-    ],
-    ['212 agents are alive. One node.', cluster({ ready: false }), 0],
-    ['212 agents are alive. node-b does not answer.', cluster({}, [node({ name: 'node-b', state: 'dead' })]), 0],
-    [
-      '212 agents are alive. node-b is full and may miss agents.',
-      cluster({}, [node({ name: 'node-b', digest: 'cd', full: true })]),
-      0,
-    ],
-    [
-      '212 agents are alive. The nodes are catching up with each other.',
-      cluster({}, [node({ name: 'node-b', digest: 'cd' })]),
-      0,
-    ],
+  const cases: readonly (readonly [string, Cluster])[] = [
+    ['All 3 nodes agree.', cluster({}, others)],
+    ['Both nodes agree.', cluster({}, others.slice(1))],
+    ['One node.', cluster({})],
+    ['node-b does not answer.', cluster({}, [node({ name: 'node-b', state: 'dead' })])],
+    ['node-b is full and may miss agents.', cluster({}, [node({ name: 'node-b', digest: 'cd', full: true })])],
+    ['The nodes are catching up with each other.', cluster({}, [node({ name: 'node-b', digest: 'cd' })])],
   ]
-  for (const [expected, state, silent] of cases) {
-    test(expected, () => assert.equal(sentence(state, silent), expected))
-  }
+  for (const [expected, state] of cases) test(expected, () => assert.equal(sentence(state), expected))
+})
+
+test('a node that is not ready is joining only while it has no data', () => {
+  assert.equal(isJoining(cluster({ ready: false, entities: { active: 0, inactive: 0, tombstones: 0 } })), true)
+  assert.equal(isJoining(cluster({ ready: false })), false)
 })
 
 test('a node is in sync if its digest equals that of this node', () => {
@@ -86,7 +75,7 @@ test('a node is in sync if its digest equals that of this node', () => {
 test('a lost node is named instead of an agreement of all nodes', () => {
   const others = [node({ name: 'node-b', state: 'suspect' }), node({ name: 'node-c' })]
   assert.equal(comparisonTitle(cluster({}, others)), 'node-b does not answer. The others have the same data.')
-  assert.equal(sentence(cluster({}, others)), '212 agents are alive. node-b does not answer.')
+  assert.equal(sentence(cluster({}, others)), 'node-b does not answer.')
 })
 
 test('a converged cluster is not shown as healthy with an unlisted missing member or a severe warning', () => {
@@ -95,10 +84,7 @@ test('a converged cluster is not shown as healthy with an unlisted missing membe
     [{ ...cluster({}, [node({ name: 'node-b' })]), healthy: false }, 'The cluster needs attention.'],
   ] as const
   for (const [state, text] of cases) {
-    assert.deepEqual(
-      [comparisonTitle(state), healthText(state), sentence(state)],
-      [text, text, `212 agents are alive. ${text}`],
-    )
+    assert.deepEqual([comparisonTitle(state), healthText(state), sentence(state)], [text, text, text])
   }
 })
 

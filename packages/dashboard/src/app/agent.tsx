@@ -1,7 +1,7 @@
-/** One agent: why it is silent, its last 24 hours, and how to reach it. */
+/** One entity, which is an instance or what one watcher sees of it: why it is not healthy, its last 24 hours, and how to reach it. */
 
 import { useState } from 'preact/hooks'
-import { type Entity, type History, useApi } from './api.ts'
+import { type Entity, type History, type ServiceList, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { type CardStatus, cardStatus, useCard } from './card.ts'
 import { decisionsOn, doctorCommand, toolsOf, usesOf } from './commands.ts'
@@ -9,27 +9,20 @@ import { type Check, checksOf } from './diagnosis.ts'
 import { LinkedAgent } from './linked.tsx'
 import { type Live, useLive } from './live.ts'
 import { LongText } from './long-text.tsx'
-import {
-  Copy,
-  FactList,
-  HealthData,
-  Problem,
-  Ribbon,
-  Section,
-  Snippets,
-  useHistories,
-  useNow,
-  useTitle,
-} from './parts.tsx'
+import { Copy, FactList, HealthData, Problem, Section, Snippets, useNow, useTitle } from './parts.tsx'
 import { Link, servicePath, useUrl } from './router.tsx'
-import { conditionOf, conditionText, healthPairs, toneOf } from './service-words.ts'
+import { healthPairs, stateVerb, toneOf } from './service-words.ts'
 import { Tools } from './tools.tsx'
 import { Uptime } from './uptime.tsx'
-import { agentName, ago, clockTime, duration, eventText, explain, nodeName } from './words.ts'
+import { agentName, ago, clockTime, eventText, explain, nodeName } from './words.ts'
 
 export const Agent = ({ id }: { id: string }) => {
   const registry = useUrl().searchParams.get('registry')
-  return <main>{registry === null ? <Content id={id} /> : <LinkedAgent key={id} id={id} registry={registry} />}</main>
+  return (
+    <main>
+      {registry === null ? <Content key={id} id={id} /> : <LinkedAgent key={id} id={id} registry={registry} />}
+    </main>
+  )
 }
 
 const Content = ({ id }: { id: string }) => {
@@ -37,15 +30,18 @@ const Content = ({ id }: { id: string }) => {
   const nowMs = useNow()
   const [isSilent, setIsSilent] = useState(false)
   // No event reports a rejected heartbeat, so a silent agent is loaded again whenever the nodes report.
-  const histories = useHistories([{ entity_id: id }], isSilent ? live.cluster : live.version)
-  const transitions = histories.of.get(id) ?? []
+  const history = useApi<History>(
+    `/v1/history?limit=50&entity_id=${encodeURIComponent(id)}`,
+    isSilent ? live.cluster : live.version,
+  )
+  const transitions = history.value?.transitions ?? []
   const [newest] = transitions
   const isGone = newest?.type === 'deregistered'
-  const isLoading = histories.completeSinceMs === undefined && histories.error === undefined
+  const isLoading = history.value === undefined && history.error === undefined
   // The history comes first, because browsers report the 404 of an agent that is gone to their console.
   const { value: entity, error } = useApi<Entity>(
     isLoading || isGone ? undefined : `/v1/entities/${encodeURIComponent(id)}`,
-    histories,
+    history.error ?? history.value,
   )
   if (entity !== undefined && (entity.status === 'inactive') !== isSilent) setIsSilent(!isSilent)
   const card = useCard(isGone ? undefined : entity)
@@ -57,8 +53,8 @@ const Content = ({ id }: { id: string }) => {
         <h1>{error.code === 'entity_deregistered' ? 'This agent was deregistered.' : 'There is no such agent.'}</h1>
         <div>
           <Problem error={error} />
-          <Link class="inline" href="/agents">
-            All agents
+          <Link class="inline" href="/services">
+            All services
           </Link>
         </div>
       </>
@@ -68,10 +64,16 @@ const Content = ({ id }: { id: string }) => {
   if (entity.registry !== undefined) return <LinkedAgent id={id} registry={entity.registry.name} />
   const latest = transitions.find(({ type }) => type !== 'updated')
   const checked = cardStatus(card)
+  const { last_rejection: rejected } = entity
   return (
     <>
       <h1>
-        <bdi>{agentName(entity)}</bdi> {statusPhrase(entity, latest?.at, nowMs)}
+        <bdi>{agentName(entity)}</bdi> <span class={toneOf(entity.state)}>{stateVerb(entity.state)}</span>
+        {entity.cause === undefined ? '' : ': '}
+        <bdi>{entity.cause}</bdi>.
+        {rejected?.signed === true ? (
+          <span class="rest">A heartbeat was rejected {ago(rejected.at, nowMs)}.</span>
+        ) : null}
       </h1>
       <div>
         {entity.summary === '' ? null : (
@@ -79,10 +81,9 @@ const Content = ({ id }: { id: string }) => {
             <LongText text={entity.summary} chars={400} />
           </p>
         )}
-        {entity.suspect === true ? (
+        {entity.state === 'suspect' ? (
           <p class="problem" role="status">
-            Its connection was lost without a goodbye, or its node does not answer. Callers are sent to it only if
-            nothing healthy matches.
+            Callers are sent to it only if nothing healthy matches.
           </p>
         ) : null}
         {entity.url_warning === undefined ? null : (
@@ -95,23 +96,17 @@ const Content = ({ id }: { id: string }) => {
             Two processes send heartbeats with the key of this agent. Stop one, or give it a key of its own.
           </p>
         ) : null}
-        {entity.status === 'active' ? null : (
+        {entity.status === 'active' || entity.observed_by !== undefined ? null : (
           <Diagnosis id={id} checks={checksOf({ entity, latest, card: checked, cluster: live.cluster, nowMs })} />
         )}
         {entity.tools_hash === undefined && entity.updated_at === entity.registered_at ? null : (
           <Tools id={id} version={entity.tools_hash} nowMs={nowMs} />
         )}
         <Section title="Last 24 hours">
-          {histories.error === undefined ? (
-            <div class="large">
-              <Ribbon entity={entity} histories={histories} nowMs={nowMs} />
-            </div>
-          ) : (
-            <Problem error={histories.error} />
-          )}
+          {history.value === undefined && history.error !== undefined ? <Problem error={history.error} /> : null}
           <Changes transitions={transitions} live={live} nowMs={nowMs} />
         </Section>
-        {entity.last_heartbeat === null ? null : <Uptime id={id} isService={false} version={live.version} />}
+        {entity.last_heartbeat === null ? null : <Uptime id={id} state={entity.state} version={live.version} />}
         <Uses entity={entity} protocols={card?.protocols ?? []} />
       </div>
       <aside>
@@ -136,23 +131,6 @@ const Gone = ({ transitions, live, nowMs }: ChangesProps) => {
       </div>
     </>
   )
-}
-
-const statusPhrase = (entity: Entity, changedAt: string | undefined, nowMs: number) => {
-  const since = changedAt === undefined ? '' : ` for ${duration(nowMs - Date.parse(changedAt))}`
-  const condition = conditionOf(entity)
-  if (entity.suspect === true || (entity.service_id !== undefined && entity.last_heartbeat !== null))
-    return (
-      <span class={toneOf(condition)}>
-        {condition.state === 'failed' ? 'has' : 'is'}{' '}
-        {condition.reason === 'check_failed' ? 'failed its check' : conditionText(condition)}.
-      </span>
-    )
-  if (entity.status === 'active') return <span class="alive">is alive.</span>
-  const rejected = entity.last_rejection
-  if (rejected?.signed === true) return <span class="silent">had a heartbeat rejected {ago(rejected.at, nowMs)}.</span>
-  if (entity.last_heartbeat === null) return <span class="silent">has not sent a heartbeat yet.</span>
-  return <span class="silent">has been silent{since}.</span>
 }
 
 const MARKS = { ok: 'fine', failed: 'problem', unknown: 'not known' } as const
@@ -206,7 +184,7 @@ interface ChangesProps {
 
 const Changes = ({ transitions, live, nowMs }: ChangesProps) => (
   <ul class="feed wide">
-    {transitions.slice(0, 50).map((transition) => (
+    {transitions.map((transition) => (
       <li key={`${transition.at} ${transition.type}`}>
         <time class="num" dateTime={transition.at}>
           {clockTime(transition.at, nowMs)}
@@ -224,9 +202,17 @@ interface FactsProps {
   readonly nowMs: number
 }
 
+/** An entity names only a declared service. The list has the implied one under the same name and owner. */
+const useServiceId = ({ service_id: declared, name, developer_id: owner = '' }: Entity): string | undefined => {
+  const query = new URLSearchParams({ implied: 'true', name, developer: owner })
+  const { value } = useApi<ServiceList>(declared === undefined ? `/v1/services?${query}` : undefined)
+  return declared ?? value?.services.find(({ implied, developer_id }) => implied && developer_id === owner)?.service_id
+}
+
 const Facts = ({ entity, card, live, nowMs }: FactsProps) => {
   const home = live.cluster?.nodes.find((node) => node.node_id === entity.home_node)
-  const { service_id: service, health } = entity
+  const { health } = entity
+  const service = useServiceId(entity)
   const facts: Parameters<typeof FactList>[0]['facts'] = [
     [
       'Instance of',
@@ -262,7 +248,7 @@ const Facts = ({ entity, card, live, nowMs }: FactsProps) => {
     ['Id', entity.entity_id],
   ]
   return (
-    <Section title={entity.entity_type === 'service' ? 'Service' : 'Agent'}>
+    <Section title="Instance">
       <FactList facts={facts} />
     </Section>
   )

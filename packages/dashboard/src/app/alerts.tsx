@@ -24,7 +24,7 @@ interface Receiver {
   readonly waiting: number
 }
 
-interface Overview {
+export interface Overview {
   readonly receivers: readonly Receiver[]
   readonly mutes: readonly Readonly<Record<'service_id' | 'name' | 'reason' | 'until', string>>[]
   readonly deliveries: readonly Delivery[]
@@ -34,6 +34,8 @@ interface Overview {
 const RELOAD_MS = 3_000
 
 const UNTIL = new Intl.DateTimeFormat('en-US', { dateStyle: 'medium', timeStyle: 'short', hourCycle: 'h23' })
+
+export const untilText = (time: string): string => UNTIL.format(new Date(time))
 
 export const Alerts = () => {
   const nowMs = useNow()
@@ -81,7 +83,7 @@ const Lists = ({ receivers, mutes, deliveries, nowMs }: Overview & { readonly no
           <ul class="alerts">
             {mutes.map(({ service_id, name, reason, until }) => (
               <li key={service_id + until}>
-                <Link href={servicePath(service_id)}>{name}</Link> until {UNTIL.format(new Date(until))}
+                <Link href={servicePath(service_id)}>{name}</Link> until {untilText(until)}
                 {reason === '' ? null : <p>{reason}</p>}
               </li>
             ))}

@@ -13,6 +13,9 @@ export interface Entity {
   readonly tags: readonly string[]
   readonly summary: string
   readonly status: 'active' | 'inactive'
+  /** healthy, not_checked, suspect, failed, starting, unknown or stopped. */
+  readonly state: string
+  readonly cause?: string
   readonly last_heartbeat: string | null
   readonly registered_at: string
   readonly updated_at: string
@@ -23,7 +26,6 @@ export interface Entity {
   readonly openapi_url?: string
   /** Sent by the owner with a heartbeat. `check` is the result of `rollcall run --check`. */
   readonly health?: Readonly<Record<string, unknown>> | null
-  readonly suspect?: boolean
   readonly inactive_reason?: string
   readonly service_id?: string
   readonly version?: string
@@ -48,49 +50,80 @@ export interface Entity {
   readonly registry?: { readonly name: string; readonly url: string; readonly unverified: readonly string[] }
 }
 
-export interface Condition {
-  /** healthy, suspect, failed, stopped or unknown. */
+/** The health of a service or an instance, as the node has derived it. */
+export interface Health {
   readonly state: string
-  readonly reason?: string
+  readonly cause?: string
+  readonly since?: string
 }
 
-export interface Service {
+export interface Service extends Health {
   readonly service_id: string
   readonly name: string
+  /** `TEAM/NAME`, or the name. */
+  readonly title: string
+  readonly implied: boolean
+  /** Empty if it has no owner. */
   readonly developer_id: string
   readonly developer_handle?: string
   readonly fqan?: string
-  readonly status: 'down' | 'degraded' | 'healthy'
-  readonly counts: Readonly<Record<'total' | 'healthy' | 'suspect' | 'failed' | 'stopped', number>>
-  readonly down?: Condition & { readonly since: string }
+  readonly counts: Readonly<Record<'total' | 'healthy' | 'not_checked' | 'unknown' | 'starting', number>>
   readonly uptime_percent: number | null
   readonly flapping: boolean
   readonly summary: string
+  readonly entity_url?: string
+  readonly relay_url?: string
   readonly versions: readonly string[]
   readonly protocols: readonly string[]
+}
+
+export interface Instance extends Entity, Health {
+  readonly checked_at?: string
+  readonly container?: string
+  readonly observers?: readonly Readonly<Record<'name' | 'entity_id' | 'state', string>>[]
 }
 
 export interface ServiceDetail extends Service {
   readonly holds_name: boolean
   readonly name_rival?: { readonly id: string; readonly developer_handle?: string }
+  /** Strangers may be among its instances. */
+  readonly contested: boolean
   readonly keys: readonly { readonly until?: string }[]
   readonly expire_seconds: number
-  readonly instances: readonly Entity[]
+  readonly instances: readonly Instance[]
   readonly instances_total: number
 }
-
-export type Overview = Readonly<Record<Service['status'] | 'flapping', number>> &
-  Readonly<Record<'owners' | 'protocols' | 'versions', readonly string[]>>
 
 export interface ServiceList {
   readonly services: readonly Service[]
   readonly total: number
-  readonly overview?: Overview
+  /** Numbers of all services by state, and of the idle ones. */
+  readonly states?: Readonly<Record<string, number>>
+  readonly overview?: Readonly<Record<'owners' | 'protocols' | 'versions', readonly string[]> & { flapping: number }>
+  readonly warnings?: readonly string[]
 }
 
-export interface Period extends Condition {
+export interface Watcher {
+  readonly entity_id: string
+  readonly name: string
+  readonly developer_handle?: string
+  readonly version?: string
+  readonly sources: string
+  readonly mark: string
+  readonly present: boolean
+  readonly since?: string
+  readonly last_heartbeat?: string
+  readonly home_node?: string
+  readonly services: number
+  readonly unobserved: number
+}
+
+export interface Period {
   readonly from: string
   readonly to: string
+  /** healthy, suspect, failed, stopped or unknown. */
+  readonly state: string
+  readonly reason?: string
 }
 
 export interface UptimeReport {
@@ -198,10 +231,13 @@ export interface History {
 
 export class ApiError extends Error {
   readonly code: string
+  /** What an ambiguous name can mean. */
+  readonly candidates: readonly string[]
 
-  constructor(code: string, message: string) {
+  constructor(code: string, message: string, candidates: readonly string[] = []) {
     super(message)
     this.code = code
+    this.candidates = candidates
   }
 }
 
@@ -216,7 +252,7 @@ export const request = async <T>(path: string, init: RequestInit = {}): Promise<
   // Proxies send errors in other formats.
   const body = await response.json().catch(() => (response.ok ? fail() : {}))
   const { error = 'failed', message = `The node answered ${response.status}.` } = body
-  if (!response.ok) throw new ApiError(error, message)
+  if (!response.ok) throw new ApiError(error, message, body.details?.candidates)
   return body
 }
 

@@ -1,5 +1,6 @@
 /** Texts to copy: they connect other tools to an agent, or need a key that the page does not have. */
-import type { ClusterNode, Entity } from './api.ts'
+import type { ClusterNode, Entity, ServiceDetail } from './api.ts'
+import { argumentsOf, type Tool } from './tool-arguments.ts'
 import { nodeName } from './words.ts'
 
 export interface Snippet {
@@ -20,6 +21,35 @@ export const usesOf = (entity: Entity, origin: string, protocols: readonly strin
     ...(isMcp || isA2a || endpoint === undefined ? [] : [{ label: 'Request', text: curl(endpoint) }]),
     { label: 'Record as JSON', text: curl(record) },
   ]
+}
+
+/** Strangers choose names. A command gets only those that are one plain word for any shell, and no option. */
+const isPlain = (word: string): boolean => /^\w[\w./:-]*$/.test(word)
+
+type Callable = Pick<
+  ServiceDetail,
+  'service_id' | 'title' | 'name' | 'holds_name' | 'contested' | 'protocols' | 'entity_url' | 'relay_url'
+>
+
+/** Lists the ways to call a service. `tool` serves as the example. */
+export const callsOf = (service: Callable, tool: Tool | undefined, origin: string): readonly Snippet[] => {
+  const { title, contested, entity_url: url, relay_url: relay } = service
+  const isNamed = isPlain(title) && (service.holds_name || title !== service.name)
+  const name = isNamed ? title : service.service_id
+  const example = tool !== undefined && service.protocols.includes('mcp') ? ` ${toolCall(tool)}` : ''
+  const call = `rollcall call ${contested ? 'INSTANCE_ID' : name}${example} --registry ${origin}`
+  const routes = [
+    ...(relay === undefined ? [] : [{ label: 'URL through the relay', text: relay }]),
+    ...(url === undefined ? [] : [{ label: 'URL of the newest instance', text: url }]),
+    { label: 'Get the address of a healthy instance', text: `curl ${origin}/v1/resolve/${name}` },
+  ]
+  return [{ label: 'With the command', text: call }, ...(contested ? [] : routes)]
+}
+
+const toolCall = (tool: Tool): string => {
+  const needed = argumentsOf(tool).filter(({ isRequired }) => isRequired)
+  const members = needed.map(({ name }) => `"${isPlain(name) ? name : 'NAME'}":…`)
+  return (isPlain(tool.name) ? tool.name : 'TOOL') + (members.length === 0 ? '' : ` --data '{${members.join(',')}}'`)
 }
 
 /** Connects tools to this node, which then find every agent that is alive. `hasMcp`: the node answers at `/mcp`. */

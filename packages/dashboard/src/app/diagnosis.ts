@@ -40,8 +40,8 @@ const heartbeats = ({ entity, latest, cluster, nowMs }: DiagnosisInput): Check =
   if (latest?.reason === 'goodbye') {
     const text = `${entity.inactive_reason === 'exited' ? 'Its program exited' : 'The agent signed off'} at ${clockTime(latest.at, nowMs)}`
     const check = entity.health?.check
-    const problem =
-      typeof check === 'string' ? check : entity.inactive_reason === 'check_failed' ? 'its check failed' : 'ok'
+    const cause = entity.inactive_reason === 'exited' ? undefined : entity.cause
+    const problem = typeof check === 'string' ? check : (cause ?? 'ok')
     return problem === 'ok'
       ? { name: 'Heartbeats', result: 'failed', text: `${text}.`, ...advice }
       : { name: 'Heartbeats', result: 'failed', text: `${text}, because ${problem}.`, remedy: REPAIR }

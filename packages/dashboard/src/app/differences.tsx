@@ -41,7 +41,7 @@ const sameText = ({ node_ids }: Comparison, { nodes }: Cluster): string => {
 const Rows = ({ comparison, cluster, nowMs }: { comparison: Comparison; cluster: Cluster; nowMs: number }) => (
   <div class="rows">
     {comparison.differences.map((difference) => (
-      <Link key={difference.entity_id} class="row short" href={agentPath(difference.entity_id)}>
+      <Link key={difference.entity_id} class="row" href={agentPath(difference.entity_id)}>
         <div>
           <div class="name">
             <b>{agentName(difference)}</b>

@@ -4,6 +4,7 @@ import { type Card, cardStatus } from './card.ts'
 import { LongText } from './long-text.tsx'
 import { FactList, Problem, Section, Snippets, useNow, useTitle } from './parts.tsx'
 import { Link } from './router.tsx'
+import { stateVerb, toneOf } from './service-words.ts'
 import { Tools } from './tools.tsx'
 import { agentName, ago, clockTime, plural } from './words.ts'
 
@@ -57,7 +58,6 @@ export const LinkedAgent = ({ id, registry }: { id: string; registry: string }) 
   const card = cardStatus(useApi<Card>(entity && `${path}/card/check${query}`, entity?.updated_at).value)
   useTitle(entity && agentName(entity))
   if (entity === undefined) return error === undefined ? <h1>Loading…</h1> : <Problem error={error} />
-  const isAlive = entity.status === 'active'
   const word = (member: string, text: string | undefined) =>
     text !== undefined && entity.registry?.unverified.includes(member) ? (
       <>
@@ -70,11 +70,8 @@ export const LinkedAgent = ({ id, registry }: { id: string; registry: string }) 
   return (
     <>
       <h1>
-        <bdi>{agentName(entity)}</bdi>{' '}
-        <span class={isAlive ? 'alive' : 'silent'}>
-          is {entity.suspect ? 'suspect' : isAlive ? 'alive' : 'silent'},
-        </span>{' '}
-        says {registry}.
+        <bdi>{agentName(entity)}</bdi> <span class={toneOf(entity.state)}>{stateVerb(entity.state)},</span> says{' '}
+        {registry}.
       </h1>
       <div>
         {error === undefined ? null : <Problem error={error} />}

@@ -3,7 +3,6 @@
 import { render } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { Agent } from './agent.tsx'
-import { Agents, Find } from './agents.tsx'
 import { Alerts } from './alerts.tsx'
 import { PREFIX } from './base.ts'
 import { Feed } from './feed.tsx'
@@ -12,6 +11,7 @@ import { Account, LoginPage } from './login.tsx'
 import { Nodes } from './nodes.tsx'
 import { Now } from './now.tsx'
 import { Link, useFocus, useUrl } from './router.tsx'
+import { Find, isSearch, Search } from './search.tsx'
 import { ServicePage } from './service.tsx'
 import { Services } from './services.tsx'
 import { currentSession, openSession } from './session.ts'
@@ -20,19 +20,19 @@ import { nodeName } from './words.ts'
 const VIEWS = [
   ['/', 'Now'],
   ['/services', 'Services'],
-  ['/agents', 'Agents'],
   ['/nodes', 'Nodes'],
   ['/feed', 'Feed'],
   ['/alerts', 'Alerts'],
 ] as const
 
-const viewOf = (path: string) => {
+const viewOf = (url: URL) => {
+  const { pathname: path } = url
   if (path === '/login' || !currentSession().may_read) return <LoginPage />
   if (path.startsWith('/agents/')) return <Agent id={decodeURIComponent(path.slice('/agents/'.length))} />
   if (path.startsWith('/services/'))
     return <ServicePage key={path} id={decodeURIComponent(path.slice('/services/'.length))} />
-  if (path === '/services') return <Services />
-  if (path === '/agents') return <Agents />
+  if (isSearch(url)) return <Search />
+  if (path === '/services' || path === '/agents') return <Services />
   if (path === '/alerts') return <Alerts />
   if (path === '/nodes') return <Nodes />
   return path === '/feed' ? <Feed /> : <Now />
@@ -44,7 +44,8 @@ const App = ({ notice }: { notice: string | undefined }) => {
   useFocus(url)
   const { cluster, isConnected } = useLive()
   const self = cluster?.nodes.find((node) => node.self)
-  const current = VIEWS.findLast(([path]) => pathname === path || (path !== '/' && pathname.startsWith(`${path}/`)))
+  const tab = pathname.replace(/^\/agents/, '/services')
+  const current = VIEWS.findLast(([path]) => tab === path || (path !== '/' && tab.startsWith(`${path}/`)))
   useEffect(() => {
     document.title = current === undefined ? 'rollcall' : `${current[1]} · rollcall`
   }, [current, pathname])
@@ -80,7 +81,7 @@ const App = ({ notice }: { notice: string | undefined }) => {
           </p>
         )}
       </header>
-      {viewOf(pathname)}
+      {viewOf(url)}
       <footer>
         <a href={`${PREFIX}/docs`}>API</a>
         {self === undefined ? null : (

@@ -1,10 +1,21 @@
-/** The nodes of the cluster side by side: do they have the same data? */
+/** The nodes of the cluster side by side: do they have the same data? Below them are the watchers. */
 import type { Cluster, ClusterNode } from './api.ts'
 import { Differences } from './differences.tsx'
 import { useLive } from './live.ts'
 import { Audit, Operator } from './operator.tsx'
 import { Unreachable, useNow } from './parts.tsx'
-import { ago, clockOffset, comparisonTitle, isUnresponsive, lossText, nodeName, nodeState, nodeTone } from './words.ts'
+import { Watchers } from './watchers.tsx'
+import {
+  ago,
+  clockOffset,
+  comparisonTitle,
+  isJoining,
+  isUnresponsive,
+  lossText,
+  nodeName,
+  nodeState,
+  nodeTone,
+} from './words.ts'
 
 export const Nodes = () => {
   const live = useLive()
@@ -63,6 +74,7 @@ export const Nodes = () => {
           node holds: nodes with the same digest give the same answers. The reachable nodes lag by at most{' '}
           {lagSeconds.toFixed(1)} s.
         </p>
+        {isJoining(cluster) ? null : <Watchers cluster={cluster} nowMs={nowMs} />}
         {nodes.length === 1 ? null : <Differences live={live} cluster={cluster} nowMs={nowMs} />}
         <Audit cluster={cluster} />
         <Operator cluster={cluster} />
@@ -88,8 +100,8 @@ const current =
 
 const COLUMNS: readonly (readonly [string, (node: ClusterNode, cluster: Cluster, nowMs: number) => string])[] = [
   ['State', nodeState],
-  ['Alive', current(({ entities }) => count(entities.active))],
-  ['Silent', current(({ entities }) => count(entities.inactive))],
+  ['Active', current(({ entities }) => count(entities.active))],
+  ['Inactive', current(({ entities }) => count(entities.inactive))],
   ['Connected', ({ attached_entities }) => count(attached_entities)],
   ['Content', current(({ digest }) => digest.slice(0, 8))],
   ['Last heard', ({ self, last_seen }, _, nowMs) => (self ? 'this node' : ago(last_seen, nowMs))],

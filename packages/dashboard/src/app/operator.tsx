@@ -1,41 +1,12 @@
 /** Sections for operators: the audit log, and actions that need the scope `admin`. */
 
-import { useState } from 'preact/hooks'
-import { ApiError, type AuditReport, type Cluster, request, useApi } from './api.ts'
+import { useAction } from './action.tsx'
+import { type AuditReport, type Cluster, request, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { removeNode } from './commands.ts'
 import { isAdmin, LoginForm } from './login.tsx'
 import { Section, Snippets } from './parts.tsx'
 import { auditText, isDead, isJoining, nodeName } from './words.ts'
-
-/** Runs one action at a time and keeps its outcome. */
-const useAction = () => {
-  const [isRunning, setIsRunning] = useState(false)
-  const [outcome, setOutcome] = useState<string>()
-  const [error, setError] = useState<ApiError>()
-  const run = async (action: () => Promise<string>): Promise<void> => {
-    setIsRunning(true)
-    setError(undefined)
-    try {
-      setOutcome(await action())
-    } catch (failure) {
-      setOutcome(undefined)
-      setError(failure instanceof ApiError ? failure : new ApiError('failed', String(failure)))
-    }
-    setIsRunning(false)
-  }
-  const result = (
-    <>
-      <p role="status">{isRunning ? 'Working…' : outcome}</p>
-      {error === undefined ? null : (
-        <p class="problem" role="alert">
-          {error.message}
-        </p>
-      )}
-    </>
-  )
-  return { isRunning, run: (action: () => Promise<string>) => void run(action), result }
-}
 
 /** The node reads its whole log to answer. */
 const VERIFY_MS = 120_000

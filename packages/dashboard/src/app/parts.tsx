@@ -1,15 +1,12 @@
 /** Parts that several views share. */
 import type { ComponentChildren } from 'preact'
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import type { ApiError, Entity, History, Transition } from './api.ts'
-import { useApi } from './api.ts'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { ApiError, Entity, Health } from './api.ts'
 import type { Snippet } from './commands.ts'
-import { splitWords } from './hits.ts'
 import { type RegistryEvent, reload } from './live.ts'
-import { blocksOf } from './ribbon.ts'
 import { agentPath, Link, servicePath } from './router.tsx'
-import { causeText, countText, healthPairs, serviceName, serviceTone } from './service-words.ts'
-import { agentName, ago, clockTime, eventText, type Phrase } from './words.ts'
+import { healthPairs, stateText } from './service-words.ts'
+import { agentName, clockTime, duration, eventText, type Phrase } from './words.ts'
 
 /** The current time. Renders again every second while the page is visible. */
 export const useNow = (): number => {
@@ -37,151 +34,32 @@ export const useSteady = <T,>(
   return [shown.current.value, { onPointerEnter: () => setIsHeld(true), onPointerLeave: () => setIsHeld(false) }]
 }
 
-/** Transitions of the last day for the first 100 entities, by id. */
-export const useHistories = (entities: readonly Pick<Entity, 'entity_id'>[], version: unknown): Histories => {
-  const ids = entities
-    .slice(0, 100)
-    .map(({ entity_id }) => entity_id)
-    .join(',')
-  const { value, error } = useApi<History>(
-    ids === '' ? undefined : `/v1/history?limit=1000&entity_id=${encodeURIComponent(ids)}`,
-    version,
-  )
-  return useMemo(() => {
-    const of = new Map<string, Transition[]>(ids.split(',').map((id) => [id, []]))
-    for (const transition of value?.transitions ?? []) {
-      const list = of.get(transition.entity_id) ?? []
-      list.push(transition)
-      of.set(transition.entity_id, list)
-    }
-    const completeSinceMs = value === undefined ? undefined : Date.parse(value.complete_since)
-    return { of, completeSinceMs, error: value === undefined ? error : undefined }
-  }, [ids, value, error])
-}
-
-export interface Histories {
-  /** Has no value for entities whose history was not requested. */
-  readonly of: ReadonlyMap<string, readonly Transition[]>
-  readonly completeSinceMs: number | undefined
-  /** Present if the histories could not be loaded. A failed update keeps the old ones. */
-  readonly error: ApiError | undefined
-}
-
-interface RibbonProps {
-  readonly entity: Entity
-  readonly histories: Histories
-  readonly nowMs: number
-}
-
-/** The last 24 hours of an agent. Views render every second, but the blocks change at most once per minute. */
-export const Ribbon = ({ entity, histories, nowMs }: RibbonProps) => {
-  const minuteMs = Math.ceil(nowMs / 60_000) * 60_000
-  return useMemo(() => ribbonOf({ entity, histories, nowMs: minuteMs }), [entity, histories, minuteMs])
-}
-
-const ribbonOf = ({ entity, histories: { of, completeSinceMs }, nowMs }: RibbonProps) => {
-  const transitions = of.get(entity.entity_id)
-  if (completeSinceMs === undefined || transitions === undefined) return <div class="ribbon" />
-  const blocks = blocksOf({
-    transitions,
-    status: entity.status,
-    registeredMs: Date.parse(entity.registered_at),
-    completeSinceMs,
-    nowMs,
-  })
-  const silent = blocks.filter(({ state }) => state === 'silent').length
-  const label = silent === 0 ? 'Alive during the last 24 hours' : `Silent in ${silent} of the last 48 half hours`
-  const timeOf = (ms: number): string => clockTime(new Date(ms).toISOString(), nowMs)
-  return (
-    <div class="ribbon" role="img" aria-label={label}>
-      {blocks.map(({ fromMs, toMs, state }) => (
-        <i key={fromMs} class={state} title={`${timeOf(fromMs)} to ${timeOf(toMs)}: ${state}`} />
-      ))}
-    </div>
-  )
-}
-
-export const AgentRow = ({ entity, histories, nowMs }: RibbonProps) => (
-  <Link
-    class={`row ${entity.status === 'active' && entity.suspect !== true ? '' : 'silent'}`}
-    href={agentPath(entity.entity_id, entity.registry?.name)}
-  >
-    <div>
-      <div class="name">
-        <span class="dot" />
-        <b>
-          <Marked text={agentName(entity)} words={entity.matched} />
-        </b>
-        {entity.registry === undefined ? null : <span class="tag linked">in {entity.registry.name}</span>}
-        {entity.category === '' ? null : <span class="tag">{entity.category}</span>}
-        {entity.suspect === true ? <span class="tag warning">suspect</span> : null}
-        {entity.duplicate_instance ? <span class="tag warning">two processes</span> : null}
-        {entity.observed_by === undefined ? null : <span class="tag">observed by {entity.observed_by}</span>}
-      </div>
-      <p>
-        {entity.last_rejection?.signed === true ? (
-          'Its last heartbeat was rejected because of its time.'
-        ) : (
-          <Marked text={entity.summary} words={entity.matched} />
-        )}
-      </p>
-      <MatchedTools hit={entity} />
-    </div>
-    <Ribbon entity={entity} histories={histories} nowMs={nowMs} />
-    <div class="when num">
-      <b>{entity.last_heartbeat === null ? 'never alive' : ago(entity.last_heartbeat, nowMs)}</b>
-      {entity.registry === undefined ? null : <small class="says">says {entity.registry.name}</small>}
-    </div>
-  </Link>
-)
-
-const MatchedTools = ({ hit }: { hit: Entity }) => (
+/** "down for 5 min: it exited". The cause can be text of the owner. */
+export const State = ({ of: { state, since, cause }, nowMs }: { of: Health; nowMs: number }) => (
   <>
-    {hit.matched_tools?.map(({ name, description = '' }, at) => (
-      <p key={at}>
-        <bdi class="mono matched-tool">{name}</bdi> <Marked text={description} words={hit.matched} />
-      </p>
-    ))}
+    <b class="state">{stateText(state)}</b>
+    {since === undefined ? '' : ` for ${duration(nowMs - Date.parse(since))}`}
+    {cause === undefined ? '' : ': '}
+    <bdi>{cause}</bdi>
   </>
 )
 
-/** Addresses that the row of a service names. */
-const ADDRESSES = 3
-
-/** A service in the results of a search. */
-export const ServiceRow = ({ hit, service }: { hit: Entity; service: NonNullable<Entity['service']> }) => {
-  const addresses = service.instances
-    .slice(0, ADDRESSES)
-    .map(({ entity_url: url, suspect }) => (suspect ? `${url} (suspect)` : url))
-  const more = service.instances_total - addresses.length
-  return (
-    <Link class={`row service ${serviceTone(service)}`} href={servicePath(service.service_id)}>
-      <div>
-        <div class="name">
-          <span class="dot" />
-          <b>
-            <Marked text={serviceName(service)} words={hit.matched} />
-          </b>
-          {service.status === 'healthy' ? null : <span class="tag warning">{causeText(service)}</span>}
-        </div>
-        <p>
-          <Marked text={hit.summary} words={hit.matched} />
-        </p>
-        <MatchedTools hit={hit} />
-        <p class="addresses num">{addresses.join(', ') + (more > 0 ? ` and ${more} more` : '')}</p>
-      </div>
-      <div class="when num">
-        <b>{countText(service)}</b>
-      </div>
-    </Link>
+export const Pages = ({ page, pages, pathOf }: { page: number; pages: number; pathOf: (page: number) => string }) =>
+  page === 1 && pages <= 1 ? null : (
+    <p class="more pages num">
+      {page > 1 ? <Link href={pathOf(Math.max(1, Math.min(page - 1, pages)))}>Previous</Link> : null}
+      <span class="quiet">
+        Page {page} of {Math.max(1, pages)}
+      </span>
+      {page < pages ? <Link href={pathOf(page + 1)}>Next</Link> : null}
+    </p>
   )
-}
 
 export const Phrases = ({ phrases }: { phrases: readonly Phrase[] }) => (
   <>
     {phrases.map(({ text, tone }, i) => (
       <span key={i} class={tone ?? ''}>
-        {text}{' '}
+        <bdi>{text}</bdi>{' '}
       </span>
     ))}
   </>
@@ -217,11 +95,6 @@ export const useTitle = (name: string | undefined): void => {
   }, [name])
 }
 
-/** A text with the words that a search matched emphasized. */
-const Marked = ({ text, words = [] }: { text: string; words?: readonly string[] | undefined }) => (
-  <>{splitWords(text).map((part, i) => (words.includes(part) ? <mark key={i}>{part}</mark> : part))}</>
-)
-
 export const Section = ({ title, note, children }: { title: string; note?: string; children: ComponentChildren }) => (
   <section aria-label={title}>
     <h2>
@@ -241,7 +114,7 @@ export const Problem = ({ error }: { error: ApiError }) => {
   return (
     <p class="problem" role="alert">
       {error.code === 'node_not_ready'
-        ? 'This node is joining its cluster. Agents appear here as soon as it has received them.'
+        ? 'This node is joining its cluster. Services appear here as soon as it has received them.'
         : error.message}{' '}
       {error.code === 'unreachable' ? (
         <button type="button" disabled={repeated === error} onClick={repeat}>

@@ -1,20 +1,10 @@
 /** Services, one row each. */
 import { useRef } from 'preact/hooks'
 import type { Service } from './api.ts'
+import { State } from './parts.tsx'
 import { Link, servicePath } from './router.tsx'
-import { causeText, countText, ownerName, serviceTone } from './service-words.ts'
-import { duration } from './words.ts'
-
-/** Columns, each with the order of the API that sorts it. */
-export const COLUMNS = [
-  ['name', 'Service'],
-  ['worst', 'Status'],
-  ['healthy', 'Instances'],
-  ['owner', 'Owner'],
-  ['version', 'Versions'],
-  ['protocol', 'Protocol'],
-  ['uptime', 'Uptime, 30 days'],
-] as const
+import { COLUMNS, sortedPath, sortOf } from './service-query.ts'
+import { countText, ownerName, toneOf } from './service-words.ts'
 
 /** Time after the last move of the pointer for which rows keep their places. */
 const HOLD_MS = 4_000
@@ -23,9 +13,8 @@ interface TableProps {
   readonly services: readonly Service[]
   /** Changes with the filters and the order. The rows for another one are shown at once. */
   readonly question: string | undefined
-  readonly sort: string
-  readonly isReversed: boolean
-  readonly sortedPath: (sort: string) => string
+  /** Of the URL of the list. */
+  readonly query: URLSearchParams
   readonly nowMs: number
 }
 
@@ -47,9 +36,9 @@ const usePlaces = (services: readonly Service[], question: string | undefined) =
   return [current.services, handlers] as const
 }
 
-export const ServiceTable = ({ services, question, sort, isReversed, sortedPath, nowMs }: TableProps) => {
+export const ServiceTable = ({ services, question, query, nowMs }: TableProps) => {
   const [shown, handlers] = usePlaces(services, question)
-  const direction = isReversed ? 'descending' : 'ascending'
+  const direction = query.has('reverse') ? 'descending' : 'ascending'
   return (
     <div class="rows">
       <table class="dense services">
@@ -60,9 +49,9 @@ export const ServiceTable = ({ services, question, sort, isReversed, sortedPath,
                 key={order}
                 scope="col"
                 class={order === 'name' ? undefined : order}
-                aria-sort={order === sort ? direction : undefined}
+                aria-sort={order === sortOf(query) ? direction : undefined}
               >
-                <Link href={sortedPath(order)}>{title}</Link>
+                <Link href={sortedPath(query, order)}>{title}</Link>
               </th>
             ))}
           </tr>
@@ -85,12 +74,10 @@ export const Flapping = ({ service }: { service: Service }) =>
   ) : null
 
 const Row = ({ service, nowMs }: { service: Service; nowMs: number }) => {
-  const { down, uptime_percent: percent } = service
-  const cause = causeText(service)
-  const since = down === undefined ? '' : `, ${duration(nowMs - Date.parse(down.since))}`
+  const { uptime_percent: percent } = service
   const [versions, protocols] = [service.versions.join(', '), service.protocols.join(', ')]
   return (
-    <tr class={serviceTone(service)}>
+    <tr class={toneOf(service.state)}>
       <th scope="row">
         <Link class="name" href={servicePath(service.service_id)} title={service.name}>
           <span class="dot" />
@@ -98,11 +85,12 @@ const Row = ({ service, nowMs }: { service: Service; nowMs: number }) => {
           <Flapping service={service} />
         </Link>
       </th>
-      <td class="worst num" title={cause + since}>
-        <b class="state">{service.status}</b>
-        {cause === '' ? '' : `: ${cause}${since}`}
+      <td class="worst num" title={service.cause}>
+        <State of={service} nowMs={nowMs} />
       </td>
-      <td class="healthy num">{countText(service)}</td>
+      <td class="healthy num" title={countText(service)}>
+        {countText(service)}
+      </td>
       <td class="owner">{ownerName(service.developer_handle ?? service.developer_id)}</td>
       <td class="version num" title={versions}>
         <bdi>{versions}</bdi>
@@ -110,7 +98,7 @@ const Row = ({ service, nowMs }: { service: Service; nowMs: number }) => {
       <td class="protocol" title={protocols}>
         <bdi>{protocols}</bdi>
       </td>
-      <td class="uptime num">{percent === null ? '–' : `${percent === 100 ? percent : percent.toFixed(3)} %`}</td>
+      <td class="uptime num">{percent === null ? '' : `${percent === 100 ? percent : percent.toFixed(3)} %`}</td>
     </tr>
   )
 }

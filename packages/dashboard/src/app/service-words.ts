@@ -1,17 +1,18 @@
-/** Turns the state of services and instances into words. `rollcall service` and `rollcall history` use the same ones. */
-import type { Condition, Entity, Overview, Service } from './api.ts'
-import { type Phrase, plural } from './words.ts'
-
-/** Class that colors a state. */
-export type Tone = 'alive' | 'silent' | 'gone' | 'stopped' | 'waiting'
+/** Puts the states that the node reports into words and colors. The dashboard derives no health itself. */
+import type { Entity, Period, Service, ServiceList, Watcher } from './api.ts'
+import { type Phrase, plural, type Tone } from './words.ts'
 
 const TONES: Readonly<Record<string, Tone>> = {
   healthy: 'alive',
+  degraded: 'silent',
   suspect: 'silent',
+  down: 'gone',
   failed: 'gone',
   stopped: 'stopped',
+  starting: 'stopped',
 }
 
+/** Reasons of the periods of a history. */
 const REASONS: Readonly<Record<string, string>> = {
   check_failed: 'check failed',
   expired: 'instances expired',
@@ -20,63 +21,66 @@ const REASONS: Readonly<Record<string, string>> = {
   node_away: 'this node was down or not ready',
   cut_off: 'cut off from its node',
   not_registered: 'not registered',
+  unobserved: 'no watcher observed it',
+  not_checked: 'not checked',
 }
 
-export const toneOf = ({ state }: Condition): Tone => TONES[state] ?? 'waiting'
+/** The states of services, worst first. */
+export const STATES = ['down', 'degraded', 'unknown', 'healthy', 'not_checked', 'stopped'] as const
 
-const causeOf = ({ state, reason }: Condition): string => (reason === undefined ? state : (REASONS[reason] ?? reason))
+export const toneOf = (state: string): Tone => TONES[state] ?? 'waiting'
 
-export const conditionOf = ({ status, suspect, inactive_reason: reason = 'stopped' }: Entity): Condition => {
-  if (status === 'active') return { state: suspect === true ? 'suspect' : 'healthy' }
-  if (reason === 'stopped' || reason === 'goodbye') return { state: 'stopped' }
-  return { state: 'failed', reason: reason === 'silence' ? 'crashed' : reason }
-}
+/** During an upgrade, an answer may come from a node that reports no state. */
+export const stateText = (state = 'unknown'): string => state.replace('_', ' ')
 
-/** "healthy", "check failed", "unknown (cut off from its node)". */
-export const conditionText = (condition: Condition): string =>
-  condition.state === 'unknown' ? `unknown (${causeOf(condition)})` : causeOf(condition)
+/** "is healthy", "has failed". */
+export const stateVerb = (state: string): string => `${state === 'failed' ? 'has' : 'is'} ${stateText(state)}`
 
-/** Describes a period of a service in which it was not up: "down: crashed". */
-export const outageText = (condition: Condition): string =>
-  condition.state === 'unknown' ? conditionText(condition) : `down: ${causeOf(condition)}`
-
-export const serviceName = ({ developer_handle: handle, name }: Service): string =>
-  handle === undefined ? name : `${handle}/${name}`
+/** "failed: crashed", "unknown: cut off from its node". */
+export const periodText = ({ state, reason }: Period): string =>
+  reason === undefined ? state : `${state}: ${REASONS[reason] ?? reason}`
 
 /** @param owner a handle or the id of a developer */
 export const ownerName = (owner: string): string => (owner.startsWith('zns:') ? `…${owner.slice(-6)}` : owner)
 
-/** A service that was signed off, or never ran, is down without an alarm. */
-export const serviceTone = ({ status, down }: Service): Tone => {
-  if (status !== 'down') return status === 'healthy' ? 'alive' : 'silent'
-  return down === undefined || down.state === 'stopped' ? 'stopped' : 'gone'
+/** "3 of 4 healthy, 1 starting". "0 of 2 healthy" would be an alarm where nothing is known. */
+export const countText = ({ state, counts }: Pick<Service, 'state' | 'counts'>): string => {
+  const { total, starting } = counts
+  const counted = state === 'unknown' || state === 'not_checked' ? state : 'healthy'
+  const parts = [
+    ...(total > 0 ? [`${counts[counted]} of ${total} ${stateText(counted)}`] : []),
+    ...(starting > 0 ? [`${starting} starting`] : []),
+  ]
+  return parts.join(', ') || 'none running'
 }
-
-/** Says why a service is not healthy; empty if it is. */
-export const causeText = ({ status, down, counts }: Service): string => {
-  if (status === 'down') return down === undefined ? 'not started' : causeOf(down)
-  const states = (['suspect', 'failed'] as const).filter((state) => counts[state] > 0)
-  return states.map((state) => `${counts[state]} ${state}`).join(', ')
-}
-
-export const countText = ({ counts: { healthy, total } }: Service): string =>
-  total === 0 ? 'no instance' : `${healthy} of ${total} healthy`
 
 export const percentText = (percent: number | null): string => (percent === null ? 'unknown' : `${percent} %`)
 
-export const serviceCount = ({ down, degraded, healthy }: Overview): number => down + degraded + healthy
-
-/** "2 services are down, 1 is degraded, 297 are healthy." */
-export const servicesHeadline = (overview: Overview): readonly Phrase[] => {
-  const tones = { down: 'gone', degraded: 'silent', healthy: 'alive' } as const
-  const statuses = (['down', 'degraded', 'healthy'] as const).filter((status) => overview[status] > 0)
-  return statuses.flatMap((status, i) => {
-    const count = overview[status]
+/** "2 services are down, 1 is degraded, 297 are healthy." Names the calm states only if there is nothing else. */
+export const servicesHeadline = (states: ServiceList['states']): readonly Phrase[] => {
+  const countOf = (state: (typeof STATES)[number]): number =>
+    (states?.[state] ?? 0) + (state === 'stopped' ? (states?.idle ?? 0) : 0)
+  const present = STATES.filter((state) => countOf(state) > 0)
+  const notable = present.filter((state) => state !== 'stopped' && state !== 'not_checked')
+  const named = notable.length > 0 ? notable : present
+  if (named.length === 0) return [{ text: 'No services yet.' }]
+  return named.flatMap((state, i) => {
+    const count = countOf(state)
     return [
-      { text: i === 0 ? plural(count, 'service') : count.toLocaleString('en-US'), tone: tones[status] },
-      { text: `${count === 1 ? 'is' : 'are'} ${status}${i === statuses.length - 1 ? '.' : ','}` },
+      { text: i === 0 ? plural(count, 'service') : count.toLocaleString('en-US'), tone: toneOf(state) },
+      { text: `${count === 1 ? 'is' : 'are'} ${stateText(state)}${i === named.length - 1 ? '.' : ','}` },
     ]
   })
+}
+
+/** "The watcher docker-2 is gone." The sum over several watchers would count a service twice, so only one has a number. */
+export const watchersHeadline = (watchers: readonly Watcher[]): readonly Phrase[] => {
+  const gone = watchers.filter(({ present }) => !present)
+  const [first] = gone
+  if (first === undefined) return []
+  if (gone.length > 1) return [{ text: `${plural(gone.length, 'watcher')} are gone.`, tone: 'silent' }]
+  const rest = first.unobserved === 0 ? '.' : `, and leaves ${plural(first.unobserved, 'service')} unobserved.`
+  return [{ text: 'The watcher' }, { text: first.name, tone: 'silent' }, { text: `is gone${rest}` }]
 }
 
 /** Flattens the health data of an instance to pairs of a name and a text. */

@@ -1,48 +1,45 @@
-/** One service: its instances with their health data, and its last 30 days. */
-import { type Cluster, type Entity, type ServiceDetail, useApi } from './api.ts'
+/** One service: its instances, its last 30 days, its tools, and how to call it. */
+import { type ApiError, type ServiceDetail, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
+import { callsOf } from './commands.ts'
+import { Instances } from './instances.tsx'
 import { useLive } from './live.ts'
 import { LongText } from './long-text.tsx'
-import { FactList, HealthData, Problem, Section, Snippets, useNow, useTitle } from './parts.tsx'
-import { agentPath, Link, servicePath, useUrl } from './router.tsx'
+import { Mute } from './mute.tsx'
+import { FactList, Pages, Problem, Section, Snippets, State, useNow, useTitle } from './parts.tsx'
+import { Link, servicePath, useUrl } from './router.tsx'
+import { pageOf } from './service-query.ts'
 import { Flapping } from './service-table.tsx'
-import { causeText, conditionOf, conditionText, countText, serviceName, serviceTone, toneOf } from './service-words.ts'
-import { Pages } from './services.tsx'
-import { Tools } from './tools.tsx'
+import { countText, stateVerb, toneOf } from './service-words.ts'
+import { ToolSections, useTools } from './tools.tsx'
 import { Uptime } from './uptime.tsx'
-import { ago, clockTime, duration, nodeOf } from './words.ts'
+import { clockTime, duration } from './words.ts'
 
 const PAGE = 25
-/** Health data changes without an event. Only the node of an instance has it, so it costs a request per instance elsewhere. */
-const REFRESH_MS = { service: 5_000, remote: 10_000 } as const
+/** Health data and the times of checks change without an event. */
+const REFRESH_MS = 5_000
 
+/** `id` is an id, `NAME` or `TEAM/NAME`. */
 export const ServicePage = ({ id }: { id: string }) => {
   const live = useLive()
   const nowMs = useNow()
-  const page = Math.max(1, Number.parseInt(useUrl().searchParams.get('page') ?? '', 10) || 1)
+  const page = pageOf(useUrl().searchParams)
   const path = `/v1/services/${id.split('/').map(encodeURIComponent).join('/')}?order=worst&limit=${PAGE}`
-  const version = `${live.version} ${Math.floor(nowMs / REFRESH_MS.service)}`
+  const version = `${live.version} ${Math.floor(nowMs / REFRESH_MS)}`
   const { value: service, error } = useApi<ServiceDetail>(`${path}&offset=${PAGE * (page - 1)}`, version)
-  useTitle(service && serviceName(service))
-  if (service === undefined || error?.code === 'service_not_found') {
-    const problem = error?.code === 'service_not_found' ? 'There is no such service.' : 'No answer yet.'
-    return (
-      <main>
-        <h1>{error === undefined ? 'Loading…' : problem}</h1>
-        <div>{error === undefined ? null : <Problem error={error} />}</div>
-      </main>
-    )
-  }
-  const { status, down, instances } = service
-  const pages = Math.ceil(service.instances_total / PAGE)
-  const toolsVersion = live.events.find((event) => event.service_id === service.service_id)?.cursor
-  const name = service.developer_handle === undefined ? service.service_id : serviceName(service)
+  useTitle(service?.title)
+  const hashes = new Set(service?.instances.map(({ tools_hash, state }) => `${tools_hash} ${state}`))
+  const lastEvent = live.events.find((event) => service !== undefined && event.service_id === service.service_id)
+  const tools = useTools(service?.service_id, `${lastEvent?.cursor} ${[...hashes].sort()}`)
+  if (service === undefined || (error !== undefined && error.code in TITLES)) return <Missing error={error} />
+  const { service_id: serviceId, state, instances } = service
+  const hasCounts = service.counts.total + service.counts.starting > 0
   return (
     <main class="tight">
       <h1 aria-live="polite">
-        {serviceName(service)} <span class={serviceTone(service)}>is {status}:</span>{' '}
-        {status === 'down' ? causeText(service) : countText(service)}
-        {down === undefined ? '' : `, for ${duration(nowMs - Date.parse(down.since))}`}. <Flapping service={service} />
+        <bdi>{service.title}</bdi> <span class={toneOf(state)}>{stateVerb(state)}</span>
+        {hasCounts && state !== 'unknown' && state !== 'not_checked' ? `: ${countText(service)}` : ''}.{' '}
+        <Flapping service={service} />
       </h1>
       <div class="across">
         {service.summary === '' ? null : (
@@ -51,27 +48,33 @@ export const ServicePage = ({ id }: { id: string }) => {
           </p>
         )}
         {error === undefined ? null : <Problem error={error} />}
+        <Mute id={serviceId} version={version} />
         <Section title="Instances">
           {instances.length === 0 ? (
-            <p class="quiet">
-              No instance is registered. Instances disappear {duration(1_000 * service.expire_seconds)} after their end.
+            <p class={`quiet ${toneOf(state)}`}>
+              <State of={service} nowMs={nowMs} />. No instance is registered.
             </p>
           ) : (
             <Instances instances={instances} cluster={live.cluster} nowMs={nowMs} />
           )}
-          <Pages page={page} pages={pages} pathOf={(to) => `${servicePath(service.service_id)}?page=${to}`} />
+          <Pages
+            page={page}
+            pages={Math.ceil(service.instances_total / PAGE)}
+            pathOf={(to) => `${servicePath(serviceId)}?page=${to}`}
+          />
         </Section>
       </div>
       <div>
-        <Tools id={service.service_id} version={toolsVersion} nowMs={nowMs} />
-        <Uptime id={service.service_id} isService={true} version={`${live.version} ${status}`} />
-        <Section title="Use it">
-          <Snippets
-            snippets={[
-              { label: 'Get the address of a healthy instance', text: `curl ${NODE_URL}/v1/resolve/${name}` },
-              { label: 'History', text: `rollcall history ${name} --since 30d --registry ${NODE_URL}` },
-            ]}
-          />
+        <Uptime id={serviceId} state={state} version={live.version} />
+        <ToolSections id={serviceId} loaded={tools} nowMs={nowMs} />
+        <Section title="Call it">
+          {service.contested ? (
+            <p class="problem">
+              Anybody can join this name, so its instances may have different owners. Call one that you trust by its id,
+              which its page shows.
+            </p>
+          ) : null}
+          <Snippets snippets={callsOf(service, tools.value?.tools[0], NODE_URL)} />
         </Section>
       </div>
       <aside>
@@ -81,83 +84,50 @@ export const ServicePage = ({ id }: { id: string }) => {
   )
 }
 
-interface Around {
-  readonly cluster: Cluster | undefined
-  readonly nowMs: number
+const TITLES: Readonly<Record<string, string>> = {
+  service_not_found: 'There is no such service.',
+  ambiguous: 'Several services have this name.',
 }
 
-const Instances = ({ instances, ...around }: Around & { instances: readonly Entity[] }) => (
-  <div class="rows">
-    <table class="dense instances">
-      <thead>
-        <tr>
-          {['Address', 'Status', 'Version', 'Node', 'Heartbeat', 'Health data and labels'].map((title) => (
-            <th key={title} scope="col">
-              {title}
-            </th>
-          ))}
-        </tr>
-      </thead>
-      <tbody>
-        {instances.map((instance) => (
-          <Instance key={instance.entity_id} instance={instance} {...around} />
+const Missing = ({ error }: { error: ApiError | undefined }) => (
+  <main>
+    <h1>{error === undefined ? 'Loading…' : (TITLES[error.code] ?? 'No answer yet.')}</h1>
+    <div>
+      {error === undefined || error.candidates.length > 0 ? null : <Problem error={error} />}
+      <ul class="reasons">
+        {error?.candidates.map((candidate) => (
+          <li key={candidate}>
+            <Link class="inline" href={servicePath(candidate)}>
+              {candidate}
+            </Link>
+          </li>
         ))}
-      </tbody>
-    </table>
-  </div>
+      </ul>
+    </div>
+  </main>
 )
 
-const Instance = ({ instance, cluster, nowMs }: Around & { instance: Entity }) => {
-  const { entity_id: id, home_node: home } = instance
-  const condition = conditionOf(instance)
-  const isRemote = condition.state === 'healthy' && cluster !== undefined && home !== cluster.node_id
-  const path = isRemote ? `/v1/entities/${id}?consistency=fresh` : undefined
-  const { value: fresh } = useApi<Entity>(path, Math.floor(nowMs / REFRESH_MS.remote))
-  const { health, last_heartbeat: beat } = (isRemote ? fresh : undefined) ?? instance
-  return (
-    <tr class={toneOf(condition)}>
-      <th scope="row">
-        <Link class="name" href={agentPath(id)} title={instance.entity_url}>
-          <span class="dot" />
-          <b>{instance.entity_url === '' ? `…${id.slice(-6)}` : instance.entity_url}</b>
-        </Link>
-      </th>
-      <td class="worst">
-        <b class="state">{conditionText(condition)}</b>
-      </td>
-      <td class="num">
-        <bdi>{instance.version}</bdi>
-      </td>
-      <td>{home === null ? '' : nodeOf(home, cluster)}</td>
-      <td class="num">{beat === null ? 'never' : ago(beat, nowMs)}</td>
-      <td class="data">
-        <HealthData health={health} />
-        {instance.observed_by === undefined ? null : <bdi class="tag">observed by {instance.observed_by}</bdi>}
-        {Object.entries(instance.labels ?? {}).map(([key, value]) => (
-          <bdi key={key} class="tag">
-            {key}:{value}
-          </bdi>
-        ))}
-      </td>
-    </tr>
-  )
-}
-
 const Facts = ({ service, nowMs }: { service: ServiceDetail; nowMs: number }) => {
-  const { name, name_rival: rival } = service
-  const holder = rival?.developer_handle ?? rival?.id ?? 'another owner'
+  const { name, name_rival: rival, expire_seconds: expireSeconds } = service
+  const holder = rival?.developer_handle ?? rival?.id
+  const lost = holder === undefined ? 'does not reach this service' : `belongs to ${holder}`
   const overlap = service.keys.flatMap(({ until }) => (until !== undefined && Date.parse(until) > nowMs ? [until] : []))
   return (
     <Section title="Service">
       <FactList
         facts={[
-          ['Owner', service.developer_handle ?? service.developer_id],
+          ['Team', service.developer_handle ?? service.developer_id],
           ['Full name', service.fqan],
-          ['Short name', service.holds_name ? name : `${name} belongs to ${holder}`],
+          [
+            'Short name',
+            <>
+              <bdi>{name}</bdi> {service.holds_name ? '' : lost}
+            </>,
+          ],
           ['Versions', service.versions.join(', ')],
           ['Protocol', service.protocols.join(', ')],
           ['Earlier secrets end', overlap.map((until) => clockTime(until, nowMs)).join(', ')],
-          ['Ended instances stay', duration(1_000 * service.expire_seconds)],
+          ['Ended instances stay', expireSeconds === 0 ? undefined : duration(1_000 * expireSeconds)],
           ['Id', service.service_id],
         ]}
       />

@@ -1,10 +1,11 @@
 /** The tools of an agent or a service, and how they changed. */
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { useApi } from './api.ts'
+import { type Loaded, useApi } from './api.ts'
 import { Problem, Section } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
 import { agentPath, Link } from './router.tsx'
+import { argumentsOf, type Tool } from './tool-arguments.ts'
 import { ago, clockTime, plural } from './words.ts'
 
 interface Version {
@@ -15,7 +16,7 @@ interface Version {
 
 interface ToolsAnswer {
   readonly hash: string
-  readonly tools: readonly { readonly name: string; readonly description?: string | null }[]
+  readonly tools: readonly Tool[]
   readonly instructions?: string
   readonly versions: readonly Version[]
   readonly disagree: boolean
@@ -35,10 +36,15 @@ interface Change {
 const FIRST = 12
 const INSTRUCTIONS = 'Instructions of the server'
 
+const pathOf = (id: string): string => `/v1/tools/${encodeURIComponent(id)}`
+
 /** `version` changes when the tools may have changed. They can have 1 MiB, so other events do not load them again. */
+export const useTools = (id: string | undefined, version: unknown, query = ''): Loaded<ToolsAnswer> =>
+  useApi(id && pathOf(id) + query, version)
+
 export const Tools = ({
   id,
-  query = '',
+  query,
   version,
   nowMs,
 }: {
@@ -46,9 +52,10 @@ export const Tools = ({
   query?: string
   version: unknown
   nowMs: number
-}) => {
-  const path = `/v1/tools/${encodeURIComponent(id)}`
-  const { value, error } = useApi<ToolsAnswer>(path + query, version)
+}) => <ToolSections id={id} loaded={useTools(id, version, query)} nowMs={nowMs} />
+
+export const ToolSections = ({ id, loaded, nowMs }: { id: string; loaded: Loaded<ToolsAnswer>; nowMs: number }) => {
+  const [path, { value, error }] = [pathOf(id), loaded]
   const [chosen, choose] = useState<string>()
   if (value === undefined) return error === undefined ? null : <Problem error={error} />
   const { tools, instructions, versions } = value
@@ -80,21 +87,34 @@ export const Tools = ({
       <Section title="Tools" note={String(tools.length)}>
         <Some
           items={[...(instructions === undefined ? [] : [{ name: INSTRUCTIONS, description: instructions }]), ...tools]}
-          show={({ name, description }) => (
-            <>
-              <b class="mono">
-                <Revealed text={name} />
-              </b>
-              <p>
-                <Revealed text={description ?? ''} />
-              </p>
-            </>
-          )}
+          show={(tool) => <ToolItem tool={tool} />}
         />
       </Section>
     </>
   )
 }
+
+const ToolItem = ({ tool }: { tool: Tool }) => (
+  <>
+    <b class="mono">
+      <Revealed text={tool.name} />
+    </b>
+    <p>
+      <Revealed text={tool.description ?? ''} />
+    </p>
+    {argumentsOf(tool).map(({ name, type, isRequired, description }) => (
+      <p key={name} class="argument">
+        <bdi class="mono">
+          <Revealed text={name} />
+        </bdi>{' '}
+        <code>
+          <Revealed text={[type, isRequired ? 'required' : ''].filter(Boolean).join(', ')} />
+        </code>{' '}
+        <Revealed text={description} />
+      </p>
+    ))}
+  </>
+)
 
 const Some = <T,>({ items, show }: { items: readonly T[]; show: (item: T) => ComponentChildren }) => {
   const [isAll, setIsAll] = useState(false)

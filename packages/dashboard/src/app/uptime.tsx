@@ -1,10 +1,10 @@
-/** The last 30 days of a service or an agent: a block per day, and the times in which it was not up. */
+/** The last 30 days of a service or an agent: a block per day, its incidents, and the other times in which it was not up. */
 import { useMemo, useState } from 'preact/hooks'
 import { type Period, type UptimeReport, useApi } from './api.ts'
 import { type Day, daysOf, dayTone } from './days.ts'
 import { Problem, Section } from './parts.tsx'
-import { conditionText, outageText, percentText, toneOf } from './service-words.ts'
-import { clockTime, dateText, duration } from './words.ts'
+import { percentText, periodText, toneOf } from './service-words.ts'
+import { clockTime, dateText, duration, plural } from './words.ts'
 
 const ROWS = 6
 const LEGEND = [
@@ -15,13 +15,19 @@ const LEGEND = [
   ['unknown', 'unknown'],
 ] as const
 
-export const Uptime = ({ id, isService, version }: { id: string; isService: boolean; version: unknown }) => {
-  const { value, error } = useApi<UptimeReport>(`/v1/history/${encodeURIComponent(id)}`, version)
-  const days = useMemo(() => value && <Days report={value} isService={isService} />, [value])
-  const percent = value?.uptime_percent ?? null
+export const Uptime = ({ id, state, version }: { id: string; state: string; version: unknown }) => {
+  const isChecked = state !== 'not_checked'
+  const path = isChecked ? `/v1/history/${encodeURIComponent(id)}` : undefined
+  const { value, error } = useApi<UptimeReport>(path, `${version} ${state}`)
+  const days = useMemo(() => value && <Days report={value} />, [value])
+  const percent = isChecked ? (value?.uptime_percent ?? null) : null
   return (
     <Section title="Last 30 days" note={percent === null ? '' : `${percentText(percent)} uptime`}>
-      {days ?? (error === undefined ? null : <Problem error={error} />)}
+      {isChecked ? (
+        (days ?? (error === undefined ? null : <Problem error={error} />))
+      ) : (
+        <p class="quiet">Nothing checks it, so it has no uptime.</p>
+      )}
     </Section>
   )
 }
@@ -31,15 +37,14 @@ const dayText = ({ fromMs, upMs, failedMs, stoppedMs }: Day): string => {
   return `${dateText(fromMs)}: ${sums.map(([word, ms]) => `${word} ${duration(ms)}`).join(', ') || 'unknown'}`
 }
 
-const Days = ({ report, isService }: { report: UptimeReport; isService: boolean }) => {
-  const [isOpen, setIsOpen] = useState(false)
+const Days = ({ report }: { report: UptimeReport }) => {
   const nowMs = Date.parse(report.periods.at(-1)?.to ?? '') || Date.now()
   const days = daysOf(report.periods, nowMs)
   const notUp = report.periods.filter(({ state, reason }) => state !== 'healthy' && reason !== 'no_record').reverse()
+  const incidents = notUp.filter(({ state }) => state === 'failed')
+  const others = notUp.filter(({ state }) => state !== 'failed')
   const [first] = report.periods
   const start = first?.reason === 'no_record' && report.periods.length > 1 ? clockTime(first.to, nowMs) : undefined
-  const lengthText = (period: Period): string =>
-    duration(Date.parse(period.to) - Date.parse(period.from)) + (period === report.periods.at(-1) ? ' so far' : '')
   return (
     <>
       <div class="ribbon days" role="img" aria-label={`Uptime by day: ${percentText(report.uptime_percent)} in all`}>
@@ -58,30 +63,47 @@ const Days = ({ report, isService }: { report: UptimeReport; isService: boolean 
           </span>
         ))}
       </div>
+      <h3>{incidents.length === 0 ? 'No incidents' : plural(incidents.length, 'incident')}</h3>
+      <Periods periods={incidents} nowMs={nowMs} />
+      <details>
+        <summary>Suspect, stopped and unknown time</summary>
+        <Periods periods={others} nowMs={nowMs} />
+        <p class="quiet">
+          {start === undefined ? '' : `The history starts at ${start}. `}
+          Unknown time counts neither as up nor as down.
+        </p>
+      </details>
+    </>
+  )
+}
+
+/** `nowMs` is the end of the history. */
+const Periods = ({ periods, nowMs }: { periods: readonly Period[]; nowMs: number }) => {
+  const [isOpen, setIsOpen] = useState(false)
+  const lengthText = ({ from, to }: Period): string =>
+    duration(Date.parse(to) - Date.parse(from)) + (Date.parse(to) === nowMs ? ' so far' : '')
+  return (
+    <>
       <ul class="feed wide periods">
-        {notUp.slice(0, isOpen ? undefined : ROWS).map((period) => (
-          <li key={period.from} class={toneOf(period)}>
+        {periods.slice(0, isOpen ? undefined : ROWS).map((period) => (
+          <li key={period.from} class={toneOf(period.state)}>
             <time class="num" dateTime={period.from}>
               {clockTime(period.from, nowMs)}
             </time>
             <span>
-              <span class="dot" /> {isService ? outageText(period) : conditionText(period)}
+              <span class="dot" /> {periodText(period)}
             </span>
             <span class="num">{lengthText(period)}</span>
           </li>
         ))}
       </ul>
-      {isOpen || notUp.length <= ROWS ? null : (
+      {isOpen || periods.length <= ROWS ? null : (
         <p class="more">
           <button type="button" onClick={() => setIsOpen(true)}>
-            Show {notUp.length - ROWS} earlier
+            Show {periods.length - ROWS} earlier
           </button>
         </p>
       )}
-      <p class="quiet">
-        {start === undefined ? '' : `The history starts at ${start}. `}
-        Time in which this node knew nothing counts neither as up nor as down.
-      </p>
     </>
   )
 }

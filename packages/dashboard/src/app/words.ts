@@ -41,32 +41,18 @@ export const dateText = (ms: number): string => DATE.format(ms)
 /** "14:02:31". */
 export const preciseTime = (time: string): string => SECONDS.format(new Date(time))
 
-/** Parts of a sentence. The tone decides the color. */
-export type Phrase = { readonly text: string; readonly tone?: 'alive' | 'silent' | 'gone' }
+/** Class that colors a state. */
+export type Tone = 'alive' | 'silent' | 'gone' | 'stopped' | 'waiting'
 
-const JOINING = 'This node is joining its cluster.'
+/** Parts of a sentence. */
+export type Phrase = { readonly text: string; readonly tone?: Tone }
+
+export const JOINING = 'This node is joining its cluster.'
 
 /** A new node has no data until it has synced with another one. Nodes with data can have other reasons not to be ready. */
 const isNew = ({ ready, entities }: ClusterNode): boolean => !ready && entities.active + entities.inactive === 0
 
 export const isJoining = ({ nodes }: Cluster): boolean => nodes.some((node) => node.self && isNew(node))
-
-/** Describes the whole cluster in one line. Beside services, `others` counts the agents that belong to none. */
-export const headline = (cluster: Cluster, silentLately: number, others?: number): readonly Phrase[] => {
-  const self = cluster.nodes.find((node) => node.self)
-  if (self === undefined || isJoining(cluster)) return [{ text: JOINING }]
-  const active = others ?? self.entities.active
-  const agents: Phrase[] =
-    others === undefined && active + self.entities.inactive === 0
-      ? [{ text: 'No agents yet.' }]
-      : [{ text: plural(active, 'agent'), tone: 'alive' }, { text: active === 1 ? 'is alive.' : 'are alive.' }]
-  const silent: Phrase[] =
-    silentLately === 0
-      ? []
-      : [{ text: `${silentLately.toLocaleString('en-US')} fell silent`, tone: 'silent' }, { text: 'in the last hour.' }]
-  const hasAgents = others === undefined || active + silentLately > 0
-  return [...(hasAgents ? agents : []), ...silent, ...agreement(cluster)]
-}
 
 /** Nothing was heard from the node for 15 s. It may be restarting. */
 export const isUnresponsive = ({ state }: ClusterNode): boolean => state !== 'alive'
@@ -107,7 +93,8 @@ export const healthText = (cluster: Cluster): string => {
   return cluster.converged ? NEEDS_ATTENTION : (cluster.reasons[0] ?? 'The nodes are catching up with each other.')
 }
 
-const agreement = (cluster: Cluster): readonly Phrase[] => {
+/** Says in a sentence whether the nodes agree. */
+export const agreement = (cluster: Cluster): readonly Phrase[] => {
   const { converged, healthy, missing, nodes } = cluster
   if (missing.length > 0) return [{ text: missingText(cluster), tone: 'gone' }]
   if (converged && !healthy) return [{ text: NEEDS_ATTENTION, tone: 'gone' }]

@@ -10,6 +10,7 @@ export const entity = (change: Partial<Entity>): Entity => ({
   tags: [],
   summary: '',
   status: 'active',
+  state: 'healthy',
   last_heartbeat: '2026-01-01T12:00:00.000Z',
   registered_at: '2026-01-01T11:00:00.000Z',
   updated_at: '2026-01-01T11:00:00.000Z',

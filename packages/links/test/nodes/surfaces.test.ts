@@ -121,7 +121,7 @@ test('in Chromium, the dashboard searches the links and shows a foreign agent as
   await page.getByRole('link', { name: 'Also linked' }).click()
   await page.getByText('Results may be missing. tokenless failed').waitFor()
   await page.getByRole('link', { name: /Harbor.*in partner/ }).click()
-  await page.getByRole('heading', { name: 'Harbor is alive, says partner.' }).waitFor()
+  await page.getByRole('heading', { name: 'Harbor is healthy, says partner.' }).waitFor()
   await page.getByText(TOOL.description).waitFor()
   await page.getByText(SUMMARY).waitFor()
   assert.equal(await page.locator('main img').count(), 0)

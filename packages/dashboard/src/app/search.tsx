@@ -1,25 +1,31 @@
-/** Search over all agents, as clients see it. */
+/** The search by words, as clients see it. It also reaches linked registries. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type ApiError, type Entity, type Loaded, recall, remember, request, type SearchAnswer, useApi } from './api.ts'
+import { HitRow } from './hit-row.tsx'
 import { folded, frequentTags } from './hits.ts'
 import { Incomplete, LinksSwitch, linkVersion } from './linked.tsx'
 import { useLive } from './live.ts'
-import { AgentRow, Problem, Section, ServiceRow, useHistories, useNow, useSteady } from './parts.tsx'
+import { Problem, Section, useNow, useSteady } from './parts.tsx'
 import { Link, navigate, useUrl } from './router.tsx'
 import { plural } from './words.ts'
 
 const PAGE = 30
-/** Agents that a click on “Show more” adds. */
+/** Results that a click on “Show more” adds. */
 const MORE = 100
 const CATEGORIES = 12
 const TAGS = 12
 /** Parameters of the URL that narrow the search. */
 const FILTERS = ['q', 'category', 'tag'] as const
 const STATUSES = [
-  ['active', 'Alive'],
-  ['inactive', 'Silent'],
+  ['active', 'Active'],
+  ['inactive', 'Inactive'],
   ['any', 'All'],
 ] as const
+
+/** `/agents` shows the list of services, unless its query asks for something that only the search can answer. */
+export const isSearch = ({ pathname, searchParams: query }: URL): boolean =>
+  pathname === '/agents' &&
+  ([...FILTERS, 'links'].some((name) => query.has(name)) || query.get('status') === 'inactive')
 
 /** The URL of this view with some parameters changed, without the further pages of the old list. */
 const pathWith = (url: URL, changes: Readonly<Record<string, string>>): string => {
@@ -52,8 +58,8 @@ export const Find = () => {
       <input
         ref={input}
         type="search"
-        aria-label="Find an agent"
-        placeholder="Find an agent that can…"
+        aria-label="Find a service"
+        placeholder="Find a service that can…"
         autoComplete="off"
         value={query}
         onInput={({ currentTarget: { value } }) => {
@@ -65,7 +71,7 @@ export const Find = () => {
   )
 }
 
-export const Agents = () => {
+export const Search = () => {
   const url = useUrl()
   const live = useLive()
   const nowMs = useNow()
@@ -82,14 +88,10 @@ export const Agents = () => {
   const pages = Number(url.searchParams.get('pages')) || 0
   const more = useMore(path, pages, first.value)
   const [shown, steady] = useSteady([...(first.value?.results ?? []), ...more.results], `${first.path} ${more.pages}`)
-  const histories = useHistories(
-    shown.filter(({ service, registry }) => service === undefined && registry === undefined),
-    live.version,
-  )
   const total = first.value?.total_found ?? 0
   return (
     <main>
-      <h1 aria-live="polite">{titleOf(first, filters)}</h1>
+      <h1 aria-live="polite">{titleOf(first, filters.get('q') ?? '')}</h1>
       <div>
         {first.error === undefined ? null : <Problem error={first.error} />}
         <Incomplete report={first.value?.links} />
@@ -98,13 +100,9 @@ export const Agents = () => {
         ) : null}
         {shown.length === 0 ? null : (
           <div class="rows" {...steady}>
-            {shown.map((entity) =>
-              entity.service === undefined ? (
-                <AgentRow key={entity.entity_id} entity={entity} histories={histories} nowMs={nowMs} />
-              ) : (
-                <ServiceRow key={entity.service.service_id} hit={entity} service={entity.service} />
-              ),
-            )}
+            {shown.map((hit) => (
+              <HitRow key={hit.service?.service_id ?? hit.entity_id} hit={hit} />
+            ))}
           </div>
         )}
         {more.error === undefined ? null : <Problem error={more.error} />}
@@ -143,19 +141,12 @@ export const Agents = () => {
   )
 }
 
-const titleOf = ({ value, error }: Loaded<SearchAnswer>, filters: URLSearchParams): string => {
+const titleOf = ({ value, error }: Loaded<SearchAnswer>, query: string): string => {
   if (value === undefined) return error === undefined ? 'Searching…' : 'No answer yet.'
   const { total_found: total } = value
-  const query = filters.get('q') ?? ''
-  if (total === 0) return query === '' ? 'No agent found.' : `No agent matches “${query}”.`
+  if (total === 0) return query === '' ? 'Nothing found.' : `Nothing matches “${query}”.`
   if (value.weak === true) return `Nothing fits “${query}” well. These are only the nearest.`
-  const services = value.results.filter(({ service }) => service !== undefined).length
-  const kind = services === 0 ? 'agent' : services === total ? 'service' : undefined
-  const agents = kind === undefined ? `${total.toLocaleString('en-US')} agents and services` : plural(total, kind)
-  if (FILTERS.some((name) => filters.has(name))) return `${agents} ${total === 1 ? 'matches' : 'match'}.`
-  const status = filters.get('status')
-  const word = status === 'active' ? 'alive' : status === 'inactive' ? 'silent' : 'registered'
-  return `${agents} ${total === 1 ? 'is' : 'are'} ${word}.`
+  return `${plural(total, 'result')}.`
 }
 
 interface More {
@@ -206,19 +197,12 @@ const NothingFound = ({ url, inactive }: { url: URL; inactive: number }) => {
     return (
       <p>
         <Link class="inline" href={pathWith(url, { status: 'any' })}>
-          {plural(inactive, 'silent agent')} {inactive === 1 ? 'matches' : 'match'}.
+          {plural(inactive, 'inactive instance')} {inactive === 1 ? 'matches' : 'match'}.
         </Link>
       </p>
     )
   }
-  if (!FILTERS.some((name) => url.searchParams.has(name))) {
-    return (
-      <Link class="inline" href="/">
-        How to connect an agent
-      </Link>
-    )
-  }
-  return <p>Try fewer or more general words, such as the task that the agent should do.</p>
+  return <p>Try fewer or more general words, such as the task that the service should do.</p>
 }
 
 /** The most frequent tags of the agents in the list. The list of all tags can be long. */
