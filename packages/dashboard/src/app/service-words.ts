@@ -36,9 +36,11 @@ export const stateText = (state = 'unknown'): string => state.replace('_', ' ')
 /** "is healthy", "has failed". */
 export const stateVerb = (state: string): string => `${state === 'failed' ? 'has' : 'is'} ${stateText(state)}`
 
-/** "failed: crashed", "unknown: cut off from its node". */
-export const periodText = ({ state, reason }: Period): string =>
-  reason === undefined ? state : `${state}: ${REASONS[reason] ?? reason}`
+/** "check failed", "unknown: cut off from its node". */
+export const periodText = ({ state, reason }: Period): string => {
+  if (reason === undefined) return state
+  return (state === 'failed' ? '' : `${state}: `) + (REASONS[reason] ?? reason)
+}
 
 /** @param owner a handle or the id of a developer */
 export const ownerName = (owner: string): string => (owner.startsWith('zns:') ? `…${owner.slice(-6)}` : owner)
