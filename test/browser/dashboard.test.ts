@@ -1,7 +1,6 @@
 /** Tests the dashboard in Chromium with a cluster of three nodes. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -9,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { mintToken } from '@rollcall/node'
-import type { Browser, Page } from 'playwright-core'
+import type { Browser } from 'playwright-core'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { type BeatingAgent, SingleNodeAgent } from '../e2e/support/beating.ts'
 import { agentsNamed, registerAll, signRegistrations } from '../e2e/support/many-agents.ts'
@@ -18,10 +17,9 @@ import { Cluster, FAST } from '../e2e/support/node-process.ts'
 import { stretched } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import { Fleet } from './fleet.ts'
-import { browserMissing, launchBrowser } from './page.ts'
+import { browserMissing, faultsOf, headline, launchBrowser } from './page.ts'
 
 const skip = browserMissing ?? false
-const axeSource = readFileSync(new URL(import.meta.resolve('axe-core')), 'utf8')
 
 /** Serves the card of the first agent. The others have no address that answers. */
 const cardServer = createServer((_, response) => response.end('{"name":"invoice-reader-0","skills":[]}'))
@@ -81,48 +79,24 @@ const openPage = async (path: string, options: { readonly bypassCSP?: boolean } 
   await page.goto(cluster.node(0).url + path)
   return page
 }
-const headline = (page: Page, text: string | RegExp): Promise<void> =>
-  page.locator('h1').filter({ hasText: text }).waitFor()
-
-/** Returns serious accessibility problems, and the width of the page if it exceeds that of the window. */
-const faultsOf = async (page: Page): Promise<readonly string[]> =>
-  page.evaluate(async () => {
-    const { axe } = globalThis as unknown as { axe: typeof import('axe-core') }
-    const { violations } = await axe.run({ resultTypes: ['violations'], preload: false })
-    const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical')
-    const { scrollWidth } = document.documentElement
-    return [
-      ...serious.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`),
-      ...(scrollWidth > innerWidth ? [`${scrollWidth} px wide in ${innerWidth} px`] : []),
-    ]
-  })
 
 test('every view opens without errors and is accessible, also in dark mode and on a phone', { skip }, async () => {
   const [agent] = agents
   assert.ok(agent)
   const views: readonly (readonly [string, string | RegExp])[] = [
-    ['/', '4 agents are alive. All 3 nodes agree.'],
-    ['/agents?q=invoice', '4 agents match.'],
-    [`/agents/${agent.agent.id}`, 'is alive.'],
-    [`/agents/${early.id}`, 'had a heartbeat rejected'],
+    ['/', '4 services are healthy. All 3 nodes agree.'],
+    ['/services?more=true', '4 services are healthy.'],
+    ['/agents?q=invoice', '4 results.'],
+    [`/agents/${agent.agent.id}`, 'is healthy.'],
+    [`/agents/${early.id}`, 'A heartbeat was rejected'],
     ['/nodes', 'All 3 nodes have the same data.'],
     ['/feed', 'What happens now.'],
+    ['/alerts', 'This node sends no alerts.'],
   ]
   for (const [path, expected] of views) {
     const page = await openPage(path, { bypassCSP: true })
     await headline(page, expected)
-    await page.evaluate(axeSource)
-    await page.evaluate(() => {
-      for (const details of document.querySelectorAll('details')) details.open = true
-    })
-    for (const [colorScheme, width] of [
-      ['light', 1_280],
-      ['dark', 400],
-    ] as const) {
-      await page.emulateMedia({ colorScheme })
-      await page.setViewportSize({ width, height: 900 })
-      assert.deepEqual(await faultsOf(page), [], `${path}, ${colorScheme}, ${width} px`)
-    }
+    assert.deepEqual(await faultsOf(page), [])
     await page.context().close()
   }
   assert.deepEqual(errors, [])
@@ -131,7 +105,7 @@ test('every view opens without errors and is accessible, also in dark mode and o
 test('the page of an agent shows the verdict on its card and how to call it', { skip }, async () => {
   const [agent] = agents
   const page = await openPage(`/agents/${agent?.agent.id}`)
-  await page.getByRole('region', { name: 'Agent' }).getByText('unsigned').waitFor()
+  await page.getByRole('region', { name: 'Instance' }).getByText('unsigned').waitFor()
   const use = page.getByRole('region', { name: 'Use it' })
   await use.getByText(`createFromUrl('${cluster.node(0).url}/v1/entities/${agent?.agent.id}/')`).waitFor()
   await page.context().close()
@@ -143,7 +117,7 @@ test('the page of an agent opens without its history, and tells why it is missin
     route.fulfill({ status: 429, json: { error: 'rate_limited', message: 'too many reads from your address' } }),
   )
   await page.goto(`${cluster.node(0).url}/agents/${agents[0]?.agent.id}`)
-  await headline(page, 'invoice-reader-0 is alive.')
+  await headline(page, 'invoice-reader-0 is healthy.')
   const history = page.getByRole('region', { name: 'Last 24 hours' })
   await history.getByRole('alert').getByText('too many reads from your address').waitFor()
   await page.context().close()
@@ -153,14 +127,14 @@ test('the page of an agent opens without its history, and tells why it is missin
 
 test('the page of an agent stays open while the node rejects requests', { skip }, async () => {
   const page = await openPage(`/agents/${agents[0]?.agent.id}`)
-  await headline(page, 'invoice-reader-0 is alive.')
+  await headline(page, 'invoice-reader-0 is healthy.')
   const answer = { status: 429, json: { error: 'rate_limited', message: 'too many reads from your address' } }
   await page.route('**/v1/entities/*', (route) => route.fulfill(answer))
   const rejected = page.waitForResponse(/v1\/entities\/[^/]+$/)
   assert.equal((await agents[0]?.agent.update(cluster.node(0).url, { summary: 'Reads.' }))?.status, 200)
   await (await rejected).finished()
   await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))))
-  assert.match((await page.locator('h1').textContent()) ?? '', /^invoice-reader-0 is alive/)
+  assert.match((await page.locator('h1').textContent()) ?? '', /^invoice-reader-0 is healthy/)
   await page.context().close()
   // Browsers report the error status.
   errors.length = 0
@@ -172,14 +146,14 @@ test('a request without an answer ends with an error, and can be repeated', { sk
     const timeout = AbortSignal.timeout.bind(AbortSignal)
     AbortSignal.timeout = (ms) => timeout(ms / 10)
   })
-  await page.route('**/v1/search?*', () => {})
+  await page.route('**/v1/services?*', () => {})
   // Events would load the list again before the click.
   await page.route('**/v1/events?*', () => {})
   await page.goto(`${cluster.node(0).url}/agents`)
   await headline(page, 'No answer yet.')
-  await page.unroute('**/v1/search?*')
+  await page.unroute('**/v1/services?*')
   await page.getByRole('button', { name: 'Try again' }).click()
-  await headline(page, '4 agents are alive.')
+  await headline(page, '4 services are healthy.')
   await page.context().close()
   // Browsers may report the canceled requests.
   errors.length = 0
@@ -198,7 +172,7 @@ test('agents that are gone keep their names after a reload, and their pages tell
   const [ended, banned] = [new ZyndAgent('ended-agent'), new ZyndAgent('banned-agent')]
   for (const agent of [ended, banned]) assert.equal((await agent.register(url)).status, 201)
   const page = await openPage(`/agents/${ended.id}`)
-  await headline(page, 'ended-agent has not sent a heartbeat yet.')
+  await headline(page, 'ended-agent is starting: it has sent no heartbeat yet.')
   assert.equal((await ended.deregister(url)).status, 200)
   await headline(page, /^ended-agent was deregistered/)
   await atBuiltDesk(async (desk) => {
@@ -253,10 +227,10 @@ test('an operator verifies the audit log, and drains a node and reverts it', { s
 
 test('the search field shows results while typing and works with the keyboard', { skip }, async () => {
   const page = await openPage('/')
-  await headline(page, 'agents are alive')
+  await headline(page, 'services are healthy')
   await page.keyboard.press('/')
   await page.keyboard.type('invoice')
-  await headline(page, '4 agents match.')
+  await headline(page, '4 results.')
   assert.match(page.url(), /\/agents\?q=invoice$/)
   await page
     .locator('.row mark', { hasText: /^invoice$/ })
@@ -267,17 +241,18 @@ test('the search field shows results while typing and works with the keyboard', 
   await page.goBack()
   await page.locator('.row').first().focus()
   await page.keyboard.press('Enter')
-  await headline(page, 'is alive.')
+  await headline(page, 'is healthy.')
   await page.goBack()
-  await headline(page, '4 agents match.')
+  await headline(page, '4 results.')
   await page.context().close()
 })
 
 test('search results appear while the pointer rests on the list', { skip }, async () => {
-  const page = await openPage('/agents')
+  const page = await openPage('/agents?q=invoice')
   await page.locator('.row').nth(1).hover()
   await page.keyboard.press('/')
-  await page.keyboard.type('invoice reader 2')
+  await page.keyboard.press('End')
+  await page.keyboard.type(' reader 2')
   await page.locator('.row .name').first().filter({ hasText: 'invoice-reader-2' }).waitFor()
   await page.context().close()
 })
@@ -289,8 +264,8 @@ test('a name cannot change the text around it', { skip }, async () => {
   await page.locator('h1 bdi', { hasText: 'reversing' }).waitFor()
   assert.equal(await page.title(), '\u202Ereversing · rollcall')
   await page.goto(`${cluster.node(0).url}/agents`)
-  await headline(page, 'agents are alive')
-  assert.equal(await page.title(), 'Agents · rollcall')
+  await headline(page, 'services are healthy')
+  assert.equal(await page.title(), 'Services · rollcall')
   assert.equal((await reversing.deregister(cluster.node(0).url)).status, 200)
   await page.context().close()
 })
@@ -300,8 +275,8 @@ test('lists load again without events, and a node that no longer reports is show
   const page = await openPage('/')
   await page.clock.install()
   await page.goto(frozen.url)
-  await headline(page, 'agents are alive')
-  const reloaded = page.waitForRequest(/v1\/search/)
+  await headline(page, 'services are healthy')
+  const reloaded = page.waitForRequest(/v1\/services/)
   await page.clock.setSystemTime(Date.now() + 40_000)
   await reloaded
   frozen.signal('SIGSTOP')
@@ -319,12 +294,12 @@ test('a silent agent and a killed node are shown without a reload, and the node 
   skip,
 }, async () => {
   const page = await openPage('/')
-  await headline(page, '4 agents are alive. All 3 nodes agree.')
+  await headline(page, '4 services are healthy. All 3 nodes agree.')
   await agents[3]?.stop()
   const lost = cluster.node(2)
   await lost.kill()
-  await headline(page, /3 agents are alive\. 1 fell silent in the last hour\. .* does not answer\./)
-  await page.getByRole('region', { name: 'Fell silent' }).getByText('invoice-reader-3').waitFor()
+  await headline(page, /1 service is down, 3 are healthy\. .* does not answer\./)
+  await page.getByRole('row', { name: /^invoice-reader-3 down/ }).waitFor()
   const nodes = await openPage('/nodes')
   await nodes.getByLabel('Admin token').fill(adminToken)
   await nodes.keyboard.press('Enter')
@@ -351,33 +326,27 @@ test('services are listed worst first and live, with filters in the URL, a page 
   errors.length = 0
   const page = await openPage('/', { bypassCSP: true })
   const row = (at: number, text: RegExp) => page.locator('.dense tbody tr').nth(at).filter({ hasText: text }).waitFor()
-  const isAccessible = async (): Promise<void> => {
-    await page.evaluate(axeSource)
-    await page.emulateMedia({ colorScheme: 'dark' })
-    await page.setViewportSize({ width: 400, height: 900 })
-    assert.deepEqual(await faultsOf(page), [], page.url())
-    await page.setViewportSize({ width: 1_280, height: 900 })
-  }
-  await headline(page, '1 service is down, 2 are healthy. 3 agents are alive.')
-  await row(0, /^batchdown: stopped/)
+  const isAccessible = async (): Promise<void> => assert.deepEqual(await faultsOf(page), [])
+  await headline(page, '1 service is down, 5 are healthy.')
+  await page.getByRole('row', { name: /^batch stopped for .* none running labs/ }).waitFor()
   await paying.end()
-  await row(0, /^paydown: (suspect|crashed).*0 of 1 healthyshop/)
-  assert.equal(await page.getByRole('region', { name: 'Alive' }).getByRole('link').count(), 3)
+  await row(1, /^paydown for \d+ s: it.*0 of 1 healthyshop/)
 
   await page.getByRole('columnheader', { name: 'Service' }).getByRole('link').click()
-  await page.getByLabel('Owner').selectOption('shop')
+  await page.getByRole('link', { name: 'More filters' }).click()
+  await page.getByLabel('Team').selectOption('shop')
   await page.getByRole('link', { name: /^healthy/ }).click()
-  assert.match(page.url(), /\/services\?sort=name&developer=shop&status=healthy$/)
+  assert.match(page.url(), /\/services\?sort=name&more=true&developer=shop&state=healthy$/)
   await page.reload()
   await page.getByText('1 service matches.').waitFor()
   await isAccessible()
   await page.getByRole('link', { name: 'cart' }).click()
   await headline(page, 'shop/cart is healthy: 2 of 2 healthy.')
-  await page.getByRole('row', { name: /2\.0\.0 node-1 .*queue <b>7<\/b>/ }).waitFor()
+  await page.getByRole('row', { name: /queue <b>7<\/b> healthy 2\.0\.0 itself, at node-1/ }).waitFor()
   await page.getByRole('region', { name: 'Last 30 days' }).getByText('100 % uptime').waitFor()
   await isAccessible()
   await page.goto(`${url}/agents?q=cart`)
-  await headline(page, '1 service matches.')
+  await page.getByRole('link', { name: /^shop\/cart.*2 of 2 healthy/ }).waitFor()
   await page.context().close()
   assert.deepEqual(errors, [])
 
@@ -419,7 +388,7 @@ test('a node that cannot reach its cluster shows the reason without errors', { s
 test('agents that newer ones push off the first page stay in the list', { skip }, async () => {
   const { url } = cluster.node(0)
   assert.deepEqual(await registerAll(url, signRegistrations('older', 40)), [])
-  const page = await openPage('/agents?status=any')
+  const page = await openPage('/agents?status=inactive')
   await page.getByRole('button', { name: 'Show more' }).click()
   await page.mouse.move(0, 0)
   await page.getByText('older-0', { exact: true }).waitFor()
@@ -440,7 +409,7 @@ test('a return from an agent restores the further pages, the scroll position and
   const [position, link] = [await page.evaluate(() => scrollY), await row.getAttribute('href')]
   assert.ok(position > 900, `${position}`)
   await page.keyboard.press('Enter')
-  await headline(page, /^listed-\d+ has not sent a heartbeat yet/)
+  await headline(page, /^listed-\d+ is starting/)
   assert.equal(await page.evaluate(() => document.activeElement?.tagName), 'MAIN')
   await page.goBack()
   await page.locator(`.row:focus[href="${link}"]`).waitFor()
@@ -479,10 +448,9 @@ test('a service shows its tools, what a deployment changed, and that its instanc
     .locator('del')
     .first()
     .waitFor()
-  await page.evaluate(axeSource)
   assert.deepEqual(await faultsOf(page), [])
   await page.goto(`${cluster.node(0).url}/agents/${agent.id}`)
-  await page.getByRole('region', { name: 'Agent' }).getByText('quay').waitFor()
+  await page.getByRole('region', { name: 'Instance' }).getByText('quay').waitFor()
   await page.getByText('Lists the ports.').waitFor()
   await page.locator('.lead').getByRole('button', { name: 'more' }).click()
   assert.ok(((await page.locator('.lead').textContent()) ?? '').length > 3_900)

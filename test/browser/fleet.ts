@@ -4,11 +4,15 @@ import {
   formatSignature,
   formatSignedRequest,
   type GoodbyeReason,
+  ID_LABEL,
   type JsonObject,
   nativeBeatBytes,
   nonceWithReason,
   type Operation,
   parseNodeId,
+  type Verdict,
+  WATCHER_CATEGORY,
+  watcherProofJson,
 } from '@rollcall/protocol'
 import { Agent } from '../../packages/runtime/test/support/agent.ts'
 import { Developer } from '../../packages/runtime/test/support/developer.ts'
@@ -75,6 +79,29 @@ export class Instance {
   }
 }
 
+export interface Watcher {
+  readonly name: string
+  readonly self: Instance
+  readonly entries: Instance[]
+}
+
+interface Start {
+  readonly url?: string
+  readonly fields?: JsonObject
+  readonly health?: JsonObject
+  readonly watcher?: Watcher
+}
+
+/** Ends a watcher as by a crash. */
+export const killWatcher = async ({ self, entries }: Watcher): Promise<void> => {
+  await Promise.all([self, ...entries].map((instance) => instance.end()))
+}
+
+/** Returns an environment in which the clock of a node is behind. */
+export const clockBehind = (ms: number): NodeJS.ProcessEnv => ({
+  NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=data:text/javascript,Date.now=(now=>()=>now()-${ms})(Date.now)`,
+})
+
 export class Fleet {
   readonly #url: string
   readonly #instances: Instance[] = []
@@ -86,29 +113,47 @@ export class Fleet {
     this.#count = first
   }
 
-  async owner(handle: string): Promise<Developer> {
+  async owner(handle: string, nowMs = Date.now()): Promise<Developer> {
     const owner = new Developer(this.#count++)
-    await post(`${this.#url}/v1/developers`, owner.registration(Date.now(), { handle }))
+    await post(`${this.#url}/v1/developers`, owner.registration(nowMs, { handle }))
     return owner
   }
 
-  async service(owner: Developer, name: string): Promise<Service> {
+  async service(owner: Developer, name: string, nowMs = Date.now()): Promise<Service> {
     const service = new Service(owner, name)
-    await post(`${this.#url}/v1/services`, service.creation(Date.now(), SECRET))
+    await post(`${this.#url}/v1/services`, service.creation(nowMs, SECRET))
     return service
   }
 
-  /** Starts an instance, or an agent without a service. */
+  /** Starts an instance of a declared service, or of an implied one. */
   async start(
     service: Service | undefined,
-    { url = this.#url, fields, health }: { url?: string; fields?: JsonObject; health?: JsonObject } = {},
+    { url = this.#url, fields, health, watcher }: Start = {},
   ): Promise<Instance> {
     const agent = new Agent(this.#count++)
-    await post(`${url}/v1/entities`, agent.registration(Date.now(), { ...fields, ...service?.proofOf(agent, SECRET) }))
+    const observed = watcher && {
+      observed_by: watcher.name,
+      watcher_proof: watcherProofJson(watcher.self.agent.signer, agent.signer.publicKey),
+    }
+    const all = { ...fields, ...observed, ...service?.proofOf(agent, SECRET) }
+    await post(`${url}/v1/entities`, agent.registration(Date.now(), all))
     const instance = new Instance(agent, url, health)
     this.#instances.push(instance)
     await instance.start()
     return instance
+  }
+
+  async watcher(name: string, sources = 'docker'): Promise<Watcher> {
+    const fields = { name, category: WATCHER_CATEGORY, observed_by: name, summary: sources, version: '0.3.0' }
+    return { name, self: await this.start(undefined, { fields }), entries: [] }
+  }
+
+  /** Lists a container as a watcher does. Without a verdict, its check passes. */
+  async observe(watcher: Watcher, container: string, fields: JsonObject, verdict?: Verdict): Promise<void> {
+    const place = { entity_url: `http://${container}:8080`, labels: { [ID_LABEL]: container } }
+    const entry = await this.start(undefined, { watcher, fields: { ...place, ...fields, ...(verdict && { verdict }) } })
+    watcher.entries.push(entry)
+    if (verdict !== undefined && verdict.state !== 'not_checked') await entry.end('check_failed')
   }
 
   async stop(): Promise<void> {

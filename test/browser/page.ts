@@ -1,6 +1,6 @@
 /** Opens a page in Chromium that loads the bundled client from a separate origin. */
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
@@ -21,6 +21,38 @@ export const browserMissing: string | undefined = existsSync(CHROMIUM)
 /** Starts Chromium without its sandbox, which does not work for root in containers and CI. */
 export const launchBrowser = (): Promise<Browser> =>
   chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
+
+export const headline = (page: Page, text: string | RegExp): Promise<void> =>
+  page.locator('h1').filter({ hasText: text }).waitFor()
+
+/**
+ * Returns serious accessibility problems, and what is wider than the window, in light at 1280 px and in dark at 400 px. The page
+ * needs the option `bypassCSP`.
+ */
+export const faultsOf = async (page: Page): Promise<readonly string[]> => {
+  await page.evaluate(readFileSync(new URL(import.meta.resolve('axe-core')), 'utf8'))
+  const faults: string[] = []
+  for (const [colorScheme, width] of [
+    ['dark', 400],
+    ['light', 1_280],
+  ] as const) {
+    await page.emulateMedia({ colorScheme })
+    await page.setViewportSize({ width, height: 900 })
+    const found = await page.evaluate(async () => {
+      for (const details of document.querySelectorAll('details')) details.open = true
+      const { axe } = globalThis as unknown as { axe: typeof import('axe-core') }
+      const { violations } = await axe.run({ resultTypes: ['violations'], preload: false })
+      const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical')
+      const wide = [...document.querySelectorAll('html, nav, .rows')].filter((one) => one.scrollWidth > one.clientWidth)
+      return [
+        ...serious.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`),
+        ...wide.map(({ localName, scrollWidth }) => `${localName} is ${scrollWidth} px wide`),
+      ]
+    })
+    faults.push(...found.map((fault) => `${page.url()}, ${width} px: ${fault}`))
+  }
+  return faults
+}
 
 export interface ClientPage {
   readonly page: Page
