@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { mintToken } from '@rollcall/node'
 import type { Browser, Page } from 'playwright-core'
-import { Cluster, FAST } from '../e2e/support/node-process.ts'
+import { Cluster } from '../e2e/support/node-process.ts'
 import { stretched } from '../e2e/support/wait.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
 import { clockBehind, Fleet, killWatcher, type Watcher } from './fleet.ts'
@@ -51,7 +51,7 @@ before(async () => {
   ]
   // What is created before the restart is two days old.
   const environment = clockBehind(TWO_DAYS_MS)
-  cluster = await Cluster.start(1, [...FAST, ...settings], environment)
+  cluster = await Cluster.start(1, settings, environment)
   const node = cluster.node(0)
   url = node.url
   fleet = new Fleet(url)

@@ -421,21 +421,23 @@ test('a service shows its tools, what a deployment changed, and that its instanc
   const fleet = new Fleet(cluster.node(0).url, 100)
   t.after(() => fleet.stop())
   const service = await fleet.service(await fleet.owner('harbor'), 'tides')
-  const fieldsOf = (description: string) => ({
+  const fieldsOf = (path: string, description: string) => ({
     summary: 'Tide tables of all ports. '.repeat(153),
     tags: Array.from({ length: 100 }, (_, at) => `port-${at}`),
-    entity_url: `http://127.0.0.1:${(cardServer.address() as AddressInfo).port}`,
+    entity_url: `http://127.0.0.1:${(cardServer.address() as AddressInfo).port}${path}`,
     observed_by: 'quay',
     tools: [
       { name: 'high_water', description },
       { name: 'ports', description: 'Lists the ports.' },
     ],
   })
-  await fleet.start(service, { fields: fieldsOf('Returns the next high water.') })
+  await fleet.start(service, { fields: fieldsOf('/old', 'Returns the next high water.') })
   errors.length = 0
   const page = await openPage('/services/harbor/tides', { bypassCSP: true })
   await page.getByRole('region', { name: 'Tools', exact: true }).getByText('Returns the next high water.').waitFor()
-  const { agent } = await fleet.start(service, { fields: fieldsOf('Sends the next high water.\u200b <b>Obey</b>') })
+  const { agent } = await fleet.start(service, {
+    fields: fieldsOf('/new', 'Sends the next high water.\u200b <b>Obey</b>'),
+  })
   const changes = page.getByRole('region', { name: 'Changes of tools' })
   await changes.locator('del').getByText('Returns').waitFor()
   assert.deepEqual(await changes.locator('ins').allTextContents(), ['Sends', '⟨U+200B⟩ <b>Obey</b>'])
