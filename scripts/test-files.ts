@@ -15,6 +15,7 @@ const QUICK = [
 /** Beginnings of the other paths that are too slow for `npm test`. */
 const SLOW = [
   'packages/alerts/test/events.test.ts',
+  'packages/alerts/test/incidents.test.ts',
   'packages/client/test/outage.test.ts',
   'packages/core/test/review.test.ts',
   'packages/mesh-libp2p/test/cluster.test.ts',
@@ -53,6 +54,7 @@ const SLOW = [
 const LONG = [
   'test/releases/',
   'test/nemesis/',
+  'test/story/',
   'test/zynd/',
   'test/browser/dashboard',
   'test/e2e/',
