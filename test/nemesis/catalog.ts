@@ -37,6 +37,7 @@ export const startCatalog = async ({ nodes, program, folder, recorder, random })
   }
 
   const web = await new ManyServers().start()
+  await command('keys', 'new')
   await command('developer', 'register', '--name', 'Shop', '--handle', 'shop')
   const secret = await command('service', 'create', 'checkout', '--quiet')
   const surfaces = nodes.map(({ name, url, dns }) => ({ name, ...surfacesOf({ url, dns }) }))
@@ -69,7 +70,13 @@ export const startCatalog = async ({ nodes, program, folder, recorder, random })
   writeFile()
   const watch = (name) => start(name, ['--file', file, '--watcher', name, '--key', join(folder, `${name}.json`)])
   const watchers = { east: watch('east'), west: watch('west') }
-  await until(90_000, 'the services', async () => (await surfaces[0].ask('/v1/entities?status=active')).total >= 7)
+  await until(
+    90_000,
+    'the services',
+    async () =>
+      (await surfaces[0].ask('/v1/entities?status=active')).entities.filter(({ name }) => NAMES.includes(name))
+        .length === 7,
+  )
 
   const CHANGES = [
     async (at) => {

@@ -131,9 +131,9 @@ export const run = async (options: RunOptions): Promise<void> => {
   const hook = await startWebhook(undefined, OWN_IP)
   const environment = { ROLLCALL_ALERTS_WEBHOOK_URL: `${hook.url}/hook`, ROLLCALL_ALERTS_WEBHOOK_SECRET: hook.secret }
   const nodes = await startNodes(hosts, (host) => new Node(host, program, folder, recorder, environment))
+  const sessions = await startHeartbeats(nodes)
   const random = new SeededRandom(seed).split('catalog')
   const stopCatalog = await startCatalog({ nodes, program, folder, recorder, random })
-  const sessions = await startHeartbeats(nodes)
   const observer = new Observer(nodes, recorder)
   const workload = new Workload(nodes, recorder, new SeededRandom(seed))
   try {

@@ -121,7 +121,8 @@ test('the story', async (t) => {
     writeFile()
     await until(30_000, `${id} starts`, async () => {
       const { instances } = await nodes[2].ask('/v1/services/ledger')
-      return instances.length === 2 && instances.some((one) => one.container === id && one.state === 'starting')
+      const running = instances.filter(({ state }) => state !== 'stopped')
+      return running.length === 2 && running.some((one) => one.container === id && one.state === 'starting')
     })
     old.stop()
     next.failing.clear()

@@ -234,3 +234,44 @@ test('H3, K1: the record and the first beat of a new program may arrive in eithe
   }
   assert.deepEqual(world.take(), ['tools.changed ledger'])
 })
+
+test('W1: an entry that its watcher has not checked since its restart is reported', async () => {
+  const world = await World.start(1)
+  const watcher = await watcherIn(world, 'a')
+  world.kill(await watcher.list('ledger', 'ledger-1', 1))
+  await world.pass(400)
+  assert.deepEqual(world.take(), [])
+  await world.pass(60)
+  assert.match(told(world)[0].text, /^ledger is down: its watcher no longer checks it/)
+})
+
+test('H2: what a watcher of release 0.2 has left behind does not overrule a later one', async () => {
+  const world = await World.start(1)
+  for (const reason of ['stopped', 'check_failed']) {
+    const fields = () => ({ entity_url: 'http://127.0.0.1:1', observed_by: 'old' })
+    await world.goodbye(await world.agent(reason, world.node(0), fields), reason)
+    await world.pass(5)
+    const watcher = await watcherIn(world, reason)
+    await watcher.list(reason, 'ledger-1', 1)
+    watcher.kill()
+    await world.pass(10)
+    const { health, routes } = await look(world, reason)
+    assert.deepEqual([health, routes], ['unknown 0/1', [1]], reason)
+  }
+})
+
+test('W1: after a planned stop, the next instance of a declared service has its time to start', async () => {
+  const world = await World.start(1)
+  const [service, node] = [await world.service('shop', 'pay'), world.node(0)]
+  const old = await world.instance(service, node)
+  await world.pass(60)
+  await world.goodbye(old)
+  await world.goodbye(
+    await world.instance(service, node, { verdict: { state: 'starting', start_seconds: 90 } }),
+    'check_failed',
+  )
+  await world.pass(80)
+  assert.deepEqual(world.take(), [])
+  await world.pass(30)
+  assert.ok(told(world).some(({ type }) => type === 'service.down'))
+})

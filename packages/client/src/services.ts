@@ -25,8 +25,8 @@ export interface Service extends JsonObject {
   readonly since?: string
   /** It has been stopped for more than a day. */
   readonly idle?: boolean
-  /** Like `state`, but a stopped service is down. */
-  readonly status: Exclude<ServiceState, 'stopped'>
+  /** The state in three words: stopped and unknown are down, and not checked is healthy. */
+  readonly status: 'healthy' | 'degraded' | 'down'
   /** `total` counts the instances that should run, and no stopped ones. */
   readonly counts: Readonly<Record<'total' | 'healthy' | 'suspect' | 'failed' | 'stopped', number>> &
     Readonly<Partial<Record<'not_checked' | 'unknown' | 'starting', number>>>

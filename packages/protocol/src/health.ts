@@ -74,9 +74,8 @@ export const healthOf = (signs: Signs): Health => {
   if (end === 'stopped' || end === 'goodbye') return STOPPED
   if (watcher === 'gone') return because('unknown', 'unobserved')
   if (end === undefined) return because('starting', 'no_heartbeat')
-  if (end === 'silence') return because('failed', end)
-  const isStarting = end === 'check_failed' && signs.mayStart === true
-  return because(isStarting ? 'starting' : 'failed', end, verdict?.cause)
+  if (end !== 'check_failed') return because('failed', end)
+  return because(signs.mayStart === true ? 'starting' : 'failed', end, verdict?.cause)
 }
 
 /** Returns a state as people read it. */

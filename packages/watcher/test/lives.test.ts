@@ -29,6 +29,18 @@ test('the events of a container tell a planned stop from a crash, whatever its e
   }
 })
 
+test('an old signal excuses no crash, and a container that is restarted after one has no time to start', () => {
+  const lives = new Lives()
+  lives.onEvents(kill('3'), 0)
+  lives.onEvents(die('1'), 86_400_000)
+  assert.equal(lives.of({ Id: 'c', State: 'exited' }, 86_400_000).end, 'crashed')
+  const restarted = (events) => {
+    lives.onEvents(events, 86_400_000)
+    return lives.of({ Id: 'c', State: 'running' }, 86_400_000).startPeriodMs
+  }
+  assert.deepEqual([restarted(start), restarted(kill('15') + die('1') + start)], [0, undefined])
+})
+
 test('a new program is starting, unless it replaces one that has failed', () => {
   let target = { address: 'a' }
   const standing = new Standing(target)

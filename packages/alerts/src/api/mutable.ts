@@ -17,7 +17,10 @@ export const findMutable = async ({ catalog, services, cluster }: Registry, text
   const found = catalog.find((entityId && catalog.of(entityId)?.id) ?? text)
   if (found.ok) return ok({ id: found.value.id, name: titleOf(found.value) })
   if (found.code === 'ambiguous') return found
-  const watchers = catalog.watchers().toSorted((a, b) => Number(a.isPresent) - Number(b.isPresent))
+  const watchers = catalog
+    .watchers()
+    .filter(({ isPresent, services }) => isPresent || services > 0)
+    .sort((a, b) => Number(a.isPresent) - Number(b.isPresent))
   const other = [...watchers.map(({ entity: { id }, name }) => ({ id, name })), ...cluster.view().nodes].find(
     ({ id, name }) => id === text || foldText(name) === foldText(text),
   )

@@ -61,6 +61,8 @@ export class Conditions {
     const { is, reason, cause } = (beat === own ? entity : (vitals.entity(record.id, beat) ?? entity)).health
     const lastBeatMs = beat.timeMs
     if (is === 'stopped' || instance?.health.is === 'stopped') return { is: 'stopped', record, lastBeatMs }
+    if (is === 'unknown' && entity.isNeglected)
+      return { ...this.#silent(entity, lastBeatMs), cause: 'its watcher no longer checks it' }
     // A watcher of release 0.2 has no entity, so that its end shows only in its entries.
     if (is === 'starting' || (is === 'unknown' && entity.observed === 'vouched')) return { is, record, lastBeatMs }
     if (reason !== 'check_failed' && reason !== 'exited') return this.#silent(entity, lastBeatMs)

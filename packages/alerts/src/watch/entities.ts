@@ -9,6 +9,8 @@ import { closing, describeEntity, type Finding, recoveryMs, type Scene, type Ver
 const REPORT_MS = 2_000
 /** Time for the cause of a failed check, which follows the goodbye as an update, and for what other observers see. */
 const CAUSE_MS = 1_000
+/** Time in which a watcher that returns checks all its entries. */
+const ROUND_MS = 120_000
 /** An instance that replaces a failed one and fails within this time is part of a crash loop. */
 const SHORT_LIFE_MS = 60_000
 
@@ -87,6 +89,7 @@ const holdMs = (scene: Scene, failing: Failing, latest: AlertEvent | undefined):
     clock.wallMs() < failing.lastBeatMs + vitals.times.thresholdMs - vitals.times.skewMs
   )
     return Infinity
+  if (vitals.entity(failing.record.id)?.isNeglected === true) return ROUND_MS
   if (failing.lastBeatMs < (latest?.lastBeatMs ?? 0)) return scene.downAfterMs
   return failing.reason === 'check_failed' ? CAUSE_MS : 0
 }

@@ -1,4 +1,11 @@
-import { addressOf, type EntityVitals, type ServiceHealth, serviceIdOfEntity, type Vitals } from '@rollcall/core'
+import {
+  addressOf,
+  type EntityVitals,
+  type Instance,
+  type ServiceHealth,
+  serviceIdOfEntity,
+  type Vitals,
+} from '@rollcall/core'
 import { safeUrl } from '@rollcall/gateway'
 import { cutText, type EntityRecord, ID_LABEL, type ServiceId } from '@rollcall/protocol'
 import type { AlertsInit } from '../init.ts'
@@ -27,6 +34,8 @@ export interface Scene extends Pick<AlertsInit, 'registry' | 'clock'> {
   readonly toolNames: ToolNames
   /** Health of the services in the events of this tick. */
   readonly healths: Map<ServiceId, ServiceHealth | undefined>
+  /** Their instances. */
+  readonly instances: Map<ServiceId, readonly Instance[]>
 }
 
 /** A difference between the registry and the ledger. */

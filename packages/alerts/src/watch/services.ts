@@ -96,19 +96,24 @@ const stateOf = ({ healthy, missing, unclear }: Census, before: number): string 
 
 const censusOf = (scene: Scene, id: ServiceId): Census => {
   const census: Census = { records: [], healthy: 0, failed: [], missing: 0, stopped: [], unclear: 0 }
+  let starting = 0
   for (const { entityIds, health } of scene.registry.catalog.instances(id)) {
     const [instance] = entityIds
     const condition = scene.conditions.of(instance)
     const latest = entityIds.map((one) => scene.ledger.latest(one)).find(isOpen) ?? scene.ledger.latest(instance)
     if (condition.is === 'gone') continue
     census.records.push(condition.record)
-    if (condition.is === 'stopped') census.stopped.push({ id: instance, atMs: condition.lastBeatMs, reason: 'stopped' })
+    if (condition.is === 'stopped' || (condition.is === 'unknown' && health.is === 'stopped'))
+      census.stopped.push({ id: instance, atMs: condition.lastBeatMs, reason: 'stopped' })
     else if (latest !== undefined && isOpen(latest) && !hasReturned(condition, latest)) {
       census.failed.push(lossOf(latest))
       if (health.reason !== 'replaced') census.missing++
     } else if (condition.is === 'healthy') census.healthy++
+    else if (condition.is === 'starting') starting++
     else if (condition.is === 'unknown' || isNews(scene, condition, latest)) census.unclear++
   }
+  // After a planned stop, the next instance has its time to start.
+  if (census.healthy + census.failed.length === 0) census.unclear += starting
   return census
 }
 

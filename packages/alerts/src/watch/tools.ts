@@ -39,9 +39,12 @@ export const judgeTools = (scene: Scene, id: EntityId): Verdict => {
 }
 
 /** Entities with one name that report on themselves have a history each. One event tells a change that they share. */
-const isToldByOther = ({ registry, ledger }: Scene, id: EntityId, { hash, atMs }: ToolVersion): boolean => {
+const isToldByOther = ({ registry, ledger, instances }: Scene, id: EntityId, { hash, atMs }: ToolVersion): boolean => {
   const service = isServiceId(id) ? undefined : registry.catalog.of(id)
-  return (service === undefined ? [] : registry.catalog.instances(service.id)).some(({ entityIds: [other] }) => {
+  if (service === undefined) return false
+  const all = instances.get(service.id) ?? registry.catalog.instances(service.id)
+  instances.set(service.id, all)
+  return all.some(({ entityIds: [other] }) => {
     const told = other === id ? undefined : ledger.chain(other, 'tools').at(-1)
     return told?.toolsHash === hash && Math.abs((told.sinceMs ?? 0) - atMs) < SHARED_WITHIN_MS
   })

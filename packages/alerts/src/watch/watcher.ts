@@ -99,6 +99,7 @@ export class Watcher {
       hadTimeToReturn: (entity) => isWarm && readyForMs >= this.#pauseMsOf(entity, readyForMs) + suspectMs,
       toolNames: this.#toolNames,
       healths: new Map(),
+      instances: new Map(),
       ledger: this.#ledger,
       conditions: this.#conditions,
       lastLabels: this.#lastLabels,

@@ -20,7 +20,7 @@ export const resolve = (command: Command) => {
 const resolved = async (context: Context, text: string): Promise<JsonObject> => {
   const fqan = parseFqan(text)
   if (fqan !== undefined) return context.client().resolve(fqan)
-  const service = await findService(context, text)
+  const service = await findService(context, text, [400, 404])
   if (service === undefined)
     throw new UsageError(`no service has the name ${text}; a full name is handle/name or registry/handle/name`)
   const chosen = anyRoute(service)

@@ -15,7 +15,7 @@ import {
 } from '../output/tools.ts'
 import type { Context, Views } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import { findNamed } from '../remote/find-service.ts'
+import { findNamed, type Named } from '../remote/find-service.ts'
 
 interface Options {
   readonly diff?: boolean
@@ -40,8 +40,11 @@ export const tools = (command: Command) => {
     const { hash = '', from = '' } = options
     const isDiff = options.diff === true || from !== ''
     if (isDiff && options.versions === true) throw new UsageError('use either --versions or --diff')
-    const path = `/v1/tools/${await subjectOf(context, text)}`
-    const answer = await read<ToolsAnswer>(context, `${path}?${new URLSearchParams({ hash })}`)
+    const named = await findNamed(context, text)
+    const path = `/v1/tools/${subjectOf(named)}`
+    const found = await read<ToolsAnswer>(context, `${path}?${new URLSearchParams({ hash })}`)
+    // Programs read the id of the entity that they named.
+    const answer = named.service?.implied === true && named.id !== undefined ? { ...found, id: named.id } : found
     if (isDiff) {
       const query = new URLSearchParams({ from, to: answer.hash })
       context.result(diffViews(context, answer, await read<ToolsDiff>(context, `${path}/diff?${query}`)))
@@ -50,8 +53,7 @@ export const tools = (command: Command) => {
 }
 
 /** A service goes before its only instance, whose history ends with each deployment. */
-const subjectOf = async (context: Context, text: string | undefined): Promise<string> => {
-  const named = await findNamed(context, text)
+const subjectOf = (named: Named): string => {
   if (named.id === undefined) return named.service.service_id
   const isOwnService = named.service?.implied === true && named.service.instances[0]?.observed_by === undefined
   return isOwnService ? named.id : (named.service?.service_id ?? named.id)

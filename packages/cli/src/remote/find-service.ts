@@ -16,12 +16,16 @@ export type Named =
   | { readonly id: EntityId; readonly service?: ServiceDetail }
   | { readonly id?: undefined; readonly service: ServiceDetail }
 
-export const findService = async (context: Context, text: string): Promise<ServiceDetail | undefined> => {
+export const findService = async (
+  context: Context,
+  text: string,
+  ignored: readonly number[] = NO_ANSWER,
+): Promise<ServiceDetail | undefined> => {
   try {
     return await context.progress(`looking for ${text}`, context.client().service(text, { limit: INSTANCES_MAX }))
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
-    if (NO_ANSWER.includes(error.http ?? 0)) return undefined
+    if (ignored.includes(error.http ?? 0)) return undefined
     // Programs read the entities among which they can choose.
     if (error.code === 'ambiguous') await findEntity(context, text).catch((found: unknown) => rethrow(found, error))
     throw error

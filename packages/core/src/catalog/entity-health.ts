@@ -22,6 +22,9 @@ export const isWatcherGone = ({ entities }: RegistryState, watcher: EntityId | u
   return live !== undefined && (isSuspect(live) || (!live.active && beatOfUse(live) !== undefined))
 }
 
+export const isWatcherPresent = (state: RegistryState, watcher: EntityId | undefined): boolean =>
+  watcher !== undefined && state.services.watches.watchers.has(watcher) && !isWatcherGone(state, watcher)
+
 /** Returns the time from which a failing check counts as a failure; 0 if it does at once. */
 export const startEndMs = ({ settings, services }: RegistryState, { entry, live }: EntityState): number => {
   const { verdict, passedMs = 0 } = services.watches.get(entry.id) ?? {}

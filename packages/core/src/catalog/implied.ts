@@ -62,6 +62,8 @@ export const allOf = (members: Namesakes | undefined): readonly EntityRecord[] =
 export class ImpliedServices {
   /** A slot with several services has a map by their keys. */
   readonly #slots = new WideMap<number, Namesakes | Map<string, Namesakes>>((slot) => slot >>> 14)
+  /** Keys of the services that share a slot. Thousands of developers can have one name. */
+  readonly #keys = new Map<ServiceId, string>()
 
   add(entry: Entry): void {
     if (!isImplied(entry)) return
@@ -69,9 +71,16 @@ export class ImpliedServices {
     const known = this.#slots.get(slot)
     if (known === undefined) return this.#slots.set(slot, entry)
     const key = impliedKeyOf(entry)
-    if (known instanceof Map) return void known.set(key, joined(known.get(key), entry))
-    const knownKey = impliedKeyOf(firstOf(known))
-    this.#slots.set(slot, knownKey === key ? joined(known, entry) : new Map([[knownKey, known]]).set(key, entry))
+    if (!(known instanceof Map) && impliedKeyOf(firstOf(known)) === key)
+      return this.#slots.set(slot, joined(known, entry))
+    const shared = known instanceof Map ? known : this.#share(new Map(), known)
+    this.#slots.set(slot, this.#share(shared, joined(shared.get(key), entry)))
+  }
+
+  #share(slot: Map<string, Namesakes>, members: Namesakes): Map<string, Namesakes> {
+    const key = impliedKeyOf(firstOf(members))
+    if (!slot.has(key)) this.#keys.set(impliedIdOf(firstOf(members)), key)
+    return slot.set(key, members)
   }
 
   remove(entry: Entry): void {
@@ -80,7 +89,7 @@ export class ImpliedServices {
     const known = this.#slots.get(slot)
     if (known instanceof Map) {
       const key = impliedKeyOf(entry)
-      if (isEmptied(known.get(key), entry)) known.delete(key)
+      if (isEmptied(known.get(key), entry) && known.delete(key)) this.#keys.delete(impliedIdOf(entry))
     }
     if (known instanceof Map ? known.size === 0 : isEmptied(known, entry)) this.#slots.delete(slot)
   }
@@ -96,15 +105,17 @@ export class ImpliedServices {
 
   get(id: ServiceId): Namesakes | undefined {
     const slot = Number.parseInt(id.slice(PREFIX.length, PREFIX.length + SLOT_DIGITS), 16)
-    return servicesIn(this.#slots.get(slot)).find((members) => impliedIdOf(firstOf(members)) === id)
+    const known = this.#slots.get(slot)
+    if (known instanceof Map) return known.get(this.#keys.get(id) ?? '')
+    return known && impliedIdOf(firstOf(known)) === id ? known : undefined
   }
 
-  /** Returns the services of all developers that have this name, or have it as their DNS label. */
-  named(name: string): readonly Namesakes[] {
+  /** Returns the services of one or all developers that have this name, or have it as their DNS label. */
+  named(name: string, team?: Named['developerId']): readonly Namesakes[] {
     const wanted = plainName(name)
     return servicesIn(this.#slots.get(slotOf(name))).filter((members) => {
-      const own = firstOf(members).name
-      return plainName(own) === wanted || slugOf(own) === wanted
+      const { name: own, developerId } = firstOf(members)
+      return (team ?? developerId) === developerId && (plainName(own) === wanted || slugOf(own) === wanted)
     })
   }
 

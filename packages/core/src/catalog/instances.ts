@@ -10,7 +10,7 @@ import {
 } from '@rollcall/protocol'
 import type { Instance } from '../ports/registry/catalog.ts'
 import type { RegistryState } from '../state/state.ts'
-import { endMsOf, entityHealth, isWatcherGone } from './entity-health.ts'
+import { endMsOf, entityHealth, isWatcherPresent } from './entity-health.ts'
 import type { Watch } from './watch-index.ts'
 
 /** The verdict of one entity. */
@@ -21,13 +21,14 @@ interface Seen {
   readonly endMs: number
   /** Of the verdicts on one instance, the least counts. */
   readonly rank: number
+  /** A failure that a watcher without an entity has seen. That watcher may have ended long ago. */
+  readonly mayBeStale: boolean
 }
 
 type Observers = readonly [best: Seen, ...others: Seen[]]
 
 const REPLACED = because('stopped', 'replaced')
-/** What a watcher that is there says comes before what nobody knows. */
-const STOPPED_RANK = INSTANCE_STATES.indexOf('unknown') - 0.5
+const UNKNOWN_RANK = INSTANCE_STATES.indexOf('unknown')
 
 export const isUp = ({ is }: Health): boolean => is === 'healthy' || is === 'not_checked'
 export const isFailing = ({ is }: Health): boolean => is === 'failed' || is === 'suspect'
@@ -37,9 +38,21 @@ const see = (state: RegistryState, id: EntityId, nowMs: number): Seen | undefine
   const record = recordIn(entity?.entry)
   if (entity === undefined || record === undefined) return undefined
   const [watch, health] = [state.services.watches.get(id), entityHealth(state, entity, nowMs)]
-  const isSeenStopped = health.is === 'stopped' && !isWatcherGone(state, watch?.watcher)
-  const rank = isSeenStopped ? STOPPED_RANK : INSTANCE_STATES.indexOf(health.is)
-  return { record, watch, health, rank, endMs: isUp(health) ? 0 : endMsOf(state, entity) }
+  const isCurrent = isWatcherPresent(state, watch?.watcher)
+  const [rank, mayBeStale] = [rankOf(health, isCurrent), !isCurrent && health.is === 'failed']
+  return { record, watch, health, rank, mayBeStale, endMs: isUp(health) ? 0 : endMsOf(state, entity) }
+}
+
+/** What a watcher that is there has seen comes before what nobody knows, and that before an entry without any verdict. */
+const rankOf = ({ is, reason }: Health, isCurrent: boolean): number => {
+  if (is === 'stopped' && isCurrent) return UNKNOWN_RANK - 0.5
+  return reason === 'no_heartbeat' ? UNKNOWN_RANK + 0.5 : INSTANCE_STATES.indexOf(is)
+}
+
+const bestFirst = (observers: [Seen, ...Seen[]]): Observers => {
+  const unknownMs = observers.reduce((ms, { health, endMs }) => (health.is === 'unknown' ? Math.max(ms, endMs) : ms), 0)
+  const isStale = ({ mayBeStale, endMs }: Seen): number => Number(mayBeStale && endMs < unknownMs)
+  return observers.sort((a, b) => isStale(a) - isStale(b) || byVerdict(a, b))
 }
 
 const byVerdict = (a: Seen, b: Seen): number =>
@@ -63,7 +76,7 @@ export const instancesOf = (state: RegistryState, ids: Iterable<EntityId>, nowMs
     const key = seen.watch?.key ?? id
     if (byKey.get(key)?.push(seen) === undefined) byKey.set(key, [seen])
   }
-  const all = [...byKey.values()].map((observers) => observers.sort(byVerdict))
+  const all = [...byKey.values()].map(bestFirst)
   const replaced = new Set(all.length < 2 ? [] : [...restarted(all.map(([best]) => best)), ...moved(all)])
   return all.map((observers) => ({
     entityIds: observers.map(({ record }) => record.id) as [EntityId, ...EntityId[]],

@@ -1,5 +1,5 @@
 /** Chooses the instances of an answer, so that each is named equally often. */
-import type { EntityView, Random } from '@rollcall/core'
+import { type EntityView, isRouted, type Random } from '@rollcall/core'
 import { LruMap } from '@rollcall/utils'
 import type { Member } from '../instances/groups.ts'
 import type { InstanceIndex } from '../instances/instance-index.ts'
@@ -43,7 +43,7 @@ export class Rotation {
     pool.first = (first + step) % instances.length
     const tail = instances.slice(first, first + limit)
     const chosen = [...tail, ...instances.slice(0, Math.min(first, limit - tail.length))]
-    return chosen.filter(({ id }) => this.#index.entity(id)?.status === 'active')
+    return chosen.filter(({ id }) => isActive(this.#index.entity(id)))
   }
 
   #poolOfId(asked: Asked, type: RecordType): Pool {
@@ -78,7 +78,7 @@ export class Rotation {
   }
 }
 
-const isActive = (entity: EntityView | undefined): entity is EntityView => entity?.status === 'active'
+const isActive = (entity: EntityView | undefined): entity is EntityView => entity !== undefined && isRouted(entity)
 
 /** Returns a step that visits each of `count` places once per round. It is long, so that few answers cover a large service. */
 const stepFor = (count: number): number => {

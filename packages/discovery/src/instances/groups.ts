@@ -5,13 +5,22 @@
  * or a single entity with a bound name. Its key never changes. Short names, such as `checkout` and `checkout.shop`, point
  * to one group each. They follow from the records alone, so all nodes agree.
  */
-import { type Catalog, type Claim, ClaimIndex, type EntityView, isRouted, type Names } from '@rollcall/core'
+import {
+  type Catalog,
+  type Claim,
+  ClaimIndex,
+  type EntityView,
+  isRouted,
+  type Names,
+  type Services,
+} from '@rollcall/core'
 import { type EntityId, slugOf } from '@rollcall/protocol'
 import { idsOfLabel, isIdLabel, labelOfId, labelOfName, labelOfService } from './labels.ts'
 
 /** Parts of the registry port that know the holders of names. */
 export interface NameRegistry {
   readonly names: Pick<Names, 'resolve'>
+  readonly services: Pick<Services, 'find'>
   readonly catalog: Pick<Catalog, 'named' | 'instances' | 'subscribe'>
 }
 
@@ -122,15 +131,18 @@ export class Groups {
   }
 
   #holderOf(shortName: string): string | undefined {
-    const { catalog, names } = this.#registry
+    const { catalog, services, names } = this.#registry
     const [name = '', handle] = shortName.includes('.') ? shortName.split('.') : [shortName]
     if (isIdLabel(shortName) && this.#ownerOfIdLabel(name) !== undefined) return ownGroup(name)
-    const [service] = catalog.named(handle === undefined ? name : `${handle}/${name}`)
-    if (service?.declared !== undefined) return labelOfService(service)
     if (handle === undefined) {
+      // The catalog would also collect the implied services of all developers, for each of their entities.
+      const declared = services.find({ name })
+      if (declared !== undefined) return labelOfService(declared.record)
       const holder = this.#claims.holder(name)
       return holder && this.#members.get(holder)?.group
     }
+    const [service] = catalog.named(`${handle}/${name}`)
+    if (service?.declared !== undefined) return labelOfService(service)
     // A name is unique below its developer, so such an implied service has one entity.
     const id = names.resolve({ handle, name })?.id ?? (service && catalog.instances(service.id)[0]?.entityIds[0])
     return id && ownGroup(labelOfId(id))

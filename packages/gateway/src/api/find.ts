@@ -1,5 +1,5 @@
 /** Runs a parsed search in this registry. */
-import type { EntityView, SearchAnswer } from '@rollcall/core'
+import { type EntityView, isRouted, type SearchAnswer } from '@rollcall/core'
 import { readyOr503 } from '@rollcall/http'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
@@ -25,11 +25,23 @@ const findByName = (
   const ready = readyOr503(context)
   if (!ready.ok) return ready
   const service = context.registry.services.find(of)
-  const found = service === undefined ? context.registry.names.resolve(of) : anyInstance(context, service)
+  const found =
+    service === undefined
+      ? (context.registry.names.resolve(of) ?? ofImplied(context, of))
+      : anyInstance(context, service)
   if (found === undefined) return ok(nothing(context))
   context.activity.nameResolved(found)
   return ok(only(context, found))
 }
+
+const ofImplied = (
+  { registry: { catalog } }: GatewayContext,
+  { handle, name }: { readonly handle: string; readonly name: string },
+): EntityView | undefined =>
+  catalog
+    .named(`${handle}/${name}`)
+    .flatMap(({ id }) => catalog.entities(id))
+    .find(isRouted)
 
 const only = (context: GatewayContext, entity: EntityView): SearchAnswer => ({
   ...nothing(context),

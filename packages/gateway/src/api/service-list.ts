@@ -226,8 +226,9 @@ const worstServices = async ({ catalog }: Registry): Promise<readonly CatalogSer
 
 const readAll = async (registry: Registry, services: readonly CatalogService[]): Promise<ServiceJson[]> => {
   const all: ServiceJson[] = []
+  const holders = new Map<string, string | undefined>()
   for await (const page of pagesOf(services))
-    for (const reading of await Promise.all(page.map((service) => readService(registry, service))))
+    for (const reading of await Promise.all(page.map((service) => readService(registry, service, holders))))
       if (reading !== undefined) all.push(reading.json)
   return all
 }

@@ -40,7 +40,8 @@ export const watcherRoutes: readonly Route[] = [
     handler: ({ context, query: { name, limit, offset } }) => {
       const all = context.registry.catalog
         .watchers()
-        .filter((watcher) => name === '' || foldText(watcher.name) === foldText(name))
+        // One that is gone and has no entries was retired, or runs on with other sources.
+        .filter((one) => (name === '' ? one.isPresent || one.services > 0 : foldText(one.name) === foldText(name)))
         .sort((a, b) => Number(a.isPresent) - Number(b.isPresent))
       return ok({ watchers: all.slice(offset, offset + limit).map(watcherJson), total: all.length })
     },

@@ -115,14 +115,17 @@ export interface ServiceReading {
 export const readService = async (
   { catalog, history }: Pick<Registry, 'catalog' | 'history'>,
   service: CatalogService,
+  /** The services that names mean, as far as other rows of a list have asked. */
+  holders: Map<string, string | undefined> = new Map(),
 ): Promise<ServiceReading | undefined> => {
   const { id, name, developerId, developerHandle, declared } = service
   const past = await history.summary(id)
   const [health, entities, instances] = [catalog.health(id), catalog.entities(id), catalog.instances(id)]
   if (health === undefined) return undefined
   const holdsName = (): boolean => {
-    const found = catalog.find(name)
-    return found.ok && found.value.id === id
+    const found = holders.has(name) ? undefined : catalog.find(name)
+    if (found !== undefined) holders.set(name, found.ok ? found.value.id : undefined)
+    return holders.get(name) === id
   }
   const json = {
     service_id: id,

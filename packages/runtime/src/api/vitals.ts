@@ -4,6 +4,7 @@ import {
   type EntityVitals,
   entityHealth,
   hasFailingStore,
+  isWatcherPresent,
   type LivenessTimes,
   type MemberVitals,
   type RegistryState,
@@ -45,10 +46,12 @@ export class VitalsService implements Vitals {
     const { live } = entity
     const { watches } = this.#state.services
     const watch = watches.get(id)
+    const health = entityHealth(this.#state, entity, this.#clock.wallMs(), laterBeat)
     return {
       record,
       isActive: live.active,
-      health: entityHealth(this.#state, entity, this.#clock.wallMs(), laterBeat),
+      health,
+      isNeglected: health.is === 'unknown' && !live.active && isWatcherPresent(this.#state, watch?.watcher),
       observed:
         watch?.isObserved !== true
           ? undefined

@@ -116,7 +116,10 @@ export class ServiceCatalog implements Catalog {
   }
 
   instanceOf(entity: EntityId): Instance | undefined {
-    return this.#instancesOf(headOfEntity(this.#init.state, entity)).find(({ entityIds }) => entityIds.includes(entity))
+    const { state, clock } = this.#init
+    const { watches } = state.services
+    const key = watches.get(entity)?.key
+    return instancesOf(state, key === undefined ? [entity] : watches.observersAt(key), clock.wallMs())[0]
   }
 
   health(id: ServiceId): ServiceHealth | undefined {
@@ -153,10 +156,7 @@ export class ServiceCatalog implements Catalog {
 
   watchers(): readonly WatcherView[] {
     const all = [...this.#init.state.services.watches.watchers].flatMap((id) => this.watcher(id) ?? [])
-    // One that is gone and has no entries was retired, or runs on with other sources.
-    return all
-      .filter(({ isPresent, services }) => isPresent || services > 0)
-      .sort((a, b) => compareText(a.name, b.name) || compareText(a.entity.id, b.entity.id))
+    return all.sort((a, b) => compareText(a.name, b.name) || compareText(a.entity.id, b.entity.id))
   }
 
   watcher(id: EntityId): WatcherView | undefined {

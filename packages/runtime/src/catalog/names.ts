@@ -32,7 +32,8 @@ export const servicesNamed = (state: RegistryState, directory: Directory, text: 
     const holder = handle === undefined ? undefined : directory.resolve({ handle, name })?.entry
     const declared = holder?.kind === 'service' ? holder : recordIn(holder)
     if (declared !== undefined) return [declared]
-    const own = state.services.all().find((one) => one.developerId === team && one.name === name)
+    const unnamed = handle === undefined ? state.services.all() : []
+    const own = unnamed.find((one) => one.developerId === team && one.name === name)
     return own === undefined ? implied(state, name, team) : [own]
   }
   const label = slugOf(name)
@@ -55,8 +56,7 @@ const split = ({ claims }: RegistryState, text: string): { readonly team?: Devel
 }
 
 const implied = ({ services }: RegistryState, name: string, team: DeveloperId | undefined): readonly Claimant[] => {
-  const all = services.implied.named(name).map(firstOf)
-  const owned = all.filter(({ developerId }) => team === undefined || developerId === team)
+  const owned = services.implied.named(name, team).map(firstOf)
   const exact = owned.filter((record) => plainName(record.name) === name)
   return exact.length > 0 ? exact : owned
 }

@@ -5,6 +5,7 @@ import {
   type EntityRecord,
   entityTypeOf,
   foldText,
+  isWatcher,
   parseDeveloperId,
   recordIn,
   tombstoneIn,
@@ -99,6 +100,7 @@ export class Listing {
     const ids = developer === undefined ? [] : [...this.#state.owned.entities(developer)]
     const wanted = category && foldText(category)
     return this.#read(ids.filter((id) => id.startsWith(idPrefix) && (after === undefined || id > after)))
+      .filter(({ record }) => !isWatcher(record))
       .filter(({ record }) => type === undefined || entityTypeOf(record.id) === type)
       .filter(({ record }) => wanted === undefined || categoryOf(record) === wanted)
       .map(({ record }) => record.id)

@@ -77,6 +77,10 @@ export class Publisher implements Member {
     return this.#of.health()
   }
 
+  get isStarting(): boolean {
+    return !this.#isActive && this.#tried?.state === 'starting' && !this.#stop.signal.aborted
+  }
+
   get isWriting(): boolean {
     return this.#writing !== undefined
   }

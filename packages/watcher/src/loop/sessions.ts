@@ -11,6 +11,8 @@ export interface Member {
   readonly self: Self | undefined
   /** It keeps running when the watcher stops, and so says no goodbye then. */
   readonly outlivesWatcher: boolean
+  /** Its last goodbye says that it is still starting. */
+  readonly isStarting: boolean
   health(): JsonObject | undefined
   /** A node has accepted it on a new connection, and has its record as of this time. */
   onServed(updatedAtMs: number | undefined, url: string): void
@@ -42,6 +44,8 @@ export class Sessions {
   readonly #init: SessionsInit
   readonly #all = new Set<Open>()
   readonly #changes = new Map<Member, GoodbyeReason | undefined>()
+  /** Members that report on themselves. */
+  readonly #own = new Set<Member>()
   #timer: NodeJS.Timeout | undefined
   #isStopped = false
 
@@ -53,8 +57,11 @@ export class Sessions {
   set(member: Member, goodbye?: GoodbyeReason): void {
     if (this.#isStopped) return
     this.#changes.set(member, goodbye)
-    if (member.self !== undefined) this.#flush()
-    else this.#timer ??= setTimeout(() => this.#flush(), GATHER_MS)
+    if (member.self === undefined) this.#timer ??= setTimeout(() => this.#flush(), GATHER_MS)
+    else {
+      this.#own.add(member)
+      this.#flush()
+    }
   }
 
   /** Ends the pause of a session that a node has closed because it did not know this entity. */
@@ -75,11 +82,14 @@ export class Sessions {
 
   /** @param isUnderstood the registry tells the end of a watcher from that of its entries. */
   async stop(reason: GoodbyeReason, isUnderstood: boolean): Promise<void> {
+    // It has left its session, and would count as starting although it has ended.
+    const starting = [...this.#own].filter(({ isStarting }) => isStarting)
+    for (const member of starting) this.set(member, reason)
     this.#isStopped = true
     clearTimeout(this.#timer)
     await Promise.all(
       [...this.#all].map(({ session, outlivesWatcher }) =>
-        session.stop({ reason, goodbye: !(outlivesWatcher && isUnderstood) }),
+        session.stop({ reason, goodbye: !(outlivesWatcher && isUnderstood), evenIfNeverActive: starting.length > 0 }),
       ),
     )
   }

@@ -23,7 +23,7 @@ export interface Catalog {
   /** Returns the entities of a service, of any status, in ascending order of id. */
   entities(id: ServiceId): readonly EntityView[]
   instances(id: ServiceId): readonly Instance[]
-  /** Reads all entities of its service. */
+  /** Reads only the observers of the entity, and so never finds it replaced. */
   instanceOf(entity: EntityId): Instance | undefined
   /** Returns the health of a service that exists. */
   health(id: ServiceId): ServiceHealth | undefined

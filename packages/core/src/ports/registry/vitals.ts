@@ -43,6 +43,8 @@ export interface EntityVitals {
   /** A watcher sends its beats. `vouched`: this node has the entity of that watcher. */
   readonly observed: 'vouched' | 'alone' | undefined
   /** The node that has gossiped its newest beat. */
+  /** Its watcher runs, and has sent no heartbeat for it during the threshold. */
+  readonly isNeglected: boolean
   readonly home: NodeId | undefined
   /** The newest known beat. Undefined if the entity never sent one. */
   readonly beat: Beat | undefined

@@ -7,10 +7,12 @@ import { objectIn } from '../keys.ts'
 interface Life {
   startedMs?: number
   /** Time of a signal that asks it to end. */
-  askedMs?: number
+  askedMs?: number | undefined
   isKilled?: boolean
   isOutOfMemory?: boolean
   exitCode?: number
+  /** The engine restarts a container sooner than its crash shows in a list. */
+  followsCrash?: boolean
 }
 
 /** SIGINT, SIGQUIT, SIGTERM, and SIGWINCH, with which httpd stops. Others ask for a reload. */
@@ -20,6 +22,9 @@ const STOP_MS = 600_000
 const [BY_SIGTERM, BY_SIGKILL] = [143, 137]
 const LIVES_MAX = 20_000
 const LINE_CHARS_MAX = 2 ** 20
+
+const hasCrashed = ({ askedMs, exitCode = 0 }: Life): boolean =>
+  askedMs === undefined && exitCode !== 0 && exitCode !== BY_SIGTERM
 
 export class Lives {
   readonly #lives = new Map<string, Life>()
@@ -37,7 +42,11 @@ export class Lives {
   }
 
   /** Returns what a target needs to know of the life of its container. `isRemoved`: this was its last entry in the list. */
-  of(container: JsonObject, nowMs: number, isRemoved = false): Pick<Target, 'startedMs' | 'end'> & { down?: string } {
+  of(
+    container: JsonObject,
+    nowMs: number,
+    isRemoved = false,
+  ): Pick<Target, 'startedMs' | 'end' | 'startPeriodMs' | 'down'> {
     const life = this.#lives.get(String(container.Id)) ?? {}
     const startedMs = life.startedMs ?? 1_000 * Number(container.Created ?? 0)
     const isAsked = life.askedMs !== undefined && (life.exitCode !== undefined || nowMs - life.askedMs < STOP_MS)
@@ -45,7 +54,11 @@ export class Lives {
     const code = life.exitCode ?? (listed === undefined ? undefined : Number(listed))
     const isLeaving = isRemoved || container.State === 'removing'
     if (code === undefined || (container.State === 'running' && !isRemoved))
-      return { startedMs, end: isAsked || isLeaving || container.State === 'created' ? 'stopped' : undefined }
+      return {
+        startedMs,
+        end: isAsked || isLeaving || container.State === 'created' ? 'stopped' : undefined,
+        ...(life.followsCrash === true && { startPeriodMs: 0 }),
+      }
     if (isAsked || code === 0 || code === BY_SIGTERM || (isLeaving && life.isKilled === true))
       return { startedMs, end: 'stopped' }
     const down =
@@ -57,7 +70,9 @@ export class Lives {
     const { ID: id, Attributes: attributes } = objectIn(actor)
     if (typeof id !== 'string' || !['start', 'kill', 'oom', 'die', 'died'].includes(String(action))) return
     const { signal = '15', exitCode, containerExitCode: ofPodman } = objectIn(attributes)
-    const life: Life = action === 'start' ? { startedMs: nowMs } : (this.#lives.get(id) ?? {})
+    const known = this.#lives.get(id) ?? {}
+    if (known.exitCode === undefined && nowMs - (known.askedMs ?? nowMs) > STOP_MS) known.askedMs = undefined
+    const life: Life = action === 'start' ? { startedMs: nowMs, followsCrash: hasCrashed(known) } : known
     if (action === 'kill' && STOP_SIGNALS.includes(String(signal))) life.askedMs = nowMs
     else if (action === 'kill') life.isKilled ||= String(signal) === '9'
     else if (action === 'oom') life.isOutOfMemory = true
