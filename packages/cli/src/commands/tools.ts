@@ -44,7 +44,8 @@ export const tools = (command: Command) => {
     const path = `/v1/tools/${subjectOf(named)}`
     const found = await read<ToolsAnswer>(context, `${path}?${new URLSearchParams({ hash })}`)
     // Programs read the id of the entity that they named.
-    const answer = named.service?.implied === true && named.id !== undefined ? { ...found, id: named.id } : found
+    const answer =
+      named.service?.implied === true && named.id !== undefined ? Object.assign(found, { id: named.id }) : found
     if (isDiff) {
       const query = new URLSearchParams({ from, to: answer.hash })
       context.result(diffViews(context, answer, await read<ToolsDiff>(context, `${path}/diff?${query}`)))
