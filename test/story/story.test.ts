@@ -148,6 +148,7 @@ test('the story', async (t) => {
       ],
     )
     assert.equal((await nodes[1].ask('/v1/services')).total, 0, 'released programs see what they saw')
+    assert.match(await nodes[1].command('search', '--name', 'ledger'), /^NAME.*\nledger +2 of 2 healthy.*\n$/)
     assert.match(await nodes[1].command('tools', 'ledger'), /tide_9/)
     assert.match(await nodes[1].command('history', 'ledger'), /uptime +100 %/)
     assert.match(await nodes[1].command('call', 'ledger', 'tide_1', '--json'), /"content"/)

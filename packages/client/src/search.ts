@@ -45,6 +45,8 @@ export interface SearchQuery extends Selection {
   readonly service?: string
   /** With `service`, all instances of a service are one hit. */
   readonly group?: 'service'
+  /** With `group`, so are the watched entries of an implied service, within each page. */
+  readonly implied?: boolean
   /** Hits per page. The node has a default and a maximum. */
   readonly limit?: number
   /** `next_cursor` of the previous page. */
@@ -73,6 +75,7 @@ export const searchPath = (query: SearchQuery): string => {
     if (value !== undefined) params.set(name, value)
   }
   if (query.federated === true) params.set('federated', 'true')
+  if (query.implied === true) params.set('implied', 'true')
   selectionParams(query, params)
   if (limit !== undefined) params.set('limit', String(limit))
   const search = params.toString()

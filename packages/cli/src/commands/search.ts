@@ -99,7 +99,10 @@ export const search = (command: Command) => {
     const isList = isGrouped && !context.json && !context.quiet && isUnfiltered(query)
     return printAnswer(context, options, async (signal) => {
       if (options.allNodes === true) return everywhere(context, query)
-      return (isList && (await list(context, limit, signal))) || here(context, client, { ...query, limit }, signal)
+      const implied = isGrouped && !context.json && !context.quiet
+      return (
+        (isList && (await list(context, limit, signal))) || here(context, client, { ...query, limit, implied }, signal)
+      )
     })
   }
 }

@@ -83,7 +83,7 @@ export const Search = () => {
   }
   const isLinked = url.searchParams.has('links')
   if (isLinked) filters.set('federated', 'true')
-  const path = `/v1/search?${filters}&group=service`
+  const path = `/v1/search?${filters}&group=service&implied=true`
   const first = useApi<SearchAnswer>(`${path}&limit=${PAGE}`, isLinked ? linkVersion(nowMs) : live.version)
   const pages = Number(url.searchParams.get('pages')) || 0
   const more = useMore(path, pages, first.value)

@@ -83,6 +83,9 @@ const TARGET = {
   offset: PAGE_OFFSET,
   enrich: field.flag({ description: 'Includes the cards that are cached or arrive within the time limit.' }),
   federated: field.flag({ description: 'Also searches the linked registries that the caller may use.' }),
+  implied: field.flag({
+    description: 'With group=service: the watched entries of an implied service are one result too.',
+  }),
 }
 
 /** A lookup by id or name ignores these fields, also if they are invalid. */
@@ -136,7 +139,8 @@ const SearchSchema = schemaOfFields({ ...TARGET, ...FILTERS })
 export const SEARCH_FIELDS: ReadonlySet<string> = new Set(Object.keys(SearchSchema.properties))
 
 export const parseSearch = (fields: JsonObject, caps: SearchCaps): Result<SearchInput> => {
-  const target = parseFields(TARGET, fields)
+  // Earlier releases ignored this name, whatever its value.
+  const target = parseFields(TARGET, { ...fields, implied: false })
   if (!target.ok) return target
   const { query, fqan, offset } = target.value
   const serviceId = parseServiceId(fqan)
@@ -182,6 +186,7 @@ export interface ParsedSearch {
   readonly input: SearchInput
   readonly hasCards: boolean
   readonly isFederated: boolean
+  readonly groupsImplied: boolean
   readonly ignored: readonly string[]
   readonly warnings: readonly string[]
 }
@@ -194,6 +199,7 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
     if (fields === undefined) return noJsonObject(bodyText(request))
     const enrich = TARGET.enrich.read(fields.enrich, 'enrich')
     const federated = TARGET.federated.read(fields.federated, 'federated')
+    const implied = TARGET.implied.read(fields.implied, 'implied')
     const invalid = invalidFilters(fields)
     const valid =
       invalid.size === 0 ? fields : Object.fromEntries(Object.entries(fields).filter(([name]) => !invalid.has(name)))
@@ -205,6 +211,7 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
       input,
       hasCards: enrich.ok && enrich.value,
       isFederated: federated.ok && federated.value,
+      groupsImplied: implied.ok && implied.value && fields.group === 'service',
       ignored: ignoredFields(fields, invalid),
       warnings: [...invalid.values()],
     }))

@@ -1,6 +1,6 @@
 /** `POST /v1/search` and `GET /v1/search`. */
 
-import { routable, type SearchAnswer, type SearchAnswerHit } from '@rollcall/core'
+import type { SearchAnswer, SearchAnswerHit } from '@rollcall/core'
 import { bodyText, queryOf, type RouteDocs, unknownNames, warn } from '@rollcall/http'
 import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
@@ -10,11 +10,10 @@ import type { FoundHit, LinkedAnswer } from '../ports/links.ts'
 import { type Route, route } from '../route.ts'
 import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
 import { foreignJson, unansweredIn } from '../views/foreign-view.ts'
-import { routesJson } from '../views/instance-view.ts'
-import { GroupedAnswerSchema, HIT_INSTANCES_MAX, type SearchAnswerJson } from '../views/search-schemas.ts'
-import { readService } from '../views/service-view.ts'
+import { GroupedAnswerSchema, type SearchAnswerJson } from '../views/search-schemas.ts'
 import { findLocally } from './find.ts'
 import { type ParsedSearch, SEARCH_FIELDS, type SearchInput, searchIn } from './parse-search.ts'
+import { groupsOf, REPEATED } from './search-groups.ts'
 
 /** Maximum total length of the cards in one response, characters. */
 const CARD_CHARS_MAX = 512 * 1024
@@ -72,7 +71,7 @@ const formFields = (body: string): JsonObject | undefined => {
 
 const search = async (
   context: GatewayContext,
-  { input, hasCards, isFederated, ignored, warnings }: ParsedSearch,
+  { input, hasCards, isFederated, groupsImplied, ignored, warnings }: ParsedSearch,
   reply: FastifyReply,
 ): Promise<Result<SearchAnswerJson>> => {
   const { clock, hourly } = context
@@ -93,7 +92,7 @@ const search = async (
     latencyMs,
   })
   const cards = hasCards ? await cardsOf(context, found.value, request.callerAddress) : undefined
-  const groups = await groupsOf(context, found.value)
+  const groups = await groupsOf(context.registry, found.value.hits, groupsImplied)
   return ok({
     ...answerJson(context, input, { cards, groups, latencyMs: clock.monotonicMs() - startedMs, ...found.value }),
     ...(ignored.length === 0 ? {} : { ignored_fields: [...ignored] }),
@@ -141,24 +140,6 @@ const matchedJson = (hit: SearchAnswerHit) => {
   }
 }
 
-/** Returns the declared services of a grouped search, by the hits that stand for them. */
-const groupsOf = async (
-  { registry }: GatewayContext,
-  { hits }: SearchAnswer,
-): Promise<ReadonlyMap<SearchAnswerHit, object>> => {
-  const groups = new Map<SearchAnswerHit, object>()
-  for (const hit of hits) {
-    const id = hit.instances && hit.entity.record.service?.id
-    const service = id && registry.catalog.get(id)
-    const reading = service && (await readService(registry, service))
-    if (reading === undefined) continue
-    const matching = new Set(hit.instances)
-    const routes = routable(reading.entities.filter((instance) => matching.has(instance.id)))
-    groups.set(hit, { service: { ...reading.json, ...routesJson(routes, HIT_INSTANCES_MAX) } })
-  }
-  return groups
-}
-
 const originJson = ({ entity, origin, alsoIn }: FoundHit) => ({
   ...(origin === undefined ? {} : foreignJson(entity, origin)),
   ...(alsoIn === undefined || alsoIn.length === 0 ? {} : { also_in: [...alsoIn] }),
@@ -180,9 +161,10 @@ const answerJson = (
   const { nodeId } = context.registry.cluster
   const offset = input.kind === 'search' ? input.request.offset : input.offset
   const isPaged = input.kind === 'search' && input.request.cursor === undefined && found.links === undefined
+  const shown = found.hits.filter((hit) => found.groups.get(hit) !== REPEATED)
   const foreignCount = found.links === undefined ? 0 : found.hits.filter(({ origin }) => origin !== undefined).length
   return {
-    results: found.hits.map((hit) =>
+    results: shown.map((hit) =>
       withFields(listedEntityJson(hit.entity, hit.origin ?? { ttlSeconds, nodeId }), {
         score: hit.score,
         score_breakdown: { ...NO_BREAKDOWN, ...hit.breakdown },
@@ -192,7 +174,7 @@ const answerJson = (
         ...cardJson(found.cards?.get(hit.entity.id)),
       }),
     ),
-    total_found: found.totalFound,
+    total_found: found.totalFound - (found.hits.length - shown.length),
     ...(found.inactiveFound === undefined ? {} : { inactive_found: found.inactiveFound }),
     ...(found.weak ? { weak: true } : {}),
     offset,
