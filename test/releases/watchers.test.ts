@@ -62,9 +62,16 @@ test('a fleet and single runs keep their ids, records and history, and nothing i
       })
       for (const run of runs) run.kill('SIGTERM')
       for (const { ended } of runs) assert.equal((await ended).code, 0)
-      const entities = await Promise.all(value.map(({ entity_id: id }) => client.get(id)))
-      // An update would show in the time, and a new registration would start a new history.
-      return entities.map((one) => [one.entity_id, one.name, one.registered_at, one.updated_at].join(' ')).sort()
+      const entities = await Promise.all(
+        value.map(({ entity_id: id }) => client.read(`/v1/entities/${id}?field_times=true`)),
+      )
+      // An update would show in the times, and a new registration would start a new history.
+      return entities
+        .map(({ entity_id: id, name, registered_at: registered, field_times: all }) => {
+          const { watcher_proof: _, verdict: __, ...times } = all
+          return JSON.stringify([id, name, registered, times])
+        })
+        .sort()
     }
     const before = await listed(
       commands.map((args) => {
