@@ -21,7 +21,7 @@ describe('options', () => {
     atDesk(async (desk) => {
       const { stdout } = await desk.call(['dev', '--help'])
       const defaults = [...stdout.matchAll(/\(default:\s+([^),\s]+)[,)]/g)].map(([, value]) => value)
-      assert.deepEqual(defaults, ['3', '3', '3', '".data/cluster"', '8081', '9001', '$ROLLCALL_TOKEN'])
+      assert.deepEqual(defaults, ['3', '3', '".data/cluster"', '8081', '9001', '$ROLLCALL_TOKEN'])
     }))
 
   test('are rejected with the value and the allowed range', () =>

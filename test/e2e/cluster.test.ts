@@ -7,6 +7,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { RollcallClient } from '@rollcall/client'
+import { atDesk } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { freePortRange } from './support/free-port-range.ts'
 import { until } from './support/wait.ts'
@@ -53,7 +55,32 @@ const isRunning = (pid: number): boolean => {
 
 const pidsIn = (text: string): number[] => [...text.matchAll(/\(pid (\d+)\)/g)].map(([, pid]) => Number(pid))
 
-test('three agents and three instances are active on all three nodes, and Ctrl-C stops every process', async () => {
+/** Waits until the node lists exactly these services. */
+const lists = (port: number, expected: readonly string[]) =>
+  until(SHOWN_MS, 'the list of services', async () => {
+    const { services } = await new RollcallClient({ registries: [`http://127.0.0.1:${port}`] }).services({
+      implied: true,
+    })
+    const seen = services.map(({ title, state, counts }) => `${title} ${state} ${counts.total}`)
+    assert.deepEqual(seen.sort(), expected)
+    return true
+  })
+
+const SHOP = ['demo/checkout healthy 3', 'helpdesk healthy 1', 'inventory healthy 1', 'shipping healthy 1']
+
+const CALLS = [
+  ['inventory list_products', /"title":"Steel kettle/],
+  ['inventory check_stock -d {"sku":"teapot"}', /^{"sku":"teapot","in_stock":0}$/m],
+  ['inventory check_stock -d {"sku":"anvil"}', /validation error/i],
+  ['shipping list_carriers', /"carrier":"express"/],
+  ['shipping quote_parcel -d {"weight_kg":1.2}', /"standard","days":4,"price_eur":6}/],
+  ['helpdesk list_articles', /"Warranty"/],
+  ['helpdesk search_articles -d {"word":"Refund"}', /^\[{"title":"Returns"[^{]*$/],
+  ['checkout list_payment_methods', /"card"/],
+  ['demo/checkout price_order -d {"sku":"mug","quantity":2}', /"total_eur":28.56}/],
+] as const
+
+test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops every process', async () => {
   const port = await freePortRange(6)
   const { child, seen, ended, shown } = startCluster(port)
   await shown(/^all 3 agents are active on all 3 nodes$/m)
@@ -63,6 +90,18 @@ test('three agents and three instances are active on all three nodes, and Ctrl-C
     const { total_found }: { total_found: number } = JSON.parse(await answer.text())
     assert.equal(total_found, 6)
   }
+  await lists(port, SHOP)
+  await atDesk(async (desk) => {
+    for (const [words, answer] of CALLS) {
+      const { stdout, stderr } = await desk.call([
+        'call',
+        ...words.split(' '),
+        '--registry',
+        `http://127.0.0.1:${port}`,
+      ])
+      assert.match(stdout + stderr, answer)
+    }
+  })
   assert.match(seen.text, /^agents with Zynd's SDKs .* without --fast/m)
   const pids = pidsIn(seen.text)
   assert.equal(pids.length, 9)
@@ -87,7 +126,30 @@ test('a restart reuses the agents; a killed instance is suspect; a killed node i
   await shown(/^1 of 3 nodes not responding$/m)
   child.kill('SIGTERM')
   assert.equal(await ended, 1)
-  assert.equal(new Set(seen.text.match(/(?<=^agent-\d +)zns:\w+…(?=( +active){3}$)/gm)).size, 3, seen.text)
+  assert.equal(
+    new Set(seen.text.match(/(?<=^(?:inventory|shipping|helpdesk) +)zns:\w+…(?=( +active){3}$)/gm)).size,
+    3,
+    seen.text,
+  )
+})
+
+test('--agents starts numbered agents, and the next start lists none of them, even if they were killed', async () => {
+  const port = await freePortRange(6)
+  const numbered = startCluster(port, '--nodes', '1', '--agents', '2', '--instances', '0', '--fresh')
+  await numbered.shown(/^all 2 agents are active on all 1 nodes$/m)
+  await lists(port, ['agent-1 healthy 1', 'agent-2 healthy 1'])
+  process.kill(Number(/^agent-2 +\(pid (\d+)\)/m.exec(numbered.seen.text)?.[1]), 'SIGKILL')
+  await numbered.shown(/^agent-2 ended unexpectedly/m)
+  numbered.child.kill('SIGINT')
+  await numbered.ended
+  const shop = startCluster(port, '--nodes', '1')
+  await lists(port, SHOP)
+  shop.child.kill('SIGINT')
+  assert.equal(await shop.ended, 0)
+  const again = startCluster(port, '--nodes', '1', '--agents', '1', '--instances', '0')
+  await lists(port, ['agent-1 healthy 1', 'demo/checkout stopped 0'])
+  again.child.kill('SIGINT')
+  assert.equal(await again.ended, 0)
 })
 
 test('the error lists busy ports and options for a second cluster, and --fresh removes only the data of earlier runs', async () => {
@@ -113,8 +175,8 @@ test('the error lists busy ports and options for a second cluster, and --fresh r
   again.child.kill('SIGINT')
   assert.equal(await again.ended, 0)
   assert.deepEqual(
-    ['mine.txt', 'logs/mine.log', 'node-9'].map((name) => existsSync(join(data, name))),
-    [true, true, false],
+    ['mine.txt', 'logs/mine.log', 'node-9', 'agent-inventory'].map((name) => existsSync(join(data, name))),
+    [true, true, false, false],
   )
   assert.ok(!existsSync(join(data, '.gitignore')), 'a folder of the user stays visible to git')
 })

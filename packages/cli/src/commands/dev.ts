@@ -23,7 +23,7 @@ const integer =
 /** `rollcall dev`: runs a cluster on this machine until it is stopped. `npm run cluster` starts it in a checkout. */
 export const dev = (command: Command) => {
   command
-    .description('run a cluster with demo agents and a demo service on this machine until it is stopped')
+    .description('run a cluster with the MCP servers of a demo shop on this machine until it is stopped')
     .option(
       '--import <file>',
       'list the servers of this file instead of the demo, as import reads it; repeatable',
@@ -31,10 +31,14 @@ export const dev = (command: Command) => {
     )
     .option('--start', 'with --import: start each local MCP server once to read its tools, without asking')
     .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
-    .option('--agents <n>', 'number of demo agents (default: 3, or 0 with --import)', integer(0, AGENTS_MAX))
+    .option(
+      '--agents <n>',
+      'list agent-1 to agent-N, without tools, instead of inventory, shipping and helpdesk',
+      integer(0, AGENTS_MAX),
+    )
     .option(
       '--instances <n>',
-      'number of instances of the demo service (default: 3, or 0 without agents)',
+      'number of instances of demo/checkout (default: 3, or 0 without agents)',
       integer(0, AGENTS_MAX),
     )
     .option('--data <dir>', 'directory for stores, keys and logs', '.data/cluster')
@@ -45,10 +49,11 @@ export const dev = (command: Command) => {
     .option('--no-open', 'do not open the dashboard in a browser')
   return async (
     context: Context,
-    given: Omit<ClusterOptions, 'agents' | 'instances'> & Partial<ClusterOptions> & ImportOptions,
+    given: Omit<ClusterOptions, 'agents' | 'hasShop' | 'instances'> & Partial<ClusterOptions> & ImportOptions,
   ): Promise<number> => {
-    const agents = given.agents ?? (given.import === undefined ? 3 : 0)
-    const options = { instances: agents === 0 ? 0 : 3, ...given, agents }
+    const hasShop = given.agents === undefined && given.import === undefined
+    const agents = given.agents ?? (hasShop ? 3 : 0)
+    const options = { instances: agents === 0 ? 0 : 3, ...given, agents, hasShop }
     checkOptions(options)
     if (given.start && given.import === undefined) throw new UsageError('--start needs --import.')
     const imported =

@@ -1,5 +1,5 @@
 /**
- * Starts a local cluster of nodes, demo agents and a demo service, and shows the status of each entity as seen by each node.
+ * Starts a local cluster of nodes and demo services, and shows the status of each entity as seen by each node.
  *
  * Each node (`rollcall node start`) and agent (`rollcall run`) is a separate process, which can be killed, paused or restarted
  * by hand to observe failure detection. Ctrl-C stops all of them. The exit code is 1 if a process ended unexpectedly.
@@ -13,6 +13,7 @@ import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { Child } from './child.ts'
+import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
 import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './view.ts'
@@ -20,6 +21,8 @@ import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } f
 export interface ClusterOptions {
   readonly nodes: number
   readonly agents: number
+  /** The agents are the services of the shop instead of numbered ones. */
+  readonly hasShop: boolean
   /** Instances of the demo service. */
   readonly instances: number
   readonly data: string
@@ -47,6 +50,7 @@ export class Cluster {
   readonly #options: ClusterOptions
   readonly #dataDir: string
   readonly #plans: NodePlan[]
+  readonly #demo: Demo
   readonly #screen = new Screen(process.stdout)
   readonly #stopping = new AbortController()
   readonly #nodes: Child[] = []
@@ -56,6 +60,7 @@ export class Cluster {
   constructor(options: ClusterOptions) {
     this.#options = options
     this.#dataDir = resolve(options.data)
+    this.#demo = new Demo(this.#dataDir)
     this.#plans = Array.from({ length: options.nodes }, (_, index) => {
       const http = options.httpPort + index
       const name = `node-${index + 1}`
@@ -72,7 +77,7 @@ export class Cluster {
       const relays = await relayPorts(this.#plans)
       for (const [at, plan] of this.#plans.entries()) this.#nodes.push(this.#startNode(plan, relays[at] ?? 0))
       await this.#waitUntilReady()
-      for (let number = 1; number <= this.#options.agents; number++) this.#agents.push(this.#startAgent(number))
+      await this.#startAgents()
       await this.#startInstances()
       this.#startWatcher()
       this.#printSummary()
@@ -98,9 +103,11 @@ export class Cluster {
     mkdirSync(join(this.#dataDir, 'logs'), { recursive: true })
     if (this.#options.fresh) {
       // Other files in the folder belong to the user.
-      removeMatches(this.#dataDir, /^(?:(?:node|agent)-\d+|(?:cluster|watcher)\.key)$/)
+      removeMatches(this.#dataDir, /^(?:node-\d+|(?:cluster|watcher)\.key)$/)
+      removeMatches(this.#dataDir, AGENT_FOLDER)
       for (const file of [OWNER_FILE, SECRET_FILE]) rmSync(join(this.#dataDir, file), { force: true })
       removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)
+      for (const name of SHOP_AGENTS) rmSync(join(this.#dataDir, 'logs', `${name}.log`), { force: true })
     }
   }
 
@@ -119,41 +126,31 @@ export class Cluster {
     ])
   }
 
-  #startAgent(number: number): Child {
-    const name = `agent-${number}`
-    const key = join(this.#dataDir, name, 'key.json')
-    return this.#start(name, [
-      ...['run', '--no-detect', '--name', name, '--url', `http://127.0.0.1:${7_000 + number}`, '--category', 'demo'],
-      ...['--tags', `demo,${name}`, '--summary', `Demo agent number ${number}`],
-      ...['--key', key],
-      ...this.#registryFlags(number),
-    ])
+  async #startAgents(): Promise<void> {
+    if (this.#stopping.signal.aborted) return
+    const { agents, hasShop } = this.#options
+    const runs = hasShop
+      ? await Promise.all(SHOP_AGENTS.map((name, index) => this.#demo.shopAgent(name, index + 1)))
+      : Array.from({ length: agents }, (_, index) => this.#demo.numberedAgent(index + 1))
+    await this.#demo.removeEarlierAgents(this.#urls).catch((error: unknown) => {
+      this.#screen.print(`the agents of an earlier run stay listed: ${error instanceof Error ? error.message : error}`)
+    })
+    for (const [index, { name, args }] of runs.entries())
+      this.#agents.push(this.#start(name, [...args, ...this.#registryFlags(index + 1)]))
   }
 
   async #startInstances(): Promise<void> {
     const { instances } = this.#options
     if (instances === 0 || this.#stopping.signal.aborted) return
-    const secret = await createDemoService(
-      this.#dataDir,
-      this.#plans.map(({ url }) => url),
-    )
+    const secret = await createDemoService(this.#dataDir, this.#urls)
     for (let number = 1; number <= instances; number++) {
-      const args = [
-        ...[
-          'run',
-          '--no-detect',
-          '--url',
-          `http://127.0.0.1:${7_200 + number}`,
-          '--category',
-          'demo',
-          '--version',
-          '1.0.0',
-        ],
-        ...['--label', `instance:${number}`, '--summary', 'Demo service with several instances'],
-        ...this.#registryFlags(number),
-      ]
-      this.#agents.push(this.#start(`${DEMO_SERVICE}-${number}`, args, secret))
+      const { name, args } = await this.#demo.instance(number)
+      this.#agents.push(this.#start(name, [...args, ...this.#registryFlags(number)], secret))
     }
+  }
+
+  get #urls(): readonly string[] {
+    return this.#plans.map(({ url }) => url)
   }
 
   #startWatcher(): void {
@@ -217,16 +214,19 @@ export class Cluster {
     for (const { name, url } of this.#plans) this.#screen.print(`${name}  ${url}  (pid ${pids.get(name)})`)
     for (const { name, pid } of this.#agents) this.#screen.print(`${name}  (pid ${pid})`)
     const victim = this.#agents.at(-1)
+    const { hasShop, agents, data } = this.#options
+    const [first] = this.#plans
+    if (hasShop)
+      this.#screen.print(`to call a tool: npx rollcall call inventory list_products --registry ${first?.url}`)
     if (this.#options.instances > 0)
       this.#screen.print(`to see the service ${DEMO_HANDLE}/${DEMO_SERVICE} lose an instance: kill -9 ${victim?.pid}`)
     if (this.#options.fast)
       this.#screen.print(
         "agents with Zynd's SDKs send a heartbeat every 30 s; start the cluster without --fast for them",
       )
-    if (this.#options.agents > 0)
-      this.#screen.print(`to remove or ban agents: npx rollcall ban agent-1 --data ${shellQuote(this.#options.data)}`)
+    const agent = hasShop ? 'helpdesk' : 'agent-1'
+    if (agents > 0) this.#screen.print(`to remove or ban agents: npx rollcall ban ${agent} --data ${shellQuote(data)}`)
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.\n`)
-    const [first] = this.#plans
     if (this.#options.open && process.stdout.isTTY === true && first !== undefined) openBrowser(first.url, this.#screen)
   }
 
@@ -279,6 +279,7 @@ export class Cluster {
     this.#stopping.abort()
     this.#screen.print('stopping …')
     await Promise.all(this.#agents.map((agent) => this.#stopOne(agent, STOP_AGENT_MS)))
+    this.#demo.close()
     await Promise.all(this.#nodes.map((node) => this.#stopOne(node, STOP_NODE_MS)))
   }
 

@@ -25,7 +25,8 @@ export const createDemoService = async (dataDir: string, registries: readonly st
   return secret
 }
 
-const ignore =
+/** Returns a handler of rejections that lets those with these codes pass. */
+export const ignore =
   (...codes: readonly string[]) =>
   (error: unknown): undefined => {
     if (!(error instanceof RollcallError) || !codes.includes(error.code)) throw error

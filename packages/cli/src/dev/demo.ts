@@ -1,0 +1,91 @@
+/** Decides which agents `rollcall dev` lists, and serves their tools from its own process. */
+import { readdirSync } from 'node:fs'
+import type { Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { RollcallClient } from '@rollcall/client'
+import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
+import { entityIdOf } from '@rollcall/protocol'
+import { DEMO_SERVICE, ignore } from './demo-service.ts'
+import type { ShopName } from './shop.ts'
+import { MCP_PATH, serveShop } from './shop-server.ts'
+
+/** The services with one instance. */
+export const SHOP_AGENTS = ['inventory', 'shipping', 'helpdesk'] as const
+/** Folders of agents in the data folder. Those of the shop have a prefix, because the user may have a folder `inventory`. */
+export const AGENT_FOLDER = new RegExp(`^agent-(?:\\d+|${SHOP_AGENTS.join('|')})$`)
+
+const HOST = '127.0.0.1'
+const AGENT_PORTS_FROM = 7_000
+const INSTANCE_PORTS_FROM = 7_200
+
+/** One `rollcall run`, without the addresses of the nodes. */
+export interface Run {
+  readonly name: string
+  readonly args: readonly string[]
+}
+
+export class Demo {
+  readonly #dataDir: string
+  readonly #servers: Server[] = []
+  readonly #folders = new Set<string>()
+
+  constructor(dataDir: string) {
+    this.#dataDir = dataDir
+  }
+
+  /** An agent without tools, at whose URL nothing answers. */
+  numberedAgent(number: number): Run {
+    const name = `agent-${number}`
+    const args = [
+      ...['run', '--no-detect', '--name', name, '--url', `http://${HOST}:${AGENT_PORTS_FROM + number}`],
+      ...['--category', 'demo', '--tags', `demo,${name}`, '--summary', `Demo agent number ${number}`],
+    ]
+    return { name, args: [...args, ...this.#keyFlags(name)] }
+  }
+
+  async shopAgent(name: ShopName, number: number): Promise<Run> {
+    const served = await this.#serve(name, AGENT_PORTS_FROM + number)
+    return { name, args: [...served, '--name', name, '--tags', 'demo', ...this.#keyFlags(`agent-${name}`)] }
+  }
+
+  async instance(number: number): Promise<Run> {
+    const served = await this.#serve(DEMO_SERVICE, INSTANCE_PORTS_FROM + number)
+    return { name: `${DEMO_SERVICE}-${number}`, args: [...served, '--label', `instance:${number}`] }
+  }
+
+  /** Deregisters the agents of earlier runs that this one lacks. Those that were killed would be listed as failed. */
+  async removeEarlierAgents(registries: readonly string[]): Promise<void> {
+    for (const folder of readdirSync(this.#dataDir)) {
+      if (!AGENT_FOLDER.test(folder) || this.#folders.has(folder)) continue
+      const key = await readKeyFile(this.#keyFile(folder))
+      if (!key.ok) continue
+      const signer = nativeSigner(key.value.seed)
+      await new RollcallClient({ registries, signer })
+        .deregister(entityIdOf('agent', signer.publicKey))
+        .catch(ignore('entity_not_found', 'entity_deregistered', 'banned'))
+    }
+  }
+
+  close(): void {
+    for (const server of this.#servers) server.close().closeAllConnections()
+  }
+
+  /** Takes any free port if this one is in use, as by a second cluster. */
+  async #serve(name: ShopName, wanted: number): Promise<readonly string[]> {
+    const server = await serveShop(name, HOST, wanted).catch(() => serveShop(name, HOST, 0))
+    this.#servers.push(server)
+    const { port } = server.address() as AddressInfo
+    // With a check, it is active only once its tools are listed.
+    return ['run', '--url', `http://${HOST}:${port}${MCP_PATH}`, '--check', 'auto', '--category', 'demo']
+  }
+
+  #keyFlags(folder: string): readonly string[] {
+    this.#folders.add(folder)
+    return ['--key', this.#keyFile(folder)]
+  }
+
+  #keyFile(folder: string): string {
+    return join(this.#dataDir, folder, 'key.json')
+  }
+}
