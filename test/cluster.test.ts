@@ -111,6 +111,12 @@ describe('the table', () => {
     assert.equal(areActiveEverywhere([both, report({ a: 'active', b: 'inactive' })], 2), false)
     assert.equal(areActiveEverywhere([both, undefined], 2), false)
   })
+
+  test('areActiveEverywhere waits for tools, which can follow the first heartbeat', () => {
+    const entities = new Map([['zns:a', { name: 'a', status: 'active', hasTools: true }]])
+    assert.equal(areActiveEverywhere([report({}, { entities })], 1, 1), true)
+    assert.equal(areActiveEverywhere([report({ a: 'active' })], 1, 1), false)
+  })
 })
 
 describe('the screen', () => {

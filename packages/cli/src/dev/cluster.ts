@@ -233,13 +233,13 @@ export class Cluster {
   async #watch(): Promise<void> {
     const names = this.#plans.map(({ name }) => name)
     const joiningUntil = Date.now() + JOINING_MS
-    const { agents, instances } = this.#options
+    const { agents, instances, hasShop } = this.#options
     let announced = agents === 0
     let isJoining = true
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
-      const areAgentsActive = areActiveEverywhere(reports, agents + instances)
+      const areAgentsActive = areActiveEverywhere(reports, agents + instances, (hasShop ? agents : 0) + instances)
       isJoining &&= Date.now() < joiningUntil && !(areAgentsActive && haveConverged(reports))
       this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining }))
       if (!announced && areAgentsActive) {

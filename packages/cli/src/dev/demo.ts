@@ -76,7 +76,6 @@ export class Demo {
     const server = await serveShop(name, HOST, wanted).catch(() => serveShop(name, HOST, 0))
     this.#servers.push(server)
     const { port } = server.address() as AddressInfo
-    // With a check, it is active only once its tools are listed.
     return ['run', '--url', `http://${HOST}:${port}${MCP_PATH}`, '--check', 'auto', '--category', 'demo']
   }
 

@@ -9,7 +9,7 @@ const DEFAULT_ROWS = 40
 /** Status of each entity by id, as reported by one node, and the node's view of convergence. */
 export type NodeReport = {
   /** At most 100. */
-  entities: ReadonlyMap<string, { name: string; status: string }>
+  entities: ReadonlyMap<string, { name: string; status: string; hasTools?: boolean }>
   counts: Counts
   converged: boolean
   reasons: readonly string[]
@@ -48,9 +48,9 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
   const results = Array.isArray(search.results) ? search.results.filter(isObject) : []
   const reasons = Array.isArray(cluster.reasons) ? cluster.reasons.map(String) : []
   const entities = new Map(
-    results.map(({ entity_id, name, status, suspect }) => [
+    results.map(({ entity_id, name, status, suspect, tools_count: tools }) => [
       String(entity_id),
-      { name: String(name), status: suspect === true ? 'suspect' : String(status) },
+      { name: String(name), status: suspect === true ? 'suspect' : String(status), hasTools: Number(tools) > 0 },
     ]),
   )
   const nodes = Array.isArray(cluster.nodes) ? cluster.nodes.filter(isObject) : []
@@ -68,11 +68,15 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
   }
 }
 
-/** Returns true if at least `count` entities are active on every node. */
-export function areActiveEverywhere(reports: readonly (NodeReport | undefined)[], count: number): boolean {
+/** Returns true if at least `count` entities are active on every node, and `withTools` of them have their tools. */
+export function areActiveEverywhere(
+  reports: readonly (NodeReport | undefined)[],
+  count: number,
+  withTools = 0,
+): boolean {
   return reports.every((report) => {
     const active = [...(report?.entities.values() ?? [])].filter(({ status }) => status === 'active')
-    return active.length >= count
+    return active.length >= count && active.filter(({ hasTools }) => hasTools).length >= withTools
   })
 }
 
