@@ -1,6 +1,7 @@
-# Three nodes, two demo agents and a demo service with three instances on one machine:
+# Three nodes on one machine, and the MCP servers of a demo shop: inventory, shipping, and demo/checkout with three instances.
 #
 #   docker compose up
+#   docker compose exec node-a rollcall call inventory list_products
 #   docker compose kill checkout-2      the dashboards show it as suspect within seconds
 #
 # Each node has its own store on its own volume. They share only the cluster key. The APIs and dashboards are at
@@ -53,6 +54,8 @@ x-settings: &settings
 x-token: &token
   ROLLCALL_TOKEN: ${ROLLCALL_DEMO_TOKEN:-}
 
+# container.js serves the tools of the demo on a port, and runs `rollcall` with its other arguments. For a server of your
+# own, write `rollcall run --url URL -- COMMAND`.
 x-agent: &agent
   <<: *container
   entrypoint: ["sh", "-c"]
@@ -71,8 +74,8 @@ x-instance: &instance
   # An instance needs only the secret. The demo shares the volume of the owner for it; pass it as a variable instead.
   volumes: ["checkout:/data:ro"]
   command:
-    - ROLLCALL_SERVICE=$$(cat /data/secret) exec rollcall run --no-detect --url http://$$(hostname):7003 --version 1.0.0
-      --category demo --summary 'A demo service with three instances'
+    - ROLLCALL_SERVICE=$$(cat /data/secret) exec node /app/packages/cli/dist/dev/container.js checkout 7003
+      run --url http://$$(hostname):7003/mcp --check auto --category demo
 
 services:
   node-a:
@@ -139,8 +142,9 @@ services:
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
     command:
-      - exec rollcall run --no-detect --name demo-agent-1 --url http://demo-agent-1:7001 --category demo --tags demo,first
-        --summary 'A demo agent that turns to node-a first'
+      - exec node /app/packages/cli/dist/dev/container.js inventory 7001
+        run --name inventory --url http://demo-agent-1:7001/mcp --check auto --category demo --tags demo,first
+        --summary 'Knows the products of the shop and their stock'
 
   demo-agent-2:
     <<: *agent
@@ -150,8 +154,9 @@ services:
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-b:8080,http://node-c:8080,http://node-a:8080
     command:
-      - exec rollcall run --no-detect --name demo-agent-2 --url http://demo-agent-2:7002 --category demo --tags demo,second
-        --summary 'A demo agent that turns to node-b first'
+      - exec node /app/packages/cli/dist/dev/container.js shipping 7002
+        run --name shipping --url http://demo-agent-2:7002/mcp --check auto --category demo --tags demo,second
+        --summary 'Quotes prices and delivery times for parcels'
 
   # Creates the service demo/checkout at the first start, and ends.
   checkout-owner:
