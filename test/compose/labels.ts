@@ -54,7 +54,7 @@ export const checkLabels = ({ docker, image, project, registry }: LabelsInit): P
       (await client.search({ name: 'labelled', status: 'any' })).results
     const shows = (expected: string): Promise<number> =>
       until(WAIT_MS, async () => {
-        const seen = (await listed()).map(({ version, status }) => `${version} ${status}`).sort()
+        const seen = (await listed()).map(({ version, state }) => `${version} ${state}`).sort()
         return seen.join(', ') === expected || `expected ${expected}, got ${seen.join(', ')}; ${watcher?.stderr}`
       })
     const ids = async (): Promise<string[]> => (await listed()).map(({ entity_id: id }) => id).sort()
@@ -64,24 +64,25 @@ export const checkLabels = ({ docker, image, project, registry }: LabelsInit): P
         DOCKER_HOST: `unix://${desk.path('engine.sock')}`,
       })
       const [first, second] = await Promise.all([start(1, 'a'), start(2, 'b')])
-      await shows('a active, b active')
+      await shows('a healthy, b healthy')
       const before = await ids()
       await docker(['rm', '-f', first])
-      await shows('a inactive, b active')
+      await shows('a stopped, b healthy')
       await start(1, 'c')
-      await shows('b active, c active')
+      await shows('b healthy, c healthy')
       cut()
       await watcher.printed(/lost the watch .*ENOENT/)
-      await shows('b active, c active')
+      await shows('b healthy, c healthy')
       // The checks go on without the engine, and the next list shows what happened meanwhile.
       await docker(['rm', '-f', second])
-      await shows('b inactive, c active')
+      await shows('b failed, c healthy')
       await start(2, 'd')
       await open()
-      await shows('c active, d active')
+      await shows('c healthy, d healthy')
       assert.deepEqual(await ids(), before)
       watcher.kill('SIGTERM')
       assert.doesNotMatch((await watcher.ended).stdout, /deregistered/)
+      await shows('c unknown, d unknown')
     } finally {
       cut()
       await Promise.allSettled(containers.map((id) => docker(['rm', '-f', id])))

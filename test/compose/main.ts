@@ -6,6 +6,8 @@
  *   node scripts/bootstrap.mjs test/compose/main.ts              everything
  *   node scripts/bootstrap.mjs test/compose/main.ts wiped L5     only the fault tests whose name contains one of these words
  *
+ * `ROLLCALL_TEST_ROUNDS=20` makes the check of alerts run 20 deployments and 20 crashes instead of 3.
+ *
  * A separate project name, image name and ports prevent conflicts with other clusters on the same engine. The last line is
  * `tests: N passed, N failed, N skipped`.
  */

@@ -3,11 +3,10 @@ import assert from 'node:assert/strict'
 import { RollcallClient } from '@rollcall/client'
 import { atDesk } from '../../packages/cli/test/command.ts'
 import { engineOf, type LabelsInit } from './labels.ts'
+import { BASE_IMAGE } from './replicas.ts'
 import { until } from './view.ts'
 
 const WAIT_MS = 60_000
-/** The base of our image, which exposes no ports. */
-const IMAGE = 'node:24-bookworm-slim'
 /** Has one tool at /mcp, and answers 404 elsewhere. */
 const MCP_SERVER = `require('http').createServer(async (request, response) => {
   if (request.url !== '/mcp' || request.method !== 'POST') return response.writeHead(404).end()
@@ -28,7 +27,7 @@ export const checkProjects = ({ docker, project, registry }: Omit<LabelsInit, 'i
       const compose = Object.entries({ project, service, 'container-number': 1 })
       const all = [...compose.map(([key, value]) => `com.docker.compose.${key}=${value}`), ...labels]
       const args = [...all.flatMap((label) => ['-l', label]), '--no-healthcheck', '--entrypoint=', ...flags]
-      containers.push((await docker(['run', '-d', ...args, IMAGE, ...command])).trim())
+      containers.push((await docker(['run', '-d', ...args, BASE_IMAGE, ...command])).trim())
     }
     const idle = (project: string, service: string, labels: string[] = [], flags: string[] = []): Promise<void> => {
       const unchecked = ['rollcall.port=80', 'rollcall.protocol=http', 'rollcall.check=none']

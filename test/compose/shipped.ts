@@ -1,6 +1,7 @@
 /** Checks docker-compose.yml as released. */
 
 import { type Compose, IMAGE } from './compose.ts'
+import { checkIncidents } from './incidents.ts'
 import { checkLabels } from './labels.ts'
 import { NODES, type NodeName } from './nodes.ts'
 import { checkProjects } from './projects.ts'
@@ -8,7 +9,12 @@ import { startPrometheus } from './prometheus.ts'
 import type { Check } from './run-checks.ts'
 import { activeAgents, clusterOf, homeNodesOf, nodeIdOf, until } from './view.ts'
 
-const AGENTS = ['demo-agent-1', 'demo-agent-2']
+const AGENTS = ['inventory', 'shipping']
+const CALLS = [
+  ['inventory list_products', 'kettle'],
+  ['shipping list_carriers', 'express'],
+  ['demo/checkout list_payment_methods', 'card'],
+] as const
 const BUILD_MS = 900_000
 const HEALTHY_MS = 90_000
 const AGREE_MS = 60_000
@@ -31,13 +37,25 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
   { name: 'each node lists three nodes and reports convergence', run: () => allAgree(compose) },
   { name: 'both demo agents are active on all three nodes', run: () => demoIsActiveOn(compose, NODES) },
   {
-    name: 'the demo service has three healthy instances, and a killed one is suspect on all nodes',
+    name: 'the services of the demo answer calls of their tools',
+    run: async () => {
+      const call = ['exec', await compose.container('node-a'), 'rollcall', 'call']
+      for (const [words, expected] of CALLS) {
+        await until(AGREE_MS, async () => {
+          const answer = await compose.docker([...call, ...words.split(' ')])
+          return answer.includes(expected) || `${words} answered ${answer}`
+        })
+      }
+    },
+  },
+  {
+    name: 'the demo service has three healthy instances, and a killed one is suspect on all nodes until it is replaced',
     run: async () => {
       await serviceIs(compose, '3 healthy, 0 suspect')
       await compose.run(['kill', 'checkout-2'], AGREE_MS)
       await serviceIs(compose, '2 healthy, 1 suspect')
       await compose.run(['start', 'checkout-2'], AGREE_MS)
-      await serviceIs(compose, '3 healthy, 1 suspect')
+      await serviceIs(compose, '3 healthy, 0 suspect')
     },
   },
   { name: 'Prometheus scrapes all nodes, and no alert fires', run: () => startPrometheus(compose) },
@@ -123,6 +141,11 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
         project: compose.project,
         registry: compose.url('node-a'),
       }),
+  },
+  {
+    name: 'with two watchers, deployments send no alert, and each crash and each lost watcher sends one',
+    isIndependent: true,
+    run: () => checkIncidents({ docker: (args) => compose.docker(args), project: `${compose.project}-alerts` }),
   },
 ]
 
