@@ -21,7 +21,7 @@ describe('options', () => {
     atDesk(async (desk) => {
       const { stdout } = await desk.call(['dev', '--help'])
       const defaults = [...stdout.matchAll(/\(default:\s+([^),\s]+)[,)]/g)].map(([, value]) => value)
-      assert.deepEqual(defaults, ['3', '3', '3', '".data/cluster"', '8081', '9001', '$ROLLCALL_TOKEN'])
+      assert.deepEqual(defaults, ['3', '3', '".data/cluster"', '8081', '9001', '$ROLLCALL_TOKEN'])
     }))
 
   test('are rejected with the value and the allowed range', () =>
@@ -110,6 +110,12 @@ describe('the table', () => {
     assert.equal(areActiveEverywhere([both, both], 2), true)
     assert.equal(areActiveEverywhere([both, report({ a: 'active', b: 'inactive' })], 2), false)
     assert.equal(areActiveEverywhere([both, undefined], 2), false)
+  })
+
+  test('areActiveEverywhere waits for tools, which can follow the first heartbeat', () => {
+    const entities = new Map([['zns:a', { name: 'a', status: 'active', hasTools: true }]])
+    assert.equal(areActiveEverywhere([report({}, { entities })], 1, 1), true)
+    assert.equal(areActiveEverywhere([report({ a: 'active' })], 1, 1), false)
   })
 })
 
