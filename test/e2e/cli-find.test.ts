@@ -51,14 +51,15 @@ test('an entity is found by its name, its id and the start of its id', () =>
     assert.equal(await idIn(desk, ...updated), agent)
   }))
 
-test('an ambiguous name exits with 2 and lists the entities with their ids', () =>
+test('where one entity is needed, an ambiguous name exits with 2 and lists the entities with their ids', () =>
   atCluster(async (desk) => {
     const ids = [await register(desk, 'twins', 'one.json'), await register(desk, 'Twins', 'two.json')]
-    const asText = await desk.run(['info', 'twins'])
+    assert.equal(await idIn(desk, 'info', 'twins'), ids[0])
+    const asText = await desk.run(['info', 'twins', '--all-nodes'])
     assert.equal(asText.code, 2)
     assert.match(asText.stderr, /^rollcall: ambiguous: 2 entities match twins: pass the id, or more of it\.$/m)
     for (const id of ids) assert.match(asText.stderr, new RegExp(`^ {2}${id} {2}inactive {2}twins$`, 'im'))
-    const { error, candidates } = JSON.parse((await desk.run(['info', 'twins', '--json'])).stderr)
+    const { error, candidates } = JSON.parse((await desk.run(['info', 'twins', '--all-nodes', '--json'])).stderr)
     assert.equal(error, 'ambiguous')
     assert.deepEqual(candidates.map(({ entity_id }: { entity_id: string }) => entity_id).sort(), ids.sort())
   }))

@@ -66,7 +66,10 @@ test('instances of the command and both clients run, return after their expiry, 
   }
   await counted('checkout', 'healthy', 3)
   assert.match(await output(documented('service list')), /^checkout +shop +healthy +3 of 3 healthy +2\.0\.0$/m)
-  assert.match(await output(documented('service info')), /LABELS\nzns:\w+ +healthy +\S+:5000 +2\.0\.0 +env:prod\n$/)
+  assert.match(
+    await output(documented('service info')),
+    /LABELS +ID\n\S+:5000 +healthy +2\.0\.0 +env:prod +zns:\w+\n\n/,
+  )
   assert.equal((await client.service('checkout', { labels: { env: 'test' } })).instances_total, 2)
 
   await output(['service', 'update', 'checkout', '--expire', '18'])
@@ -151,7 +154,7 @@ print([one["name"] for one in services.list() if one["name"] in ("mail", "gone")
   await running.printed(/is active/)
   running.kill('SIGHUP')
   assert.equal((await running.ended).code, 129)
-  assert.match(await output(['service', 'info', 'mail', '--version', '3']), /^zns:\w+ +exited /m)
+  assert.match(await output(['service', 'info', 'mail', '--version', '3']), /^http:\/\/a\.test +failed \(it exited\) /m)
 })
 
 test('a secret is not lost with the answer to its creation, and a node without services gets no instance', async () => {

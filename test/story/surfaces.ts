@@ -71,8 +71,9 @@ export const surfacesOf = ({ url, dns, token }) => {
     }),
     mcp: async (name) => {
       const params = { name: 'get_agent', arguments: { id: name } }
-      const agent = (await ask('/mcp', { jsonrpc: '2.0', id: 1, method: 'tools/call', params })).result
-        .structuredContent
+      const { result } = await ask('/mcp', { jsonrpc: '2.0', id: 1, method: 'tools/call', params })
+      if (result.content[0].text.startsWith('ambiguous: ')) return { contested: true }
+      const agent = result.structuredContent
       if (agent?.instances !== undefined)
         return { state: agent.service_state, routes: origins(agent.instances.map((one) => one.url)) }
       return { routes: origins(agent?.status === 'active' ? [agent.url] : []) }
@@ -87,6 +88,7 @@ export const surfacesOf = ({ url, dns, token }) => {
     const up = active.filter(({ state }) => state === 'healthy' || state === 'not_checked')
     return {
       ...summaryOf(service),
+      contested: service.contested,
       routes: origins((up.length > 0 ? up : active).map((one) => one.entity_url)),
       service,
     }

@@ -42,7 +42,7 @@ export function misuse(program: CommandFacts, call: string): string | undefined 
       if (option === undefined && word !== '--help') return `rollcall ${command.path.join(' ')} has no option ${word}`
       skipsValue = option?.takesValue === true && !word.includes('=')
     } else if (command.verbs.length > 0) {
-      const verb = command.verbs.find(({ path }) => path.at(-1) === word)
+      const verb = command.verbs.find(({ path, aliases }) => path.at(-1) === word || aliases.includes(word))
       if (verb === undefined) return `rollcall ${command.path.join(' ')} has no verb ${word}`
       command = verb
     }

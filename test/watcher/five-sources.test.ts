@@ -88,10 +88,12 @@ const CASES = {
     await server.refuse(0)
     await sees(({ health }) => health?.check === 'ok')
   },
-  stop: async ({ server, sees, watcher }) => {
+  stop: async ({ kind, server, sees, watcher }) => {
     watcher.kill('SIGTERM')
     assert.equal((await watcher.ended).code, 0)
-    await sees(({ inactive_reason: reason }) => reason === 'stopped')
+    // A single run speaks for its own program. The watcher of a fleet says goodbye only for itself.
+    const isSingle = kind === 'url' || kind === 'command'
+    await sees(({ state }) => state === (isSingle ? 'stopped' : 'unknown'))
     assert.equal(server.sessions.size, 0)
   },
 }
@@ -105,7 +107,7 @@ test('all sources give the same results', { concurrency: true, skip: withoutSdk 
       await source({ name, url: server.url, desk }, async (args, environment) => {
         const watcher = desk.start(['run', ...args], environment)
         for (const [title, run] of Object.entries(CASES))
-          await t.test(title, () => run({ server, watcher, sees: (is) => shown(name, is) }))
+          await t.test(title, () => run({ kind, server, watcher, sees: (is) => shown(name, is) }))
       })
     }),
   )

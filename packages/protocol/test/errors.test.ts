@@ -47,6 +47,7 @@ describe('every error has a description', () => {
       method_not_allowed: 405,
       conflict_duplicate_name: 409,
       already_registered: 409,
+      ambiguous: 409,
       stale_write: 409,
       payload_too_large: 413,
       validation_failed: 422,

@@ -35,6 +35,7 @@ export class FakeRegistry implements DnsRegistry {
     },
   }
   readonly names: DnsRegistry['names'] = { resolve: () => undefined, holderOf: () => undefined }
+  readonly services: DnsRegistry['services'] = { find: () => undefined }
   readonly catalog: DnsRegistry['catalog'] = { named: () => [], instances: () => [], subscribe: () => () => undefined }
   readonly cluster: DnsRegistry['cluster'] = { readiness: () => this.ready }
 
