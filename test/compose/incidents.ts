@@ -152,7 +152,7 @@ class Scene {
     this.#expected.push(`watcher.down ${name}`)
     await this.#alerted(async () => void routes.add(await this.#routes()))
     assert.equal(routes.size, 1, `the routes changed:\n${[...routes].join('\n')}`)
-    assert.match(this.#init.alerts.at(-1)?.text ?? '', /nobody observes 0 of its/)
+    assert.match(this.#init.alerts.at(-1)?.text ?? '', /other watchers still observe its/)
   }
 
   async shopIsWhole(): Promise<void> {

@@ -60,7 +60,7 @@ test('H2, W1: one of two watchers that is killed is one alert, and its last word
   await world.pass(40)
   assert.deepEqual(
     told(world).map(({ type, text }) => [type, text]),
-    [['watcher.down', 'Watcher a is down: its connection was lost; nobody observes 0 of its 1 service now']],
+    [['watcher.down', 'Watcher a is down: its connection was lost; other watchers still observe its service']],
   )
   assert.deepEqual((await look(world, 'ledger')).routes, [1, 2])
   await b.fail(first[1], { state: 'failed' })
@@ -100,7 +100,7 @@ test('H3, W1: without its only watcher a service is unknown, stays routed for th
   assert.deepEqual([health, routes, past.downMs], ['unknown 0/1', [], 0])
   assert.deepEqual(
     told(world).map(({ text }) => text),
-    ['Watcher only is down: it was stopped; nobody observes 1 of its 1 service now'],
+    ['Watcher only is down: it was stopped; nobody observes its service now'],
   )
 })
 

@@ -54,8 +54,11 @@ export const sentenceOf = (event: AlertEvent): string => {
   return maskControls(sentences[type] ?? `The alert about ${name} has ended`)
 }
 
-const unobservedIn = ({ unobserved = 0, total = 0 }: AlertEvent): string =>
-  `nobody observes ${unobserved} of its ${total} ${total === 1 ? 'service' : 'services'} now`
+const unobservedIn = ({ unobserved = 0, total = 0 }: AlertEvent): string => {
+  const all = total === 1 ? 'its service' : `its ${total} services`
+  if (unobserved === 0) return `other watchers still observe ${all}`
+  return `nobody observes ${unobserved === total ? all : `${unobserved} of ${all}`} now`
+}
 
 const toolsIn = ({ tools }: AlertEvent): string => {
   if (tools === undefined) return ''
