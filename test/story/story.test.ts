@@ -165,7 +165,7 @@ test('the story', async (t) => {
   await t.test('4. a crash is one alert, and the service can be muted for its repair', async () => {
     replicas['ledger-1'].stop()
     await agree('degraded', '1 of 2', [replicas['ledger-2']])
-    await hears(/^ledger has an instance that is down: .+ \(ledger-1, http:.+\); 1 of 2 healthy$/)
+    await hears(/^ledger has an instance that is down: http:.+ \(ledger-1\); 1 of 2 healthy$/)
     for (const _ of [1, 2, 3]) await nodes[0].command('call', 'ledger', 'tide_1')
     assert.match(await nodes[0].command('alerts', 'mute', 'ledger', '--for', '10m'), /^ledger is muted/)
     replicas['ledger-1'] = await serve('Returns the tides of next week')

@@ -72,7 +72,12 @@ describe('the identity of a watcher', { concurrency: true }, () => {
       const problems = []
       const watcher = new Watcher({
         registry: { registries: [node.url] },
-        sources: [fixedSource(path, [targetOf({ name: 'copied', transport: 'stdio', summary: path })])],
+        sources: [
+          fixedSource(path, [
+            targetOf({ name: 'copied', transport: 'stdio', summary: path }),
+            { ...targetOf({ name: 'dead', url: node.url, summary: path }), down: 'it crashed', end: 'crashed' },
+          ]),
+        ],
         identity,
         onEvent: ({ kind, detail }) => kind === 'problem' && problems.push(detail),
         clock,
@@ -92,10 +97,15 @@ describe('the identity of a watcher', { concurrency: true }, () => {
       await listedBy('copy')
     }
     assert.deepEqual(copy.problems, [])
+    await shown('dead', ({ summary }) => summary === 'copy')
     await copy.watcher.stop()
     await shown('copied', (entity) => {
       clock.advance(10_000)
       return isActive(entity) && entity.summary === 'original'
+    })
+    await shown('dead', ({ summary, state }) => {
+      clock.advance(1_000)
+      return summary === 'original' && state === 'failed'
     })
   })
 

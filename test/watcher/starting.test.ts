@@ -17,11 +17,14 @@ const starting = async (name) => {
   return running
 }
 
-test('one that dies has failed, and run says why', async () => {
+test('one that dies has failed, and run, ls and call say why', async () => {
   const running = await starting('dies')
   process.kill(Number(/pid (\d+)/.exec(running.stdout)[1]), 'SIGKILL')
   assert.equal((await shown('dies', ({ state }) => state === 'failed')).cause, 'it exited')
   assert.match((await running.ended).stderr, /sh was killed by SIGKILL/)
+  const desk = await newDesk()
+  assert.match((await desk.run(['ls', 'dies'])).stdout, /^dies +down .* it exited/m)
+  assert.match((await desk.run(['call', 'dies', '/'])).stderr, /It has failed \(it exited\)\. The call was not sent/)
 })
 
 test('one that is stopped is stopped', async () => {

@@ -70,6 +70,45 @@ test('H2, W1: one of two watchers that is killed is one alert, and its last word
   assert.deepEqual([health, routes, world.take()], ['down 0/2', [], ['entity.down ledger, entity.down ledger']])
 })
 
+for (const [end, health] of [
+  ['fail', 'unknown 0/2'],
+  ['stop', 'unknown 0/1'],
+])
+  test(`H2: a replica that the last watcher saw ${end} stays out of routing when that watcher goes too`, async () => {
+    const { world, a, b, first } = await twoWatchers()
+    a.kill()
+    await world.pass(40)
+    await b[end](first[1], { state: 'failed' })
+    await world.pass(10)
+    b.kill()
+    await world.pass(10)
+    const seen = await look(world, 'ledger')
+    assert.deepEqual([seen.health, seen.routes], [health, [2]])
+  })
+
+test('H3: the return of a watcher with an old failure is no outage, and the failure keeps its age', async () => {
+  const world = await World.start(1)
+  const only = await watcherIn(world, 'only')
+  const [dead, alive] = [await only.list('shop', 'shop-1', 1), await only.list('shop', 'shop-2', 2)]
+  await world.pass(10)
+  await only.fail(dead, { state: 'failed' })
+  await world.pass(10)
+  const { id } = await look(world, 'shop')
+  const sinceSeconds = () => Math.round(world.node(0).registry.catalog.health(id).sinceMs / 1_000)
+  const before = sinceSeconds()
+  only.kill()
+  await world.pass(60)
+  await world.connect(only.self, world.node(0))
+  await world.pass(3)
+  await world.connect(alive, world.node(0))
+  await world.connect(dead, world.node(0))
+  await world.goodbye(dead, 'check_failed')
+  await world.pass(10)
+  const { health, past } = await look(world, 'shop')
+  assert.deepEqual([health, past.downMs], ['degraded 1/2', 0])
+  assert.ok(sinceSeconds() - before <= 1)
+})
+
 test('H4: the old address that a dead watcher keeps after a deployment does not count', async () => {
   const { world, a, b, first } = await twoWatchers()
   a.kill()

@@ -215,7 +215,7 @@ export const ERRORS = {
     exit: 3,
     retryable: false,
     meaning: 'No service with this id or name exists.',
-    remedy: 'Check the name with `rollcall service list`, or create the service.',
+    remedy: 'Check the name with `rollcall ls`, or create the service.',
   },
   secret_revoked: {
     http: 403,

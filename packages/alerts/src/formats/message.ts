@@ -35,7 +35,8 @@ export const titleIn = ({ name, handle, type }: AlertEvent): string =>
 export const sentenceOf = (event: AlertEvent): string => {
   const { type, reason = '', healthy = 0, failed = 0, total = 0, subject, serviceId } = event
   const [name, cause] = [titleIn(event), causeIn(event)]
-  const place = [event.container ?? [], event.address ?? []].flat()
+  const isInCause = type === 'entity.down' && cause?.split(' ').includes(event.address ?? '') === true
+  const place = [event.container ?? [], isInCause ? [] : (event.address ?? [])].flat()
   const where = place.length === 0 ? '' : ` (${place.join(', ')})`
   const ofInstance = (what: string): string => `${name} ${total > 1 ? `has an instance that ${what}` : what}`
   const left = total > 1 ? `; ${healthy} of ${total} healthy` : ''

@@ -80,7 +80,8 @@ const relayError = async ({ context, target }: Call, { statusCode, body }: Dispa
     registry: new URL(target.url).origin,
     retryAfter: null,
   })
-  if (error.code === 'agent_offline') return offline(context, target.name, error.details?.last_heartbeat, error.message)
+  if (error.code === 'agent_offline')
+    return offline(context, target.name, error.details?.last_heartbeat, `The relay says: ${error.message}`)
   // The usual remedy of a timeout is to repeat the request.
   return error.code === 'timeout' ? interrupted(target, error.message) : error
 }

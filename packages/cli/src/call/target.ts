@@ -1,6 +1,7 @@
 /** Chooses the instance that a call goes to, and the way to it. */
 import type { Entity, ServiceDetail } from '@rollcall/client'
 import { compareText, parseEntityId } from '@rollcall/protocol'
+import { healthIn, healthInWords } from '../output/health.ts'
 import { ago } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
@@ -24,7 +25,7 @@ export const findTarget = async (context: Context, text: string): Promise<Target
   const named = await findNamed(context, text)
   const entity = named.id === undefined ? instanceOf(named.service) : await getAnywhere(context.client(), named.id)
   const name = named.service?.name ?? entity?.name ?? text
-  if (entity?.status !== 'active') throw offline(context, name, entity?.last_heartbeat)
+  if (entity?.status !== 'active') throw offline(context, name, entity?.last_heartbeat, notSent(entity))
   const isRelayed = typeof entity.relay_url === 'string'
   if (!isRelayed && entity.relay_allow !== undefined && context.token !== undefined)
     context.warn(
@@ -56,13 +57,18 @@ const instanceOf = (service: ServiceDetail): Entity | undefined => {
   )
 }
 
-export const offline = (context: Context, name: string, lastHeartbeat: unknown, cause?: string): CommandError => {
+const notSent = (entity: Entity | undefined): string => {
+  const health = entity && healthIn(entity)
+  return `${health?.is === 'failed' ? `It has ${healthInWords(health)}. ` : ''}The call was not sent, and will not run later`
+}
+
+export const offline = (context: Context, name: string, lastHeartbeat: unknown, more: string): CommandError => {
   const at = typeof lastHeartbeat === 'string' ? lastHeartbeat : null
   const last = at === null ? 'no heartbeat is known' : `its last heartbeat was at ${at} (${ago(at, context.nowMs())})`
   return new CommandError({
     code: 'agent_offline',
     exit: EXIT.unreachable,
-    message: `${name} is offline: ${last}. ${cause === undefined ? 'The call was not sent, and will not run later' : `The relay says: ${cause}`}`,
+    message: `${name} is offline: ${last}. ${more}`,
     details: { last_heartbeat: at },
   })
 }

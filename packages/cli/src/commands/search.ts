@@ -10,6 +10,7 @@ import { EXIT } from '../program/failure.ts'
 import { collect, count, typeOption } from '../program/options.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll } from '../remote/ask-all.ts'
+import { findService } from '../remote/find-service.ts'
 
 interface Options extends WatchOptions {
   readonly status?: Status | 'any'
@@ -33,6 +34,8 @@ interface Options extends WatchOptions {
 /** Default number of hits: fits on one screen. */
 const LIMIT = 20
 const LISTED_MAX = 1_000
+/** Answers of a node to words that are not the name of one service. */
+const NOT_ONE = [400, 404, 409, 414, 422]
 const TOOL_CHARS_MAX = 64
 const STATUSES: readonly string[] = ['active', 'inactive', 'any']
 
@@ -100,9 +103,8 @@ export const search = (command: Command) => {
     return printAnswer(context, options, async (signal) => {
       if (options.allNodes === true) return everywhere(context, query)
       const implied = isGrouped && !context.json && !context.quiet
-      return (
-        (isList && (await list(context, limit, signal))) || here(context, client, { ...query, limit, implied }, signal)
-      )
+      const listed = isList ? await list(context, limit, signal) : undefined
+      return listed ?? here(context, client, { ...query, limit, implied }, signal)
     })
   }
 }
@@ -157,6 +159,10 @@ const here = async (
   }
   const total = last?.total_found ?? 0
   const { complete = true, links } = incomplete ?? last ?? {}
+  const { query: words = '', implied, ...filters } = query
+  const isName = hits.length === 0 && implied === true && words !== '' && isUnfiltered(filters)
+  // A search finds only what runs, and whoever types the name of a service wants to see that it is down.
+  const named = isName ? await findService(context, words, NOT_ONE) : undefined
   if (context.quiet && !complete)
     context.warn('the results are incomplete: a link did not answer, or the node is still indexing tools')
   return {
@@ -169,8 +175,8 @@ const here = async (
       ...(last?.weak ? { weak: true } : {}),
     },
     quiet: hits.map(({ entity_id }) => entity_id),
-    human: hits.length === 0 ? ['no results'] : hitTable(context, hits),
-    notes: [...hitNotes(hits.length, last), ...(query.federated ? linkNotes(links, hits) : [])],
+    human: named ? serviceTable(context, [named]) : hits.length === 0 ? ['no results'] : hitTable(context, hits),
+    notes: named ? [] : [...hitNotes(hits.length, last), ...(query.federated ? linkNotes(links, hits) : [])],
   }
 }
 

@@ -8,6 +8,7 @@ import {
   INSTANCE_STATES,
   recordIn,
 } from '@rollcall/protocol'
+import { beatOfUse } from '../liveness/rules.ts'
 import type { Instance } from '../ports/registry/catalog.ts'
 import type { RegistryState } from '../state/state.ts'
 import { endMsOf, entityHealth, isWatcherPresent } from './entity-health.ts'
@@ -52,20 +53,24 @@ const rankOf = ({ is, reason }: Health, isCurrent: boolean): number => {
 const bestFirst = (observers: [Seen, ...Seen[]]): Observers => {
   const unknownMs = observers.reduce((ms, { health, endMs }) => (health.is === 'unknown' ? Math.max(ms, endMs) : ms), 0)
   const isStale = ({ mayBeStale, endMs }: Seen): number => Number(mayBeStale && endMs < unknownMs)
-  return observers.sort((a, b) => isStale(a) - isStale(b) || byVerdict(a, b))
+  // A stop that a watcher saw after the others had gone holds when that watcher goes too.
+  const rank = ({ rank, health, watch, endMs }: Seen): number =>
+    watch?.watcher !== undefined && endMs > unknownMs ? Math.min(rank, rankOf(health, true)) : rank
+  return observers.sort((a, b) => isStale(a) - isStale(b) || rank(a) - rank(b) || amongEquals(a, b))
 }
 
-const byVerdict = (a: Seen, b: Seen): number =>
-  a.rank - b.rank ||
+const amongEquals = (a: Seen, b: Seen): number =>
   (a.health.is === 'unknown' ? b.endMs - a.endMs : 0) ||
   a.record.registeredAtMs - b.record.registeredAtMs ||
   compareText(a.record.id, b.record.id)
 
-/** Returns true if another observer knows that the instance of an entity is not up. */
+/** Returns true if the last that another observer knew of the instance of an entity is that it is not up. */
 export const isOverruled = (state: RegistryState, id: EntityId, nowMs: number): boolean => {
   const { watches } = state.services
   const [instance] = instancesOf(state, watches.observersAt(watches.get(id)?.key), nowMs)
-  return instance !== undefined && !isUp(instance.health) && instance.health.is !== 'unknown'
+  if (instance === undefined || isUp(instance.health)) return false
+  const last = state.entities.get(instance.entityIds[0])?.live
+  return instance.health.is !== 'unknown' || (last !== undefined && beatOfUse(last)?.status === 'inactive')
 }
 
 export const instancesOf = (state: RegistryState, ids: Iterable<EntityId>, nowMs: number): readonly Instance[] => {
@@ -81,8 +86,14 @@ export const instancesOf = (state: RegistryState, ids: Iterable<EntityId>, nowMs
   return all.map((observers) => ({
     entityIds: observers.map(({ record }) => record.id) as [EntityId, ...EntityId[]],
     health: replaced.has(observers[0]) ? REPLACED : observers[0].health,
-    sinceMs: isUp(observers[0].health) ? undefined : observers[0].endMs,
+    sinceMs: sinceMsOf(observers[0]),
   }))
+}
+
+/** A watcher repeats the goodbye of a failed entry after each reconnect, but not its verdict. */
+const sinceMsOf = ({ health, watch, endMs }: Seen): number | undefined => {
+  if (isUp(health)) return undefined
+  return health.reason === 'check_failed' ? Math.min(endMs, watch?.failedMs ?? endMs) : endMs
 }
 
 /**

@@ -20,6 +20,8 @@ export interface Watch {
   readonly verdict: Verdict | undefined
   /** When its verdict was removed, because its check passed. */
   readonly passedMs: number | undefined
+  /** When it got its verdict, if that is a failure. */
+  readonly failedMs: number | undefined
   /** Result of `instanceKeyOf`. */
   readonly key: string | undefined
   /** Its container, or the id that its owner gave it. */
@@ -74,11 +76,13 @@ export class WatchIndex {
 const watchOf = (record: EntityRecord): Watch | undefined => {
   if (!mayBeMarked(record.bytes)) return undefined
   const { observedBy, watcherProof, verdict, labels } = record.profile
-  const passedMs = verdict === undefined ? fieldUpdateTimes(record).get('verdict') : undefined
+  const verdictMs = fieldUpdateTimes(record).get('verdict')
+  const passedMs = verdict === undefined ? verdictMs : undefined
+  const failedMs = verdict?.state === 'failed' ? verdictMs : undefined
   if ((observedBy ?? verdict ?? passedMs) === undefined) return undefined
   const isObserved = observedBy !== undefined
   const watcher = isObserved ? watcherProof?.entity_id : undefined
-  return { isObserved, watcher, verdict, passedMs, key: instanceKeyOf(record), place: labels?.[ID_LABEL] }
+  return { isObserved, watcher, verdict, passedMs, failedMs, key: instanceKeyOf(record), place: labels?.[ID_LABEL] }
 }
 
 const V = 0x76

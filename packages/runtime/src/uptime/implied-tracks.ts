@@ -11,6 +11,8 @@ import type { TrackStore } from './track-store.ts'
 const JOINED_MAX = 64
 /** Services whose removed entities wait to be stored. */
 const WAITING_MAX = 2_000
+/** A watcher that returns has its old failures at once, and needs this time to find the other instances healthy. */
+const RETURN_MS = 10_000
 const PREFIX = 'implied:'
 
 export class ImpliedTracks {
@@ -89,10 +91,14 @@ const joinTracks = (tracks: readonly Track[]): Track => {
     const [all, before] = [[...marks.values()], lastMarkOf(joined)]
     const up = UP.find((mark) => all.includes(mark))
     if (up === undefined && isDown(before) && marks.get(lostLast) === before) continue
+    if (up !== undefined && isDown(before) && isReturn(joined, timeOf(change))) joined.pop()
     lostLast = [...marks.keys()].at(-1) ?? -1
     append(joined, changeOf(timeOf(change), up ?? all.at(-1) ?? 'not_registered'))
   }
   return joined
 }
+
+const isReturn = (track: Track, nowMs: number): boolean =>
+  markOf(track.at(-2) ?? 0) === 'unobserved' && nowMs - timeOf(track.at(-1) ?? 0) < RETURN_MS
 
 const UP: readonly Mark[] = ['healthy', 'not_checked']

@@ -129,7 +129,10 @@ export class Fleet {
     const all = await keys.listed(this.#shared.registry, undefined, this.#end.signal)
     const active = new Set(all.filter(({ isActive }) => isActive).map(({ key }) => key))
     for (const [key, { publisher }] of this.#entries) if (!active.has(key)) publisher.onAbandoned()
-    if ([...this.#entries.keys()].every((key) => !active.has(key))) this.#shared.onAbandoned()
+    if ([...this.#entries.keys()].every((key) => !active.has(key))) {
+      for (const { publisher } of this.#entries.values()) publisher.onOtherEnded()
+      this.#shared.onAbandoned()
+    }
     this.sweepSoon()
   }
 

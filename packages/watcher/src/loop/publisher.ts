@@ -134,7 +134,17 @@ export class Publisher implements Member {
 
   /** Nobody sends heartbeats for the entry, so the other process has ended. */
   onAbandoned(): void {
-    if (!this.isYielding || this.#of.isUp() !== true) return
+    if (this.isYielding && this.#of.isUp() === true) this.#takeBack()
+  }
+
+  /** An entry that is down has no session, and would not learn that the other process has rewritten its record. */
+  onOtherEnded(): void {
+    if (this.#of.isUp() !== false) return
+    this.#writer.reset()
+    this.#takeBack()
+  }
+
+  #takeBack(): void {
     this.#yieldsUntilMs = 0
     this.#holdBack(0)
     this.write()
