@@ -83,7 +83,7 @@ const measurePage = async (
 ): Promise<readonly Figure[]> => {
   const [cpuMs, tookMs]: [number[], number[]] = [[], []]
   let previous: JsonObject = {}
-  const endMs = performance.now() + PAGES_MS
+  let [firstMs, endMs] = [0, Number.POSITIVE_INFINITY]
   for (const [number, entity] of entities.entries()) {
     if (performance.now() > endMs) break
     await node.look()
@@ -91,6 +91,7 @@ const measurePage = async (
     previous = await send(node, request(entity, previous))
     const endedMs = performance.now()
     const look = await node.look()
+    if (number === 0) [firstMs, endMs] = [endedMs - startedMs, endedMs + PAGES_MS]
     if (number < PAGES / 2) continue
     cpuMs.push(look.cpuMs)
     tookMs.push(endedMs - startedMs)
@@ -99,6 +100,7 @@ const measurePage = async (
     [...values].sort((a, b) => a - b)[Math.floor(values.length * share)] ?? Number.NaN
   return [
     { what: `${what}: CPU time, p50`, value: at(cpuMs, 0.5), unit: 'ms' },
+    { what: '… first request', value: firstMs, unit: 'ms' },
     { what: '… time until answered, p50', value: at(tookMs, 0.5), unit: 'ms' },
     { what: '… p99', value: at(tookMs, 0.99), unit: 'ms', goal: { is: 'at most', value: 20 } },
   ]

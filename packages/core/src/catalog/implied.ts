@@ -13,7 +13,7 @@ import {
   slugOf,
   utf8,
 } from '@rollcall/protocol'
-import { WideMap } from '@rollcall/utils'
+import { LruMap, WideMap } from '@rollcall/utils'
 
 /** The members that the entities of an implied service have in common. */
 export type Named = Pick<EntityRecord, 'name' | 'developerId'>
@@ -37,11 +37,15 @@ const slotOf = (name: string): number => {
 
 export const impliedKeyOf = ({ name, developerId }: Named): string => `${plainName(name)}\n${developerId ?? ''}`
 
-/** The id starts with the slot, so that no map of ids is needed. */
-export const impliedIdOf = (named: Named): ServiceId => {
-  const slot = slotOf(named.name).toString(16).padStart(SLOT_DIGITS, '0')
-  return (PREFIX + slot + base16(sha256(utf8(impliedKeyOf(named))).subarray(0, HASH_BYTES))) as ServiceId
-}
+/** Each look-up by id needs the hash, and a row of a list makes several. */
+const recentIds = new LruMap<string, ServiceId>(1_000)
+
+/** The id starts with the slot, so that no map of all ids is needed. */
+export const impliedIdOf = (named: Named): ServiceId =>
+  recentIds.getOrCompute(`${named.developerId ?? ''}\n${named.name}`, () => {
+    const slot = slotOf(named.name).toString(16).padStart(SLOT_DIGITS, '0')
+    return (PREFIX + slot + base16(sha256(utf8(impliedKeyOf(named))).subarray(0, HASH_BYTES))) as ServiceId
+  })
 
 /** Returns the service of an entity, declared or implied. The entity of a watcher has none. */
 export const serviceIdOfEntity = (record: EntityRecord): ServiceId | undefined =>

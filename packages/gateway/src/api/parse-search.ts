@@ -83,10 +83,12 @@ const TARGET = {
   offset: PAGE_OFFSET,
   enrich: field.flag({ description: 'Includes the cards that are cached or arrive within the time limit.' }),
   federated: field.flag({ description: 'Also searches the linked registries that the caller may use.' }),
-  implied: field.flag({
-    description: 'With group=service: the watched entries of an implied service are one result too.',
-  }),
 }
+
+/** Earlier releases ignored this name, so no value of it is refused. */
+const IMPLIED = field.flag({
+  description: 'With group=service: the watched entries of an implied service are one result too.',
+})
 
 /** A lookup by id or name ignores these fields, also if they are invalid. */
 const FILTERS = {
@@ -133,14 +135,13 @@ const invalidFilters = (fields: JsonObject): ReadonlyMap<string, string> =>
     }),
   )
 
-const SearchSchema = schemaOfFields({ ...TARGET, ...FILTERS })
+const SearchSchema = schemaOfFields({ ...TARGET, implied: IMPLIED, ...FILTERS })
 
 /** Names and aliases of all fields that a search reads. */
 export const SEARCH_FIELDS: ReadonlySet<string> = new Set(Object.keys(SearchSchema.properties))
 
 export const parseSearch = (fields: JsonObject, caps: SearchCaps): Result<SearchInput> => {
-  // Earlier releases ignored this name, whatever its value.
-  const target = parseFields(TARGET, { ...fields, implied: false })
+  const target = parseFields(TARGET, fields)
   if (!target.ok) return target
   const { query, fqan, offset } = target.value
   const serviceId = parseServiceId(fqan)
@@ -199,7 +200,7 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
     if (fields === undefined) return noJsonObject(bodyText(request))
     const enrich = TARGET.enrich.read(fields.enrich, 'enrich')
     const federated = TARGET.federated.read(fields.federated, 'federated')
-    const implied = TARGET.implied.read(fields.implied, 'implied')
+    const implied = IMPLIED.read(fields.implied, 'implied')
     const invalid = invalidFilters(fields)
     const valid =
       invalid.size === 0 ? fields : Object.fromEntries(Object.entries(fields).filter(([name]) => !invalid.has(name)))

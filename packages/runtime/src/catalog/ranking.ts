@@ -88,7 +88,9 @@ export class Ranking {
     const place = (head: Claimant): void => this.#place(ranks, head)
     if (isNew) {
       this.#reviewedMs = nowMs
-      for (const heads of [services.all(), services.implied.all()]) await inSlices(this.#clock, heads, place)
+      // Only a service that has changed meanwhile can come twice.
+      const add = (head: Claimant): void => (this.#changed.has(keyOf(head)) ? undefined : this.#add(ranks, head))
+      for (const heads of [services.all(), services.implied.all()]) await inSlices(this.#clock, heads, add)
     }
     const changed = [...this.#changed.values()]
     this.#changed.clear()
@@ -107,7 +109,10 @@ export class Ranking {
     for (const rank of RANKS) ranks[rank].delete(key)
     const members = known.kind === 'service' ? undefined : services.implied.of(known)
     const head = known.kind === 'service' ? services.get(known.id) : members && firstOf(members)
-    if (head === undefined) return
+    if (head !== undefined) this.#add(ranks, head)
+  }
+
+  #add(ranks: Ranks, head: Claimant): void {
     const { is, isIdle } = this.#healthOf(head)
     ranks[isIdle ? 'idle' : is].add(head)
   }

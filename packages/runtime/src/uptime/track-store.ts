@@ -4,11 +4,14 @@
  */
 import type { Clock, Store, StoreOp } from '@rollcall/core'
 import { fromUtf8, utf8 } from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
 import { append, CHANGES_MAX, decodeNumbers, encodeNumbers, pruned, type Track } from './track.ts'
 
 /** Row with the number of the next write, and the time up to which the rows are complete. */
 const HEAD_KEY = utf8('uptime')
 const NUMBER_CHARS = 10
+/** Each row of the list of services reads some tracks, and the dashboard asks for its page again and again. */
+const READ_MAX = 2_000
 
 interface Batch {
   readonly number: number
@@ -30,6 +33,8 @@ const endOf = (id: string): Uint8Array => utf8(`${id}0`)
 export class TrackStore {
   readonly #store: Store
   readonly #clock: Clock
+  /** Tracks that have not changed since they were read. */
+  readonly #read = new LruMap<string, Promise<Track>>(READ_MAX)
   #open: Batch = { number: 0, changes: new Map() }
   /** Batch whose write is running or has failed. */
   #closed: (Batch & { readonly untilMs: number }) | undefined
@@ -52,6 +57,7 @@ export class TrackStore {
   }
 
   add(id: string, change: number): void {
+    this.#read.delete(id)
     const changes = this.#open.changes.get(id)
     if (changes === undefined) this.#open.changes.set(id, [change])
     else if (changes.push(change) > 2 * CHANGES_MAX) changes.splice(0, CHANGES_MAX)
@@ -79,6 +85,15 @@ export class TrackStore {
   }
 
   async read(id: string): Promise<Track> {
+    try {
+      return pruned(await this.#read.getOrCompute(id, () => this.#readAnew(id)), this.#clock.wallMs())
+    } catch (error) {
+      this.#read.delete(id)
+      throw error
+    }
+  }
+
+  async #readAnew(id: string): Promise<Track> {
     const unwritten = [this.#closed, this.#open]
     let found: Pick<Stored, 'track' | 'newest'> = { track: [], newest: -1 }
     for await (const stored of this.#subjects({ gte: utf8(`${id}/`), lt: endOf(id) })) found = stored
@@ -86,7 +101,7 @@ export class TrackStore {
       if (batch === undefined || batch.number <= found.newest) continue
       for (const change of batch.changes.get(id) ?? []) append(found.track, change)
     }
-    return pruned(found.track, this.#clock.wallMs())
+    return found.track
   }
 
   /** Yields the written tracks of the subjects whose ids start with `prefix`. */
@@ -104,11 +119,13 @@ export class TrackStore {
     keeps: (id: string, track: Track) => boolean,
   ): Promise<string | undefined> {
     const batch: StoreOp[] = []
+    const gone: string[] = []
     let left = rows
     let last: string | undefined
     for await (const { id, keys, track } of this.#subjects(after === undefined ? {} : { gte: endOf(after) })) {
       const kept = keeps(id, track) ? pruned(track, this.#clock.wallMs()) : []
       left -= keys.length
+      if (kept.length === 0) gone.push(id)
       if (keys.length > 1 || kept.length < track.length || kept.length === 0) {
         // The joined row takes the place of the newest one, and so stays before those that are written meanwhile.
         const key = kept.length === 0 ? undefined : keys.pop()
@@ -120,6 +137,7 @@ export class TrackStore {
       break
     }
     if (batch.length > 0) await this.#store.write(batch, { durable: false })
+    for (const id of gone) this.#read.delete(id)
     return last
   }
 
