@@ -32,7 +32,10 @@ const following = (name: string, token: unknown): string =>
   typeof token === 'string' ? `&${name}=${encodeURIComponent(token)}` : ''
 
 export const PAGE_KINDS: readonly PageKind[] = [
-  { what: 'services, worst first', request: () => ({ path: '/v1/services?implied=true&sort=worst&limit=100' }) },
+  {
+    what: 'services, first page of the dashboard',
+    request: () => ({ path: '/v1/services?implied=true&sort=worst&idle=false&limit=50' }),
+  },
   {
     what: 'ARD, list',
     request: (_, { pageToken }) => ({ path: `/ard/agents?pageSize=100${following('pageToken', pageToken)}` }),
