@@ -25,9 +25,9 @@ const SILENT_CLIENTS = 20
 /** Requests per list. The first ones build indexes and compile the code. */
 const ROUNDS = 5
 /** Requests per kind of page. The first half compiles the code and is not measured. */
-const PAGES = 400
+const PAGES = 2_000
 /** Maximum time for one kind of page. */
-const PAGES_MS = 10_000
+const PAGES_MS = 60_000
 
 /** Yields active entities. Every tenth speaks MCP and every fifth A2A. Keeps those that speak MCP in `servers`. */
 function* rows(count: number, home: NodeId, servers: EntityRecord[]): Generator<StoreOp> {
