@@ -86,6 +86,21 @@ for (const [end, health] of [
     assert.deepEqual([seen.health, seen.routes], [health, [2]])
   })
 
+test('H2: an unknown instance is shown by the observer that is still routed', async () => {
+  const world = await World.start(2)
+  const [near, far] = [await watcherIn(world, 'near'), await watcherIn(world, 'far', world.node(1))]
+  await near.list('shop', 'shop-1', 1)
+  const routed = await far.list('shop', 'shop-1', 1)
+  await world.pass(10)
+  far.kill()
+  await world.crash(world.node(1))
+  await world.pass(40)
+  near.kill()
+  await world.pass(310)
+  const { id, routes } = await look(world, 'shop')
+  assert.deepEqual([routes, world.node(0).registry.catalog.instances(id)[0].entityIds[0]], [[1], routed.id])
+})
+
 test('H3: the return of a watcher with an old failure is no outage, and the failure keeps its age', async () => {
   const world = await World.start(1)
   const only = await watcherIn(world, 'only')

@@ -20,6 +20,7 @@ interface Seen {
   readonly watch: Watch | undefined
   readonly health: Health
   readonly endMs: number
+  readonly status: 'active' | 'silent' | 'ended'
   /** Of the verdicts on one instance, the least counts. */
   readonly rank: number
   /** A failure that a watcher without an entity has seen. That watcher may have ended long ago. */
@@ -41,7 +42,8 @@ const see = (state: RegistryState, id: EntityId, nowMs: number): Seen | undefine
   const [watch, health] = [state.services.watches.get(id), entityHealth(state, entity, nowMs)]
   const isCurrent = isWatcherPresent(state, watch?.watcher)
   const [rank, mayBeStale] = [rankOf(health, isCurrent), !isCurrent && health.is === 'failed']
-  return { record, watch, health, rank, mayBeStale, endMs: isUp(health) ? 0 : endMsOf(state, entity) }
+  const status = entity.live.active ? 'active' : beatOfUse(entity.live)?.status === 'active' ? 'silent' : 'ended'
+  return { record, watch, health, status, rank, mayBeStale, endMs: isUp(health) ? 0 : endMsOf(state, entity) }
 }
 
 /** What a watcher that is there has seen comes before what nobody knows, and that before an entry without any verdict. */
@@ -52,7 +54,10 @@ const rankOf = ({ is, reason }: Health, isCurrent: boolean): number => {
 
 const bestFirst = (observers: [Seen, ...Seen[]]): Observers => {
   const unknownMs = observers.reduce((ms, { health, endMs }) => (health.is === 'unknown' ? Math.max(ms, endMs) : ms), 0)
-  const isStale = ({ mayBeStale, endMs }: Seen): number => Number(mayBeStale && endMs < unknownMs)
+  const isRouted = observers.some(({ health, status }) => health.is === 'unknown' && status === 'active')
+  // The one that was lost last need not stay active longest, because leases differ.
+  const isStale = ({ mayBeStale, endMs, health, status }: Seen): number =>
+    Number((mayBeStale && endMs < unknownMs) || (isRouted && health.is === 'unknown' && status === 'silent'))
   // A stop that a watcher saw after the others had gone holds when that watcher goes too.
   const rank = ({ rank, health, watch, endMs }: Seen): number =>
     watch?.watcher !== undefined && endMs > unknownMs ? Math.min(rank, rankOf(health, true)) : rank
