@@ -31,7 +31,7 @@ describe('parseSearch (zynd-wire §4.2)', () => {
   })
 
   test('forms support every search field', () => {
-    const read = new Set<PropertyKey>(['enrich'])
+    const read = new Set<PropertyKey>(['enrich', 'implied'])
     const recorder = new Proxy<JsonObject>({}, { get: (_fields, name) => void read.add(name) })
     requestOf(recorder)
     assert.deepEqual([...SEARCH_FIELDS].sort(), [...read].sort())
