@@ -54,7 +54,7 @@ test('an entity is found by its name, its id and the start of its id', () =>
 test('where one entity is needed, an ambiguous name exits with 2 and lists the entities with their ids', () =>
   atCluster(async (desk) => {
     const ids = [await register(desk, 'twins', 'one.json'), await register(desk, 'Twins', 'two.json')]
-    assert.equal(await idIn(desk, 'info', 'twins'), ids[0])
+    assert.equal(JSON.parse((await desk.run(['info', 'twins', '--json'])).stdout).instances_total, 2)
     const asText = await desk.run(['info', 'twins', '--all-nodes'])
     assert.equal(asText.code, 2)
     assert.match(asText.stderr, /^rollcall: ambiguous: 2 entities match twins: pass the id, or more of it\.$/m)

@@ -4,6 +4,7 @@ import { RollcallClient } from '@rollcall/client'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 
 const PAUSE_MS = 150
+const IS_LATE = /issued_at differs by -/
 
 export class SteadyWriter {
   /** Summary of each agent that is registered. */
@@ -39,9 +40,10 @@ export class SteadyWriter {
       send: (client: RollcallClient) => Promise<unknown>,
     ) => {
       const first = (number + step) % this.#urls.length
-      await send(
-        new RollcallClient({ registries: [...this.#urls.slice(first), ...this.#urls.slice(0, first)], signer }),
-      )
+      const registries = [...this.#urls.slice(first), ...this.#urls.slice(0, first)]
+      const client = new RollcallClient({ registries, signer })
+      // On a busy machine, a signature can outlive the short clock skew of the test before a node sees it.
+      await send(client).catch((error) => (IS_LATE.test(error.message) ? send(client) : Promise.reject(error)))
       this.acknowledged++
       if (summary === undefined) this.summaries.delete(id)
       else this.summaries.set(id, summary)
