@@ -93,8 +93,7 @@ export const isQuick = (path: string): boolean =>
 export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
 
 /** Divides the full suite. CI runs `seeds` beside the container test, which leaves a processor idle. */
-export const partOf = (path: string): 'main' | 'seeds' =>
-  /^packages\/simulator\/test\/(pinned|mutations|zero-resurrections)/.test(path) ? 'seeds' : 'main'
+export const partOf = (path: string): 'main' | 'seeds' => (path.startsWith('packages/simulator/') ? 'seeds' : 'main')
 
 export const isPure = (path: string): boolean => PURE_TESTS.test(path)
 
