@@ -10,7 +10,6 @@ import { EXIT } from '../program/failure.ts'
 import { collect, count, typeOption } from '../program/options.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll } from '../remote/ask-all.ts'
-import { findService } from '../remote/find-service.ts'
 
 interface Options extends WatchOptions {
   readonly status?: Status | 'any'
@@ -34,8 +33,6 @@ interface Options extends WatchOptions {
 /** Default number of hits: fits on one screen. */
 const LIMIT = 20
 const LISTED_MAX = 1_000
-/** Answers of a node to words that are not the name of one service. */
-const NOT_ONE = [400, 404, 409, 414, 422]
 const TOOL_CHARS_MAX = 64
 const STATUSES: readonly string[] = ['active', 'inactive', 'any']
 
@@ -133,6 +130,12 @@ const list = async (context: Context, limit: number, signal: AbortSignal): Promi
   }
 }
 
+/** The search has its answer, whatever the node says about a service of that name. */
+const unlessRefused = (error: unknown): undefined => {
+  if (error instanceof RollcallError) return undefined
+  throw error
+}
+
 /** Accepts the words of Zynd's clients too. */
 const parseStatus = (text: string): string => {
   const status = { online: 'active', offline: 'inactive', all: 'any' }[text] ?? text
@@ -162,7 +165,7 @@ const here = async (
   const { query: words = '', implied, ...filters } = query
   const isName = hits.length === 0 && implied === true && words !== '' && isUnfiltered(filters)
   // A search finds only what runs, and whoever types the name of a service wants to see that it is down.
-  const named = isName ? await findService(context, words, NOT_ONE) : undefined
+  const named = isName ? await client.service(words, { limit: 1 }, { signal }).catch(unlessRefused) : undefined
   if (context.quiet && !complete)
     context.warn('the results are incomplete: a link did not answer, or the node is still indexing tools')
   return {
