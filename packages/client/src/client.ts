@@ -55,6 +55,7 @@ import {
   servicesPath,
 } from './services.ts'
 import { signedOperation } from './signed.ts'
+import type { TeamService } from './team.ts'
 import { type WatchOptions, watchEvents } from './watch.ts'
 
 export interface ClientOptions {
@@ -94,6 +95,8 @@ export interface RegisterOptions extends TokenOptions {
   readonly developerProof?: DeveloperProof
   /** Makes the entity an instance of a service. From `instanceKey` of @rollcall/client/node. */
   readonly serviceProof?: JsonObject
+  /** Creates the service of `serviceProof` if it is missing. From `Team.join`, for `startEntity`. */
+  readonly teamService?: TeamService
 }
 
 export interface WriteOptions extends CallOptions {

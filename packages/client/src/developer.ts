@@ -15,9 +15,11 @@ import {
   type JsonObject,
   type OperationKind,
   type Signer,
+  withoutTeamKey,
 } from '@rollcall/protocol'
 import { type CallOptions, type ClientOptions, RollcallClient, type TokenOptions } from './client.ts'
 import { systemClock, systemRandom } from './clock.ts'
+import { textOfToken } from './http/with-token.ts'
 import { namePath } from './names.ts'
 import { type CreationOptions, type NewSecret, type RotationOptions, ServiceOwner } from './service-owner.ts'
 import type { Service } from './services.ts'
@@ -49,8 +51,12 @@ export class DeveloperClient {
   constructor(options: ClientOptions & { readonly signer: Signer }) {
     this.#signer = options.signer
     this.#client = new RollcallClient(options)
-    const { clock = systemClock, random = systemRandom } = options
-    this.#services = new ServiceOwner({ client: this.#client, ownerKey: options.signer.publicKey, clock, random })
+    const { signer, token, clock = systemClock, random = systemRandom } = options
+    const isTeam = async (): Promise<boolean> => {
+      const text = token && (await textOfToken(token))
+      return text !== undefined && withoutTeamKey(text) !== text
+    }
+    this.#services = new ServiceOwner({ client: this.#client, signer, clock, random, isTeam })
     this.id = developerIdOf(options.signer.publicKey)
   }
 

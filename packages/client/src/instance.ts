@@ -1,13 +1,14 @@
 /** Instances of a service on Node. Each has a new key that exists only in memory. */
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
-import { type JsonObject, parseServiceSecret, type Signer, serviceProofJson } from '@rollcall/protocol'
+import { foldText, type JsonObject, parseServiceSecret, type Signer, serviceProofJson } from '@rollcall/protocol'
 import type { EntityFields } from './answers.ts'
 import type { ClientOptions, TokenOptions } from './client.ts'
 import { environmentToken } from './environment-token.ts'
 import { type ExposeOptions, Tunnel } from './expose/tunnel.ts'
-import type { Token } from './http/with-token.ts'
+import { type Token, textOfToken } from './http/with-token.ts'
 import { type Instance, startEntity } from './kept/start-entity.ts'
 import type { HeartbeatOptions, StopOptions } from './session/heartbeat-session.ts'
+import { Team, type TeamService } from './team.ts'
 
 export interface InstanceKey {
   readonly signer: Signer
@@ -15,6 +16,8 @@ export interface InstanceKey {
   readonly name: string
   /** For the option `serviceProof` of `register` and `ensure`. */
   readonly serviceProof: JsonObject
+  /** Present if a team's token takes the place of the secret. */
+  readonly teamService?: TeamService
 }
 
 /** Creates the key of a new instance. @throws RangeError if the secret is invalid. The message does not contain it. */
@@ -26,6 +29,17 @@ export const instanceKey = (secret: string): InstanceKey => {
   return { signer, name: parsed.value.name, serviceProof }
 }
 
+const teamInstanceKey = async (token: Token | undefined, given: string | undefined): Promise<InstanceKey> => {
+  const team = token && Team.ofToken(await textOfToken(token), nativeSigner)
+  if (!team)
+    throw new RangeError(
+      'an instance needs the option `secret` or the variable ROLLCALL_SERVICE, or a token from `rollcall team token`',
+    )
+  if (!given) throw new RangeError('with the token of a team, an instance needs the field `name` of its service')
+  const [name, signer] = [foldText(given), nativeSigner(generateSeed())]
+  return { signer, name, ...team.join(name, signer.publicKey) }
+}
+
 export interface InstanceOptions
   extends TokenOptions,
     Partial<ExposeOptions>,
@@ -33,7 +47,7 @@ export interface InstanceOptions
     Pick<ClientOptions, 'onWarning'> {
   /** Default: the variable ROLLCALL_TOKEN, or the file that ROLLCALL_TOKEN_FILE names. */
   readonly token?: Token
-  /** Default: the variable ROLLCALL_SERVICE. */
+  /** Default: the variable ROLLCALL_SERVICE. A team's token and the field `name` do without one. */
   readonly secret?: string
   /** Default: the variable ROLLCALL_REGISTRY_URL, or a node on this machine. */
   readonly registries?: readonly string[]
@@ -55,14 +69,14 @@ export const startInstance = async (fields: EntityFields, options: InstanceOptio
     expose,
     ...rest
   } = options
-  if (!secret) throw new RangeError('an instance needs the option `secret` or the variable ROLLCALL_SERVICE')
-  const { signer, name, serviceProof } = instanceKey(secret)
-  const shared = { ...environmentToken(), ...rest, registries, signer, ...(signal && { signal }) }
+  const own = { ...environmentToken(), ...rest }
+  const { signer, name, ...proof } = secret ? instanceKey(secret) : await teamInstanceKey(own.token, fields.name)
+  const shared = { ...own, registries, signer, ...(signal && { signal }) }
   const tunnel = expose === undefined ? undefined : await Tunnel.prepare({ ...shared, expose })
   const entity = await startEntity(
     // The address changes when the tunnel moves to another relay.
-    () => ({ name, ...fields, ...tunnel?.fields }),
-    { ...shared, serviceProof },
+    () => ({ name, ...fields, ...(proof.teamService && { name }), ...tunnel?.fields }),
+    { ...shared, ...proof },
   )
   tunnel?.start()
   const ended = entity.ended.finally(() => tunnel?.stop())

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { parseJsonObject } from '@rollcall/protocol'
+import { parseJsonObject, withoutTeamKey } from '@rollcall/protocol'
 import { WebSocket } from 'ws'
 import { proxyOptions } from './tunnel.ts'
 
@@ -7,8 +7,9 @@ import { proxyOptions } from './tunnel.ts'
 const options = { perMessageDeflate: false, handshakeTimeout: 10_000, maxPayload: 64 * 1024, followRedirects: false }
 
 export class NodeSocket extends WebSocket {
-  constructor(url: string, maxPayload: number = options.maxPayload) {
-    super(url, { ...options, maxPayload, ...proxyOptions(url) })
+  constructor(url: string, maxPayload: number = options.maxPayload, token?: string) {
+    const headers = token === undefined ? {} : { authorization: `Bearer ${withoutTeamKey(token)}` }
+    super(url, { ...options, maxPayload, headers, ...proxyOptions(url) })
     // By itself, `ws` reports only the status of a rejected upgrade.
     this.once('unexpected-response', async (_request, response) => {
       const reason = (await reasonIn(response)) ?? 'the server rejected the WebSocket'

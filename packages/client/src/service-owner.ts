@@ -5,7 +5,10 @@ import {
   foldText,
   formatKey,
   formatServiceSecret,
+  instancesSeed,
   type JsonObject,
+  LIMITS,
+  type Signer,
   serviceIdOf,
 } from '@rollcall/protocol'
 import { unexpectedAnswer } from './answers.ts'
@@ -37,7 +40,9 @@ export interface NewSecret {
 
 export interface ServiceOwnerInit {
   readonly client: RollcallClient
-  readonly ownerKey: Uint8Array
+  readonly signer: Signer
+  /** Tells whether the caller has a team's token, whose holders start instances without a secret. */
+  readonly isTeam: () => Promise<boolean>
   readonly clock: Clock
   readonly random: Random
 }
@@ -47,36 +52,65 @@ const SEED_BYTES = 32
 /** Errors that the repetition of a write gets if the answer to its first attempt was lost. */
 const REPEATED: ReadonlySet<string> = new Set(['already_registered', 'stale_write'])
 
+const unlessRepeated = (error: unknown): void => {
+  if (!(error instanceof RollcallError && REPEATED.has(error.code))) throw error
+}
+
 type WriteKind = 'create_service' | 'update_service'
 
 export class ServiceOwner {
-  readonly #init: ServiceOwnerInit
+  readonly #init: ServiceOwnerInit & { readonly ownerKey: Uint8Array }
 
   constructor(init: ServiceOwnerInit) {
-    this.#init = init
+    this.#init = { ...init, ownerKey: init.signer.publicKey }
   }
 
-  create(name: string, options: CreationOptions & TokenOptions): Promise<NewSecret> {
+  async create(name: string, options: CreationOptions & TokenOptions): Promise<NewSecret> {
     const expiry = options.expireMs === undefined ? {} : { expire_seconds: options.expireMs / 1_000 }
+    const keys = (await this.#init.isTeam()) ? [{ public_key: this.#teamKey(foldText(name)) }] : []
     return this.#withNewSecret(
       'create_service',
       foldText(name),
-      { ...expiry, ...(options.mcpName && { mcp_name: options.mcpName }), keys: [] },
+      { ...expiry, ...(options.mcpName && { mcp_name: options.mcpName }), keys },
       options,
     )
   }
 
+  /** Creates a service without a secret. Whoever does so at the same time lists the same key. */
+  async createForTeam(name: string, options: CallOptions): Promise<void> {
+    await this.#write('create_service', name, { keys: [{ public_key: this.#teamKey(name) }] }, options).catch(
+      unlessRepeated,
+    )
+  }
+
+  /** Adds the key of the team to a service that was created without it. */
+  async openToTeam(name: string, options: CallOptions): Promise<void> {
+    const public_key = this.#teamKey(name)
+    const others = (await this.#own(name, options)).keys
+      .filter((key) => key.public_key !== public_key)
+      .map((key) => ({ ...key, ...(key.until !== undefined && { until: Date.parse(key.until) }) }))
+    await this.#write('update_service', name, { keys: [...others, { public_key }] }, options).catch(unlessRepeated)
+  }
+
   async rotate(service: string, options: RotationOptions): Promise<NewSecret> {
     const { overlapMs = OVERLAP_MS } = options
-    const { name, keys } = await this.#own(service, options)
+    const { name, keys, revoked_keys: revoked = [] } = await this.#own(service, options)
     const nowMs = this.#init.clock.wallMs()
-    const earlier = keys
+    const ofTeam = this.#teamKey(name)
+    const secrets = keys.filter(({ public_key }) => public_key !== ofTeam)
+    const earlier = secrets
       .map(({ public_key, until }) => ({
         public_key,
         until: Math.floor(Math.min(nowMs + overlapMs, until === undefined ? Infinity : Date.parse(until))),
       }))
       .filter(({ until }) => until > nowMs)
-    return this.#withNewSecret('update_service', name, { keys: earlier }, options)
+    // Other rotations leave this field alone, so one in another partition cannot bring a leaked secret back.
+    const leaked = [...secrets.map(({ public_key }) => public_key), ...revoked].slice(0, 2 * LIMITS.serviceKeysMax)
+    const fields = {
+      keys: [...earlier, ...(secrets.length < keys.length ? [{ public_key: ofTeam }] : [])],
+      ...(overlapMs === 0 && { revoked_keys: leaked }),
+    }
+    return this.#withNewSecret('update_service', name, fields, options)
   }
 
   async setExpiry(service: string, expireMs: number, options: CallOptions): Promise<Service> {
@@ -154,6 +188,10 @@ export class ServiceOwner {
     )
     if (isService(answer)) return answer
     throw unexpectedAnswer(client.registry, 'a service')
+  }
+
+  #teamKey(name: string): string {
+    return formatKey(nobleSigner(instancesSeed(this.#init.signer, name)).publicKey)
   }
 
   #naming(name: string): JsonObject {

@@ -33,6 +33,8 @@ export interface Service extends JsonObject {
   readonly versions: readonly string[]
   /** Keys of the secrets that may create instances. Those of earlier secrets have an end. */
   readonly keys: readonly { readonly public_key: string; readonly until?: string }[]
+  /** Keys of the latest secrets that were rotated without an overlap. */
+  readonly revoked_keys?: readonly string[]
   /** Time after which inactive instances disappear. */
   readonly expire_seconds: number
   /** Name in the MCP registry that the owner has reserved. */

@@ -3,6 +3,7 @@
 import { inView, type UnreadBytes } from '@rollcall/http'
 import { adminRoutes, drainRoutes } from './api/admin.ts'
 import { auditRoutes } from './api/audit.ts'
+import { auditLogRoute } from './api/audit-log.ts'
 import { clusterRoutes } from './api/cluster.ts'
 import { decisionsRoutes } from './api/decisions.ts'
 import { developersRoutes } from './api/developers.ts'
@@ -17,6 +18,7 @@ import { namesRoutes } from './api/names.ts'
 import { searchRoutes } from './api/search.ts'
 import { serviceRoutes } from './api/services.ts'
 import { socketRoutes } from './api/sockets.ts'
+import { teamRoutes } from './api/teams.ts'
 import { tokenRoutes } from './api/tokens.ts'
 import { tombstoneRoutes } from './api/tombstones.ts'
 import { toolRoutes } from './api/tools.ts'
@@ -53,10 +55,12 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...peersRoutes(init),
   ...decisionsRoutes,
   ...tokenRoutes,
+  ...teamRoutes,
   ...identityProofRoutes(init),
   ...onboardingRoutes(),
   ...approveRoutes,
   ...inView('audit', auditRoutes(shared)),
+  auditLogRoute,
   ...developersRoutes,
   ...handlesRoutes,
   ...namesRoutes,

@@ -1,5 +1,5 @@
 /** What a login needs. These routes are open at every node, and edge nodes answer them themselves. */
-import type { Principal } from '@rollcall/core'
+import type { Principal, Registry } from '@rollcall/core'
 import { isoTime, type Route, route } from '@rollcall/gateway'
 import { readDenial } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
@@ -24,6 +24,7 @@ const LoginSchema = Type.Object({
         subject: Type.String(),
         scopes: texts,
         teams: Type.Array(Type.String(), { description: 'Developer ids.' }),
+        handles: Type.Object({}, { additionalProperties: Type.String(), description: 'Those teams by their handles.' }),
         expires_at: Type.Optional(Type.String({ format: 'date-time' })),
       },
       { description: 'The holder of a valid token.' },
@@ -60,7 +61,7 @@ export const loginRoutes = (login: Provider | undefined): readonly Route[] => [
       if (principal.rejection?.code === 'node_not_ready') return principal.rejection
       return ok({
         may_read: readDenial(context, request) === undefined,
-        caller: principal.id === 'holder' ? callerJson(principal) : undefined,
+        caller: principal.id === 'holder' ? callerJson(principal, context.registry) : undefined,
         rejection: principal.rejection?.message,
         provider: login && providerJson(login),
       })
@@ -85,10 +86,16 @@ export const loginRoutes = (login: Provider | undefined): readonly Route[] => [
 /** RFC 3339 has no later year. */
 const LAST_MS = Date.UTC(9999, 0)
 
-const callerJson = ({ subject, scopes, teams, expiresAtMs }: Principal) => ({
+const callerJson = ({ subject, scopes, teams, expiresAtMs }: Principal, { cluster, names }: Registry) => ({
   subject,
   scopes,
   teams,
+  handles: Object.fromEntries(
+    teams.flatMap((id) => {
+      const handle = names.handleOf(id) ?? cluster.teams.get(id)?.name
+      return handle === undefined ? [] : [[handle, id]]
+    }),
+  ),
   expires_at: expiresAtMs === undefined ? undefined : isoTime(Math.min(expiresAtMs, LAST_MS)),
 })
 

@@ -118,9 +118,9 @@ export class AdminTokens implements TokenSource {
     this.#version = version
     try {
       this.#holders = new Map(
-        listTokens(this.#file).map(({ id, sha256, scope }) => [
+        listTokens(this.#file).map(({ id, sha256, scope, note }) => [
           sha256,
-          holder({ subject: `token:${id}`, scopes: [scope], teams: [] }),
+          holder({ subject: `token:${id}`, note, scopes: [scope], teams: [] }),
         ]),
       )
     } catch (error) {

@@ -12,9 +12,10 @@ export const clusterTokens = (
 ): TokenSource => {
   const holders = new WeakMap<ClusterToken, Result<Principal>>()
   const holderOf = (token: ClusterToken): Result<Principal> => {
-    const { id, scopes, teams, expiresAtMs } = token
+    const { id, note, scopes, teams, expiresAtMs } = token
     const known =
-      holders.get(token) ?? ok(holder({ subject: `token:${id}`, scopes, teams, ...(expiresAtMs && { expiresAtMs }) }))
+      holders.get(token) ??
+      ok(holder({ subject: `token:${id}`, note, scopes, teams, ...(expiresAtMs && { expiresAtMs }) }))
     holders.set(token, known)
     return known
   }
@@ -32,6 +33,7 @@ export const clusterTokens = (
       if (cluster.tokens.isRevoked(id)) return fail('unauthenticated', `the token ${id} was revoked`)
       if (expiresAtMs !== undefined && expiresAtMs <= clock.wallMs())
         return fail('unauthenticated', `the token ${id} expired at ${new Date(expiresAtMs).toISOString()}`)
+      cluster.tokens.noteUse(token)
       return cluster.knowsRevocations() ? holderOf(token) : UNSYNCED
     },
   }

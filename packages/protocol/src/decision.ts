@@ -6,12 +6,13 @@
  *   entity or developer. They can return with a new certificate or registration. `UNUSED` is a subject of its own.
  * - `ban` also rejects everything they sign later, until `unban`.
  * - `grant` creates a token of the cluster, and `revoke` ends it (P4). They have no subjects.
+ * - `manage` makes a developer a managed team, whose key counts only together with a token (P6). It has no subjects.
  */
 import { decodeWith, encode, type Reader } from './codec.ts'
 import { WALL_MS_MAX } from './compare.ts'
 import type { SignatureCheck, Signer } from './crypto.ts'
 import { type Grant, grantLayout, readGrant, TOKEN_ID_CHARS } from './grant.ts'
-import { type EntityId, type NodeId, parseEntryId, parseNodeId } from './ids.ts'
+import { type DeveloperId, type EntityId, type NodeId, parseDeveloperId, parseEntryId, parseNodeId } from './ids.ts'
 import { SIGNATURE_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
 import { fail, ok, type Result } from './result.ts'
@@ -19,7 +20,7 @@ import { sha256 } from './sha256.ts'
 import { DOMAINS, signedBytes } from './signed-bytes.ts'
 import { base16 } from './text.ts'
 
-export const DECISION_KINDS = ['remove', 'ban', 'unban', 'grant', 'revoke'] as const
+export const DECISION_KINDS = ['remove', 'ban', 'unban', 'grant', 'revoke', 'manage'] as const
 export type DecisionKind = (typeof DECISION_KINDS)[number]
 
 /** Subject of a `remove` that concerns all registrations whose entity never sent a heartbeat (C3b). */
@@ -36,6 +37,8 @@ export interface Decision {
   readonly grant?: Grant
   /** Token of a `revoke`. */
   readonly tokenId?: string
+  /** Team of a `manage`. */
+  readonly team?: { readonly id: DeveloperId; readonly name: string }
 }
 
 /** Maximum decisions of all kinds. */
@@ -51,9 +54,10 @@ export interface SignedDecision extends Decision {
 
 export const parseSubject = (text: string): NodeId | EntityId | undefined => parseNodeId(text) ?? parseEntryId(text)
 
-export const signDecision = (cluster: Signer, { kind, issuedAtMs, subjects, grant, tokenId }: Decision): Uint8Array => {
-  const token = grant === undefined ? tokenId : grantLayout(grant)
-  const payload = encode([kind, issuedAtMs, subjects, ...(token === undefined ? [] : [token])])
+export const signDecision = (cluster: Signer, decision: Decision): Uint8Array => {
+  const { kind, issuedAtMs, subjects, grant, tokenId, team } = decision
+  const about = (grant && grantLayout(grant)) ?? (team && [team.id, team.name]) ?? tokenId
+  const payload = encode([kind, issuedAtMs, subjects, ...(about === undefined ? [] : [about])])
   return encode([payload, cluster.sign(signedBytes(DOMAINS.decision, payload))])
 }
 
@@ -81,12 +85,18 @@ export const decisionCheck = (clusterKey: Uint8Array, decision: SignedDecision):
 const readDecision = (reader: Reader): Decision => {
   const kind = reader.kind('kind', DECISION_KINDS)
   const issuedAtMs = reader.uint('issued at', WALL_MS_MAX)
-  const isAboutToken = kind === 'grant' || kind === 'revoke'
-  const subjects = reader.list('subjects', isAboutToken ? 0 : LIMITS.decisionSubjectsMax, readSubject)
+  const hasSubjects = kind === 'remove' || kind === 'ban' || kind === 'unban'
+  const subjects = reader.list('subjects', hasSubjects ? LIMITS.decisionSubjectsMax : 0, readSubject)
+  if (kind === 'manage') return { kind, issuedAtMs, subjects, team: reader.nested('team', readTeam) }
   if (kind === 'grant') return { kind, issuedAtMs, subjects, grant: reader.nested('grant', readGrant) }
   if (kind === 'revoke') return { kind, issuedAtMs, subjects, tokenId: reader.text('token', TOKEN_ID_CHARS) }
   return { kind, issuedAtMs, subjects }
 }
+
+const readTeam = (team: Reader): NonNullable<Decision['team']> => ({
+  id: team.parsed('developer', 64, parseDeveloperId),
+  name: team.text('name', 64),
+})
 
 const readSubject = (items: Reader): Subject =>
   items.parsed('subject', 64, (text) => (text === UNUSED ? UNUSED : parseSubject(text)))

@@ -15,6 +15,7 @@ export const FEATURES = {
   suspects: 'reports of suspect entities',
   contents: 'tools, summaries above 200 characters and more than 20 tags',
   tokens: 'tokens of the cluster',
+  teams: 'managed teams',
 } as const
 export type Feature = keyof typeof FEATURES
 export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]

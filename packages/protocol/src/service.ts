@@ -2,7 +2,7 @@
  * Replicated record of a service: a name that a developer owns, and the keys that may create its instances (O1). It holds the
  * creation and the updates in effect, as the record of an entity does.
  */
-import { isJsonObject, type Json, type JsonObject } from './canonical-json.ts'
+import { isJsonObject, type Json, type JsonObject, textsIn } from './canonical-json.ts'
 import { decodeWith, encode, type Reader } from './codec.ts'
 import { equalBytes, WALL_MS_MAX } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
@@ -37,6 +37,8 @@ export interface ServiceRecord extends ServiceIdentity {
   readonly registeredAtMs: number
   readonly updatedAtMs: number
   readonly keys: readonly ServiceKey[]
+  /** Keys that a rotation ended at once. They are not among `keys`, even if a concurrent rotation lists them (O10). */
+  readonly revokedKeys: readonly string[]
   /** Time for which the owner lets an instance stay inactive; undefined for the default (O4). */
   readonly expireMs: number | undefined
   /** Name in the MCP registry that the owner has reserved, with the time of that claim (H8). */
@@ -121,10 +123,11 @@ export const parseServiceRecord = (bytes: Uint8Array): Result<ServiceRecord> => 
     return fail('id_mismatch', `an operation names another service than ${id}`)
   if (!areEffective(operations.value, fieldsOf()))
     return fail('malformed', 'a record must contain exactly the operations in effect, in order')
-  const latest = (field: (typeof FIELDS)[number]): Json | undefined =>
+  const latest = (field: string): Json | undefined =>
     operations.value.findLast(({ body }) => body[field] !== undefined)?.body[field]
   const seconds = latest('expire_seconds')
-  // It is not among the fields, so that it merges as on nodes that do not know it (V1).
+  // These two are not among the fields, so that they merge as on nodes that do not know them (V1).
+  const revokedKeys = textsIn(latest('revoked_keys'))
   const reserved = operations.value.findLast(({ body }) => body.mcp_name !== undefined)
   const mcpName = reserved?.body.mcp_name
   return ok({
@@ -136,7 +139,8 @@ export const parseServiceRecord = (bytes: Uint8Array): Result<ServiceRecord> => 
     developerId: developerIdOf(publicKey),
     registeredAtMs: creation.timeMs,
     updatedAtMs: operations.value.at(-1)?.timeMs ?? creation.timeMs,
-    keys: readServiceKeys(latest('keys')),
+    keys: readServiceKeys(latest('keys')).filter((key) => !revokedKeys.includes(formatKey(key.publicKey))),
+    revokedKeys,
     expireMs: typeof seconds === 'number' ? 1_000 * seconds : undefined,
     ...(reserved && isServerName(mcpName) && { mcpName: { name: mcpName, claimMs: reserved.timeMs } }),
     bytes: new Uint8Array(bytes),

@@ -31,6 +31,7 @@ import { Views } from './api/views.ts'
 import { VitalsService } from './api/vitals.ts'
 import { ServiceCatalog } from './catalog/catalog.ts'
 import { StoredAuditChain } from './engine/audit-chain.ts'
+import { ChangeLog } from './engine/change-log.ts'
 import { DormantStore } from './engine/dormant-store.ts'
 import { Loop } from './engine/loop.ts'
 import { Observer } from './engine/observer.ts'
@@ -168,12 +169,14 @@ class NodeRuntime implements Runtime {
     const signatures = new SignatureVerifier(init.verifier, state)
     const membership = new Membership({ clusterKey: init.clusterKey, signatures, decisions: state.decisions })
     this.#audit = new StoredAuditChain({ ...init, state, store, signatures, linksMax: settings.auditLinksMax })
+    const changes = new ChangeLog({ ...init, state })
     this.#peers = new Peers({
       ...init,
       ...internals,
       signatures,
       membership,
       audit: this.#audit,
+      changes,
       timers: this.#timers,
       submit: (event) => this.#loop.submit(event),
       settled: (queues) => this.#loop.settled(queues),
@@ -201,7 +204,7 @@ class NodeRuntime implements Runtime {
     const { agreement, dormant } = this.#peers
     this.#health = new ClusterHealth({ ...init, state, agreement, dormant, ownProblem })
     const { answerTimeoutMs } = settings
-    this.#engine = new EngineClient({ ...init, loop: this.#loop, readiness: this.#readiness, answerTimeoutMs })
+    this.#engine = new EngineClient({ ...init, state, loop: this.#loop, readiness: this.#readiness, answerTimeoutMs })
     const { fetcher } = this.#peers
     const service = {
       ...init,
@@ -230,7 +233,12 @@ class NodeRuntime implements Runtime {
       search: new SearchService(service),
       cluster: this.#cluster,
       vitals: new VitalsService(service),
-      audit: this.#audit,
+      audit: {
+        links: (page) => this.#audit.links(page),
+        verify: () => this.#audit.verify(),
+        record: (deed, context) => this.#engine.record(deed, context),
+        changes: (filter) => changes.find(filter),
+      },
       tools: this.#tools,
       events: feed,
       history,

@@ -11,9 +11,9 @@
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { registryUrls, type Token } from '@rollcall/client'
+import { registryUrls, Team, type Token } from '@rollcall/client'
 import { environmentToken } from '@rollcall/client/node'
-import { generateSeed, keyPairOf, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
+import { generateSeed, keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
 import type { RunningWatcher, WatcherEvent } from './event.ts'
 import { UsageError } from './input.ts'
 import { fixedSource } from './sources/fixed.ts'
@@ -38,13 +38,15 @@ export interface WatchOptions {
   readonly name?: string
   /** Default: the variable ROLLCALL_TOKEN, or the file that ROLLCALL_TOKEN_FILE names. */
   readonly token?: Token
+  /** Tokens of further teams, among which `team` of a service selects. */
+  readonly teamTokens?: readonly Token[]
   /** Default: problems become warnings of the process. */
   readonly onEvent?: (event: WatcherEvent) => void
 }
 
 /**
  * Resolves once the watcher runs, and waits for no registry.
- * @throws UsageError for an invalid service, name or key file; RangeError for an invalid registry.
+ * @throws UsageError for an invalid service, name or key file; RangeError for an invalid registry or token.
  */
 export const watch = async (options: WatchOptions): Promise<RunningWatcher> => {
   const { services, sources: own = [], token, onEvent = warnOfProblems } = options
@@ -57,8 +59,12 @@ export const watch = async (options: WatchOptions): Promise<RunningWatcher> => {
     throw new UsageError('two sources have the same name, and would remove the entries of each other')
   const name = options.name === undefined ? undefined : watcherName(options.name, 'name')
   const path = options.key ?? (process.env.ROLLCALL_KEY?.trim() || join(homedir(), '.rollcall', 'key.json'))
-  const registry = { registries, ...(token === undefined ? environmentToken() : { token }) }
-  return startFleet({ registry, sources, name, onEvent, key: { path, seed: await seedOf(path) } })
+  const tokens = [token ?? environmentToken().token ?? [], options.teamTokens ?? []].flat()
+  const held = await Promise.all(tokens.map(async (token) => ({ token, team: await teamOf(token) })))
+  const plain = held.find(({ team }) => team === undefined)
+  const registry = { registries, ...(plain && { token: plain.token }) }
+  const teams = held.flatMap(({ token, team }) => (team === undefined ? [] : { token, team }))
+  return startFleet({ registry, teams, sources, name, onEvent, key: { path, seed: await seedOf(path) } })
 }
 
 /** Programs without types may pass what `services` takes. */
@@ -73,6 +79,12 @@ const guarded = (source: Source): Source => ({
     return source.follow({ want: wantTargets, warn }, signal)
   },
 })
+
+/** A token that cannot be read yet is reported by the requests that need it. */
+const teamOf = async (token: Token): Promise<Team | undefined> => {
+  const [text] = await Promise.allSettled([(async () => (typeof token === 'string' ? token : token()))()])
+  return text.status === 'fulfilled' ? Team.ofToken(text.value, nativeSigner) : undefined
+}
 
 const seedOf = async (path: string): Promise<Uint8Array> => {
   // If another process creates the file first, both use its key.

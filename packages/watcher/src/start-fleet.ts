@@ -4,6 +4,7 @@ import { FIELDS, type Signer } from '@rollcall/protocol'
 import type { RunningWatcher } from './event.ts'
 import { holdName } from './identity/saved-name.ts'
 import { UsageError } from './input.ts'
+import { checkPlaces } from './loop/teams.ts'
 import { Watcher, type WatcherInit } from './loop/watcher.ts'
 
 export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount'> {
@@ -25,6 +26,7 @@ export const watcherName = (name: string, option: string): string => {
 
 export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
   const { key, sources, developer, onEvent, onCount } = init
+  checkPlaces(init)
   const { name, release } =
     init.name === undefined
       ? await holdName({

@@ -28,6 +28,10 @@ export interface Target {
   readonly id: string
   /** Present if nobody chose the name for the registry, so that it is unique only in a project or namespace. */
   readonly scope?: Scope | undefined
+  /** The team that it asks for. Without one, it is a plain entity, or of the only team that it can have. */
+  readonly team?: string | undefined
+  /** Compose project or namespace, if labels describe it. The settings of the watcher say which teams that may have. */
+  readonly place?: string | undefined
   /** What the owner says. It wins over what is detected. */
   readonly fields: EntityFields
   /** Listed until the server tells its own. */

@@ -1,10 +1,12 @@
 /** Finds what a mute is for. Whatever can alert can be muted: a service, a watcher or a node. */
-import { type Registry, titleOf } from '@rollcall/core'
+import { type CatalogService, type Registry, titleOf } from '@rollcall/core'
 import { cutText, foldText, ok, parseEntityId, parseServiceId, type Result } from '@rollcall/protocol'
 
 export interface Mutable {
   readonly id: string
   readonly name: string
+  /** Of a service. */
+  readonly service?: Pick<CatalogService, 'name' | 'developerId'>
 }
 
 /** The id of an entity stands for its service. A service has a name before a watcher, and a watcher before a node. */
@@ -15,7 +17,7 @@ export const findMutable = async ({ catalog, services, cluster }: Registry, text
     if (!located.ok) return located
   }
   const found = catalog.find((entityId && catalog.of(entityId)?.id) ?? text)
-  if (found.ok) return ok({ id: found.value.id, name: titleOf(found.value) })
+  if (found.ok) return ok({ id: found.value.id, name: titleOf(found.value), service: found.value })
   if (found.code === 'ambiguous') return found
   const watchers = catalog
     .watchers()

@@ -1,16 +1,39 @@
 /** `/v1/alerts`: deliveries, mutes and test messages. */
 
-import { type Call, type Route, requestContext, route } from '@rollcall/gateway'
+import { allows, writesFor } from '@rollcall/core'
+import { type Call, loggedCaller, type Route, requestContext, route } from '@rollcall/gateway'
 import { field, inBody, inPath, inQuery, invalidField, warn } from '@rollcall/http'
 import { fail, foldText, ok, parseDeveloperId, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { AlertsSchema, DeliverySchema, deliveryJson, MuteSchema, muteJson } from './json.ts'
-import { findMutable } from './mutable.ts'
+import { findMutable, type Mutable } from './mutable.ts'
 import { type Alerts, MUTE_MAX_MS, MUTE_REASON_CHARS_MAX } from './views.ts'
 
 const tag = 'node'
 const description = 'Requires an admin token in Authorization: Bearer, and a full node with receivers.'
 const OPERATED = { access: 'admin', cost: 'write', served: 'local' } as const
+
+const MUTING = { access: 'team', cost: 'write', served: 'local' } as const
+const WHO_MUTES = 'Requires an admin token or one of the team of the service, and a full node with receivers.'
+
+/** Runs a mute or its end if the caller may, and logs who that was. */
+const onBehalf = async <T>(
+  { context: { registry, log }, request }: Call,
+  { id, name, service }: Mutable,
+  { action, detail }: { readonly action: 'mute' | 'unmute'; readonly detail?: string },
+  work: () => Promise<T>,
+): Promise<Result<T>> => {
+  const { principal } = request
+  const team = service?.developerId
+  if (!allows(principal, 'admin') && !writesFor(principal, team))
+    return fail('forbidden', `the token lacks the scope admin, and is not one of the team of ${name}`, {
+      scope: 'admin',
+    })
+  const result = await work()
+  log.info(`alerts ${action}d`, { ...loggedCaller(request), id, detail })
+  registry.audit.record({ action, subject: id, team, name: service?.name ?? name, detail }, requestContext(request))
+  return ok(result)
+}
 
 const SERVICE = inPath({ id: field.segment({ description: 'Id or name of a service, a watcher or a node.' }) })
 
@@ -81,49 +104,60 @@ export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readon
         }),
     }),
     route({
-      ...OPERATED,
+      ...MUTING,
       id: 'muteService',
       endpoint: 'PUT /v1/alerts/mutes/:id',
       params: SERVICE,
       body: inBody({ seconds: SECONDS, reason: field.text(MUTE_REASON_CHARS_MAX) }),
       docs: {
         summary: 'Mute the alerts of a service and its instances',
-        description,
+        description: WHO_MUTES,
         tag,
         responses: { 200: MuteSchema },
       },
-      handler: ({ context: { registry, log }, request, params: { id: text }, body: { seconds, reason } }) =>
+      handler: (call) =>
         withAlerts(async (alerts) => {
-          const found = await findMutable(registry, text)
+          const { seconds, reason } = call.body
+          const found = await findMutable(call.context.registry, call.params.id)
           if (!found.ok) return found
           const { id, name } = found.value
-          log.info('alerts muted', { ...requestContext(request), by: request.principal.subject, id, seconds })
-          return ok(muteJson(await alerts.mute(id, { name, forMs: 1_000 * seconds, reason })))
+          const detail = `for ${seconds} s${reason && `: ${reason}`}`
+          return onBehalf(call, found.value, { action: 'mute', detail }, async () =>
+            muteJson(await alerts.mute(id, { name, forMs: 1_000 * seconds, reason })),
+          )
         }),
     }),
     route({
-      ...OPERATED,
+      ...MUTING,
       id: 'unmuteService',
       endpoint: 'DELETE /v1/alerts/mutes/:id',
       params: SERVICE,
       docs: {
         summary: 'End the mute of a service',
-        description,
+        description: WHO_MUTES,
         tag,
         responses: { 200: Type.Object({ service_id: Type.String(), was_muted: Type.Boolean() }) },
       },
-      handler: ({ context: { registry, log }, request, params: { id: text } }) =>
+      handler: (call) =>
         withAlerts(async (alerts) => {
+          const [{ registry }, text] = [call.context, call.params.id]
           // A mute can outlast its service.
           const muted = alerts
             .mutes()
             .find(({ serviceId, name }) => serviceId === text || foldText(name) === foldText(text))
           const known = muted?.serviceId ?? parseServiceId(text)
-          const found = known === undefined ? await findMutable(registry, text) : ok({ id: known })
+          const serviceId = known && parseServiceId(known)
+          const service = serviceId && registry.catalog.get(serviceId)
+          const found =
+            known === undefined
+              ? await findMutable(registry, text)
+              : ok({ id: known, name: muted?.name ?? known, ...(service && { service }) })
           if (!found.ok) return found
           const { id } = found.value
-          log.info('alerts unmuted', { ...requestContext(request), by: request.principal.subject, id })
-          return ok({ service_id: id, was_muted: await alerts.unmute(id) })
+          return onBehalf(call, found.value, { action: 'unmute' }, async () => ({
+            service_id: id,
+            was_muted: await alerts.unmute(id),
+          }))
         }),
     }),
   ]

@@ -1,7 +1,8 @@
 /** Decides for whom `rollcall run` sends heartbeats: a new instance of a service, or the entity of a key file. */
-import type { EntityFields, RegisterOptions } from '@rollcall/client'
-import { nativeSigner } from '@rollcall/identity/node'
-import { foldText, type Signer } from '@rollcall/protocol'
+import type { EntityFields, RegisterOptions, Team } from '@rollcall/client'
+import { generateSeed, nativeSigner } from '@rollcall/identity/node'
+import { foldText, nameProblem, quoteText, type Signer } from '@rollcall/protocol'
+import { teamInUse } from '../credentials/developer.ts'
 import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -11,7 +12,7 @@ import { type ProfileOptions, profileFields } from './profile-options.ts'
 export interface RunIdentity {
   readonly signer: Signer
   readonly fields: EntityFields
-  readonly proof: Pick<RegisterOptions, 'developerProof' | 'serviceProof'>
+  readonly proof: Pick<RegisterOptions, 'developerProof' | 'serviceProof' | 'teamService'>
   /** False if the endpoint has to provide the name. */
   readonly isNamed: boolean
 }
@@ -26,6 +27,9 @@ export const runIdentity = async (
   const secret = context.environment.ROLLCALL_SERVICE?.trim()
   // An empty variable without a name is most likely a secret that did not arrive.
   if (secret === undefined || (secret === '' && fields.name !== undefined)) {
+    const team = (options.developerKey ?? options.index) === undefined ? teamInUse(context) : undefined
+    if (team !== undefined && fields.name !== undefined)
+      return teamInstance(team, foldText(fields.name), fields, endpoint)
     const { pair, developerProof, isNamed } =
       fields.name === undefined && endpoint !== undefined
         ? await endpointKey(context, options, endpoint)
@@ -39,11 +43,24 @@ export const runIdentity = async (
       'an instance gets a new key at each start: omit --key, --developer-key and --index, or unset ROLLCALL_SERVICE.',
     )
   const { signer, name, serviceProof } = await keyOf(secret)
-  if (!fields.entity_url && !Array.isArray(endpoint))
-    throw new UsageError(`an instance of ${name} needs --url, at which callers reach it.`)
+  requireAddress(name, fields, endpoint)
   if (fields.name !== undefined && foldText(fields.name) !== name)
     throw new UsageError(`an instance has the name of its service, ${name}: omit --name, or unset ROLLCALL_SERVICE.`)
   return { signer, fields: { ...fields, name }, proof: { serviceProof }, isNamed: true }
+}
+
+const requireAddress = (name: string, fields: EntityFields, endpoint: unknown): void => {
+  if (!fields.entity_url && !Array.isArray(endpoint))
+    throw new UsageError(`an instance of ${name} needs --url, at which callers reach it.`)
+}
+
+const teamInstance = (team: Team, name: string, fields: EntityFields, endpoint: unknown): RunIdentity => {
+  const problem = nameProblem(name)
+  if (problem !== undefined)
+    throw new UsageError(`invalid name ${quoteText(name)} of a service of ${team.name}: ${problem}.`)
+  requireAddress(name, fields, endpoint)
+  const signer = nativeSigner(generateSeed())
+  return { signer, fields: { ...fields, name }, proof: team.join(name, signer.publicKey), isNamed: true }
 }
 
 const keyOf = async (secret: string) => {

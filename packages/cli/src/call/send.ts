@@ -2,8 +2,10 @@
  * Sends one request to an agent, once. `fetch` does not fit: it repeats a request after status 421, and ends a response
  * that is silent for five minutes.
  */
+
 import type { Readable } from 'node:stream'
 import { errorOfAnswer, proxyFor, reasonOf } from '@rollcall/client'
+import { withoutTeamKey } from '@rollcall/protocol'
 import { Agent, type Dispatcher, ProxyAgent, request } from 'undici'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
@@ -32,7 +34,7 @@ const ERROR_CHARS_MAX = 64 * 1024
 /** Returns the answer of the agent. @throws the error of the relay, or one that says whether the request may have run. */
 export const send = async (call: Call, { url, method, body, ...own }: Sent): Promise<Dispatcher.ResponseData> => {
   const { context, target } = call
-  const token = target.isRelayed ? context.token : undefined
+  const token = target.isRelayed ? context.token && withoutTeamKey(context.token) : undefined
   const headers = {
     'user-agent': `rollcall/${VERSION}`,
     ...own.headers,

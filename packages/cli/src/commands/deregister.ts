@@ -1,5 +1,6 @@
 import { nativeSigner } from '@rollcall/identity/node'
 import type { Command } from 'commander'
+import { signerInUse } from '../credentials/developer.ts'
 import { signsFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -21,10 +22,10 @@ export const deregister = (command: Command) => {
       await (await import('../fleet/retire.ts')).retireWatcher(context, watcher)
       return
     }
-    const pair = await context.key()
+    const signer = text === undefined ? nativeSigner((await context.key()).seed) : await signerInUse(context)
     const id = await findEntity(context, text)
-    const client = context.client(nativeSigner(pair.seed))
-    await context.progress('deregistering', client.deregister(id, { by: signsFor(pair, id) }))
+    const client = context.client(signer)
+    await context.progress('deregistering', client.deregister(id, { by: signsFor(signer, id) }))
     context.result({ json: { entity_id: id, status: 'deregistered' }, quiet: [id], human: [`deregistered ${id}`] })
   }
 }

@@ -1,16 +1,26 @@
 import type { RollcallClient } from '@rollcall/client'
-import { foldText, type JsonObject, parseDuration, parseEntityId, type Subject, UNUSED } from '@rollcall/protocol'
+import {
+  foldText,
+  type JsonObject,
+  parseDeveloperId,
+  parseDuration,
+  parseEntityId,
+  type Subject,
+  UNUSED,
+} from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { withClusterKey } from '../credentials/cluster-key.ts'
+import { clusterKey } from '../credentials/cluster-key.ts'
 import { decideAll } from '../credentials/decide.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { type ConfirmOptions, confirm, withYesOption } from '../output/confirm.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { allEntities, allTombstones } from '../remote/all-entries.ts'
 import { askAll } from '../remote/ask-all.ts'
 import { ENTITY, findSubjects } from '../remote/find-entity.ts'
+import { whatEnds } from '../remote/what-ends.ts'
 
-interface RemoveOptions extends DataOptions {
+interface RemoveOptions extends DataOptions, ConfirmOptions {
   readonly unused?: true
   readonly inactive?: true
   readonly deregistered?: true
@@ -26,7 +36,7 @@ const OLDER_THAN = '10m'
 
 /** `rollcall remove`: removes entities, or developers with their entities. All of them may register again. */
 export const remove = (command: Command) => {
-  withDataOptions(command.description('remove entities or developers; they can register again'))
+  withYesOption(withDataOptions(command.description('remove entities or developers; they can register again')))
     .argument('[entity...]', `entities: ${ENTITY}; or ids of developers`)
     .option('--unused', 'remove every entity that never sent a heartbeat')
     .option('--inactive', 'remove every entity whose last heartbeat is older than --older-than')
@@ -55,13 +65,15 @@ export const remove = (command: Command) => {
     if (options.watcher?.trim() === '')
       throw new UsageError('--watcher needs the name that its entries show in observed_by')
     // Fail before the search if the decision cannot be signed.
-    await withClusterKey(context, options, (config, { requireClusterKey }) => requireClusterKey(config))
+    await clusterKey(context, options)
     if (kind === 'unused' && newerThan === undefined && search === undefined) {
       await removeUnused(context, options, context.nowMs() - durationMs(olderThan ?? OLDER_THAN))
       return
     }
     const found = kind === undefined ? undefined : await findOld(context, kind, options)
     const subjects = found?.subjects ?? (await findSubjects(context, texts))
+    for (const id of subjects.flatMap((subject) => parseDeveloperId(subject) ?? []))
+      await confirm(context, options, `removing ${id} ends ${await whatEnds(context, id)}`)
     const issuedAtMs = Math.max(context.nowMs(), found?.newestMs ?? 0)
     await context.progress(
       `removing ${subjects.length}`,

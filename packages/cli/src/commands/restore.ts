@@ -28,7 +28,9 @@ export const restore = (command: Command) => {
     if (movedTo !== undefined) context.note(`the previous data was moved to ${movedTo}`)
     if (!hasKey)
       context.note('the backup contains no key: the node keeps the key in its data directory or creates a new one')
-    context.note('if no other node is left, repeat the bans and the revocations of tokens since the backup')
+    context.warn(
+      'if no other node is left, the tokens and secrets that ended since the backup work again, and later teams are not managed: repeat those revocations, rotations, bans and `team create`',
+    )
     context.note('start the node and check `node status`: the first sync applies all changes since the backup')
   }
 }

@@ -5,7 +5,7 @@ import { foldText, nameProblem, quoteText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
-import { developerInUse } from '../credentials/developer.ts'
+import { developerInUse, teamInUse } from '../credentials/developer.ts'
 import { fullNameOf, mcpNameOption, rivalLine, secretViews } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -30,7 +30,7 @@ export const serviceCreate = (command: Command) => {
     const problem = nameProblem(foldText(name))
     if (problem !== undefined) throw new UsageError(`invalid name ${quoteText(name)}: ${problem}.`)
     const token = registrationToken(context)
-    await createMissingKey(context)
+    if (teamInUse(context) === undefined) await createMissingKey(context)
     const developer = await developerInUse(context)
     const expiry = options.expire === undefined ? {} : { expireMs: options.expire }
     const yielding = await ownHolders(context.client(), developer.id, foldText(name))

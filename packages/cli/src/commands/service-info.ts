@@ -9,6 +9,7 @@ import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { collect, count } from '../program/options.ts'
 import { printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
+import { ownersClient } from '../remote/find-entity.ts'
 
 interface Options extends WatchOptions {
   readonly version?: string
@@ -32,8 +33,8 @@ export const serviceInfo = (command: Command) => {
 }
 
 /** Returns the exit code. */
-export const showService = (context: Context, name: string, options: Options): Promise<number> => {
-  const client = context.client()
+export const showService = async (context: Context, name: string, options: Options): Promise<number> => {
+  const client = await ownersClient(context)
   return printAnswer(context, options, async (signal) => {
     const service = await client.service(name, { ...options, labels: options.label ?? [], limit: PAGE }, { signal })
     const { instances, instances_total: total } = service

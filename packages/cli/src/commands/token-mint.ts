@@ -1,10 +1,11 @@
-import { cutText, LIMITS, parseDuration, SCOPE_MEANINGS, SCOPES, type Scope } from '@rollcall/protocol'
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { LIMITS, SCOPES, type Scope } from '@rollcall/protocol'
+import type { Command } from 'commander'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { mintClusterToken } from '../credentials/cluster-tokens.ts'
+import { lifetimeMs, scopeOption } from '../credentials/token-options.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { collect, words } from '../program/options.ts'
+import { collect } from '../program/options.ts'
 
 interface Options extends TokenFileOptions {
   readonly note: string
@@ -13,41 +14,16 @@ interface Options extends TokenFileOptions {
   readonly expires?: number
 }
 
-const MEANINGS = SCOPES.map((scope) => `${scope}: ${SCOPE_MEANINGS[scope]}`).join('; ')
-
 /** `rollcall token mint`: creates a token and prints it once. Nodes store only its hash. */
 export const tokenMint = (command: Command) => {
   withTokenFileOptions(command.description('create a token; it is shown only once'))
     .option('--note <text>', 'purpose of the token, shown by `token list`', '')
-    .addOption(
-      new Option(
-        '--scope <scope>',
-        `what the token may do; repeatable. ${MEANINGS}. One node has only admin, the default, and read`,
-      )
-        .choices(SCOPES)
-        .argParser(scopes),
-    )
+    .addOption(scopeOption(SCOPES, 'One node has only admin, the default, and read'))
     .option('--handle <team>', 'with --cluster: handle or id of the team for which the token acts; repeatable', collect)
     .option('--expires <time>', 'with --cluster: lifetime, such as 12h or 30d (default: until revoked)', lifetimeMs)
   return async (context: Context, options: Options): Promise<undefined> => {
     await (options.cluster === true ? mintForCluster(context, options) : mintForNode(context, options))
   }
-}
-
-const scopes = (text: string, before: readonly Scope[] = []): readonly Scope[] => {
-  const named = words(text)
-  if (named.length > 0 && named.every((word) => Object.hasOwn(SCOPE_MEANINGS, word)))
-    return SCOPES.filter((scope) => before.includes(scope) || named.includes(scope))
-  throw new InvalidArgumentError(`Allowed choices are ${SCOPES.join(', ')}.`)
-}
-
-const YEAR_MS = 365 * 86_400_000
-
-/** A number without a unit could mean seconds or days. */
-const lifetimeMs = (text: string): number => {
-  const ms = /^[\d.\s]*$/.test(text) ? undefined : parseDuration(text)
-  if (ms?.ok === true && ms.value >= 1_000 && ms.value <= 100 * YEAR_MS) return Math.round(ms.value)
-  throw new InvalidArgumentError('Expected a time with a unit, such as 90m, 12h or 30d, of at most 100 years.')
 }
 
 const mintForCluster = async (context: Context, options: Options): Promise<void> => {
@@ -56,14 +32,11 @@ const mintForCluster = async (context: Context, options: Options): Promise<void>
   if (handle.length > 0 && scope.includes('admin'))
     throw new UsageError('an admin token cannot be limited to a team: omit --handle, or use --scope register.')
   if (handle.length > LIMITS.teamsMax) throw new UsageError(`too many teams (limit ${LIMITS.teamsMax}).`)
-  const note = cutText(options.note, LIMITS.tokenNoteCharsMax)
-  const nowMs = context.nowMs()
-  const expiresAtMs = expires === undefined ? undefined : nowMs + expires
-  const rights = { scopes: scope, teams: handle, expiresAtMs, note }
-  const { id, token, teams } = await context.progress('minting', mintClusterToken(context, options, rights))
-  const [createdAt, expiresAt] = [nowMs, expiresAtMs].map((ms) => ms && new Date(ms).toISOString())
+  const rights = { scopes: scope, teams: handle, lifetimeMs: expires, note: options.note }
+  const minted = await context.progress('minting', mintClusterToken(context, options, rights))
+  const { id, token, expires_at: expiresAt } = minted
   context.result({
-    json: { id, token, scopes: scope, teams, created_at: createdAt, expires_at: expiresAt, note },
+    json: minted,
     quiet: [token],
     human: [token],
     notes: [

@@ -3,6 +3,7 @@ import { nativeSigner } from '@rollcall/identity/node'
 import { isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { type FieldOptions, profileFields, withFieldOptions, withLabels } from '../agent/profile-options.ts'
+import { signerInUse } from '../credentials/developer.ts'
 import { signsFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -18,12 +19,12 @@ export const update = (command: Command) => {
     const names = Object.keys(fields)
     if (names.length === 0)
       throw new UsageError('nothing to change: pass --summary, --url or another option of `rollcall update --help`.')
-    const pair = await context.key()
+    const signer = text === undefined ? nativeSigner((await context.key()).seed) : await signerInUse(context)
     const id = await findEntity(context, text)
-    const client = context.client(nativeSigner(pair.seed))
+    const client = context.client(signer)
     const changed =
       (options.protocol ?? options.label) === undefined ? fields : withOthers(await client.get(id), fields, options)
-    const entity = await context.progress('updating', client.update(id, changed, { by: signsFor(pair, id) }))
+    const entity = await context.progress('updating', client.update(id, changed, { by: signsFor(signer, id) }))
     context.result({ json: entity, quiet: [id], human: [`updated ${names.join(', ')} of ${entity.name ?? id}`] })
   }
 }

@@ -23,8 +23,8 @@ export const adminToken = (context: Context, what: string): string => {
  * invalid, before the command creates a key.
  */
 export const registrationToken = (context: Context): { readonly adminToken?: string } => {
-  const [given, usual] = [ownToken(context), context.token]
-  return given === undefined || given === usual ? {} : { adminToken: given }
+  const [given, usual] = [ownToken(context), context.tokens]
+  return given === undefined || usual.includes(given) ? {} : { adminToken: given }
 }
 
 /** Reads never carry this variable: they may go to the registry of someone else. */

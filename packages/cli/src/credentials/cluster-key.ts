@@ -1,5 +1,6 @@
 /** Shared by the commands that sign with the cluster key. */
 import type { Config } from '@rollcall/node'
+import type { Signer } from '@rollcall/protocol'
 import { type DataOptions, nodeConfig } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -17,4 +18,18 @@ export const withClusterKey = async <T>(
   } catch (error) {
     throw error instanceof node.ClusterKeyError ? new UsageError(error.message) : error
   }
+}
+
+/** Reads the cluster key. All later requests of the command prove it, and need no token. @throws UsageError */
+export const clusterKey = async (context: Context, options: DataOptions): Promise<Signer> => {
+  const key = await withClusterKey(context, options, (config, node) => node.requireClusterKey(config))
+  context.prove(key)
+  return key
+}
+
+/** For reads that a token allows too. The key is required only where the options name it. */
+export const clusterKeyIfAny = async (context: Context, options: DataOptions): Promise<void> => {
+  await clusterKey(context, options).catch((error: unknown) => {
+    if (!(error instanceof UsageError) || (options.data ?? options.config) !== undefined) throw error
+  })
 }

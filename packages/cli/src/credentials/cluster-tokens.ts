@@ -3,43 +3,65 @@ import { randomBytes } from 'node:crypto'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
 import {
   CLUSTER_TOKEN_PREFIX,
+  cutText,
   type DeveloperId,
   foldHandle,
   type Grant,
   hashOfToken,
   isJsonObject,
   type JsonObject,
+  LIMITS,
   parseDeveloperId,
   quoteText,
+  type Scope,
   TOKEN_ID_CHARS,
   tokenIdOf,
+  withoutTeamKey,
 } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { withClusterKey } from './cluster-key.ts'
+import { clusterKey } from './cluster-key.ts'
 import { foreignKey, submitDecision } from './decide.ts'
 
 const TOKEN_BYTES = 32
 
+/** As `--json` prints it. */
 export interface Minted {
   readonly id: string
   readonly token: string
+  readonly scopes: readonly Scope[]
   readonly teams: readonly DeveloperId[]
+  readonly created_at: string
+  readonly expires_at: string | undefined
+  readonly note: string
 }
 
-/** @param rights has handles or ids as `teams`. */
-export const mintClusterToken = async (
-  context: Context,
-  options: DataOptions,
-  rights: Omit<Grant, 'sha256' | 'teams'> & { readonly teams: readonly string[] },
-): Promise<Minted> => {
+interface Rights extends Pick<Grant, 'scopes' | 'note'> {
+  /** Handles or ids. */
+  readonly teams: readonly string[]
+  readonly lifetimeMs: number | undefined
+}
+
+export const mintClusterToken = async (context: Context, options: DataOptions, rights: Rights): Promise<Minted> => {
+  const { scopes, lifetimeMs } = rights
   const client = await keyHolder(context, options)
   const teams = [...new Set(await Promise.all(rights.teams.map((team) => teamOf(client, team))))]
   const token = CLUSTER_TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url')
-  const grant = { ...rights, teams, sha256: hashOfToken(token) }
-  await submitDecision(context, options, { kind: 'grant', subjects: [], grant, nowMs: context.nowMs() })
-  return { id: tokenIdOf(grant.sha256), token, teams }
+  const [nowMs, note] = [context.nowMs(), cutText(rights.note, LIMITS.tokenNoteCharsMax)]
+  const expiresAtMs = lifetimeMs === undefined ? undefined : nowMs + lifetimeMs
+  const grant = { scopes, teams, expiresAtMs, note, sha256: hashOfToken(token) }
+  await submitDecision(context, options, { kind: 'grant', subjects: [], grant, nowMs })
+  const expires_at = expiresAtMs === undefined ? undefined : new Date(expiresAtMs).toISOString()
+  return {
+    id: tokenIdOf(grant.sha256),
+    token,
+    scopes,
+    teams,
+    created_at: new Date(nowMs).toISOString(),
+    expires_at,
+    note,
+  }
 }
 
 export const listClusterTokens = async (context: Context, options: DataOptions): Promise<readonly JsonObject[]> => {
@@ -47,24 +69,28 @@ export const listClusterTokens = async (context: Context, options: DataOptions):
   return Array.isArray(tokens) ? tokens.filter(isJsonObject) : []
 }
 
-/** @param text the id of a token, or the token itself. Resolves with the id. */
-export const revokeClusterToken = async (context: Context, options: DataOptions, text: string): Promise<string> => {
-  const tokenId = text.startsWith(CLUSTER_TOKEN_PREFIX) ? tokenIdOf(hashOfToken(text)) : text.toLowerCase()
-  if (!isClusterTokenId(tokenId))
-    throw new UsageError(
-      `invalid id: expected ${TOKEN_ID_CHARS} hexadecimal digits from \`rollcall token list --cluster\`.`,
-    )
-  await submitDecision(context, options, { kind: 'revoke', subjects: [], tokenId, nowMs: context.nowMs() })
-  return tokenId
+/** @param text the id of a token, or the token itself. @throws UsageError */
+export const clusterTokenId = (text: string): string => {
+  const id = text.startsWith(CLUSTER_TOKEN_PREFIX) ? tokenIdOf(hashOfToken(withoutTeamKey(text))) : text.toLowerCase()
+  if (isClusterTokenId(id)) return id
+  throw new UsageError(
+    `invalid id: expected ${TOKEN_ID_CHARS} hexadecimal digits from \`rollcall token list --cluster\`.`,
+  )
 }
+
+export const revokeClusterToken = (context: Context, options: DataOptions, tokenId: string): Promise<void> =>
+  submitDecision(context, options, { kind: 'revoke', subjects: [], tokenId, nowMs: context.nowMs() })
 
 export const isClusterTokenId = (text: string): boolean => text.length === TOKEN_ID_CHARS && /^[0-9a-f]+$/.test(text)
 
 /** Returns a client that proves the cluster key, so that no token is needed to create the first one. */
-const keyHolder = (context: Context, options: DataOptions): Promise<RollcallClient> =>
-  withClusterKey(context, options, async (config, node) => context.client(await node.requireClusterKey(config)))
+const keyHolder = async (context: Context, options: DataOptions): Promise<RollcallClient> => {
+  await clusterKey(context, options)
+  return context.client()
+}
 
-const withOwnKey = <T>(request: Promise<T>): Promise<T> =>
+/** Explains a denial of a request that proves the cluster key. */
+export const withOwnKey = <T>(request: Promise<T>): Promise<T> =>
   request.catch((error: unknown) => {
     const isDenied = error instanceof RollcallError && (error.code === 'unauthenticated' || error.code === 'forbidden')
     throw isDenied ? foreignKey(error) : error

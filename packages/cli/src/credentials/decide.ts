@@ -1,10 +1,10 @@
 /** Signs operator decisions with the cluster key and sends them to a node. */
 import { RollcallError } from '@rollcall/client'
-import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject } from '@rollcall/protocol'
+import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject, signDecision } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import { withClusterKey } from './cluster-key.ts'
+import { clusterKey } from './cluster-key.ts'
 
 export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
   texts.map((text) => {
@@ -32,18 +32,18 @@ export const decideAll = async (
     })
 }
 
-export const submitDecision = (
+export const submitDecision = async (
   context: Context,
   options: DataOptions,
-  decision: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
-): Promise<void> =>
-  withClusterKey(context, options, async (config, { decide }) => {
-    try {
-      await context.client().decide(await decide(config, decision))
-    } catch (error) {
-      throw error instanceof RollcallError && error.code === 'signature_invalid' ? foreignKey(error) : error
-    }
-  })
+  { nowMs, ...decision }: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
+): Promise<void> => {
+  const signed = signDecision(await clusterKey(context, options), { ...decision, issuedAtMs: nowMs })
+  try {
+    await context.client().decide(signed)
+  } catch (error) {
+    throw error instanceof RollcallError && error.code === 'signature_invalid' ? foreignKey(error) : error
+  }
+}
 
 export const foreignKey = ({ code }: RollcallError): CommandError =>
   new CommandError({

@@ -1,16 +1,23 @@
 /** Helpers for commands that use the current key as a developer key. */
-import { DeveloperClient } from '@rollcall/client'
+import { DeveloperClient, type Team } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
-import { type Fqan, type Json, parseFqan } from '@rollcall/protocol'
+import { type Fqan, type Json, parseFqan, type Signer } from '@rollcall/protocol'
 import { InvalidArgumentError } from 'commander'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
 /** @throws LocalError if the key cannot be read. */
 export const developerInUse = async (context: Context): Promise<DeveloperClient> => {
-  const { seed } = await context.key()
-  return new DeveloperClient({ ...context.clientOptions(context.registries.urls), signer: nativeSigner(seed) })
+  const signer = await signerInUse(context)
+  return new DeveloperClient({ ...context.clientOptions(context.registries.urls), signer })
 }
+
+/** Returns the team of the token, unless the user has named a key file. */
+export const teamInUse = (context: Context): Team | undefined => (context.hasChosenKey ? undefined : context.team)
+
+/** @throws LocalError if the key cannot be read. */
+export const signerInUse = async (context: Context): Promise<Signer> =>
+  teamInUse(context)?.signer ?? nativeSigner((await context.key()).seed)
 
 /** Parses a full name such as `registry/handle/name` or `handle/name`. */
 export const fullName = (text: string): Fqan => {

@@ -28,11 +28,18 @@ export const entityKey = async (
   return { pair, developerProof: await proofFor(context, pair, options) }
 }
 
+/** Reads the key of a watcher, and creates a missing one. */
+export const watcherKey = async (context: Context): Promise<KeyPair> => {
+  const stored = await readKeyFile(context.keyPath)
+  if (!stored.ok && stored.code === 'not_found') await createKey(context, {})
+  return context.key()
+}
+
 /** Leaves the file unchanged if another process creates it first. */
 export const createKey = async (context: Context, options: ProfileOptions, file = context.keyPath): Promise<void> => {
   const pair = keyPairOf(generateSeed())
   // Rejects a wrong --developer-key before anything is written.
-  await proofFor(context, pair, options)
+  if ((options.developerKey ?? options.index) !== undefined) await proofFor(context, pair, options)
   const path = resolve(file)
   const written = await writeKeyFile(file, pair).catch((cause: Error) => {
     throw new Error(`cannot create the key file ${path}: ${cause.message}`, { cause })

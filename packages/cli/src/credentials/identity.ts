@@ -42,17 +42,18 @@ export const keyFacts = (view: ReturnType<typeof keyView>): readonly string[] =>
   ])
 
 /** Returns `entity` if the key belongs to the entity. Any other key must belong to its developer. */
-export const signsFor = (pair: KeyPair, id: EntityId): 'entity' | 'developer' =>
+export const signsFor = (pair: Pick<KeyPair, 'publicKey'>, id: EntityId): 'entity' | 'developer' =>
   entityIdOf('agent', pair.publicKey) === id || entityIdOf('service', pair.publicKey) === id ? 'entity' : 'developer'
 
-/** Creates the proof requested by --developer-key. @throws UsageError if the key file names another developer key. */
+/** Creates the proof of --developer-key, or else of the team of the token. @throws UsageError if the key file names another developer key. */
 export const proofFor = async (
   context: Context,
   pair: KeyPair,
   options: Pick<ProfileOptions, 'developerKey' | 'index'>,
 ): Promise<DeveloperProof | undefined> => {
   if (options.developerKey === undefined) {
-    if (options.index === undefined) return undefined
+    const { team } = context
+    if (options.index === undefined) return team && developerProof(team.signer, pair.publicKey, 0)
     throw new UsageError('--index requires --developer-key.')
   }
   const developer = await context.key(options.developerKey)

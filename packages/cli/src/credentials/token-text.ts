@@ -1,10 +1,30 @@
 import { withoutQuotes } from '@rollcall/identity/node'
+import { CLUSTER_TOKEN_PREFIX, parseTeamToken } from '@rollcall/protocol'
 import { UsageError } from '../program/failure.ts'
 
 /** Returns a token without what users copy along with it; undefined for an empty text. @throws UsageError if it is invalid. */
 export const tokenIn = (text: string | undefined, source: string): string | undefined => {
   const token = withoutQuotes((text ?? '').trim()).replace(/^Bearer +/i, '')
   if (token === '') return undefined
-  if (/^[\w.-]+$/.test(token)) return token
-  throw new UsageError(`invalid ${source}: expected letters, digits, dots, _ and - without quotes.`)
+  if (!/^[\w.-]+$/.test(token)) {
+    const isList = token.split(SEPARATOR).every((word) => word.startsWith(CLUSTER_TOKEN_PREFIX))
+    const expected = isList
+      ? 'one token; only a watcher takes several'
+      : 'letters, digits, dots, _ and - without quotes'
+    throw new UsageError(`invalid ${source}: expected ${expected}.`)
+  }
+  const team = parseTeamToken(token)
+  if (team.ok) return token
+  throw new UsageError(`invalid ${source}: ${team.message}.`)
+}
+
+const SEPARATOR = /[\s,]+/
+
+/** Like `tokenIn`, for the tokens of a watcher, which lines, spaces or commas separate. */
+export const tokensIn = (text: string | undefined, source: string): readonly string[] => {
+  const words = withoutQuotes((text ?? '').trim()).split(SEPARATOR)
+  const isList = words.filter((word) => withoutQuotes(word).startsWith(CLUSTER_TOKEN_PREFIX)).length > 0
+  return (isList ? words.filter((word) => !/^Bearer$/i.test(word)) : [text]).flatMap(
+    (word) => tokenIn(word, source) ?? [],
+  )
 }

@@ -1,5 +1,6 @@
 /** Options with which `rollcall run` watches many services. The code behind them is loaded on demand. */
-import type { Command } from 'commander'
+import { foldHandle } from '@rollcall/protocol'
+import { type Command, InvalidArgumentError } from 'commander'
 
 export interface FleetOptions {
   readonly file?: string
@@ -7,6 +8,8 @@ export interface FleetOptions {
   /** A namespace, or true for all. */
   readonly kubernetes?: string | true
   readonly watcher?: string
+  /** By team, the compose projects and namespaces. */
+  readonly team?: Readonly<Record<string, readonly string[]>>
 }
 
 export const withFleetOptions = (command: Command): Command =>
@@ -21,6 +24,19 @@ export const withFleetOptions = (command: Command): Command =>
       '--watcher <name>',
       'name of the watcher of --file, --docker and --kubernetes (default: its first host name)',
     )
+    .option(
+      '--team <team=places>',
+      'compose projects or namespaces whose labels may list services of this team, with commas, or *; repeatable',
+      places,
+    )
 
-export const isFleet = ({ file, docker, kubernetes, watcher }: FleetOptions): boolean =>
-  (file ?? docker ?? kubernetes ?? watcher) !== undefined
+const places = (text: string, before: NonNullable<FleetOptions['team']> = {}): NonNullable<FleetOptions['team']> => {
+  const [name = '', list = '', ...rest] = text.split('=')
+  const [team, named] = [foldHandle(name), list.split(',').flatMap((place) => place.trim() || [])]
+  if (team === '' || named.length === 0 || rest.length > 0)
+    throw new InvalidArgumentError('Expected TEAM=PROJECT or TEAM=NAMESPACE, such as payments=shop,billing.')
+  return { ...before, [team]: [...((Object.hasOwn(before, team) && before[team]) || []), ...named] }
+}
+
+export const isFleet = ({ file, docker, kubernetes, watcher, team }: FleetOptions): boolean =>
+  (file ?? docker ?? kubernetes ?? watcher ?? team) !== undefined

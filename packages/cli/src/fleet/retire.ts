@@ -3,13 +3,14 @@ import { hostname } from 'node:os'
 import { retire, savedNames, watcherName } from '@rollcall/watcher/command'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { watcherTokens } from './tokens.ts'
 
 /** @param given true for the watcher whose name is saved beside the key. */
 export const retireWatcher = async (context: Context, given: string | true): Promise<void> => {
   const { seed } = await context.key()
   const name = given === true ? await savedName(context) : watcherName(given, '--watcher')
-  const registry = context.clientOptions(context.registries.urls)
-  const ids = await context.progress('deregistering', retire(registry, { seed, name }))
+  const { registry, teams } = watcherTokens(context)
+  const ids = await context.progress('deregistering', retire(registry, { seed, name }, teams))
   if (ids.length === 0) {
     const message = `no entry has the watcher ${name} and this key; without its key, use \`rollcall remove --watcher\``
     throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message })

@@ -14,12 +14,13 @@ import {
   watcherName,
 } from '@rollcall/watcher/command'
 import { registrationToken } from '../credentials/admin-token.ts'
-import { entityKey } from '../credentials/entity-key.ts'
+import { watcherKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import type { FleetOptions } from './options.ts'
 import { keepHeapSmall } from './small-heap.ts'
+import { watcherTokens } from './tokens.ts'
 
 interface Options extends FleetOptions {
   readonly developerKey?: string
@@ -33,6 +34,7 @@ const OWN_OPTIONS: readonly string[] = [
   'docker',
   'kubernetes',
   'watcher',
+  'team',
   'token',
   'developerKey',
   'refresh',
@@ -53,14 +55,16 @@ export const runFleet = async (context: Context, words: readonly string[], optio
   const identity = engine && (await identityOf(engine, name))
   if (engine !== undefined) sources.push(dockerSource(engine, environment))
   if (options.kubernetes !== undefined) sources.push(await cluster(options.kubernetes, context))
-  const registry = { ...context.clientOptions(context.registries.urls), ...registrationToken(context) }
+  const { registry, teams } = watcherTokens(context)
   const developer =
     options.developerKey === undefined ? undefined : nativeSigner((await context.key(options.developerKey)).seed)
-  const { pair } = await entityKey(context, { name: 'watcher' })
+  const pair = await watcherKey(context)
   if (environment.ROLLCALL_SERVICE?.trim())
     print(context, { kind: 'problem', detail: 'ROLLCALL_SERVICE has no effect: it is the secret of a single service' })
   const watcher = await startFleet({
-    registry,
+    registry: { ...registry, ...registrationToken(context) },
+    teams,
+    places: options.team,
     sources,
     key: { path: context.keyPath, seed: pair.seed },
     name,
@@ -79,6 +83,10 @@ export const runFleet = async (context: Context, words: readonly string[], optio
 
 const checkOptions = (words: readonly string[], options: Options): void => {
   const source = (['file', 'docker', 'kubernetes'] as const).find((name) => options[name] !== undefined)
+  if (options.team !== undefined && (options.docker ?? options.kubernetes) === undefined)
+    throw new UsageError(
+      '--team needs --docker or --kubernetes. Otherwise the token, and `team` in a file, name the team.',
+    )
   if (source === undefined) throw new UsageError('--watcher needs --file, --docker or --kubernetes.')
   if (words.length > 0) throw new UsageError(`--${source} runs no command.`)
   // `--no-detect` makes `detect` true by default.

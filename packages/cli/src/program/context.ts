@@ -1,9 +1,9 @@
 /** Context of a command: streams, global options, registry and key. */
 import { join } from 'node:path'
-import { type ClientOptions, RollcallClient } from '@rollcall/client'
-import { type KeyPair, parsePath, readKeyFile, readTextFile } from '@rollcall/identity/node'
-import type { Signer } from '@rollcall/protocol'
-import { tokenIn } from '../credentials/token-text.ts'
+import { type ClientOptions, proxiedFetch, RollcallClient, Team } from '@rollcall/client'
+import { type KeyPair, nativeSigner, parsePath, readKeyFile, readTextFile } from '@rollcall/identity/node'
+import { KEY_PROOF_HEADER, type Signer, signKeyProof } from '@rollcall/protocol'
+import { tokenIn, tokensIn } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
 import { drawScreen } from '../output/screen.ts'
@@ -54,6 +54,7 @@ export class Context {
   readonly #stdout: Stream
   readonly #stderr: Stream
   readonly #warned = new Set<string>()
+  #proof: Pick<ClientOptions, 'fetch'> = {}
 
   constructor(options: CommonOptions, io: Streams) {
     this.#options = options
@@ -87,7 +88,22 @@ export class Context {
   /** The token goes only to registries that the user has chosen. Each node chooses the URL that the cluster lists for it. */
   clientOptions(registries: readonly string[]): ClientOptions {
     const hasToken = this.token !== undefined && registries.every((url) => this.registries.urls.includes(url))
-    return { registries, onWarning: (text) => this.warn(text), ...(hasToken && { token: () => this.token ?? '' }) }
+    return { ...this.optionsWithoutToken(registries), ...(hasToken && { token: () => this.token ?? '' }) }
+  }
+
+  optionsWithoutToken(registries: readonly string[]): ClientOptions {
+    return { registries, onWarning: (text) => this.warn(text), ...this.#proof }
+  }
+
+  /** Adds a proof of this key to the requests of all later clients. */
+  prove(key: Signer): void {
+    this.#proof = {
+      fetch: (url, init) => {
+        const headers = new Headers(init.headers)
+        headers.set(KEY_PROOF_HEADER, signKeyProof(key, this.nowMs()))
+        return proxiedFetch(url, { ...init, headers })
+      },
+    }
   }
 
   get hasTokenOption(): boolean {
@@ -99,12 +115,31 @@ export class Context {
    * @throws UsageError if it is invalid.
    */
   get token(): string | undefined {
+    return tokenIn(...this.#tokenText())
+  }
+
+  /** Like `token`, for a watcher, which can have one of each team. */
+  get tokens(): readonly string[] {
+    return tokensIn(...this.#tokenText())
+  }
+
+  /** The team whose key the token carries. */
+  get team(): Team | undefined {
+    return Team.ofToken(this.token ?? '', nativeSigner)
+  }
+
+  /** True if the user has named a key file, which then comes before the key in a token. */
+  get hasChosenKey(): boolean {
+    return Boolean(this.#options.key ?? this.environment.ROLLCALL_KEY?.trim())
+  }
+
+  #tokenText(): readonly [text: string | undefined, source: string] {
     const { ROLLCALL_TOKEN: variable, ROLLCALL_TOKEN_FILE: file = '' } = this.environment
-    const given = this.hasTokenOption ? tokenIn(this.#options.token, 'token') : tokenIn(variable, 'ROLLCALL_TOKEN')
-    if (given !== undefined || file.trim() === '') return given
+    const [text, source] = this.hasTokenOption ? [this.#options.token, 'token'] : [variable, 'ROLLCALL_TOKEN']
+    if (tokensIn(text, source).length > 0 || file.trim() === '') return [text, source]
     const path = this.path(file.trim(), 'ROLLCALL_TOKEN_FILE')
     try {
-      return tokenIn(readTextFile(path), `token in ${path}`)
+      return [readTextFile(path), `token in ${path}`]
     } catch (error) {
       if (error instanceof UsageError || !(error instanceof Error)) throw error
       throw new UsageError(`cannot read ROLLCALL_TOKEN_FILE: ${error.message}`)

@@ -5,6 +5,7 @@ import { alertsList } from '../commands/alerts-list.ts'
 import { alertsMute } from '../commands/alerts-mute.ts'
 import { alertsTest } from '../commands/alerts-test.ts'
 import { alertsUnmute } from '../commands/alerts-unmute.ts'
+import { auditLog } from '../commands/audit-log.ts'
 import { auditVerify } from '../commands/audit-verify.ts'
 import { backup } from '../commands/backup.ts'
 import { ban } from '../commands/ban.ts'
@@ -52,6 +53,10 @@ import { serviceList } from '../commands/service-list.ts'
 import { serviceRemove } from '../commands/service-remove.ts'
 import { serviceRotate } from '../commands/service-rotate.ts'
 import { serviceUpdate } from '../commands/service-update.ts'
+import { teamCreate } from '../commands/team-create.ts'
+import { teamList } from '../commands/team-list.ts'
+import { teamRemove } from '../commands/team-remove.ts'
+import { teamToken } from '../commands/team-token.ts'
 import { tokenList } from '../commands/token-list.ts'
 import { tokenMint } from '../commands/token-mint.ts'
 import { tokenRevoke } from '../commands/token-revoke.ts'
@@ -89,6 +94,10 @@ const GROUPS: Readonly<Record<string, { readonly about: string; readonly verbs: 
     about: 'add nodes to the cluster and remove them',
     verbs: { invite: clusterInvite, remove: clusterRemove },
   },
+  team: {
+    about: 'create teams and the tokens of their people',
+    verbs: { create: teamCreate, token: teamToken, list: teamList, remove: teamRemove },
+  },
   token: {
     about: 'manage the tokens of the cluster and of single nodes',
     verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
@@ -118,7 +127,10 @@ const GROUPS: Readonly<Record<string, { readonly about: string; readonly verbs: 
     about: 'test, mute and list alerts',
     verbs: { list: alertsList, test: alertsTest, mute: alertsMute, unmute: alertsUnmute },
   },
-  audit: { about: 'verify the audit chains of nodes', verbs: { verify: auditVerify } },
+  audit: {
+    about: 'show who changed what, and verify the logs of nodes',
+    verbs: { log: auditLog, verify: auditVerify },
+  },
   keys: { about: 'create and show keys', verbs: { new: keysNew, show: keysShow, derive: keysDerive } },
 }
 

@@ -12,6 +12,7 @@ import {
   parseSubject,
   type Subject,
 } from '@rollcall/protocol'
+import { teamInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
 import { AmbiguousError, CommandError, EXIT } from '../program/failure.ts'
 
@@ -67,6 +68,8 @@ const ownEntity = async (context: Context): Promise<EntityId> => {
 
 /** Returns a client that has the current key, if there is one. At a private registry, it reads what that key owns. */
 export const ownersClient = async (context: Context): Promise<RollcallClient> => {
+  const team = teamInUse(context)
+  if (team !== undefined) return context.client(team.signer)
   const pair = await readKeyFile(context.keyPath)
   return context.client(pair.ok ? nativeSigner(pair.value.seed) : undefined)
 }

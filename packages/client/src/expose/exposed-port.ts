@@ -1,4 +1,4 @@
-import { type JsonObject, parseDeveloperId, parseHttpUrl, quoteText } from '@rollcall/protocol'
+import { isJsonObject, type JsonObject, parseDeveloperId, parseHttpUrl, quoteText } from '@rollcall/protocol'
 
 /** The local HTTP server of an agent. A tunnel connects to nothing else. */
 export interface ExposedPort {
@@ -37,7 +37,16 @@ export const resolveAllowed = async (
     if (entry === 'anyone' || entry === 'callers' || parseDeveloperId(entry) !== undefined) return entry
     if (!/^@?[a-z0-9][a-z0-9-]*$/.test(entry))
       throw new RangeError(`cannot allow ${quoteText(entry)}: expected anyone, callers, or the handle or id of a team`)
-    return String((await read(`/v1/handles/${entry.replace('@', '')}`)).developer_id)
+    const handle = entry.replace('@', '')
+    try {
+      return String((await read(`/v1/handles/${handle}`)).developer_id)
+    } catch (error) {
+      // A token that may not read still learns its own teams.
+      const { caller } = await read('/v1/login').catch(() => Promise.reject(error))
+      const own = isJsonObject(caller) && isJsonObject(caller.handles) ? caller.handles[handle] : undefined
+      if (typeof own === 'string') return own
+      throw error
+    }
   }
   const entries = await Promise.all(allow.map((entry) => resolve(entry.trim().toLowerCase())))
   return entries.length === 0 ? ['callers'] : [...new Set(entries)]

@@ -16,6 +16,8 @@ export interface ConnectionInit {
   readonly registry: string
   readonly id: EntityId
   readonly signer: Signer
+  /** A managed team needs one. */
+  readonly token?: string | undefined
   readonly onRequest: OnRequest
   /** `url` stands for the exposed port at the relay of this node. */
   readonly onOpen: (url: string) => void
@@ -33,7 +35,7 @@ export class TunnelConnection {
   #receiver: Receiver | undefined
 
   constructor(init: ConnectionInit) {
-    const socket = new NodeSocket(`${init.registry.replace(/^http/i, 'ws')}/v1/tunnel`, MESSAGE_BYTES_MAX)
+    const socket = new NodeSocket(`${init.registry.replace(/^http/i, 'ws')}/v1/tunnel`, MESSAGE_BYTES_MAX, init.token)
     this.#socket = socket
     this.closed = new Promise((resolve) => socket.once('close', () => resolve()))
     this.left = new Promise((leave) => {

@@ -12,6 +12,8 @@ import { backoffMs } from '../backoff.ts'
 import { type CallOptions, type ClientOptions, RollcallClient } from '../client.ts'
 import { pause, systemClock } from '../clock.ts'
 import { RollcallError } from '../errors.ts'
+import { textOfToken } from '../http/with-token.ts'
+import { registryUrls } from '../registry-urls.ts'
 import { Roster } from '../roster.ts'
 import { type ExposedPort, parseExposed, resolveAllowed } from './exposed-port.ts'
 import { LocalServer } from './local-server.ts'
@@ -107,10 +109,13 @@ export class Tunnel {
     let failures = 0
     while (!signal.aborted) {
       const registry = roster.current
+      const token = await this.#tokenFor(registry)
+      if (signal.aborted) return
       const connection: TunnelConnection = new TunnelConnection({
         registry,
         id: this.#id,
         signer,
+        token,
         onRequest: (stream, headers) => this.#local.serve(stream, headers),
         onNodes: (urls) => roster.learn(urls),
         onOpen: (url) => {
@@ -130,13 +135,24 @@ export class Tunnel {
     }
   }
 
+  /** A token must not go to a URL that a node has announced. */
+  #isChosen(registry: string): boolean {
+    return registryUrls(this.#options.registries).includes(registry)
+  }
+
+  async #tokenFor(registry: string): Promise<string | undefined> {
+    const { token, log } = this.#options
+    if (token === undefined || !this.#isChosen(registry)) return undefined
+    return textOfToken(token).catch((error: unknown) => void log?.(`[relay] ${String(error)}`))
+  }
+
   /** Keeps the record pointing at a relay that is up, where nodes have different addresses. */
   async #publish(url: string, registry: string): Promise<void> {
     if (url === this.#url) return
     const { signal } = this.#stop
-    // The signature suffices. A token must not go to a URL that a node has announced.
-    const { token: _, ...options } = this.#options
-    const client = new RollcallClient({ ...options, registries: [registry, ...options.registries] })
+    const { token, ...options } = this.#options
+    const registries = [registry, ...options.registries]
+    const client = new RollcallClient({ ...options, registries, ...(token && this.#isChosen(registry) && { token }) })
     for (let failures = 0; !signal.aborted; failures++) {
       try {
         await client.update(this.#id, { entity_url: url + this.#exposed.path }, { signal })

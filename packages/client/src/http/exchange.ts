@@ -1,5 +1,11 @@
 /** Sends one request to one registry, with a timeout. */
-import { CONTENTS_MEDIA_TYPE, type JsonObject, KEY_PROOF_HEADER, parseJsonObject } from '@rollcall/protocol'
+import {
+  CONTENTS_MEDIA_TYPE,
+  type JsonObject,
+  KEY_PROOF_HEADER,
+  parseJsonObject,
+  withoutTeamKey,
+} from '@rollcall/protocol'
 import type { Clock } from '../clock.ts'
 import { errorOfAnswer, RollcallError } from '../errors.ts'
 import { type ProxyChoice, proxyFor } from '../proxy.ts'
@@ -72,7 +78,7 @@ export const exchange = async (
 const headersOf = ({ body, hasContents, adminToken, keyProof }: Request): Record<string, string> => ({
   accept: 'application/json',
   ...(body === undefined ? {} : { 'content-type': hasContents ? CONTENTS_MEDIA_TYPE : 'application/json' }),
-  ...(adminToken === undefined ? {} : { authorization: `Bearer ${adminToken}` }),
+  ...(adminToken === undefined ? {} : { authorization: `Bearer ${withoutTeamKey(adminToken)}` }),
   ...(keyProof === undefined ? {} : { [KEY_PROOF_HEADER]: keyProof }),
 })
 

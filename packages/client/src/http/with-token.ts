@@ -1,19 +1,22 @@
+import { withoutTeamKey } from '@rollcall/protocol'
 import { RollcallError } from '../errors.ts'
 import type { Fetch } from './exchange.ts'
 
 /** A token, or a function that is called for each request, for tokens that rotate. */
 export type Token = string | (() => string | Promise<string>)
 
-/** Returns a `fetch` that sends the token, except in requests that have their own. */
+/** Returns a `fetch` that sends the token without the key of a team, except in requests that have their own. */
 export const withToken =
   (fetch: Fetch, token: Token): Fetch =>
   async (url, init) => {
     const headers = new Headers(init.headers)
-    if (!headers.has('authorization')) headers.set('authorization', `Bearer ${await textOf(token)}`)
+    if (!headers.has('authorization'))
+      headers.set('authorization', `Bearer ${withoutTeamKey(await textOfToken(token))}`)
     return fetch(url, { ...init, headers })
   }
 
-const textOf = async (token: Token): Promise<string> => {
+/** @throws RollcallError `unauthenticated` */
+export const textOfToken = async (token: Token): Promise<string> => {
   let text: string
   try {
     text = (typeof token === 'string' ? token : await token()).trim()

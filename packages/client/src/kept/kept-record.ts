@@ -20,6 +20,8 @@ export interface KeptRecordInit extends Omit<ClientOptions, 'signer' | 'registri
   /** Read at each write: the nodes that the user configured, in order of preference. */
   readonly registries: () => readonly string[]
   readonly register?: Omit<RegisterOptions, 'signal'>
+  /** The fields are complete, so a record that lacks the owner of `register` is registered again. */
+  readonly mayReplace?: boolean
 }
 
 interface Written {
@@ -30,6 +32,13 @@ interface Written {
 /** Refusals that a node gives if it has missed a change of the service. */
 const ABOUT_SERVICE = new Set(['secret_revoked', 'service_not_found'])
 const ABSENT = new Set(['entity_not_found', 'entity_deregistered'])
+
+/** Only a registration takes a proof. */
+export const lacksOwner = (
+  entity: Entity,
+  { developerProof, serviceProof }: Omit<RegisterOptions, 'signal'>,
+): boolean =>
+  (developerProof !== undefined && !entity.developer_id) || (serviceProof !== undefined && !entity.service_id)
 
 export class KeptRecord {
   readonly id: EntityId
@@ -122,7 +131,7 @@ export class KeptRecord {
   async #admit(fields: EntityFields, nodes: readonly string[], call: CallOptions): Promise<Written> {
     const client = this.#client(nodes)
     try {
-      const written = await this.#ensure(client, fields, call)
+      const written = await this.#withService(client, call, () => this.#ensure(client, fields, call))
       const wanted = hashesOf(fields)
       this.#written.remember(wanted, written.entity)
       return this.#accepted(client.registry, wanted, written)
@@ -137,9 +146,30 @@ export class KeptRecord {
   }
 
   async #ensure(client: RollcallClient, fields: EntityFields, call: CallOptions): Promise<Written> {
-    if (fields.name !== undefined) return client.ensure(fields, { ...this.#init.register, ...call })
+    const options = { ...this.#init.register, ...call }
+    if (fields.name !== undefined) {
+      const written = await client.ensure(fields, options)
+      if (!this.#init.mayReplace || !lacksOwner(written.entity, options)) return written
+      return client.register(fields, options).then(
+        (entity) => ({ outcome: 'registered', entity }),
+        // Nodes of earlier releases replace no record.
+        (error: unknown) =>
+          error instanceof RollcallError && error.code === 'already_registered' ? written : Promise.reject(error),
+      )
+    }
     const held = await client.get(this.id, { ...call, consistency: 'local' })
     return this.#update(client, held, differingFields(held, fields), call)
+  }
+
+  async #withService<T>(client: RollcallClient, call: CallOptions, write: () => Promise<T>): Promise<T> {
+    try {
+      return await write()
+    } catch (error) {
+      const service = this.#init.register?.teamService
+      if (service === undefined || !(error instanceof RollcallError) || this.isEnd(error)) throw error
+      if (!(await service.provide(error, { ...this.#init, registries: [client.registry] }, call))) throw error
+      return write()
+    }
   }
 
   async #repair(node: string, fields: EntityFields, wanted: FieldHashes, call: CallOptions): Promise<Written> {
@@ -148,7 +178,8 @@ export class KeptRecord {
     const due = held === undefined ? wanted : this.#written.due(wanted, held)
     let written: Written
     if (held === undefined) {
-      written = { outcome: 'registered', entity: await client.register(fields, { ...this.#init.register, ...call }) }
+      const register = (): Promise<Entity> => client.register(fields, { ...this.#init.register, ...call })
+      written = { outcome: 'registered', entity: await this.#withService(client, call, register) }
     } else {
       const isSent = (field: string): boolean =>
         due.has(field) && !this.#written.isInherited(field, due.get(field), held)
@@ -186,6 +217,7 @@ export class KeptRecord {
     this.#registry = node
     this.#registeredAtMs = Math.max(this.#registeredAtMs ?? 0, timeOf(entity.registered_at) ?? this.#clock.wallMs())
     this.#key?.admitted(entity)
+    this.#init.register?.teamService?.onAdmitted()
     if (!this.#written.hasLostOthers(wanted, held)) this.#comparedAtMs = timeOf(entity.updated_at)
     return written
   }

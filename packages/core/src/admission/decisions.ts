@@ -1,4 +1,5 @@
 import { type Decision, type SignedDecision, type Subject, sha256, utf8 } from '@rollcall/protocol'
+import { ManagedTeams } from './teams.ts'
 import { ClusterTokens } from './tokens.ts'
 
 /** Combined effect of all decisions about one subject, independent of their order of arrival. */
@@ -18,6 +19,7 @@ export interface Ban {
 /** All known decisions of the operator and their effects (C3). */
 export class Decisions {
   readonly tokens: ClusterTokens = new ClusterTokens()
+  readonly teams: ManagedTeams = new ManagedTeams()
   readonly #known = new Map<string, SignedDecision>()
   readonly #subjects = new Map<Subject, SubjectState>()
   #aboutSubjects = 0
@@ -33,6 +35,7 @@ export class Decisions {
     for (const subject of decision.subjects) this.#apply(subject, decision)
     if (decision.grant === undefined && decision.tokenId === undefined) this.#aboutSubjects++
     this.tokens.apply(decision)
+    this.teams.apply(decision)
     this.#digest = undefined
     this.#bans = undefined
     return true
@@ -75,7 +78,7 @@ export class Decisions {
     return this.#known.has(id)
   }
 
-  /** Number of removals, bans and unbans. */
+  /** Number of decisions that concern no token. */
   get aboutSubjects(): number {
     return this.#aboutSubjects
   }

@@ -13,6 +13,7 @@ import type {
   ServiceIdentity,
   SignedDecision,
 } from '@rollcall/protocol'
+import type { Change } from '../state/change.ts'
 
 /** Identifies the caller that waits for the outcome of an event. The answer returns it. */
 export type Token = unknown
@@ -23,7 +24,10 @@ export interface ConnectionChange {
   readonly isConnected: boolean
 }
 
-export type RegistryInput =
+/** A signed operation of an owner. `change` goes into the audit chain if it is accepted. */
+export type OperationInput = Operations & { readonly change?: Change | undefined }
+
+type Operations =
   /** `contents`: the values that the operation names by their hashes, already validated. */
   | {
       readonly type: 'register'
@@ -63,6 +67,9 @@ export type RegistryInput =
       readonly service: ServiceIdentity
       readonly operation: Operation
     }
+
+export type RegistryInput =
+  | OperationInput
   /** Sessions of this node are lost, have stopped answering, or answer again (U2). */
   | { readonly type: 'connections'; readonly changes: readonly ConnectionChange[] }
   | {
@@ -103,7 +110,9 @@ export type RegistryInput =
   /** A complete sync with a peer has been applied. */
   | { readonly type: 'synced'; readonly peer: NodeId }
   /** A decision of the operator (C3). */
-  | { readonly type: 'decision'; readonly decision: SignedDecision }
+  | { readonly type: 'decision'; readonly decision: SignedDecision; readonly change?: Change | undefined }
+  /** A change outside of the state, such as a mute, for the audit chain. */
+  | { readonly type: 'change'; readonly change: Change }
   /** Removes a dead node from the list of members. It is listed again if it returns. */
   | { readonly type: 'forget'; readonly node: NodeId }
   | { readonly type: 'tick' }

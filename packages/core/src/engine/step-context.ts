@@ -32,7 +32,8 @@ import { sameRegistration } from '../merge/order.ts'
 import type { Claim } from '../names/claims.ts'
 import type { TransitionReason } from '../ports/registry/index.ts'
 import type { StoreOp } from '../ports/store.ts'
-import { type AuditFact, nextLink, putLink } from '../state/audit.ts'
+import { type AuditFact, type AuditLink, changeLink, nextLink, putLink } from '../state/audit.ts'
+import type { Change } from '../state/change.ts'
 import { delBeat, delEntity, putBeat, putClock, putEntry } from '../state/rows.ts'
 import { deltaOf, type EntityState, type RegistryState } from '../state/state.ts'
 import type { Answer, ClaimChange, Effects, Notice, Revocation, TransitionNote } from './effects.ts'
@@ -48,7 +49,7 @@ export interface StepEnv {
 /** Reasons for removing an entry from memory that are no transition: it still exists on full nodes, or on disk. */
 type Eviction = 'released' | 'purged'
 
-interface Change {
+interface EntryChange {
   readonly before: Entry | undefined
   readonly shown: Shown | 'unknown'
   reason: TransitionReason | Eviction
@@ -79,7 +80,7 @@ export class StepContext {
   isUnfinished = false
   /** Number of entities that ticks processed in this step. */
   workDone = 0
-  readonly #changes = new Map<EntityId, Change>()
+  readonly #changes = new Map<EntityId, EntryChange>()
   /** Latest beat or silence to gossip per entity. */
   readonly #liveness = new Map<EntityId, BeatDelta | SilenceDelta>()
   readonly #suspicions = new Map<EntityId, SuspicionDelta>()
@@ -146,7 +147,7 @@ export class StepContext {
   }
 
   /** Records that the displayed status of an entity may change without a change of its entry. */
-  touch(id: EntityId, reason: Change['reason'], options: { readonly own: boolean } = { own: false }): void {
+  touch(id: EntityId, reason: EntryChange['reason'], options: { readonly own: boolean } = { own: false }): void {
     const change = this.#changes.get(id)
     if (change !== undefined) {
       // An owner's write does not explain a change to active or inactive.
@@ -181,6 +182,11 @@ export class StepContext {
   /** Stores the gossiped beat of an entity at the end of the step, and updates its search document. */
   keepBeat(id: EntityId): void {
     this.#beats.add(id)
+  }
+
+  /** Appends who asked for a change to the audit chain. */
+  record(change: Change | undefined, changedAtMs = 0): void {
+    if (change !== undefined) this.#append(changeLink(this.state.auditHead, change, { atMs: this.nodeMs, changedAtMs }))
   }
 
   /** Ends the step and returns its effects. */
@@ -253,7 +259,7 @@ export class StepContext {
     return changes
   }
 
-  #persist(entity: EntityState, change: Change): void {
+  #persist(entity: EntityState, change: EntryChange): void {
     const { entry } = entity
     const { before } = change
     if (entry !== before) this.store.push(putEntry(deltaOf(entity)))
@@ -261,7 +267,7 @@ export class StepContext {
   }
 
   /** Deletes the rows of a removed entry. Reports it, unless its owner had deregistered it or only this node lacks it. */
-  #remove(before: Entry, { shown, reason }: Change, transitions: TransitionNote[]): void {
+  #remove(before: Entry, { shown, reason }: EntryChange, transitions: TransitionNote[]): void {
     const { id } = before
     this.store.push(...delEntity(id))
     const rules = rulesOf(before)
@@ -288,12 +294,15 @@ export class StepContext {
   }
 
   #audit({ atMs, kind, subject, from, to, reason, homeNode, changedAtMs }: AuditFact): void {
-    const link = nextLink(this.state.auditHead, { atMs, kind, subject, from, to, reason, homeNode, changedAtMs })
+    this.#append(nextLink(this.state.auditHead, { atMs, kind, subject, from, to, reason, homeNode, changedAtMs }))
+  }
+
+  #append(link: AuditLink): void {
     this.state.auditHead = link
     this.store.push(putLink(link))
   }
 
-  #note(entity: EntityState, change: Change): TransitionNote | undefined {
+  #note(entity: EntityState, change: EntryChange): TransitionNote | undefined {
     const kind = kindOf(entity, change)
     // An edge node accepts no registrations. It fetched the record for the heartbeats of the entity (F3).
     if (kind === undefined || (kind === 'registered' && this.state.isEdge())) return undefined
@@ -341,12 +350,12 @@ const decisionFact = ({ id, kind }: SignedDecision): Omit<AuditFact, 'atMs'> => 
 })
 
 /** Returns the cause of a transition, even if several changes happened in the same step. */
-const reasonOf = (kind: TransitionNote['kind'], { reason }: Change): TransitionReason =>
+const reasonOf = (kind: TransitionNote['kind'], { reason }: EntryChange): TransitionReason =>
   isLiveness(kind) && !isEviction(reason) ? reason : 'owner'
 
-const isEviction = (reason: Change['reason']): reason is Eviction => reason === 'released' || reason === 'purged'
+const isEviction = (reason: EntryChange['reason']): reason is Eviction => reason === 'released' || reason === 'purged'
 
-const kindOf = ({ entry, shown }: EntityState, change: Change): TransitionNote['kind'] | undefined => {
+const kindOf = ({ entry, shown }: EntityState, change: EntryChange): TransitionNote['kind'] | undefined => {
   const { before } = change
   const rules = rulesOf(entry)
   if (rules.isEnd && before?.kind === entry.kind) return undefined

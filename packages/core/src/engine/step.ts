@@ -10,14 +10,7 @@
  * 2. An entity becomes active only by a beat that it signed (I3).
  * 3. All changes of entries, including local ones, go through `merge` (M8).
  */
-import {
-  carriesUnknownFields,
-  type Delta,
-  type EntryDelta,
-  type NodeId,
-  type SignedDecision,
-  type Status,
-} from '@rollcall/protocol'
+import { carriesUnknownFields, type Delta, type EntryDelta, type NodeId, type Status } from '@rollcall/protocol'
 import { rejectionOf } from '../admission/rejection.ts'
 import { forgetNode, queueRemovals } from '../admission/removal.ts'
 import { keepUntil, noteUse } from '../admission/unused.ts'
@@ -32,7 +25,7 @@ import { serviceOperation } from '../services/service-operations.ts'
 import { putDecision, putSynced } from '../state/rows.ts'
 import type { RegistryState } from '../state/state.ts'
 import type { Effects } from './effects.ts'
-import type { RegistryInput, Token } from './events.ts'
+import type { OperationInput, RegistryInput } from './events.ts'
 import { endWrongClock, flush, saveMember, tick } from './housekeeping.ts'
 import { StepContext, type StepEnv } from './step-context.ts'
 
@@ -57,17 +50,17 @@ const processEvent = (context: StepContext, event: RegistryInput): void => {
       return
     }
     case 'register':
-      return answer(context, event.token, register(context, event.operation, event.contents))
+      return answer(context, event, register(context, event.operation, event.contents))
     case 'update':
-      return answer(context, event.token, update(context, event))
+      return answer(context, event, update(context, event))
     case 'deregister':
-      return answer(context, event.token, deregister(context, event))
+      return answer(context, event, deregister(context, event))
     case 'developer':
-      return answer(context, event.token, developerOperation(context, event))
+      return answer(context, event, developerOperation(context, event))
     case 'name':
-      return answer(context, event.token, nameOperation(context, event))
+      return answer(context, event, nameOperation(context, event))
     case 'service':
-      return answer(context, event.token, serviceOperation(context, event))
+      return answer(context, event, serviceOperation(context, event))
     case 'connections':
       return changeConnections(context, event)
     case 'deltas':
@@ -90,7 +83,9 @@ const processEvent = (context: StepContext, event: RegistryInput): void => {
     case 'synced':
       return completeSync(context, event)
     case 'decision':
-      return addDecision(context, event.decision)
+      return addDecision(context, event)
+    case 'change':
+      return context.record(event.change)
     case 'forget':
       return forgetGone(context, event.node)
     case 'tick':
@@ -133,10 +128,12 @@ const changeMember = (context: StepContext, id: NodeId, change: () => void): voi
  * Stores a decision of the operator permanently (C3). The runtime applies its effect on nodes, the following ticks that
  * on entries.
  */
-const addDecision = (context: StepContext, decision: SignedDecision): void => {
+const addDecision = (context: StepContext, { decision, change }: Input<'decision'>): void => {
   if (!context.state.decisions.add(decision)) return
+  context.record(change, decision.issuedAtMs)
   context.store.push(putDecision(decision))
   if (decision.grant !== undefined) useFeature(context, 'tokens')
+  if (decision.team !== undefined) useFeature(context, 'teams')
   context.durable = true
   context.notices.push({ type: 'decision', decision })
   queueRemovals(context, decision)
@@ -152,8 +149,11 @@ const forgetGone = (context: StepContext, node: NodeId): void => {
 }
 
 /** Returns the result to the caller. Successful operations must be durable first. */
-const answer = (context: StepContext, token: Token, result: OperationResult): void => {
-  if (result.ok) context.durable = true
+const answer = (context: StepContext, { token, change }: OperationInput, result: OperationResult): void => {
+  if (result.ok) {
+    context.durable = true
+    context.record(change, result.value.timeMs)
+  }
   const entry = result.ok ? context.state.entities.get(result.value.id)?.entry : undefined
   context.answers.push({ token, kind: 'operation', result, entry })
 }

@@ -4,6 +4,7 @@
  */
 import {
   type Content,
+  developerIdOf,
   type EntityId,
   type EntityRecord,
   type Entry,
@@ -58,8 +59,8 @@ interface EntityOperation {
 }
 
 /**
- * Registers an entity as inactive (L1, M1). Only a native registration may replace a live record, and only one in
- * Zynd's form (M7).
+ * Registers an entity as inactive (L1, M1). Only a native registration may replace a live record: one in Zynd's form (M7), or
+ * one that gains an owner or a service by it (M7a).
  */
 export const register = (context: StepContext, operation: Operation, sent?: readonly Content[]): OperationResult => {
   const content = admit(context, operation)
@@ -69,7 +70,7 @@ export const register = (context: StepContext, operation: Operation, sent?: read
   const { id, publicKey } = who.value
   const held = context.state.entities.get(id)?.entry
   const live = recordIn(held)
-  if (live !== undefined && !replaces(operation, live)) {
+  if (live !== undefined && !replaces(operation, live) && !givesOwner(operation, content.value.body, live)) {
     return fail('already_registered', `${id} is already registered; send an update instead`)
   }
   const accepted = withOperationTime(context, held ?? context.dormant.get(id), operation, content.value)
@@ -90,6 +91,14 @@ export const register = (context: StepContext, operation: Operation, sent?: read
 /** Returns true if a registration may replace the live record (M7). */
 export const replaces = (operation: Operation, live: Pick<EntityRecord, 'form'>): boolean =>
   operation.form === 'native' && live.form === 'zynd'
+
+const givesOwner = ({ form }: Operation, body: JsonObject, live: EntityRecord): boolean => {
+  const profile = form === 'native' && live.service === undefined ? parseProfile(body) : undefined
+  const owner = profile?.ok ? ownerOf(profile.value) : undefined
+  if (!profile?.ok || owner === undefined) return false
+  if (live.developerId === undefined) return true
+  return profile.value.serviceProof !== undefined && developerIdOf(owner.publicKey) === live.developerId
+}
 
 /** Updates the profile. Registration and heartbeat state remain. */
 export const update = (context: StepContext, event: EntityOperation): OperationResult => {

@@ -89,6 +89,8 @@ export const MESH_PROTOCOLS = [
   '/rollcall/dormant/1',
   /** Requests parts of contents by their hashes (K3). */
   '/rollcall/content/1',
+  /** Requests the changes in the audit chain of the peer, with their actors (A2). */
+  '/rollcall/changes/1',
 ] as const
 export type MeshProtocol = (typeof MESH_PROTOCOLS)[number] | ModuleProtocol
 /** A protocol that a module has declared. The mark keeps a mistyped name from passing for one. */

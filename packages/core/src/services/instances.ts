@@ -28,6 +28,12 @@ export const expireMinMs = (settings: CoreSettings): number => 2 * leaseMs(setti
 export const expireMsOf = ({ expireMs = EXPIRE_DEFAULT_MS }: ServiceRecord, settings: CoreSettings): number =>
   Math.max(expireMinMs(settings), Math.min(expireMs, EXPIRE_MAX_MS))
 
+/** The watcher of a team deregisters what it no longer wants, and until then shows why an instance fails. */
+const expireMsOfInstance = (state: RegistryState, service: ServiceRecord, record: EntityRecord): number =>
+  state.decisions.teams.get(service.developerId) !== undefined && record.profile.observedBy !== undefined
+    ? EXPIRE_MAX_MS
+    : expireMsOf(service, state.settings)
+
 /** Returns the time until which the key of an instance is valid. An edge node trusts the full nodes until it knows better. */
 const validUntilMs = (state: RegistryState, proof: ServiceProof): number => {
   const service = state.services.get(proof.id)
@@ -72,7 +78,7 @@ export const instanceRejection = ({ state, nodeMs }: StepContext, delta: EntryDe
   const held = state.entities.get(record.id)
   if (service === undefined || (held !== undefined && sameRegistration(held.entry, record))) return undefined
   const sinceMs = inactiveSinceMs(state, record, delta.beat)
-  return nodeMs >= sinceMs + expireMsOf(service, state.settings) ? 'expired' : undefined
+  return nodeMs >= sinceMs + expireMsOfInstance(state, service, record) ? 'expired' : undefined
 }
 
 /** Returns the time from which an instance is inactive unless it sends another beat. */
@@ -110,7 +116,7 @@ export const endInstances = (context: StepContext, limit: number): number => {
 /** Returns the earliest time at which an instance can expire. */
 const expiryMs = ({ state, nodeMs, monotonicMs }: StepContext, { live }: EntityState, record: EntityRecord): number => {
   const service = record.service && state.services.get(record.service.id)
-  const expireMs = service === undefined ? EXPIRE_DEFAULT_MS : expireMsOf(service, state.settings)
+  const expireMs = service === undefined ? EXPIRE_DEFAULT_MS : expireMsOfInstance(state, service, record)
   // A goodbye can arrive at any moment, and the clock of its sender may be behind.
   const afterGoodbyeMs = nodeMs + Math.max(1, expireMs - state.settings.skewMs)
   if (live.active || service === undefined) return afterGoodbyeMs

@@ -5,11 +5,12 @@
  */
 import { decodeWith, type Encodable, encode, equalBytes, type Reader, type Result, sha256 } from '@rollcall/protocol'
 import type { StoreOp } from '../ports/store.ts'
+import { CHANGE_KIND, type Change, changeLayout, hashOfChange, readChange } from './change.ts'
 
 /** Content of a link, see `factLayout` for its encoding. */
 export interface AuditFact {
   readonly atMs: number
-  /** A `TransitionKind`, or `decision`. */
+  /** A `TransitionKind`, `decision` or `change`. */
   readonly kind: string
   /** Id of the entity, developer or decision. */
   readonly subject: string
@@ -32,6 +33,8 @@ export interface AuditLink {
   readonly previous: Uint8Array
   readonly fact: AuditFact
   readonly hash: Uint8Array
+  /** In a link of the kind `change`, whose `reason` is its hash. */
+  readonly change?: Change
 }
 
 /** Last link of a chain, or of its pruned part. Verification starts from it. */
@@ -43,7 +46,7 @@ export interface AuditHead {
 export const GENESIS: AuditHead = { number: 0, hash: new Uint8Array(32) }
 
 const DOMAIN = 'rollcall/audit/1'
-const LINK_BYTES_MAX = 2_048
+const LINK_BYTES_MAX = 12 * 1024
 const TEXT_CHARS_MAX = 128
 
 const factLayout = (fact: AuditFact): Encodable => [
@@ -69,6 +72,17 @@ export const nextLink = (head: AuditHead, fact: AuditFact): AuditLink => {
   return { number, previous: head.hash, fact, hash: hashOf(number, head.hash, fact) }
 }
 
+/** Creates the link of a change. It has the members of any other link, so that earlier releases can verify it. */
+export const changeLink = (
+  head: AuditHead,
+  change: Change,
+  times: Pick<AuditFact, 'atMs' | 'changedAtMs'>,
+): AuditLink => {
+  const { subject, action: to } = change
+  const fact = { ...times, kind: CHANGE_KIND, subject, from: '', to, reason: hashOfChange(change), homeNode: '' }
+  return { ...nextLink(head, fact), change }
+}
+
 /** Encodes the number as big-endian, so that the store orders keys by link number. */
 export const auditKey = (number: number): Uint8Array => {
   const key = new Uint8Array(8)
@@ -76,11 +90,11 @@ export const auditKey = (number: number): Uint8Array => {
   return key
 }
 
-export const putLink = ({ number, previous, fact, hash }: AuditLink): StoreOp => ({
+export const putLink = ({ number, previous, fact, hash, change }: AuditLink): StoreOp => ({
   kind: 'put',
   table: 'audit',
   key: auditKey(number),
-  value: encode([number, previous, factLayout(fact), hash]),
+  value: encode([number, previous, factLayout(fact), hash, ...(change === undefined ? [] : [changeLayout(change)])]),
 })
 
 /** Reads a link of any store format. Links are never converted, because that would change their hashes. */
@@ -102,26 +116,36 @@ const readStamp = (fact: Reader): FactTime =>
   ) ?? { changedAtMs: 0, stamp: null }
 
 const readLink = (value: Uint8Array, readTime: (fact: Reader) => FactTime): Result<AuditLink> =>
-  decodeWith('audit link', value, LINK_BYTES_MAX, (reader) => ({
-    number: reader.uint('number'),
-    previous: reader.bytesExactly('previous hash', 32),
-    fact: reader.nested('fact', (fact) => ({
-      atMs: fact.uint('at'),
-      kind: fact.text('kind', TEXT_CHARS_MAX),
-      subject: fact.text('subject', TEXT_CHARS_MAX),
-      from: fact.text('from', TEXT_CHARS_MAX),
-      to: fact.text('to', TEXT_CHARS_MAX),
-      reason: fact.text('reason', TEXT_CHARS_MAX),
-      homeNode: fact.text('home node', TEXT_CHARS_MAX),
-      ...readTime(fact),
-    })),
-    hash: reader.bytesExactly('hash', 32),
-  }))
+  decodeWith('audit link', value, LINK_BYTES_MAX, (reader) =>
+    withChange(reader, {
+      number: reader.uint('number'),
+      previous: reader.bytesExactly('previous hash', 32),
+      fact: reader.nested('fact', (fact) => ({
+        atMs: fact.uint('at'),
+        kind: fact.text('kind', TEXT_CHARS_MAX),
+        subject: fact.text('subject', TEXT_CHARS_MAX),
+        from: fact.text('from', TEXT_CHARS_MAX),
+        to: fact.text('to', TEXT_CHARS_MAX),
+        reason: fact.text('reason', TEXT_CHARS_MAX),
+        homeNode: fact.text('home node', TEXT_CHARS_MAX),
+        ...readTime(fact),
+      })),
+      hash: reader.bytesExactly('hash', 32),
+    }),
+  )
+
+const withChange = (reader: Reader, link: AuditLink): AuditLink => {
+  const { kind, to: action, subject } = link.fact
+  if (kind !== CHANGE_KIND) return link
+  return { ...link, change: reader.nested('change', (change) => readChange(change, { action, subject })) }
+}
 
 /** Returns the reason why `link` is not a valid successor of `head`, or undefined if it is. */
 export const breakOf = (head: AuditHead, link: AuditLink): string | undefined => {
   if (link.number !== head.number + 1) return `link ${head.number + 1} is missing`
   if (!equalBytes(link.previous, head.hash)) return 'it does not contain the hash of the previous link'
+  if (link.change !== undefined && hashOfChange(link.change) !== link.fact.reason)
+    return 'its actor does not match its hash'
   return equalBytes(hashOf(link.number, link.previous, link.fact), link.hash)
     ? undefined
     : 'its content does not match its hash'

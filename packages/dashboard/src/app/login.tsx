@@ -14,6 +14,11 @@ const nameOf = ({ subject }: Caller): string => stored('credentials')?.name ?? s
 
 export const isAdmin = (): boolean => currentSession().caller?.scopes.includes('admin') === true
 
+export const actsFor = (team: string): boolean => {
+  const { caller } = currentSession()
+  return caller?.scopes.includes('register') === true && caller.teams.includes(team)
+}
+
 /** Returns the view to open after a login: the current one. */
 const nextView = (): string => {
   const path = location.pathname.slice(PREFIX.length)

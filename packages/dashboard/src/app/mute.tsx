@@ -1,16 +1,16 @@
-/** Shows whether the alerts of a service are muted, and lets an admin change that. */
+/** Shows whether the alerts of a service are muted, and lets its team or an admin change that. */
 import { useState } from 'preact/hooks'
 import { useAction } from './action.tsx'
 import { type Overview, untilText } from './alerts.tsx'
 import { request, useApi } from './api.ts'
-import { isAdmin, LoginForm } from './login.tsx'
+import { actsFor, isAdmin, LoginForm } from './login.tsx'
 import { duration } from './words.ts'
 
 const HOURS = [1, 8, 24, 7 * 24] as const
 const REASON_CHARS_MAX = 200
 
 /** Shows nothing at a node without receivers, which has nothing to mute. */
-export const Mute = ({ id, version }: { id: string; version: unknown }) => {
+export const Mute = ({ id, team, version }: { id: string; team: string; version: unknown }) => {
   const { isRunning, run, result } = useAction()
   const { value } = useApi<Overview>('/v1/alerts?limit=1', `${version} ${isRunning}`)
   const [hours, setHours] = useState<number>(HOURS[0])
@@ -36,7 +36,7 @@ export const Mute = ({ id, version }: { id: string; version: unknown }) => {
           <bdi>{mute.reason}</bdi>
         </p>
       )}
-      {isAdmin() ? (
+      {isAdmin() || actsFor(team) ? (
         <form onSubmit={onSubmit}>
           <button type="submit" disabled={isRunning}>
             {mute === undefined ? 'Mute alerts' : 'Unmute'}
@@ -62,8 +62,10 @@ export const Mute = ({ id, version }: { id: string; version: unknown }) => {
         </form>
       ) : (
         <details>
-          <summary>Log in as an admin to {mute === undefined ? 'mute' : 'unmute'} its alerts</summary>
-          <LoginForm label="Admin token" />
+          <summary>
+            Log in as one of its team or as an admin to {mute === undefined ? 'mute' : 'unmute'} its alerts
+          </summary>
+          <LoginForm label="Token" />
         </details>
       )}
       {result}

@@ -48,7 +48,7 @@ export const ServicePage = ({ id }: { id: string }) => {
           </p>
         )}
         {error === undefined ? null : <Problem error={error} />}
-        <Mute id={serviceId} version={version} />
+        <Mute id={serviceId} team={service.developer_id} version={version} />
         <Section title="Instances">
           {instances.length === 0 ? (
             <p class={`quiet ${toneOf(state)}`}>

@@ -124,7 +124,11 @@ const checkToken = async (token: string): Promise<void> => {
 
 /** Logs in with a token that the user entered, and opens the view `next`. @throws Error with a sentence for the user. */
 export const logInWith = async (entered: string, next: string): Promise<void> => {
-  const token = entered.trim().replace(/^Bearer +/i, '')
+  // What follows the dot in the token of a team is its key, which must not leave this page.
+  const token = entered
+    .trim()
+    .replace(/^Bearer +/i, '')
+    .replace(/^(rcc_[^.]*)\..*/s, '$1')
   await checkToken(token)
   store('credentials', { token })
   history.replaceState(null, '', PREFIX + next)

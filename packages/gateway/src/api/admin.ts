@@ -1,15 +1,18 @@
 import { Readable } from 'node:stream'
-import { field, inPath, mapResult } from '@rollcall/http'
+import type { Deed, NodeView } from '@rollcall/core'
+import { field, inPath } from '@rollcall/http'
 import { fail, ok, parseNodeId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayInit } from '../init.ts'
 import { type Route, route } from '../route.ts'
-import { requestContext } from './request-parts.ts'
+import { loggedCaller, requestContext } from './request-parts.ts'
 
 const NodeAnswerSchema = Type.Object({ node_id: Type.String(), message: Type.String() })
 const description = 'Requires an admin token in Authorization: Bearer.'
 
 const NO_DRAIN = 'draining over HTTP is not enabled on this node'
+
+const onNode = (action: string, { id, name }: Pick<NodeView, 'id' | 'name'>): Deed => ({ action, subject: id, name })
 
 export const drainRoutes = ({ drain, resume }: GatewayInit): readonly Route[] => [
   route({
@@ -26,7 +29,8 @@ export const drainRoutes = ({ drain, resume }: GatewayInit): readonly Route[] =>
       responses: { 200: NodeAnswerSchema },
     },
     handler: ({ context: { registry, log }, request }) => {
-      log.warn('drain requested by an admin', { ...requestContext(request) })
+      log.warn('drain requested by an admin', loggedCaller(request))
+      registry.audit.record(onNode('drain', registry.cluster.self()), requestContext(request))
       drain?.()
       return ok({
         node_id: registry.cluster.nodeId,
@@ -48,7 +52,8 @@ export const drainRoutes = ({ drain, resume }: GatewayInit): readonly Route[] =>
       responses: { 200: NodeAnswerSchema },
     },
     handler: ({ context: { registry, log }, request }) => {
-      log.warn('drain reverted by an admin', { ...requestContext(request) })
+      log.warn('drain reverted by an admin', loggedCaller(request))
+      registry.audit.record(onNode('resume', registry.cluster.self()), requestContext(request))
       resume?.()
       return ok({ node_id: registry.cluster.nodeId, message: 'the node accepts sessions and writes again' })
     },
@@ -81,8 +86,10 @@ export const adminRoutes = (init: GatewayInit): readonly Route[] => [
     },
     handler: async ({ context: { registry, log }, request, params: { id } }) => {
       const forgotten = await registry.cluster.forget(id)
-      if (forgotten.ok) log.info('node forgotten', { requestId: request.id, peer: id })
-      return mapResult(forgotten, () => ({ node_id: id, message: 'forgotten' }))
+      if (!forgotten.ok) return forgotten
+      log.info('node forgotten', { requestId: request.id, peer: id })
+      registry.audit.record(onNode('forget', { id, name: id }), requestContext(request))
+      return ok({ node_id: id, message: 'forgotten' })
     },
   }),
   route({
@@ -100,7 +107,7 @@ export const adminRoutes = (init: GatewayInit): readonly Route[] => [
       responses: {},
     },
     handler: ({ context: { log }, request, reply }) => {
-      log.warn('backup requested by an admin', { ...requestContext(request) })
+      log.warn('backup requested by an admin', loggedCaller(request))
       reply.type('application/octet-stream')
       return ok(Readable.from(init.backup?.() ?? [], { objectMode: false }))
     },

@@ -3,6 +3,7 @@ import { fail, fromBase64, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
 import { isoTime } from '../views/entity-view.ts'
+import { requestContext } from './request-parts.ts'
 
 const BANS_MAX = 1_000
 
@@ -57,11 +58,14 @@ export const decisionsRoutes: readonly Route[] = [
       tag: 'node',
       responses: { 200: DecidedSchema },
     },
-    handler: async ({ context, body }) =>
-      mapResult(await context.registry.cluster.decide(body.decision), ({ kind, subjects, id }) => ({
-        kind,
-        subjects: subjects.length,
-        decision_id: id,
-      })),
+    handler: async ({ context, request, body }) =>
+      mapResult(
+        await context.registry.cluster.decide(body.decision, requestContext(request)),
+        ({ kind, subjects, id }) => ({
+          kind,
+          subjects: subjects.length,
+          decision_id: id,
+        }),
+      ),
   }),
 ]

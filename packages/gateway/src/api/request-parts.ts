@@ -20,7 +20,16 @@ import { OFFSET_MAX } from '../settings.ts'
 
 export const requestContext = (request: FastifyRequest): RequestContext => ({
   requestId: request.id,
-  address: request.callerAddress,
+  // An edge node has signed the address of its caller.
+  address: request.forwarded?.address || request.callerAddress,
+  caller: request.principal,
+})
+
+/** Returns the fields that tell in a log line who sent a request. */
+export const loggedCaller = ({ id, callerAddress, principal }: FastifyRequest): Readonly<Record<string, string>> => ({
+  requestId: id,
+  address: callerAddress,
+  by: principal.subject,
 })
 
 /**

@@ -96,6 +96,9 @@ export const ServiceSchema = Type.Object({
   keys: Type.Array(Type.Object({ public_key: Type.String(), until: Type.Optional(Time) }), {
     description: 'Keys of the secrets that may create instances. Those of earlier secrets have an end.',
   }),
+  revoked_keys: Type.Optional(
+    Type.Array(Type.String(), { description: 'Keys of the latest secrets that were rotated without an overlap.' }),
+  ),
   expire_seconds: Type.Number({ description: 'Time after which inactive instances disappear. 0: never.' }),
   mcp_name: Type.Optional(Type.String({ description: 'Name in the MCP registry that the owner has reserved.' })),
   created_at: Time,
@@ -150,6 +153,7 @@ const declaredJson = ({ record, fqan, rival, holdsName, expireMs }: ServiceView)
     public_key: formatKey(publicKey),
     ...(untilMs !== undefined && { until: isoTime(untilMs) }),
   })),
+  ...(record.revokedKeys.length > 0 && { revoked_keys: [...record.revokedKeys] }),
   expire_seconds: expireMs / 1_000,
   created_at: isoTime(record.registeredAtMs),
   updated_at: isoTime(record.updatedAtMs),

@@ -3,6 +3,7 @@
 import { field, inBody } from '@rollcall/http'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import { requestContext } from '../api/request-parts.ts'
 import type { GatewayInit } from '../init.ts'
 import { type Route, route } from '../route.ts'
 
@@ -32,6 +33,10 @@ export const peersRoutes = ({ addPeer }: GatewayInit): readonly Route[] => [
       const added = addPeer?.(address) ?? fail('not_found', NO_PEERS)
       if (!added.ok) return added
       context.log.info('peer added by an admin', { requestId: request.id, address })
+      context.registry.audit.record(
+        { action: 'add_peer', subject: added.value, name: added.value },
+        requestContext(request),
+      )
       return ok({ node_id: added.value, address, message: 'dialing the node' })
     },
   }),

@@ -1,7 +1,7 @@
 /** Turns the token of a request into a principal, and reports when that token ends. */
 import type { IncomingMessage } from 'node:http'
 import { ANONYMOUS, type Clock, type Principal } from '@rollcall/core'
-import { fail, type Result } from '@rollcall/protocol'
+import { fail, type Result, withoutTeamKey } from '@rollcall/protocol'
 
 /** One kind of tokens. */
 export interface TokenSource {
@@ -44,7 +44,9 @@ export class Authenticator {
   }
 
   /** Returns the principal of a token, with a `rejection` if the token is invalid. */
-  holderOf(token: string): Principal | Promise<Principal> {
+  holderOf(text: string): Principal | Promise<Principal> {
+    // Programs of others, such as Prometheus, send all that `rollcall team token` has printed.
+    const token = withoutTeamKey(text)
     for (const source of this.#sources) {
       const checked = source.check(token)
       if (checked instanceof Promise) return checked.then((result) => this.#principal(token, result))

@@ -2,18 +2,22 @@
  * The statement by which an edge node tells a full node who its caller is (P3). The token itself never leaves the edge node.
  * Both sides keep statements for a while, so that a request costs no signature.
  */
-import { ANONYMOUS, type Clock, type Cluster, holder } from '@rollcall/core'
+import { ANONYMOUS, asRegistrant, type Clock, type Cluster, holder } from '@rollcall/core'
 import {
   base64,
+  cutText,
+  type DeveloperId,
   DOMAINS,
   decodeWith,
   encode,
   fail,
   fromBase64,
+  LIMITS,
   type NodeId,
   nodeIdOf,
   nodePublicKey,
   ok,
+  type Reader,
   type Result,
   readScopes,
   readTeams,
@@ -30,16 +34,28 @@ export const CALLER_HEADER = 'x-rollcall-caller'
 /** A statement is reused for this long, and accepted for this long plus the skew. */
 const REUSE_MS = 10_000
 const KEPT_MAX = 2_000
-const BYTES_MAX = 12 * 1024
+const BYTES_MAX = 13 * 1024
 export const SUBJECT_CHARS_MAX = 1_024
 
 /** Returns a function that writes the header for a caller. */
-export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller) => string) => {
+export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller, isWrite?: boolean) => string) => {
   const node = nodeIdOf(signer.publicKey)
   const kept = new LruMap<string, string>(KEPT_MAX)
-  return ({ principal: { subject, scopes, teams }, address, isDenied }) => {
+  return ({ principal, address, isDenied }, isWrite = false) => {
+    const { subject, scopes, teams, note = '' } = isWrite ? asRegistrant(principal) : principal
+    // One who may register for anybody has no `teams` then, but a managed team asks whether the caller belongs to it.
+    const memberOf = teams.length === 0 ? principal.teams : []
     const issuedAtMs = Math.floor(clock.wallMs() / REUSE_MS) * REUSE_MS
-    const items = [node, issuedAtMs, address, Number(isDenied), subject.slice(0, SUBJECT_CHARS_MAX), scopes, teams]
+    const items = [
+      node,
+      issuedAtMs,
+      address,
+      Number(isDenied),
+      subject.slice(0, SUBJECT_CHARS_MAX),
+      scopes,
+      teams,
+      [cutText(note, LIMITS.tokenNoteCharsMax), memberOf],
+    ]
     return kept.getOrCompute(JSON.stringify(items), () => {
       const payload = encode(items)
       return base64(encode([payload, signer.sign(signedBytes(DOMAINS.caller, payload))]))
@@ -97,13 +113,22 @@ const stranger = (rejection: typeof FORGED): Caller => ({
   isDenied: true,
 })
 
+/** Edge nodes of release 0.2 do not send it. */
+const readPerson = (reader: Reader): { readonly note?: string; readonly memberOf?: readonly DeveloperId[] } => {
+  const person = { note: reader.text('note', 2 * LIMITS.tokenNoteCharsMax), memberOf: readTeams(reader) }
+  reader.skipRest()
+  return person
+}
+
 const decodeStatement = (payload: Uint8Array): Result<Statement> =>
   decodeWith('caller', payload, BYTES_MAX, (reader) => {
     const [node, issuedAtMs] = [reader.nodeId('node'), reader.uint('issued at')]
     const [address, isDenied] = [reader.text('address', 64), reader.uint('denied', 1) === 1]
     const subject = reader.text('subject', SUBJECT_CHARS_MAX)
     const rights = { subject, scopes: readScopes(reader), teams: readTeams(reader) }
+    const { note = '', memberOf = [] } = reader.isLast() ? reader.nested('person', readPerson) : {}
     reader.skipRest()
-    const principal = subject === ANONYMOUS.subject ? ANONYMOUS : holder(rights)
+    const unbound = memberOf.length > 0 && { teams: memberOf, registersUnder: [] }
+    const principal = subject === ANONYMOUS.subject ? ANONYMOUS : holder({ ...rights, note, ...unbound })
     return { node, issuedAtMs, caller: { principal, address, isDenied } }
   })

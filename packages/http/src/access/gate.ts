@@ -31,7 +31,7 @@ export const readDenial = (gate: Gate, arrival: Arrival, view: RouteRules['view'
 export const routeDenial = (gate: Gate, arrival: Arrival, { access, view }: RouteRules): Failure | undefined => {
   if (access === 'everyone') return readDenial(gate, arrival, view)
   // Otherwise any member could drain or copy this node.
-  if (arrival.forwarded !== undefined && (access === 'admin' || access === 'token'))
+  if (arrival.forwarded !== undefined && (access === 'admin' || access === 'token' || access === 'team'))
     return fail('forbidden', 'an edge node cannot pass on the requests of operators; send this one to the node itself')
   return denialOf(access, arrival.principal)
 }

@@ -6,10 +6,9 @@
  * not need: owners sign their writes.
  */
 
-import { asRegistrant } from '@rollcall/core'
 import { type Failure, fail, ok, type Result, type Signer } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { type Caller, ownAddress } from '../access/caller.ts'
+import { ownAddress } from '../access/caller.ts'
 import { statementWriter } from '../access/forwarded-caller.ts'
 import { readDenial } from '../access/gate.ts'
 import { AddressCounts } from '../address-counts.ts'
@@ -38,7 +37,7 @@ type ForwarderInit = Pick<HttpContext, 'clock' | 'random' | 'log' | 'metrics' | 
 export class Forwarder {
   readonly #init: ForwarderInit
   readonly #connections = new Connections()
-  readonly #statementOf: (caller: Caller) => string
+  readonly #statementOf: ReturnType<typeof statementWriter>
   /** Node to ask first: the one that answered last. Cursors and indexes are those of one node. */
   #current = ''
   readonly #running = new AddressCounts()
@@ -52,11 +51,14 @@ export class Forwarder {
   async forward(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const rejection = this.#rejectionOf(request)
     if (rejection !== undefined) return sendFailure(reply, rejection)
-    const statement = this.#statementOf({
-      principal: request.declared?.access === 'registrant' ? asRegistrant(request.principal) : request.principal,
-      address: ownAddress(request.raw, this.#init.settings),
-      isDenied: readDenial(this.#init, request, request.declared?.view) !== undefined,
-    })
+    const statement = this.#statementOf(
+      {
+        principal: request.principal,
+        address: ownAddress(request.raw, this.#init.settings),
+        isDenied: readDenial(this.#init, request, request.declared?.view) !== undefined,
+      },
+      request.declared?.cost === 'write',
+    )
     const relay = new Relay({
       connections: this.#connections,
       urls: this.#urls(),

@@ -1,4 +1,4 @@
-import { ANONYMOUS, allows, type Principal } from '@rollcall/core'
+import { ANONYMOUS, allows, type Principal, writesFor } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
 import { UNKNOWN_TOKEN } from '../access/authenticator.ts'
 import { scopeDenial } from '../access/read-access.ts'
@@ -19,6 +19,8 @@ export const ACCESS = {
   /** A token with the scope `read`, also from this machine (see `isLoopbackAddress`). */
   token: [{ adminToken: [] }],
   admin: [{ adminToken: [] }],
+  /** An admin, or a token that may register for a team. The route checks that it is the right team. */
+  team: [{ adminToken: [] }],
 } as const
 
 export type Access = keyof typeof ACCESS
@@ -38,6 +40,8 @@ export const SECURITY_SCHEMES = {
 
 /** Returns the failure for a principal that lacks this access. */
 export const denialOf = (access: Access, principal: Principal): Failure | undefined => {
+  if (access === 'team')
+    return principal.teams.some((team) => writesFor(principal, team)) ? undefined : denialOf('admin', principal)
   if (access !== 'token' && access !== 'admin') return undefined
   if (allows(principal, access === 'token' ? 'read' : 'admin')) return undefined
   const { rejection } = principal

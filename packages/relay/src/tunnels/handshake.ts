@@ -1,6 +1,6 @@
 import {
   base64Url,
-  type EntityId,
+  type EntityRecord,
   fail,
   followsFromKey,
   ok,
@@ -16,7 +16,7 @@ import type { RelayInit } from '../init.ts'
 
 const HELLO_MS = 10_000
 
-export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Result<EntityId>> => {
+export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Result<EntityRecord>> => {
   const { cluster, entities } = init.registry
   const nonce = base64Url(init.random.bytes(16))
   socket.send(JSON.stringify({ type: 'challenge', nonce, node_id: cluster.nodeId }))
@@ -35,7 +35,7 @@ export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Res
     followsFromKey(id, key) && (await init.verifier.verify(key, tunnelProofBytes(id, cluster.nodeId, nonce), signature))
   if (!isSigned) return fail('signature_invalid', 'the hello is not signed by the key of the entity')
   const entity = await entities.locate(id)
-  return entity.ok ? ok(id) : entity
+  return entity.ok ? ok(entity.value.record) : entity
 }
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')

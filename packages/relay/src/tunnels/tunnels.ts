@@ -1,9 +1,9 @@
 /** The tunnels that end at this node. */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
-import type { Cluster } from '@rollcall/core'
+import { ANONYMOUS, type Cluster, type Principal } from '@rollcall/core'
 import { AddressCounts, rateLimited } from '@rollcall/http'
-import { type EntityId, type Failure, relayRootOf } from '@rollcall/protocol'
+import { type DeveloperId, type EntityId, type Failure, relayRootOf } from '@rollcall/protocol'
 import { ignoreError, MESSAGE_BYTES_MAX, PING_MS, Sender, SILENCE_MS, socketStream } from '@rollcall/tunnel'
 import { type WebSocket, WebSocketServer } from 'ws'
 import type { RelayInit } from '../init.ts'
@@ -20,6 +20,9 @@ interface Tunnel {
 
 interface Connection {
   id?: EntityId
+  team?: DeveloperId | undefined
+  /** Loses its rights when its token ends. */
+  caller?: Principal
   heardMs: number
   pingedMs: number
   isMoved: boolean
@@ -69,7 +72,7 @@ export class Tunnels {
         this.#connections.delete(socket)
         this.#perAddress.add(address, -1)
       })
-      this.#open(socket, connection).catch((error: unknown) => {
+      this.#open(socket, connection, request).catch((error: unknown) => {
         log.error('tunnel handshake failed', { address, error })
         socket.terminate()
       })
@@ -81,6 +84,8 @@ export class Tunnels {
   sweep(): void {
     const nowMs = this.#init.clock.monotonicMs()
     for (const [socket, connection] of this.#connections) {
+      // The token may have ended, or the team may have become managed.
+      if (connection.caller && this.#cluster.teams.denial(connection.team, connection.caller)) socket.terminate()
       if (connection.id === undefined || nowMs - connection.pingedMs < PING_MS) continue
       // Compares with the last ping, so that a pause of this process drops nobody. Pongs can be queued by pings, too.
       const isDead = connection.pingedMs - connection.heardMs > SILENCE_MS - PING_MS
@@ -107,16 +112,21 @@ export class Tunnels {
     for (const [socket, { id }] of this.#connections) if (only === undefined || id === only) socket.terminate()
   }
 
-  async #open(socket: WebSocket, connection: Connection): Promise<void> {
-    const { address, clock } = this.#init
-    const greeted = await handshake(socket, this.#init)
+  async #open(socket: WebSocket, connection: Connection, request: IncomingMessage): Promise<void> {
+    const { address, clock, authenticator } = this.#init
+    const [entity, caller] = await Promise.all([handshake(socket, this.#init), authenticator.principalOf(request)])
+    const greeted = (entity.ok && this.#cluster.teams.denial(entity.value.developerId, caller)) || entity
     if (socket.readyState !== socket.OPEN) return
     if (!greeted.ok) {
       socket.send(JSON.stringify({ type: 'error', error: greeted.code, message: greeted.message }))
       return socket.close(1008)
     }
-    const id = greeted.value
-    connection.id = id
+    const { id, developerId: team } = greeted.value
+    Object.assign(connection, { id, team, caller })
+    const onTokenEnd = (): void => {
+      connection.caller = ANONYMOUS
+    }
+    socket.once('close', authenticator.watch(caller, onTokenEnd))
     socket.send(JSON.stringify({ type: 'welcome', url: relayRootOf(address, id), nodes: this.#cluster.urls() }))
     const sender = new Sender(socketStream(socket), () =>
       this.#set(

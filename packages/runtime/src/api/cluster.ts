@@ -10,14 +10,29 @@ import {
   type Mesh,
   type NodeUse,
   type NodeView,
+  type Random,
   type RegistryState,
+  type RequestContext,
 } from '@rollcall/core'
-import { decodeDecision, equalBytes, fail, type NodeId, ok, type Result, type SignedDecision } from '@rollcall/protocol'
+import {
+  type DeveloperId,
+  decodeDecision,
+  developerIdOf,
+  entityIdOf,
+  equalBytes,
+  fail,
+  type NodeId,
+  ok,
+  type Result,
+  recordIn,
+  type SignedDecision,
+} from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
 import type { ClusterHealth } from '../replication/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Projection } from '../search/projection.ts'
 import { problemOfDecision } from './decision-problem.ts'
+import { changeOf, deedOfDecision } from './deeds.ts'
 import { HomeCounts } from './home-counts.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
 import type { Views } from './views.ts'
@@ -27,6 +42,7 @@ export interface ClusterServiceInit {
   readonly mesh: Mesh
   readonly loop: Pick<Loop, 'submit' | 'settled'>
   readonly clock: Clock
+  readonly random: Random
   readonly url: string
   readonly clusterKey: Uint8Array
   readonly peers: Pick<Peers, 'decisions' | 'comparer' | 'roundTrips'>
@@ -43,17 +59,20 @@ const STATUS_KINDS: ReadonlySet<string> = new Set(['active', 'inactive'])
 
 export class ClusterService implements Cluster {
   readonly tokens: Cluster['tokens']
+  readonly teams: Cluster['teams']
   readonly #init: ClusterServiceInit
   readonly #homes: HomeCounts
 
   constructor(init: ClusterServiceInit) {
     this.#init = init
     this.#homes = new HomeCounts(init)
-    const { tokens } = init.state.decisions
+    const { tokens, teams } = init.state.decisions
+    this.teams = teams
     this.tokens = {
       find: (sha256) => tokens.find(sha256),
       isRevoked: (id) => init.peers.decisions.isRevoked(id),
       list: () => tokens.list(),
+      noteUse: (token) => init.health.tokenUse.note(token),
     }
   }
 
@@ -106,11 +125,25 @@ export class ClusterService implements Cluster {
     })
   }
 
-  async decide(bytes: Uint8Array): Promise<Result<SignedDecision>> {
-    const { peers, clock, state } = this.#init
+  async decide(bytes: Uint8Array, context?: RequestContext): Promise<Result<SignedDecision>> {
+    const { peers, clock, state, random } = this.#init
     const decision = decodeDecision(bytes)
-    const problem = decision.ok ? problemOfDecision(state, decision.value, clock.wallMs()) : undefined
-    return peers.decisions.take(bytes, problem)
+    if (!decision.ok) return decision
+    const change = context && changeOf(deedOfDecision(state, decision.value), context, random)
+    return peers.decisions.take(bytes, problemOfDecision(state, decision.value, clock.wallMs()), change)
+  }
+
+  developerOfKey(publicKey: Uint8Array): DeveloperId {
+    const { entities, decisions } = this.#init.state
+    const owners = (['agent', 'service'] as const).map(
+      (type) => recordIn(entities.get(entityIdOf(type, publicKey))?.entry)?.developerId,
+    )
+    const own = developerIdOf(publicKey)
+    return [own, ...owners].find((id) => decisions.teams.get(id) !== undefined) ?? own
+  }
+
+  voids(developer: DeveloperId, timeMs: number): boolean {
+    return this.#init.state.decisions.voids(developer, timeMs)
   }
 
   knowsRevocations(): boolean {

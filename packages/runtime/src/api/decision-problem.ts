@@ -18,12 +18,13 @@ export const problemOfDecision = (
     return fail('clock_skew', 'the decision is dated in the future: correct the clock of the machine that signed it')
   if (decision.tokenId !== undefined) {
     if (tokens.list().some(({ id }) => id === decision.tokenId)) return undefined
-    const cause = tokens.isRevoked(decision.tokenId) ? 'it is revoked already' : 'see `rollcall token list --cluster`'
-    return fail('not_found', `the cluster has no token ${decision.tokenId}; ${cause}`)
+    const revoked = tokens.isRevoked(decision.tokenId)
+    const cause = revoked ? 'it is revoked already' : 'see `rollcall token list --cluster`'
+    return fail('not_found', `the cluster has no token ${decision.tokenId}; ${cause}`, { revoked })
   }
   if (decision.grant === undefined)
     return decisions.aboutSubjects < LIMITS.decisionsMax
-      ? undefined
+      ? decision.team && featureProblem(state, 'teams')
       : fail('rate_limited', `this cluster has ${LIMITS.decisionsMax} decisions, the maximum`)
   return tokens.size < LIMITS.tokensMax
     ? featureProblem(state, 'tokens')

@@ -92,6 +92,7 @@ export class DeveloperService implements Developers {
     }
     return this.#init.engine.write(
       (token) => ({ type: 'developer', token, id, operation, publicKey: publicKey.value }),
+      { action: operation.kind, subject: id, team: id },
       context,
     )
   }

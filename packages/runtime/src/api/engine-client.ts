@@ -1,11 +1,26 @@
 /** Submits operations and heartbeats to the engine, and resolves with its answers. */
-import type { Answer, Clock, Log, RegistryInput, RequestContext, Token } from '@rollcall/core'
-import { type EntityId, type Entry, fail, ok, type Result } from '@rollcall/protocol'
+import {
+  ANONYMOUS,
+  type Answer,
+  type Clock,
+  type Deed,
+  type Log,
+  type OperationInput,
+  type Random,
+  type RegistryInput,
+  type RegistryState,
+  type RequestContext,
+  type Token,
+} from '@rollcall/core'
+import { type EntityId, type Entry, fail, ok, type Result, recordIn } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
+import { changeOf } from './deeds.ts'
 import type { Readiness } from './readiness.ts'
 
 export interface EngineClientInit {
+  readonly state: RegistryState
   readonly loop: Loop
+  readonly random: Random
   readonly clock: Clock
   readonly log: Log
   readonly readiness: Readiness
@@ -26,11 +41,20 @@ export class EngineClient {
     if (answer.token instanceof Caller) answer.token.resolve(answer)
   }
 
-  /** Applies a verified operation. Durable when it resolves with success. */
-  async write(event: (token: Token) => RegistryInput, { requestId }: RequestContext): Promise<Written> {
-    const rejected = this.#init.readiness.rejectsWrites()
+  /**
+   * Applies a verified operation. Durable when it resolves with success. Every operation passes here, so this is where a
+   * managed team demands its token (P6).
+   */
+  async write(event: (token: Token) => OperationInput, deed: Deed, context: RequestContext): Promise<Written> {
+    const { state, readiness, random } = this.#init
+    const { requestId, caller = ANONYMOUS } = context
+    const { teams } = state.decisions
+    // A registration can replace a record that has another owner.
+    const heldBy = recordIn(state.entities.get(deed.subject as EntityId)?.entry)?.developerId
+    const rejected = readiness.rejectsWrites() ?? teams.denial(deed.team, caller) ?? teams.denial(heldBy, caller)
     if (rejected !== undefined) return rejected
-    const answer = await this.ask(event)
+    const change = changeOf(deed, context, random)
+    const answer = await this.ask((token) => Object.assign(event(token), { change }))
     if (answer === 'full') return fail('rate_limited', 'queue full; the request was not applied, retry later')
     if (answer?.kind !== 'operation')
       return fail('timeout', 'no answer in time; read the entity to see if the request was applied')
@@ -38,6 +62,14 @@ export class EngineClient {
     const { id, timeMs } = answer.result.value
     this.#init.log.debug('operation accepted', { requestId, id, timeMs })
     return ok({ id, timeMs, entry: answer.entry })
+  }
+
+  /** Logs a change that the engine did not make. */
+  record(deed: Deed, context: RequestContext): void {
+    const { loop, random, log } = this.#init
+    const change = changeOf(deed, context, random)
+    if (change !== undefined && !loop.submit({ type: 'change', change }))
+      log.warn('queue full; a change is missing from the audit log', { ...deed, by: change.actor.subject })
   }
 
   /** Submits an event. Resolves with undefined if no answer came in time. */

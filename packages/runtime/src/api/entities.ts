@@ -11,7 +11,9 @@ import {
 } from '@rollcall/core'
 import {
   admitContents,
+  developerIdOf,
   type EntityId,
+  type EntityRecord,
   type Failure,
   fail,
   keyValidUntilMs,
@@ -29,6 +31,7 @@ import {
 import type { Fetcher } from '../replication/fetcher.ts'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
 import type { Projection } from '../search/projection.ts'
+import { deedOnEntity } from './deeds.ts'
 import type { Directory } from './directory.ts'
 import type { EngineClient } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
@@ -82,10 +85,12 @@ export class EntityService implements Entities {
     // Zynd's signature covers neither the time nor all fields. On a node that missed the registration, a stranger could
     // register the entity again with the published signature and another address (G3b).
     if (operation.form === 'zynd') await fetcher.ensure(id, 'registration')
+    const team = proof && developerIdOf(proof.publicKey)
     const unsure = serviceProof && (await this.#learnService(serviceProof))
     if (unsure !== undefined) return unsure
     const written = await engine.write(
       (token) => ({ type: 'register', token, operation, contents: contents.value }),
+      { action: 'register', subject: id, team, name: profile.value.name },
       context,
     )
     return written.ok ? views.written(id, written.value.entry) : written
@@ -98,8 +103,10 @@ export class EntityService implements Entities {
     const contents = content.ok ? admitContents(content.value.body, operation.contents) : content
     if (!contents.ok) return contents
     const { engine, views } = this.#init
+    const { record, ...signer } = verified.value
     const written = await engine.write(
-      (token) => ({ type: 'update', token, id, operation, contents: contents.value, ...verified.value }),
+      (token) => ({ type: 'update', token, id, operation, contents: contents.value, ...signer }),
+      deedOnEntity(operation, record),
       context,
     )
     return written.ok ? views.written(id, written.value.entry) : written
@@ -112,8 +119,10 @@ export class EntityService implements Entities {
   ): Promise<Result<Deregistered<EntityId>>> {
     const verified = await this.#verify(id, operation)
     if (!verified.ok) return verified
+    const { record, ...signer } = verified.value
     const written = await this.#init.engine.write(
-      (token) => ({ type: 'deregister', token, id, operation, ...verified.value }),
+      (token) => ({ type: 'deregister', token, id, operation, ...signer }),
+      deedOnEntity(operation, record),
       context,
     )
     return written.ok ? ok({ id, deregisteredAtMs: written.value.timeMs }) : written
@@ -160,7 +169,10 @@ export class EntityService implements Entities {
   }
 
   /** Verifies that the owner, or the developer of the record, signed the operation. Returns the developer's key if it did. */
-  async #verify(id: EntityId, operation: Operation): Promise<Result<{ readonly developerKey?: Uint8Array }>> {
+  async #verify(
+    id: EntityId,
+    operation: Operation,
+  ): Promise<Result<{ readonly record: EntityRecord; readonly developerKey?: Uint8Array }>> {
     const { readiness, signatures } = this.#init
     const rejected = readiness.rejectsWrites()
     if (rejected !== undefined) return rejected
@@ -173,6 +185,8 @@ export class EntityService implements Entities {
     if (!(await signatures.verifyAll(checks))) {
       return fail('signature_invalid', `the ${operation.kind} is not signed by its ${operation.by}`)
     }
-    return ok(operation.by === 'developer' && proof !== undefined ? { developerKey: proof.publicKey } : {})
+    return ok(
+      operation.by === 'developer' && proof !== undefined ? { record, developerKey: proof.publicKey } : { record },
+    )
   }
 }

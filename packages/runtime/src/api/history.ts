@@ -1,6 +1,7 @@
 /** Keeps the latest transitions in memory. Restores them from the audit chain after a start. */
 import {
   type AuditFact,
+  CHANGE_KIND,
   type Clock,
   type History,
   type HistoryFilter,
@@ -25,7 +26,7 @@ export interface TransitionHistoryInit {
 const TRANSITIONS_MAX = 50_000
 const DAY_MS = 86_400_000
 /** Kinds of audit links without a transition. Only store format 1 wrote the last two. */
-const NO_TRANSITIONS: ReadonlySet<string> = new Set(['decision', 'moved', 'purged'])
+const NO_TRANSITIONS: ReadonlySet<string> = new Set(['decision', CHANGE_KIND, 'moved', 'purged'])
 
 export class TransitionHistory implements Pick<History, 'find'> {
   readonly #init: TransitionHistoryInit
@@ -50,7 +51,7 @@ export class TransitionHistory implements Pick<History, 'find'> {
     const { store, clock, log } = this.#init
     const sinceMs = clock.wallMs() - DAY_MS
     const loaded: Transition[] = []
-    for await (const [, value] of store.scan('audit', { reverse: true, limit: TRANSITIONS_MAX })) {
+    for await (const [, value] of store.scan('audit', { reverse: true, limit: 2 * TRANSITIONS_MAX })) {
       const link = readLinkRow(value)
       if (!link.ok) {
         log.warn('unreadable audit link; older transitions are missing from the history', { reason: link.message })
@@ -60,7 +61,7 @@ export class TransitionHistory implements Pick<History, 'find'> {
       this.#completeSinceMs = Math.max(sinceMs, fact.atMs)
       if (fact.atMs < sinceMs) break
       const transition = this.#transitionOf(fact)
-      if (transition !== undefined) loaded.push(transition)
+      if (transition !== undefined && loaded.push(transition) === TRANSITIONS_MAX) break
     }
     for (const transition of loaded.reverse()) this.#transitions.add(transition)
   }

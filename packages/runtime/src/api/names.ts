@@ -15,6 +15,7 @@ import {
   recordWith,
 } from '@rollcall/protocol'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
+import { deedOnEntity } from './deeds.ts'
 import type { Directory } from './directory.ts'
 import type { EngineClient } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
@@ -52,6 +53,7 @@ export class NameService implements Names {
     }
     const written = await engine.write(
       (token) => ({ type: 'name', token, id, operation, developerKey: proof.publicKey }),
+      deedOnEntity(operation, view.value.record),
       context,
     )
     return written.ok ? ok(this.#viewAfter(view.value, operation)) : written

@@ -13,6 +13,7 @@ import {
 } from '@rollcall/core'
 import {
   compareText,
+  developerIdOf,
   fail,
   foldText,
   type Operation,
@@ -102,17 +103,28 @@ export class OwnedServices implements Services {
   }
 
   async #write(operation: Operation, context: RequestContext): Promise<Written> {
-    const { signatures, readiness, fetcher, engine } = this.#init
+    const { state, signatures, readiness, fetcher, engine } = this.#init
     const content = operationContent(operation)
-    const service = content.ok ? serviceOf(content.value.body) : content
+    if (!content.ok) return content
+    const service = serviceOf(content.value.body)
     if (!service.ok) return service
     if (!(await signatures.verify(serviceCheck(operation, service.value.publicKey))))
       return fail('signature_invalid', `the ${operation.kind} is not signed by the owner of the service`)
     const rejected = readiness.rejectsWrites()
     if (rejected !== undefined) return rejected
     // A second creation at another node would replace the first, and end all its instances (M1).
-    await fetcher.ensure(service.value.id, 'registration')
-    return engine.write((token) => ({ type: 'service', token, service: service.value, operation }), context)
+    const { id, name, publicKey } = service.value
+    const isCertain = await fetcher.ensure(id, 'registration')
+    const team = developerIdOf(publicKey)
+    // Programs of a team create what they miss, and try again.
+    const isUnsure = !isCertain && operation.kind === 'create_service' && state.decisions.teams.get(team) !== undefined
+    if (isUnsure) return fail('node_not_ready', 'this node could not ask the others for the service; retry later')
+    const isRotation = operation.kind === 'update_service' && content.value.body.keys !== undefined
+    return engine.write(
+      (token) => ({ type: 'service', token, service: service.value, operation }),
+      { action: isRotation ? 'rotate_service' : operation.kind, subject: id, team, name },
+      context,
+    )
   }
 
   #view(record: ServiceRecord): ServiceView {

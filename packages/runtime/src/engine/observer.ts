@@ -125,7 +125,8 @@ export class Observer {
     log[type === 'ready' || type === 'feature_used' ? 'info' : 'warn'](NOTICES[type], fields)
   }
 
-  #decision({ kind, subjects, issuedAtMs, id, grant, tokenId }: SignedDecision): void {
+  #decision({ kind, subjects, issuedAtMs, id, grant, tokenId, team }: SignedDecision): void {
+    if (team !== undefined) return this.#init.log.info(`operator decision: ${kind}`, { team: team.name, id })
     const token = grant === undefined ? tokenId : tokenIdOf(grant.sha256)
     if (token !== undefined)
       return this.#init.log.info(`operator decision: ${kind}`, { token, scopes: grant?.scopes, id })

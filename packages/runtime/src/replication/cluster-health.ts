@@ -16,6 +16,7 @@ import type { NodeId } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
 import type { Agreement } from './agreement.ts'
 import type { DormantSync } from './dormant-sync.ts'
+import { TokenUse } from './token-use.ts'
 import { warningsOf } from './warnings.ts'
 
 export interface ClusterHealthInit {
@@ -34,12 +35,14 @@ export interface ClusterHealthInit {
 export type Health = Omit<ClusterView, 'nodes'>
 
 export class ClusterHealth {
+  readonly tokenUse: TokenUse
   readonly #init: ClusterHealthInit
   /** Warnings that were logged and still apply. */
   #logged: ReadonlySet<string> = new Set()
 
   constructor(init: ClusterHealthInit) {
     this.#init = init
+    this.tokenUse = new TokenUse(init)
   }
 
   view(): Health {
@@ -59,7 +62,7 @@ export class ClusterHealth {
     const missing = [
       ...new Set([...silent, ...state.members.unheardOf(), ...unlisted.flatMap(({ peer }) => peer ?? [])]),
     ]
-    const warnings = warningsOf({ state, settings, now })
+    const warnings = [...warningsOf({ state, settings, now }), ...this.tokenUse.warnings()]
     const isWhole = missing.length === 0 && unlisted.length === 0
     const problem = state.ready ? ownProblem() : undefined
     const isSevere = warnings.some(({ kind }) => WARNING_KINDS[kind])
@@ -156,11 +159,15 @@ export class ClusterHealth {
   }
 
   #log(warnings: Health['warnings']): void {
-    const keyed = new Map(warnings.map((warning) => [`${warning.kind} ${warning.nodes}`, warning]))
+    const keyed = new Map(warnings.map((warning) => [keyOf(warning), warning]))
     for (const [key, { kind, text }] of keyed) if (!this.#logged.has(key)) this.#init.log.warn(text, { warning: kind })
     this.#logged = new Set(keyed.keys())
   }
 }
+
+/** Most texts have numbers that change. That of a token does not, and several tokens can expire. */
+const keyOf = ({ kind, nodes, text }: Health['warnings'][number]): string =>
+  kind === 'token_expiring' ? text : `${kind} ${nodes}`
 
 /** Returns the number of deregistrations that this node keeps outside its entries. */
 export const dormantCount = ({ dormant, inherited }: RegistryState): number => dormant.total.count + inherited.graves

@@ -16,6 +16,7 @@ import type {
 import { equalBytes, LIMITS, type MemberSigner, type NodeId, type NodeStatus, type Report } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import type { StoredAuditChain } from '../engine/audit-chain.ts'
+import type { ChangeLog } from '../engine/change-log.ts'
 import { DormantStore } from '../engine/dormant-store.ts'
 import { FairQueue } from '../engine/fair-queue.ts'
 import type { QueueSelection } from '../engine/inbox.ts'
@@ -57,6 +58,7 @@ export interface PeersInit {
   readonly clusterKey: Uint8Array
   readonly signatures: SignatureVerifier
   readonly audit: StoredAuditChain
+  readonly changes: ChangeLog
   readonly timers: Timers
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>
@@ -373,6 +375,8 @@ export class Peers {
         return this.decisions.answer(body)
       case '/rollcall/audit/1':
         return this.#init.audit.answer(from)
+      case '/rollcall/changes/1':
+        return this.#init.changes.answer(body)
       case '/rollcall/report/1':
         return this.#reports.answer(body, from)
       case '/rollcall/dormant/1':

@@ -3,7 +3,7 @@
  * entities leave behind is stored for the service.
  */
 import { allOf, beatOfUse, impliedIdOf, isImplied, type RegistryState } from '@rollcall/core'
-import type { EntityId, EntityRecord, ServiceId } from '@rollcall/protocol'
+import { type EntityId, type EntityRecord, recordIn, type ServiceId } from '@rollcall/protocol'
 import { append, changeOf, isDown, lastMarkOf, type Mark, markOf, type Track, timeOf } from './track.ts'
 import type { TrackStore } from './track-store.ts'
 
@@ -19,6 +19,8 @@ export class ImpliedTracks {
   readonly #state: RegistryState
   readonly #tracks: TrackStore
   readonly #removed = new Map<ServiceId, EntityId[]>()
+  /** By service: the tracks of the entities that have moved into it, and of the implied services that they left. */
+  readonly #moved = new Map<ServiceId, Set<string>>()
 
   constructor(state: RegistryState, tracks: TrackStore) {
     this.#state = state
@@ -43,7 +45,13 @@ export class ImpliedTracks {
   /** Notes a record that was replaced or removed. */
   onReplaced(record: EntityRecord): void {
     const { services, entities } = this.#state
-    if (!isImplied(record) || entities.get(record.id)?.entry.kind === 'record') return
+    if (!isImplied(record)) return
+    const next = recordIn(entities.get(record.id)?.entry)
+    if (next?.service !== undefined) {
+      const subjects = this.#moved.get(next.service.id) ?? new Set([PREFIX + impliedIdOf(record)])
+      if (subjects.size < JOINED_MAX) this.#moved.set(next.service.id, subjects.add(record.id))
+    }
+    if (next !== undefined) return
     // A watcher may list the replacement a moment later.
     if (services.implied.of(record) === undefined && record.profile.observedBy === undefined) return
     const id = impliedIdOf(record)
@@ -52,7 +60,7 @@ export class ImpliedTracks {
   }
 
   get hasWork(): boolean {
-    return this.#removed.size > 0
+    return this.#removed.size > 0 || this.#moved.size > 0
   }
 
   /** Adds the tracks of removed entities to those of their services. Calls must not overlap. */
@@ -61,6 +69,21 @@ export class ImpliedTracks {
       // The first change is dated back, so the joined track replaces the stored one.
       for (const change of await this.#join(id, [])) this.#tracks.add(PREFIX + id, change)
       if (this.#removed.get(id) === removed) this.#removed.delete(id)
+    }
+  }
+
+  /** Gives declared services the earlier time of the entities that became their instances. Calls must not overlap. */
+  async handOver(
+    trackOf: (id: ServiceId) => readonly number[],
+    add: (id: ServiceId, change: number) => void,
+  ): Promise<void> {
+    for (const [id, subjects] of [...this.#moved]) {
+      this.#moved.delete(id)
+      const earlier = await Promise.all([...subjects].map((subject) => this.#tracks.read(subject)))
+      const own = [...trackOf(id)]
+      const untilMs = own[0] === undefined ? Number.POSITIVE_INFINITY : timeOf(own[0])
+      const before = joinTracks(earlier).filter((change) => timeOf(change) < untilMs)
+      for (const change of [...before, ...own]) add(id, change)
     }
   }
 

@@ -167,7 +167,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#tending
-    await this.#guarded(this.#implied.inherit())
+    await this.#guarded(this.#inherit())
     await this.#writing
     if (!this.#init.state.isEdge()) await this.#write()
   }
@@ -222,11 +222,21 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
     if (mark === before) return
     const lateMs = mark === 'cut_off' && before === 'healthy' ? this.#init.settings.suspectMs : 0
     const doubted = unknownSinceMs === undefined || mark === 'healthy' ? [] : [changeOf(unknownSinceMs, 'node_away')]
-    for (const change of [...doubted, changeOf(this.#nowMs() - lateMs, mark)]) {
-      this.#services.add(id, change)
-      this.#tracks.add(id, change)
-    }
+    for (const change of [...doubted, changeOf(this.#nowMs() - lateMs, mark)]) this.#addToService(id, change)
     this.#init.onService?.(id)
+  }
+
+  #addToService(id: ServiceId, change: number): void {
+    this.#services.add(id, change)
+    this.#tracks.add(id, change)
+  }
+
+  async #inherit(): Promise<void> {
+    await this.#implied.inherit()
+    await this.#implied.handOver(
+      (id) => this.#services.trackOf(id),
+      (id, change) => this.#addToService(id, change),
+    )
   }
 
   #write(): Promise<void> {
@@ -253,7 +263,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
 
   async #tend(): Promise<void> {
     if (!this.#isReconciled) await this.#reconcile()
-    await this.#implied.inherit()
+    await this.#inherit()
     if (this.#back.size > 0) {
       const back = new Set(this.#back)
       this.#back.clear()

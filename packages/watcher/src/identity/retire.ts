@@ -4,11 +4,20 @@ import { type EntityId, entityIdOf, type Signer } from '@rollcall/protocol'
 import { UsageError } from '../input.ts'
 import { type FleetIdentity, FleetKeys } from '../loop/fleet-keys.ts'
 import { Registry, type RegistryOptions } from '../loop/registry.ts'
+import { type TeamAccess, Teams } from '../loop/teams.ts'
 import { objectsIn } from '../sources/keys.ts'
 
 /** Returns the ids that it deregistered. @throws UsageError if the watcher still runs; RollcallError */
-export const retire = async (options: RegistryOptions, identity: FleetIdentity): Promise<readonly EntityId[]> => {
-  const [registry, keys] = [new Registry(options), new FleetKeys(identity)]
+export const retire = async (
+  options: RegistryOptions,
+  identity: FleetIdentity,
+  access: readonly TeamAccess[] = [],
+): Promise<readonly EntityId[]> => {
+  const teams = new Teams({ teams: access }, options.token !== undefined)
+  const [registry, keys] = [
+    new Registry({ ...options, ...(teams.own && { token: teams.own.token }) }),
+    new FleetKeys(identity),
+  ]
   const listed = await keys.listed(registry, undefined)
   const watchers = await ownWatchers(registry, keys)
   // Only a watcher of release 0.2 has no entity of its own.
@@ -16,12 +25,14 @@ export const retire = async (options: RegistryOptions, identity: FleetIdentity):
     throw new UsageError(
       `the watcher ${identity.name} still sends heartbeats and would list its entries again; stop it first.`,
     )
-  const deregister = async (signer: Signer): Promise<EntityId> => {
+  const deregister = async (signer: Signer, owner?: TeamAccess): Promise<EntityId> => {
     const id = entityIdOf('agent', signer.publicKey)
-    await registry.ask(signer, (client) => deregisterPatiently(client, id))
+    await registry.ask(signer, (client) => deregisterPatiently(client, id), owner?.token)
     return id
   }
-  const ids = await Promise.all(listed.map(({ key }) => deregister(keys.signerOf(key))))
+  const ids = await Promise.all(
+    listed.map(({ key, developerId }) => deregister(keys.signerOf(key), teams.withId(developerId))),
+  )
   await Promise.all(watchers.map(({ signer }) => deregister(signer)))
   return ids
 }

@@ -72,6 +72,10 @@ export class Entry {
     this.#publish()
   }
 
+  get team(): string | undefined {
+    return this.#target.team
+  }
+
   get name(): string {
     return this.#name
   }

@@ -4,10 +4,11 @@ import type { EntityFields, SearchHit } from '@rollcall/client'
 import { developerProof } from '@rollcall/identity'
 import { nativeSigner } from '@rollcall/identity/node'
 import { entityIdOf, foldText, ID_LABEL, type Signer, watcherProofJson } from '@rollcall/protocol'
-import { keyOf, WATCH_LABEL } from '../target.ts'
+import { keyOf, type Target, WATCH_LABEL } from '../target.ts'
 import { withOwners } from './description.ts'
 import type { RecordRules } from './record-writer.ts'
 import type { Registry } from './registry.ts'
+import { NAME_LABEL, serviceNameOf, type TeamAccess } from './teams.ts'
 
 export interface FleetIdentity {
   readonly seed: Uint8Array
@@ -25,6 +26,7 @@ export interface Listed {
   /** The id of its target. */
   readonly id: string
   readonly isActive: boolean
+  readonly developerId: string
 }
 
 const PAGE = 100
@@ -46,11 +48,12 @@ export class FleetKeys {
   readonly ownRules: Omit<RecordRules, 'fieldsOf'>
   readonly #identity: FleetIdentity
 
-  constructor(identity: FleetIdentity, sources: readonly string[] = []) {
+  /** @param owner the team of the entity of the watcher. Another one means another entity, because a record keeps its team. */
+  constructor(identity: FleetIdentity, sources: readonly string[] = [], owner?: TeamAccess) {
     this.#identity = identity
     this.name = identity.name
-    this.mark = this.#markOf(JSON.stringify(sources.toSorted()))
-    this.ownRules = this.#registration(this.watcherOf(this.mark))
+    this.mark = this.#markOf(JSON.stringify(sources.toSorted()) + (owner?.team.name ?? ''))
+    this.ownRules = { ...this.#registration(this.watcherOf(this.mark), owner?.team.signer), token: owner?.token }
   }
 
   watcherOf(mark: string): Signer {
@@ -61,17 +64,21 @@ export class FleetKeys {
     return nativeSigner(this.#derive('service', key))
   }
 
-  rulesOf(key: string, source: string): RecordRules {
-    const signer = this.signerOf(key)
+  rulesOf(wanted: Target, source: string, access: TeamAccess | undefined): RecordRules {
+    const signer = this.signerOf(keyOf(wanted))
     const mark = this.#markOf(source)
+    const service = access && serviceNameOf(access.team.name, wanted.name)
+    const renamed = service !== undefined && service !== foldText(wanted.name) && { [NAME_LABEL]: wanted.name }
     return {
       ...this.#registration(signer),
+      ...(access && service && { register: access.team.join(service, signer.publicKey), token: access.token }),
       // What only the server knows is left out while it does not tell, so that the registry keeps it.
       fieldsOf: async (target, { fields, isWhole, path }) => {
         const isSilent = target.protocol === 'http' || (target.address === undefined && target.down === undefined)
         const blank = isSilent || isWhole ? { ...BLANK, tools: target.tools ?? null } : {}
-        const labels = { ...target.fields.labels, [WATCH_LABEL]: mark }
+        const labels = { ...target.fields.labels, ...renamed, [WATCH_LABEL]: mark }
         const own = {
+          ...(service !== undefined && { name: service }),
           observed_by: this.name,
           watcher_proof: watcherProofJson(this.ownRules.signer, signer.publicKey),
           labels,
@@ -94,21 +101,23 @@ export class FleetKeys {
     })
   }
 
-  #registration(signer: Signer): Omit<RecordRules, 'fieldsOf'> {
-    const { developer } = this.#identity
+  #registration(signer: Signer, developer = this.#identity.developer): Omit<RecordRules, 'fieldsOf'> {
     return {
       signer,
+      mayReplace: true,
       register: developer === undefined ? {} : { developerProof: developerProof(developer, signer.publicKey, 0) },
     }
   }
 
   /** Anybody can copy the label. */
-  #own({ name = '', labels, observed_by: watcher, entity_id: entityId, status, suspect }: SearchHit): Listed[] {
+  #own(hit: SearchHit): Listed[] {
+    const { name = '', labels, observed_by: watcher, entity_id: entityId, status, suspect } = hit
     if (foldText(watcher ?? '') !== foldText(this.#identity.name)) return []
     const id = labels?.[ID_LABEL] ?? ''
-    const key = keyOf({ name, id })
+    const key = keyOf({ name: labels?.[NAME_LABEL] ?? name, id })
     const isOwn = entityIdOf('agent', this.signerOf(key).publicKey) === entityId
-    return isOwn ? [{ key, name, id, isActive: status === 'active' && suspect !== true }] : []
+    const isActive = status === 'active' && suspect !== true
+    return isOwn ? [{ key, name, id, isActive, developerId: String(hit.developer_id) }] : []
   }
 
   #markOf(source: string): string {

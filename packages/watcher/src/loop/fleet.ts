@@ -4,11 +4,12 @@ import { RollcallError } from '@rollcall/client'
 import { entityIdOf } from '@rollcall/protocol'
 import { keyOf, type Target } from '../target.ts'
 import { Entry } from './entry.ts'
-import type { FleetKeys } from './fleet-keys.ts'
+import type { FleetKeys, Listed } from './fleet-keys.ts'
 import { isScoped, LocalNames } from './local-names.ts'
 import { OwnRecord } from './own-record.ts'
 import type { RecordRules } from './record-writer.ts'
 import { messageOf, type Shared } from './shared.ts'
+import type { TeamAccess } from './teams.ts'
 
 /** A node that was cut off may bring entries that an earlier sweep did not see. */
 const SWEEP_MS = 600_000
@@ -25,6 +26,8 @@ export class Fleet {
   /** Targets that wait for the first sweep, because their names depend on what an earlier run has listed. */
   #waiting: readonly Target[] | undefined
   #unreadable: readonly string[] = []
+  /** Keys of targets whose `team` is most likely mistyped. Their entries stay as they are. */
+  #inDoubt: ReadonlySet<string> = new Set()
   #wasSwept = false
   #cancelSweep: (() => void) | undefined
 
@@ -41,8 +44,9 @@ export class Fleet {
     return this.#entries.size
   }
 
-  want(targets: readonly Target[], unreadable: readonly string[]): void {
+  want(all: readonly Target[], unreadable: readonly string[]): void {
     if (this.#end.signal.aborted) return
+    const targets = this.#withTeams(all)
     this.#unreadable = unreadable
     this.#waiting = !this.#wasSwept && targets.some(isScoped) ? targets : undefined
     if (this.#waiting === undefined) this.#apply(targets, new Set())
@@ -65,41 +69,62 @@ export class Fleet {
     await Promise.all([...[...this.#entries.values()].map((entry) => entry.stop()), ...this.#leaving.values()])
   }
 
+  #withTeams(targets: readonly Target[]): readonly Target[] {
+    const inDoubt = new Set<string>()
+    this.#inDoubt = inDoubt
+    return targets.flatMap((target) => {
+      const assigned = this.#shared.teams.assign(target)
+      if (typeof assigned !== 'string') return assigned
+      this.#shared.emit({ kind: 'problem', detail: `${target.name} is not listed: ${assigned}` })
+      if (target.place === undefined) inDoubt.add(keyOf(target))
+      return []
+    })
+  }
+
   #apply(targets: readonly Target[], listed: ReadonlySet<string>): void {
     const wanted = new Map(this.#names.resolve(targets, listed).map((target) => [keyOf(target), target]))
     for (const [key, entry] of this.#entries) {
-      if (wanted.has(key)) continue
+      const target = wanted.get(key)
+      if (target === undefined ? this.#inDoubt.has(key) : target.team === entry.team) continue
       this.#entries.delete(key)
       this.#shared.sessions.drop(entry.publisher)
-      this.#deregister(key, entry.name, entry.stop())
+      // An entry that gains a team replaces its record, and keeps its history.
+      if (target !== undefined && entry.team === undefined) this.#await(key, entry.stop())
+      else this.#deregister(key, entry.name, this.#shared.teams.named(entry.team), entry.stop())
     }
     for (const [key, target] of wanted) {
       const entry = this.#entries.get(key)
       if (entry !== undefined) entry.change(target)
-      else this.#entries.set(key, new Entry(target, this.#rulesOf(key, target), this.#shared, this.#leaving.get(key)))
+      else this.#entries.set(key, new Entry(target, this.#rulesOf(target), this.#shared, this.#leaving.get(key)))
     }
   }
 
-  #rulesOf(key: string, { self }: Target): RecordRules {
+  #rulesOf(target: Target): RecordRules {
+    const { self, team } = target
     if (self !== undefined) return new OwnRecord(self, this.#shared.registry)
     if (this.#keys === undefined) throw new Error('a watcher without an identity lists only targets with a key')
-    return this.#keys.rulesOf(key, this.#source)
+    return this.#keys.rulesOf(target, this.#source, this.#shared.teams.named(team))
   }
 
-  #deregister(key: string, name: string, after?: Promise<void>): void {
+  #deregister(key: string, name: string, access: TeamAccess | undefined, after?: Promise<void>): void {
     if (this.#keys === undefined) return
     const { signal } = this.#end
     const signer = this.#keys.signerOf(key)
     const id = entityIdOf('agent', signer.publicKey)
-    const done: Promise<void> = Promise.resolve(after)
-      .then(() => this.#shared.registry.ask(signer, (client) => client.deregister(id, { signal })))
+    const done = Promise.resolve(after)
+      .then(() => this.#shared.registry.ask(signer, (client) => client.deregister(id, { signal }), access?.token))
       .then(
         () => this.#shared.emit({ kind: 'deregistered', name, entity_id: id }),
         (error: unknown) => {
           if (!(error instanceof RollcallError && error.code === 'entity_deregistered')) this.#sweepFailed(error)
         },
       )
-      .finally(() => this.#leaving.get(key) === done && this.#leaving.delete(key))
+    this.#await(key, done)
+  }
+
+  /** Makes the next entry with this key wait. */
+  #await(key: string, work: Promise<void>): void {
+    const done: Promise<void> = work.finally(() => this.#leaving.get(key) === done && this.#leaving.delete(key))
     this.#leaving.set(key, done)
   }
 
@@ -120,10 +145,12 @@ export class Fleet {
   /** Deregisters the entries that were removed while the watcher or the registry was down, and takes back abandoned ones. */
   async #sweep(keys: FleetKeys): Promise<void> {
     const listed = await keys.listed(this.#shared.registry, this.#source, this.#end.signal)
+    if (this.#wasSwept) this.#restoreMissing(listed)
     this.#onListed(listed.map(({ key }) => key))
-    for (const { key, name, id } of listed)
-      if (!this.#entries.has(key) && !this.#leaving.has(key) && !this.#unreadable.includes(id))
-        this.#deregister(key, name)
+    for (const one of listed) {
+      const access = this.#shared.teams.withId(one.developerId)
+      if (!this.#isKept(one, access)) this.#deregister(one.key, one.name, access)
+    }
     if (![...this.#entries.values()].some(({ publisher }) => publisher.isYielding)) return
     // The other process may have given the entries the mark of its own source, as one in a copied folder does.
     const all = await keys.listed(this.#shared.registry, undefined, this.#end.signal)
@@ -134,6 +161,20 @@ export class Fleet {
       this.#shared.onAbandoned()
     }
     this.sweepSoon()
+  }
+
+  /** A record can leave its team only by a deregistration. Its entry then registers again. */
+  #isKept({ key, id }: Listed, access: TeamAccess | undefined): boolean {
+    const entry = this.#entries.get(key)
+    if (this.#leaving.has(key) || this.#inDoubt.has(key)) return true
+    return entry === undefined ? this.#unreadable.includes(id) : access === undefined || access.team.name === entry.team
+  }
+
+  /** Instances expire, and one that is down has no session by which it would learn of that. */
+  #restoreMissing(listed: readonly Listed[]): void {
+    const keys = new Set(listed.map(({ key }) => key))
+    for (const [key, { team, publisher }] of this.#entries)
+      if (team !== undefined && !keys.has(key) && !publisher.isWriting) publisher.onOtherEnded()
   }
 
   #onListed(keys: readonly string[]): void {

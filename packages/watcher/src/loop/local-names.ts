@@ -23,9 +23,9 @@ export class LocalNames {
     const taken = new Set<string>()
     const decide = (target: Scoped, wantsPlain: boolean): void => {
       if (isLong.has(placeOf(target))) return
-      const getsPlain = wantsPlain && !taken.has(foldText(target.name))
+      const getsPlain = wantsPlain && !taken.has(nameInTeam(target))
       isLong.set(placeOf(target), !getsPlain)
-      if (getsPlain) taken.add(foldText(target.name))
+      if (getsPlain) taken.add(nameInTeam(target))
     }
     for (const target of scoped) {
       const wasLong = this.#isLong.get(placeOf(target))
@@ -38,6 +38,8 @@ export class LocalNames {
     return targets.map((target) => (isScoped(target) && isLong.get(placeOf(target)) ? renamed(target) : target))
   }
 }
+
+const nameInTeam = ({ name, team }: Scoped): string => JSON.stringify([foldText(name), team])
 
 const placeOf = ({ name, scope }: Scoped): string => JSON.stringify([foldText(name), scope.name])
 

@@ -4,19 +4,17 @@ import {
   type Entity,
   type EntityFields,
   type KeptRecord,
-  type RegisterOptions,
+  lacksOwner,
   RollcallError,
 } from '@rollcall/client'
-import { cutText, type Json, type Signer } from '@rollcall/protocol'
+import { cutText, type Json } from '@rollcall/protocol'
 import type { Target } from '../target.ts'
 import type { Described } from './description.ts'
-import type { Registry } from './registry.ts'
+import type { Registration, Registry } from './registry.ts'
 import { messageOf } from './shared.ts'
 
 /** The part in which the entries of a fleet and entities that report on themselves differ. */
-export interface RecordRules {
-  readonly signer: Signer
-  readonly register: Omit<RegisterOptions, 'signal'>
+export interface RecordRules extends Registration {
   fieldsOf(target: Target, described: Described, signal: AbortSignal): Promise<EntityFields>
   /** Returns true if `fieldsOf` now gives fields to which this refusal does not apply. */
   avoids?(error: RollcallError): boolean
@@ -43,12 +41,12 @@ export class RecordWriter {
   constructor(registry: Registry, rules: RecordRules) {
     this.#registry = registry
     this.#rules = rules
-    this.record = registry.recordOf(rules.signer, rules.register)
+    this.record = registry.recordOf(rules)
   }
 
   /** Makes the next write the first one again, which also undoes a deregistration. */
   reset(): void {
-    this.record = this.#registry.recordOf(this.#rules.signer, this.#rules.register)
+    this.record = this.#registry.recordOf(this.#rules)
   }
 
   /** @param described called when it is the turn of this entry, so that waiting entries hold no tools. @throws RollcallError */
@@ -71,7 +69,7 @@ export class RecordWriter {
         const { outcome, entity } = await record.write(fields, options)
         const further = rules.afterWrite?.(target, fields, entity)
         if (further !== undefined) await record.write({ ...fields, ...further }, options)
-        const lacksDeveloper = rules.register.developerProof !== undefined && !entity.developer_id
+        const lacksDeveloper = lacksOwner(entity, rules.register)
         return { outcome, entity, problem, lacksDeveloper }
       } catch (error) {
         if (!(error instanceof RollcallError) || error.retryable || record.isEnd(error)) throw error

@@ -4,12 +4,23 @@ import {
   KeptRecord,
   type RegisterOptions,
   RollcallClient,
+  type Token,
   type TokenOptions,
 } from '@rollcall/client'
 import type { Signer } from '@rollcall/protocol'
 import { Gate } from './gate.ts'
 
 export type RegistryOptions = Omit<ClientOptions, 'signer' | 'clock'> & Pick<TokenOptions, 'adminToken'>
+
+/** How an entity registers. */
+export interface Registration {
+  readonly signer: Signer
+  readonly register: Omit<RegisterOptions, 'signal'>
+  /** That of its team, in place of the watcher's. */
+  readonly token?: Token | undefined
+  /** The watcher writes all its fields, so it can register again to gain an owner. */
+  readonly mayReplace?: boolean
+}
 
 const REQUESTS_MAX = 16
 
@@ -26,18 +37,30 @@ export class Registry {
   /** Gossip may not have told the other nodes yet what the first one knows. */
   readonly urls = (): readonly string[] => this.#urls
 
-  recordOf(signer: Signer, register: Omit<RegisterOptions, 'signal'>): KeptRecord {
+  recordOf({ signer, register, token, mayReplace = false }: Registration): KeptRecord {
     const { adminToken, ...options } = this.#options
-    const token = adminToken === undefined ? {} : { adminToken }
-    return new KeptRecord({ ...options, signer, registries: this.urls, register: { ...token, ...register } })
+    const admin = adminToken === undefined || token !== undefined ? {} : { adminToken }
+    return new KeptRecord({
+      ...options,
+      ...(token && { token }),
+      signer,
+      mayReplace,
+      registries: this.urls,
+      register: { ...admin, ...register },
+    })
   }
 
-  clientOf(signer: Signer | undefined): RollcallClient {
-    return new RollcallClient({ ...this.#options, registries: this.#urls, ...(signer && { signer }) })
+  clientOf(signer: Signer | undefined, token?: Token): RollcallClient {
+    return new RollcallClient({
+      ...this.#options,
+      registries: this.#urls,
+      ...(signer && { signer }),
+      ...(token && { token }),
+    })
   }
 
-  ask<T>(signer: Signer | undefined, requests: (client: RollcallClient) => Promise<T>): Promise<T> {
-    const client = this.clientOf(signer)
+  ask<T>(signer: Signer | undefined, requests: (client: RollcallClient) => Promise<T>, token?: Token): Promise<T> {
+    const client = this.clientOf(signer, token)
     return this.pass(client, () => requests(client))
   }
 

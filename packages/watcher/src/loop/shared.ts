@@ -4,11 +4,13 @@ import type { WatcherEvent } from '../event.ts'
 import type { Gate } from './gate.ts'
 import type { Registry } from './registry.ts'
 import type { Sessions } from './sessions.ts'
+import type { Teams } from './teams.ts'
 
 export interface Shared {
   /** Times visits and retries. Requests and heartbeats use the clock of the system. */
   readonly clock: Clock
   readonly registry: Registry
+  readonly teams: Teams
   readonly sessions: Sessions
   readonly readings: Gate
   readonly checks: Gate

@@ -16,8 +16,10 @@ import { REFRESH_MS } from './reading-times.ts'
 import { Registry, type RegistryOptions } from './registry.ts'
 import { Sessions } from './sessions.ts'
 import type { Shared } from './shared.ts'
+import { Teams, type TeamsInit } from './teams.ts'
 
-export interface WatcherInit {
+export interface WatcherInit extends TeamsInit {
+  /** Its token is one without the key of a team. */
   readonly registry: RegistryOptions
   readonly sources: readonly Source[]
   /** Absent if all targets report on themselves. */
@@ -58,11 +60,13 @@ export class Watcher {
   /** Starts the loop. */
   constructor(init: WatcherInit) {
     this.#init = init
-    const registry = new Registry(init.registry)
+    const teams = new Teams(init, init.registry.token !== undefined)
+    const registry = new Registry({ ...init.registry, ...(teams.own && { token: teams.own.token }) })
     const size = (): number => this.#fleets.reduce((sum, fleet) => sum + fleet.size, 0)
     this.#shared = {
       clock: init.clock ?? systemClock,
       registry,
+      teams,
       sessions: new Sessions({
         registries: registry.urls,
         warn: this.#warn,
@@ -94,11 +98,14 @@ export class Watcher {
     const { sources, identity, registry } = this.#init
     const { signal } = this.#end
     const names = sources.map(({ name }) => name)
-    const keys = identity && new FleetKeys(identity, names)
+    const keys = identity && new FleetKeys(identity, names, this.#shared.teams.own)
     this.#presence = keys && new Presence(keys, names, this.#shared)
     const stopped = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()))
     const tasks = [
       watchToken({ ...registry, warn: this.#warn, signal }),
+      ...this.#shared.teams.tokens.map((token) =>
+        watchToken({ registries: registry.registries, token, warn: this.#warn, signal }),
+      ),
       ...sources.map((source) => this.#follow(source, keys)),
     ]
     try {

@@ -67,6 +67,7 @@ export const targetOfKeys = (own: Keys, place: Place, environment: Environment):
     ...target,
     // The platform knows whether it runs.
     isUnchecked: false,
+    place: place.scope?.name ?? '',
     scope: rest.name === undefined ? place.scope : undefined,
     warnings: [...target.warnings, ...idle.map((key) => `${PREFIX}${key} has no effect beside ${PREFIX}url`)],
   }

@@ -12,6 +12,7 @@ export interface ServiceOptions {
   readonly name: string
   readonly url?: string
   readonly id?: string
+  readonly team?: string
   readonly protocol?: 'mcp' | 'a2a' | 'http'
   readonly check?: string
   readonly headers?: Readonly<Record<string, string>>

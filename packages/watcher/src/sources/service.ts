@@ -2,6 +2,7 @@
 import type { EntityFields } from '@rollcall/client'
 import {
   FIELDS,
+  foldHandle,
   ID_LABEL,
   isJsonObject,
   type Json,
@@ -49,6 +50,7 @@ const MEMBERS: readonly string[] = [
   ...[
     'name',
     'id',
+    'team',
     'url',
     'connect',
     'protocol',
@@ -101,6 +103,7 @@ export const parseService = (
   const target = {
     name,
     id,
+    team: foldHandle(entry.text('team') ?? '') || undefined,
     fields: fieldsOf(entry, { name, id, url, protocol }),
     tools: valid('tools', written.tools ?? null) === null ? undefined : (written.tools as readonly Tool[]),
     address,

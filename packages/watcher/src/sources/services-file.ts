@@ -36,13 +36,16 @@ export const readLargeText = (path: string): string => {
 /** @throws UsageError with line and column. */
 export const parseServices = (text: string, file: string, environment: Environment): readonly Target[] => {
   const { entries, errorAt } = parseServicesFile(text, file)
-  const keys = new Set<string>()
+  const teams = new Map<string, string | undefined>()
   return entries.map(({ written, own, path }) => {
     try {
-      const service = parseService(written, environment, { own })
-      if (keys.has(keyOf(service)))
+      let service = parseService(written, environment, { own })
+      // Two teams may each have a service of one name.
+      if (service.id === '' && service.team && (teams.get(keyOf(service)) ?? service.team) !== service.team)
+        service = parseService({ ...written, id: service.team }, environment, { own })
+      if (teams.has(keyOf(service)))
         throw new ServiceError('name', `${quoteText(service.name)} is listed twice; give each instance its own id`)
-      keys.add(keyOf(service))
+      teams.set(keyOf(service), service.team)
       return service
     } catch (error) {
       throw error instanceof ServiceError ? errorAt([...path, error.member], error.message) : error

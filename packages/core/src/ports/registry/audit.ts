@@ -1,12 +1,41 @@
 /** The audit chain of this node (A1). */
-import type { NodeId } from '@rollcall/protocol'
+import type { DeveloperId, NodeId } from '@rollcall/protocol'
 import type { AuditLink } from '../../state/audit.ts'
+import type { Change, Deed } from '../../state/change.ts'
+import type { RequestContext } from './entities.ts'
 
 export interface AuditChain {
   /** Returns links after number `after`, oldest first, at most `limit`. */
   links(options: { readonly after: number; readonly limit: number }): Promise<readonly AuditLink[]>
   /** Verifies the whole chain and asks the peers for the heads they remember. Reads the entire chain, in slices. */
   verify(): Promise<AuditReport>
+  /** Logs a change that is neither an operation nor a decision. Those log themselves. */
+  record(deed: Deed, context: RequestContext): void
+  /** Returns the changes that this node and the other members have accepted. */
+  changes(filter: ChangeFilter): Promise<ChangeList>
+}
+
+export interface ChangeFilter {
+  readonly sinceMs: number
+  readonly limit: number
+  readonly team?: DeveloperId | undefined
+  readonly name?: string | undefined
+  /** Subject of an actor. Selects those of its registrations that are still in effect. */
+  readonly registeredBy?: string | undefined
+}
+
+export interface LoggedChange extends Change {
+  readonly atMs: number
+  readonly node: { readonly id: NodeId; readonly name: string }
+  /** Number of its link in the chain of that node. */
+  readonly link: number
+}
+
+export interface ChangeList {
+  /** Newest first. */
+  readonly changes: readonly LoggedChange[]
+  readonly hasMore: boolean
+  readonly unanswered: readonly LoggedChange['node'][]
 }
 
 export interface AuditReport {

@@ -1,5 +1,6 @@
 /** This node, the other members, and the operator's decisions about them. */
 import type {
+  DeveloperId,
   EntityId,
   EntryCounts,
   NodeId,
@@ -9,8 +10,10 @@ import type {
   SignedDecision,
 } from '@rollcall/protocol'
 import type { Ban } from '../../admission/decisions.ts'
-import type { ClusterTokens } from '../../admission/tokens.ts'
+import type { ManagedTeams } from '../../admission/teams.ts'
+import type { ClusterToken, ClusterTokens } from '../../admission/tokens.ts'
 import type { AuditHead } from '../../state/audit.ts'
+import type { RequestContext } from './entities.ts'
 
 /**
  * What a node must be ready for. It accepts `sessions` before its index is complete, and `reads`, which are searches and
@@ -32,8 +35,16 @@ export interface Cluster {
    * Applies a decision signed with the cluster key (C3). Durable when it resolves; the other nodes learn of it within
    * seconds. Fails with `signature_invalid` for any other key.
    */
-  decide(decision: Uint8Array): Promise<Result<SignedDecision>>
-  readonly tokens: Pick<ClusterTokens, 'find' | 'isRevoked' | 'list'>
+  decide(decision: Uint8Array, context?: RequestContext): Promise<Result<SignedDecision>>
+  readonly tokens: Pick<ClusterTokens, 'find' | 'isRevoked' | 'list'> & {
+    /** Notes that a request had this token, so that the node warns before it expires. */
+    noteUse(token: ClusterToken): void
+  }
+  readonly teams: Pick<ManagedTeams, 'get' | 'list' | 'denial'>
+  /** Returns the managed team of the entity that has this key, or else the developer that has it. */
+  developerOfKey(publicKey: Uint8Array): DeveloperId
+  /** Returns true if the operator has removed or banned a developer since this time. */
+  voids(developer: DeveloperId, timeMs: number): boolean
   /** False after a start, until this node is ready or has the decisions of a ready peer. It may lack revocations. */
   knowsRevocations(): boolean
   isClusterKey(publicKey: Uint8Array): boolean
@@ -114,6 +125,10 @@ export const WARNING_KINDS = {
   dormant_limit: false,
   /** A member lets strangers read or register, although another one is private. */
   weaker_access: false,
+  /** A token that this node has seen lately expires soon. */
+  token_expiring: false,
+  /** The cluster has minted most of the tokens that it can. */
+  token_limit: false,
 } as const
 
 export interface ClusterWarning {

@@ -13,6 +13,7 @@ import type {
   Status,
 } from '@rollcall/protocol'
 import type { BeatRejection } from './heartbeats.ts'
+import type { Principal } from './principal.ts'
 
 export interface Entities {
   /** Registers the entity that the operation names. `already_registered` where a live record is known. */
@@ -39,6 +40,8 @@ export interface RequestContext {
   readonly requestId: string
   /** Network address of the caller, for the log. */
   readonly address: string
+  /** Without it, the write is that of a caller without a token, and the audit log names nobody. */
+  readonly caller?: Principal
 }
 
 export interface Deregistered<Id> {

@@ -6,11 +6,15 @@ export interface Principal {
   readonly id: string
   /** Names the caller in logs and to agents, such as `token:4f0c9a1e`. Contains no secret. */
   readonly subject: string
+  /** Tells people who that is: the note of a token, or the user name of a login. */
+  readonly note?: string
   readonly scopes: readonly Scope[]
   /** Developers for which the caller acts. With the scope `register`, it registers only under these, if there are any. */
   readonly teams: readonly DeveloperId[]
   /** Replaces `teams` for registrations. */
   readonly registersUnder?: readonly DeveloperId[]
+  /** The caller has proven the cluster key. */
+  readonly hasClusterKey?: true
   readonly expiresAtMs?: number
   /** Reason why the token of the caller was not accepted. It then has no scopes. */
   readonly rejection?: Failure
@@ -24,6 +28,13 @@ export const holder = (rights: Omit<Principal, 'id' | 'rejection'>): Principal =
 
 export const allows = ({ scopes }: Principal, scope: Scope): boolean =>
   scopes.includes(scope) || scopes.includes('admin')
+
+/** Returns true if the caller is one of this team and may change what it owns. */
+export const writesFor = (principal: Principal, team: DeveloperId | undefined): boolean => {
+  const { teams, registersUnder = [] } = principal
+  const own = registersUnder.length > 0 ? registersUnder : teams
+  return allows(principal, 'register') && team !== undefined && own.includes(team)
+}
 
 /** Returns the principal with the teams under which it may register. */
 export const asRegistrant = (principal: Principal): Principal =>

@@ -1,0 +1,63 @@
+/** Puts a change of the audit log into words. */
+
+import { span } from '../output/time.ts'
+import { fullName, type LoggedChange } from '../remote/changes.ts'
+
+type Phrase = (change: LoggedChange) => string
+
+const entry: Phrase = (change) => `${fullName(change)} (${change.subject.slice(0, 12)}…)`
+const team: Phrase = (change) => change.team ?? change.developer_id ?? change.subject
+const token: Phrase = ({ detail, team }) => {
+  const [id = '', ...note] = (detail ?? '').split(' ')
+  return [id === '' ? 'a token' : `the token ${id}`, note.length > 0 && `"${note.join(' ')}"`, team && `of ${team}`]
+    .filter(Boolean)
+    .join(' ')
+}
+const removed: Phrase = (change) =>
+  change.name === change.developer_id ? `the team ${team(change)}` : fullName(change)
+const muted: Phrase = ({ detail = '' }) =>
+  detail.replace(/^for (\d+) s/, (_, seconds) => ` for ${span(Number(seconds))}`)
+
+const PHRASES: Readonly<Record<string, Phrase>> = {
+  register: (change) => `registered ${entry(change)}`,
+  update: (change) => `updated ${entry(change)}`,
+  deregister: (change) => `deregistered ${entry(change)}`,
+  bind_name: (change) => `bound a name to ${entry(change)}`,
+  release_name: (change) => `released a name of ${entry(change)}`,
+  create_service: (change) => `created the service ${fullName(change)}`,
+  update_service: (change) => `changed the service ${fullName(change)}`,
+  rotate_service: (change) => `changed the secrets of ${fullName(change)}`,
+  remove_service: (change) => `removed the service ${fullName(change)}`,
+  register_developer: (change) => `registered ${team(change)}`,
+  update_developer: (change) => `changed the profile of ${team(change)}`,
+  deregister_developer: (change) => `deregistered ${team(change)}`,
+  claim_handle: (change) => `claimed a handle for ${team(change)}`,
+  release_handle: (change) => `released the handle of ${team(change)}`,
+  mute: (change) => `muted ${fullName(change)}${muted(change)}`,
+  unmute: (change) => `unmuted ${fullName(change)}`,
+  manage: ({ name }) => `created the team ${name}`,
+  grant: (change) => `created ${token(change)}`,
+  revoke: (change) => `revoked ${token(change)}`,
+  remove: (change) => `removed ${removed(change)}`,
+  ban: (change) => `banned ${removed(change)}`,
+  unban: (change) => `lifted the ban of ${removed(change)}`,
+  drain: ({ name }) => `drained the node ${name}`,
+  resume: ({ name }) => `ended the drain of the node ${name}`,
+  forget: ({ name }) => `forgot the node ${name}`,
+  add_peer: ({ name }) => `added the peer ${name}`,
+}
+
+const who = ({ actor }: LoggedChange): string => {
+  if (actor === undefined) return 'somebody'
+  const { subject, note } = actor
+  if (subject === 'anonymous') return 'somebody without a token'
+  if (subject === 'cluster key') return 'the holder of the cluster key'
+  const id = subject.replace(/^token:/, 'token ')
+  return note === '' ? id : `${note} (${id})`
+}
+
+export const sentenceOf = (change: LoggedChange): string => {
+  const { action, actor, node } = change
+  const phrase = Object.hasOwn(PHRASES, action) ? PHRASES[action]?.(change) : `did ${action} to ${fullName(change)}`
+  return `${who(change)} ${phrase}, ${actor?.address ? `from ${actor.address} ` : ''}at ${node.name}`
+}

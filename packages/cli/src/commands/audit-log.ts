@@ -1,0 +1,56 @@
+import type { Command } from 'commander'
+import { sentenceOf } from '../audit/sentence.ts'
+import { clusterKeyIfAny } from '../credentials/cluster-key.ts'
+import { lifetimeMs } from '../credentials/token-options.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import { count } from '../program/options.ts'
+import { readChanges, warnOfUnanswered } from '../remote/changes.ts'
+
+interface Options extends DataOptions {
+  readonly service?: string
+  /** In milliseconds. */
+  readonly since?: number
+  readonly limit: number
+}
+
+/** `rollcall audit log`: who changed what, oldest first. Exits with 5 if a node did not answer. */
+export const auditLog = (command: Command) => {
+  withDataOptions(
+    command
+      .description('show who changed what, from the logs of all nodes')
+      .option('--service <name>', 'only changes of this service and its instances, as NAME or TEAM/NAME')
+      .option('--since <time>', 'only changes of this past time, such as 2h or 7d', lifetimeMs)
+      .option('--limit <n>', 'number of the latest changes to show, at most 1000', count, 100),
+  )
+  return async (context: Context, options: Options): Promise<number> => {
+    const { service, since, limit } = options
+    // With a token, the caller means to act as its holder.
+    if (context.token === undefined || (options.data ?? options.config) !== undefined)
+      await clusterKeyIfAny(context, options)
+    const query = {
+      limit: String(limit),
+      ...(service !== undefined && { service }),
+      ...(since !== undefined && { since_seconds: String(Math.ceil(since / 1_000)) }),
+    }
+    const page = await context.progress('asking all nodes', readChanges(context, query))
+    const lines = page.changes
+      .toReversed()
+      .map((change) => `${change.at.replace(/\.\d+Z$/, 'Z')}  ${sentenceOf(change)}`)
+    context.result({
+      json: page,
+      quiet: lines,
+      human: lines,
+      notes: [
+        ...(lines.length === 0 ? ['no changes'] : []),
+        ...(page.has_more ? ['older changes are not shown; raise --limit, or pass --service'] : []),
+        ...(page.changes.some(({ actor }) => actor === undefined)
+          ? ['only its team and admins see who made a change']
+          : []),
+      ],
+    })
+    warnOfUnanswered(context, page.unanswered)
+    return page.unanswered.length === 0 ? EXIT.ok : EXIT.unreachable
+  }
+}

@@ -1,0 +1,30 @@
+import type { Command } from 'commander'
+import { clusterKeyIfAny } from '../credentials/cluster-key.ts'
+import { listTeams } from '../credentials/teams.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+
+/** `rollcall team list`: one line for each team. */
+export const teamList = (command: Command) => {
+  withDataOptions(command.description('list the teams'))
+  return async (context: Context, options: DataOptions): Promise<undefined> => {
+    await clusterKeyIfAny(context, options)
+    const teams = await context.progress('listing', listTeams(context))
+    const rows = teams.map((team) =>
+      [team.name, team.services, team.entities, team.tokens, team.developer_id].map(String),
+    )
+    const nameless = teams.filter((team) => !team.holds_name)
+    context.result({
+      json: { teams },
+      quiet: teams.map(({ name }) => name),
+      human: rows.length === 0 ? [] : table(['TEAM', 'SERVICES', 'ENTRIES', 'TOKENS', 'ID'], rows),
+      notes: [
+        ...(rows.length === 0 ? ['no teams; `rollcall team create NAME` creates one'] : []),
+        ...nameless.map(
+          ({ name }) => `${name} does not hold its name; \`rollcall team create ${name}\` claims it again`,
+        ),
+      ],
+    })
+  }
+}

@@ -1,0 +1,82 @@
+/** The managed teams of a cluster, for the commands that have the cluster key. */
+import { RollcallError } from '@rollcall/client'
+import { nativeSigner } from '@rollcall/identity/node'
+import {
+  type DeveloperId,
+  developerIdOf,
+  foldHandle,
+  handleProblem,
+  isJsonObject,
+  type JsonObject,
+  quoteText,
+  type Signer,
+  teamSeed,
+} from '@rollcall/protocol'
+import { type Command, InvalidArgumentError } from 'commander'
+import type { DataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
+import { clusterKey } from './cluster-key.ts'
+import { withOwnKey } from './cluster-tokens.ts'
+
+export interface TeamKeyOptions extends DataOptions {
+  readonly fromKey?: string
+}
+
+export interface ListedTeam extends JsonObject {
+  readonly name: string
+  readonly developer_id: DeveloperId
+  readonly holds_name: boolean
+  readonly services: number
+  readonly entities: number
+  readonly tokens: number
+}
+
+export const withTeamName = (command: Command): Command =>
+  command.argument('<name>', 'name of the team, of a-z, 0-9 and -', (text) => {
+    const problem = handleProblem(foldHandle(text))
+    if (problem !== undefined) throw new InvalidArgumentError(`Invalid name: ${problem}.`)
+    return foldHandle(text)
+  })
+
+/** Returns the key in --from-key, or else the one that derives from the cluster key and the name. */
+export const teamKey = async (
+  context: Context,
+  name: string,
+  options: TeamKeyOptions,
+): Promise<{ readonly seed: Uint8Array; readonly signer: Signer; readonly id: DeveloperId }> => {
+  const cluster = await clusterKey(context, options)
+  const seed = options.fromKey === undefined ? teamSeed(cluster, name) : (await context.key(options.fromKey)).seed
+  const signer = nativeSigner(seed)
+  return { seed, signer, id: developerIdOf(signer.publicKey) }
+}
+
+/** @throws CommandError if the node is too old to have teams. */
+export const listTeams = async (context: Context): Promise<readonly ListedTeam[]> => {
+  const { teams } = await withOwnKey(context.client().read('/v1/teams')).catch(async (error: unknown) => {
+    throw error instanceof RollcallError && error.http === 404 ? await oldNodes(context, error) : error
+  })
+  return (Array.isArray(teams) ? teams : []).filter((team): team is ListedTeam => isJsonObject(team))
+}
+
+export const findTeam = async (context: Context, name: string): Promise<ListedTeam> => {
+  const teams = await listTeams(context)
+  const team = teams.find((one) => one.name === name)
+  if (team !== undefined) return team
+  const others = teams.length === 0 ? '' : `; the cluster has ${teams.map((one) => one.name).join(', ')}`
+  const message = `no team has the name ${quoteText(name)}${others}. \`rollcall team create ${name}\` creates it`
+  throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message })
+}
+
+/** A node that has teams names the old ones itself. This one is old, so the command asks it for the versions. */
+const oldNodes = async (context: Context, { registry }: RollcallError): Promise<CommandError> => {
+  const nodes = await context
+    .client()
+    .cluster()
+    .then(
+      (cluster) => cluster.nodes.filter(({ version }) => /^0\.[12]\./.test(String(version))).map(({ name }) => name),
+      () => [],
+    )
+  const message = `not all nodes support managed teams; upgrade ${nodes.length > 0 ? nodes.join(', ') : `${registry} and the others`}`
+  return new CommandError({ code: 'feature_unavailable', exit: EXIT.rejected, message })
+}

@@ -1,0 +1,33 @@
+import { type ClientOptions, Team } from '@rollcall/client'
+import { nativeSigner } from '@rollcall/identity/node'
+import { parseTeamToken } from '@rollcall/protocol'
+import type { TeamAccess } from '@rollcall/watcher/command'
+import type { Context } from '../program/context.ts'
+
+/** Sorts the tokens of a watcher by team. Each request reads its token again, so a new one in the file needs no restart. */
+export const watcherTokens = (
+  context: Context,
+): { readonly registry: ClientOptions; readonly teams: readonly TeamAccess[] } => {
+  const teamIn = (text: string): string | undefined => {
+    const parsed = parseTeamToken(text)
+    return parsed.ok ? parsed.value?.team : undefined
+  }
+  // Of two tokens of one team, the later line is the newer one.
+  const tokenOf = (team: string | undefined) => (): string => {
+    const token = context.tokens.findLast((text) => teamIn(text) === team)
+    if (token === undefined) throw new Error(`the token ${team ? `of ${team} ` : ''}is gone from its file`)
+    return token
+  }
+  const { tokens } = context
+  const teams = new Map(
+    tokens.flatMap((text) => Team.ofToken(text, nativeSigner) ?? []).map((team) => [team.name, team]),
+  )
+  const hasPlain = tokens.some((text) => teamIn(text) === undefined)
+  return {
+    registry: {
+      ...context.optionsWithoutToken(context.registries.urls),
+      ...(hasPlain && { token: tokenOf(undefined) }),
+    },
+    teams: [...teams.values()].map((team) => ({ team, token: tokenOf(team.name) })),
+  }
+}

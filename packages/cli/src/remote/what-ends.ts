@@ -1,0 +1,23 @@
+import { RollcallError } from '@rollcall/client'
+import type { DeveloperId } from '@rollcall/protocol'
+import { counted } from '../output/counted.ts'
+import type { Context } from '../program/context.ts'
+
+const NAMED_MAX = 10
+
+/** Says what the removal of a developer ends. */
+export const whatEnds = async (context: Context, id: DeveloperId): Promise<string> => {
+  const client = context.client()
+  try {
+    const [{ services, total }, entities] = await Promise.all([
+      client.services({ developer: id, limit: NAMED_MAX }),
+      client.read(`/v1/entities?developer_id=${id}&limit=1`),
+    ])
+    const names = [...services.map(({ name }) => name), ...(total > NAMED_MAX ? ['…'] : [])].join(', ')
+    return `${counted(total, 'service')}${names && ` (${names})`} and ${counted(Number(entities.total), 'instance')} with their history`
+  } catch (error) {
+    // Nodes of earlier releases do not show them to the cluster key.
+    if (error instanceof RollcallError) return 'all its services and instances with their history'
+    throw error
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * A change that a caller asked of this node, and who that was (A2). Its audit link holds only a salted hash of it, so that
+ * readers who may not see the actor can still verify the chain.
+ */
+import {
+  base16,
+  cutText,
+  type DeveloperId,
+  type Encodable,
+  encode,
+  parseDeveloperId,
+  type Reader,
+  sha256,
+} from '@rollcall/protocol'
+
+export interface Actor {
+  /** `Principal.subject`. */
+  readonly subject: string
+  /** The note of a token, or the user name of a login. */
+  readonly note: string
+  readonly address: string
+}
+
+/** What was changed. */
+export interface Deed {
+  /** The kind of an operation or a decision, or `rotate_service`, `mute`, `unmute`, `drain`, `resume`, `forget`, `add_peer`. */
+  readonly action: string
+  /** Id of the entity, service, developer, decision or node. */
+  readonly subject: string
+  readonly team?: DeveloperId | undefined
+  /** Name of the service, or of whatever else was changed. */
+  readonly name?: string | undefined
+  /** Shown only with the actor. */
+  readonly detail?: string | undefined
+}
+
+export interface Change extends Deed {
+  readonly actor: Actor
+  readonly salt: Uint8Array
+}
+
+export const CHANGE_KIND = 'change'
+export const SALT_BYTES = 16
+
+const DOMAIN = 'rollcall/change/1'
+const SUBJECT_CHARS_MAX = 1_024
+const TEXT_CHARS_MAX = 300
+
+const short = (text = '', charsMax = TEXT_CHARS_MAX): string =>
+  text.length > charsMax ? cutText(text, charsMax) : text
+
+/** Action and subject are in the link itself. */
+export const changeLayout = ({ salt, team, name, detail, actor }: Change): Encodable => [
+  salt,
+  team ?? '',
+  short(name),
+  short(detail),
+  short(actor.subject, SUBJECT_CHARS_MAX),
+  short(actor.note),
+  short(actor.address),
+]
+
+export const readChange = (reader: Reader, link: Pick<Deed, 'action' | 'subject'>): Change => {
+  // The reader counts UTF-16 units, and `cutText` code points.
+  const text = (name: string, charsMax = TEXT_CHARS_MAX): string => reader.text(name, 2 * charsMax)
+  return {
+    ...link,
+    salt: reader.bytesExactly('salt', SALT_BYTES),
+    team: parseDeveloperId(text('team')),
+    name: text('name'),
+    detail: text('detail'),
+    actor: { subject: text('actor', SUBJECT_CHARS_MAX), note: text('note'), address: text('address') },
+  }
+}
+
+export const hashOfChange = (change: Change): string => base16(sha256(encode([DOMAIN, changeLayout(change)])))

@@ -1,0 +1,103 @@
+/** `GET /v1/audit/log`: who changed what, from the audit chains of all nodes (A2). */
+import { allows, type ChangeFilter, type LoggedChange, type Principal, type Registry } from '@rollcall/core'
+import { field, inQuery, scopeDenial } from '@rollcall/http'
+import { base16, fail, foldHandle, ok, quoteText, type Result } from '@rollcall/protocol'
+import { type Static, Type } from '@sinclair/typebox'
+import { type Route, route } from '../route.ts'
+import { isoTime } from '../views/entity-view.ts'
+import { FILTER_CHARS_MAX, pageLimit } from './request-parts.ts'
+
+const NodeSchema = Type.Object({ node_id: Type.String(), name: Type.String() })
+
+const ChangeSchema = Type.Object({
+  at: Type.String({ format: 'date-time' }),
+  action: Type.String({ description: 'Such as register, update, rotate_service, mute, grant or revoke.' }),
+  subject: Type.String({ description: 'Id of the entity, service, developer, decision or node.' }),
+  name: Type.String(),
+  developer_id: Type.Optional(Type.String()),
+  team: Type.Optional(Type.String({ description: 'Name of the managed team, or else the handle.' })),
+  node: NodeSchema,
+  link: Type.Integer({ description: 'Number of the link in the audit chain of that node.' }),
+  detail: Type.Optional(Type.String()),
+  actor: Type.Optional(
+    Type.Object(
+      { subject: Type.String(), note: Type.String(), address: Type.String(), salt: Type.String() },
+      { description: 'Like detail, only for the team and for admins.' },
+    ),
+  ),
+})
+
+const LogSchema = Type.Object({
+  changes: Type.Array(ChangeSchema, { description: 'Newest first.' }),
+  has_more: Type.Boolean({ description: 'Older changes may match too.' }),
+  unanswered: Type.Array(NodeSchema, { description: 'Nodes whose changes are missing.' }),
+})
+
+const isOperator = (caller: Principal): boolean => caller.hasClusterKey === true || allows(caller, 'admin')
+
+export const auditLogRoute: Route = route({
+  id: 'listChanges',
+  endpoint: 'GET /v1/audit/log',
+  access: 'everyone',
+  view: 'audit',
+  cost: 'read',
+  served: 'forwarded',
+  query: inQuery({
+    service: field.text(FILTER_CHARS_MAX, { description: 'NAME or TEAM/NAME, also of a service that was removed.' }),
+    since_seconds: field.count({ description: 'Only changes of this many past seconds. Default: all.' }),
+    registered_by: field.text(FILTER_CHARS_MAX, {
+      description: 'For admins: only the registrations by this actor, such as token:ID, that are still in effect.',
+    }),
+    limit: pageLimit(100, 1_000),
+  }),
+  docs: { summary: 'List who changed what, at all nodes', tag: 'node', responses: { 200: LogSchema } },
+  handler: async ({ context: { registry, clock }, request: { principal }, query }) => {
+    const registeredBy = query.registered_by || undefined
+    if (registeredBy !== undefined && !isOperator(principal))
+      return scopeDenial(principal, 'admin', 'registered_by would reveal actors')
+    const service = query.service === '' ? ok({}) : serviceFilter(registry, query.service)
+    if (!service.ok) return service
+    const sinceMs = query.since_seconds === 0 ? 0 : Math.max(0, clock.wallMs() - 1_000 * query.since_seconds)
+    const found = await registry.audit.changes({ ...service.value, sinceMs, registeredBy, limit: query.limit })
+    return ok({
+      changes: found.changes.map((change) => changeJson(registry, change, principal)),
+      has_more: found.hasMore,
+      unanswered: found.unanswered.map(nodeJson),
+    })
+  },
+})
+
+const serviceFilter = (
+  { catalog, cluster, names }: Registry,
+  text: string,
+): Result<Pick<ChangeFilter, 'team' | 'name'>> => {
+  const found = catalog.find(text)
+  if (found.ok) return ok({ team: found.value.developerId, name: found.value.name })
+  const [name = '', handle] = text.split('/').reverse()
+  if (handle === undefined) return ok({ name })
+  const wanted = foldHandle(handle)
+  const team = names.holderOf(wanted)?.id ?? cluster.teams.list().find((one) => one.name === wanted)?.id
+  return team === undefined ? fail('not_found', `no team has the name ${quoteText(handle)}`) : ok({ team, name })
+}
+
+const nodeJson = ({ id, name }: LoggedChange['node']): Static<typeof NodeSchema> => ({ node_id: id, name })
+
+const changeJson = (
+  { cluster, names }: Registry,
+  { atMs, action, subject, name = '', detail, team: id, node, link, actor, salt }: LoggedChange,
+  caller: Principal,
+): Static<typeof ChangeSchema> => {
+  const team = id && (cluster.teams.get(id)?.name ?? names.handleOf(id))
+  const seesActor = isOperator(caller) || (id !== undefined && caller.teams.includes(id))
+  return {
+    at: isoTime(atMs),
+    action,
+    subject,
+    name,
+    ...(id && { developer_id: id }),
+    ...(team && { team }),
+    node: nodeJson(node),
+    link,
+    ...(seesActor && { detail: detail ?? '', actor: { ...actor, salt: base16(salt) } }),
+  }
+}

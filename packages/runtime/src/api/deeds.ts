@@ -1,0 +1,51 @@
+/** Describes writes for the audit log, and names the team that each concerns. */
+import {
+  type Change,
+  type Deed,
+  type Random,
+  type RegistryState,
+  type RequestContext,
+  SALT_BYTES,
+} from '@rollcall/core'
+import {
+  type EntityRecord,
+  isDeveloperId,
+  type Operation,
+  parseEntryId,
+  recordIn,
+  type SignedDecision,
+  serviceIn,
+  tokenIdOf,
+} from '@rollcall/protocol'
+
+/** Returns undefined for a write that no request caused. */
+export const changeOf = (deed: Deed, { caller, address }: RequestContext, random: Random): Change | undefined =>
+  caller && {
+    ...deed,
+    actor: { subject: caller.subject, note: caller.note ?? '', address },
+    salt: random.bytes(SALT_BYTES),
+  }
+
+export const deedOnEntity = ({ kind }: Operation, { id, developerId, name }: EntityRecord): Deed => ({
+  action: kind,
+  subject: id,
+  team: developerId,
+  name,
+})
+
+export const deedOfDecision = ({ decisions, entities }: RegistryState, decision: SignedDecision): Deed => {
+  const { kind: action, id: subject, subjects, grant, team } = decision
+  if (team !== undefined) return { action, subject, team: team.id, name: team.name }
+  const tokenId = grant === undefined ? decision.tokenId : tokenIdOf(grant.sha256)
+  if (tokenId !== undefined) {
+    const token = grant ?? decisions.tokens.list().find(({ id }) => id === tokenId)
+    return { action, subject, team: token?.teams[0], detail: `${tokenId} ${token?.note ?? ''}`.trim() }
+  }
+  const [first = ''] = subjects
+  if (subjects.length > 1) return { action, subject, name: `${first} and ${subjects.length - 1} more` }
+  const id = parseEntryId(first)
+  if (id !== undefined && isDeveloperId(id)) return { action, subject, team: id, name: id }
+  const entry = id && entities.get(id)?.entry
+  const named = recordIn(entry) ?? serviceIn(entry)
+  return { action, subject, team: named?.developerId, name: named?.name ?? first, detail: named && first }
+}

@@ -1,0 +1,188 @@
+/** Finds changes in the audit chain of this node, and merges them with those of the other members (A2). */
+import {
+  type AuditLink,
+  CHANGE_KIND,
+  type ChangeFilter,
+  type ChangeList,
+  type Clock,
+  type LoggedChange,
+  type Mesh,
+  type RegistryState,
+  readLinkRow,
+  type Store,
+} from '@rollcall/core'
+import {
+  decodeWith,
+  encode,
+  foldText,
+  type NodeId,
+  parseDeveloperId,
+  parseEntityId,
+  type Reader,
+  recordIn,
+  slugOf,
+  utf8,
+  WALL_MS_MAX,
+} from '@rollcall/protocol'
+
+export interface ChangeLogInit {
+  readonly state: RegistryState
+  readonly store: Store
+  readonly mesh: Mesh
+  readonly clock: Clock
+  readonly settings: { readonly name: string }
+}
+
+/** Rows of links, newest first. */
+interface Found {
+  readonly rows: readonly Uint8Array[]
+  /** Older rows were not read. */
+  readonly isCut: boolean
+}
+
+const SCAN_MS = 8_000
+const TIMEOUT_MS = 12_000
+const WAITING_MAX = 4
+/** Rows after which a scan compares the times and lets other work run. */
+const SLICE = 500
+const REQUEST_BYTES_MAX = 8 * 1024
+const ANSWER_BYTES = 512 * 1024
+const ROW_BYTES_MAX = 16 * 1024
+const ANSWER_BYTES_MAX = ANSWER_BYTES + 2 * ROW_BYTES_MAX
+const ROWS_MAX = 1_000
+
+export class ChangeLog {
+  readonly #init: ChangeLogInit
+  #queue: Promise<unknown> = Promise.resolve()
+  #waiting = 0
+
+  constructor(init: ChangeLogInit) {
+    this.#init = init
+  }
+
+  async find(filter: ChangeFilter): Promise<ChangeList> {
+    const { state, mesh, settings } = this.#init
+    const connected = mesh.connectedPeers()
+    // An edge node accepts no writes, so one that is away is not missed.
+    const members = [...state.members.all()].filter(({ id }) => connected.includes(id) || !state.isEdge(id))
+    const nodes = [
+      { id: state.self, name: settings.name },
+      ...members.map(({ id, name }) => ({ id, name: name ?? id })),
+    ]
+    const answers = await Promise.allSettled(
+      nodes.map(({ id }) => (id === state.self ? this.#scanInTurn(filter) : this.#ask(id, filter))),
+    )
+    const found = answers.map((answer) => (answer.status === 'fulfilled' ? answer.value : undefined))
+    const changes = nodes
+      .flatMap((node, at) => (found[at]?.rows ?? []).flatMap((row) => loggedIn(row, node) ?? []))
+      .sort((one, other) => other.atMs - one.atMs)
+    return {
+      changes: changes.slice(0, filter.limit),
+      hasMore: changes.length > filter.limit || found.some((one) => one?.isCut),
+      unanswered: nodes.filter((_, at) => found[at] === undefined),
+    }
+  }
+
+  /** Answers a peer. */
+  async answer(body: Uint8Array): Promise<Uint8Array> {
+    const filter = decodeWith('changes request', body, REQUEST_BYTES_MAX, readFilter)
+    if (!filter.ok) throw new Error(filter.message)
+    const { rows, isCut } = await this.#scanInTurn(filter.value)
+    return encode([rows, Number(isCut)])
+  }
+
+  async #ask(peer: NodeId, { sinceMs, limit, team, name, registeredBy }: ChangeFilter): Promise<Found> {
+    const request = encode([Math.floor(sinceMs), limit, team ?? '', name ?? '', registeredBy ?? ''])
+    const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: ANSWER_BYTES_MAX }
+    const answer = await this.#init.mesh.request(peer, '/rollcall/changes/1', request, options)
+    const found = decodeWith('changes', answer, ANSWER_BYTES_MAX, (reader) => {
+      const rows = reader.list('links', ROWS_MAX, (items) => items.bytes('link', ROW_BYTES_MAX))
+      const isCut = reader.uint('cut', 1) === 1
+      reader.skipRest()
+      return { rows, isCut }
+    })
+    if (!found.ok) throw new Error(found.message)
+    return found.value
+  }
+
+  /** A scan can read a million rows. Only one runs at a time, and a pause as long follows it. */
+  #scanInTurn(filter: ChangeFilter): Promise<Found> {
+    const { clock } = this.#init
+    if (this.#waiting === WAITING_MAX) return Promise.reject(new Error('too many scans of the audit log'))
+    this.#waiting++
+    let startedMs = 0
+    const found = this.#queue.then(() => {
+      startedMs = clock.monotonicMs()
+      return this.#scan(filter, startedMs + SCAN_MS)
+    })
+    this.#queue = Promise.allSettled([found]).then(() => {
+      this.#waiting--
+      return this.#pause(clock.monotonicMs() - startedMs)
+    })
+    return found
+  }
+
+  async #scan(filter: ChangeFilter, endMs: number): Promise<Found> {
+    const { store, clock } = this.#init
+    const mark = utf8(filter.registeredBy ?? CHANGE_KIND)
+    const rows: Uint8Array[] = []
+    let [read, bytes] = [0, 0]
+    for await (const [, row] of store.scan('audit', { reverse: true })) {
+      const isSliceEnd = ++read % SLICE === 0
+      if (isSliceEnd) await this.#pause(0)
+      if (isSliceEnd && clock.monotonicMs() > endMs) return { rows, isCut: true }
+      // Most links are about heartbeats, and decoding takes longer than reading.
+      if (!isSliceEnd && !contains(row, mark)) continue
+      const link = readLinkRow(row)
+      if (!link.ok) return { rows, isCut: true }
+      if (link.value.fact.atMs < filter.sinceMs) break
+      if (!this.#matches(link.value, filter)) continue
+      if (rows.length === filter.limit || bytes > ANSWER_BYTES) return { rows, isCut: true }
+      rows.push(row)
+      bytes += row.length + 8
+    }
+    return { rows, isCut: false }
+  }
+
+  #matches({ change, fact }: AuditLink, { team, name, registeredBy }: ChangeFilter): boolean {
+    if (change === undefined || (team !== undefined && change.team !== team)) return false
+    if (name !== undefined && !isSameName(change.name ?? '', name)) return false
+    if (registeredBy === undefined) return true
+    const id = change.action === 'register' && change.actor.subject === registeredBy && parseEntityId(change.subject)
+    return Boolean(id && recordIn(this.#init.state.entities.get(id)?.entry)?.registeredAtMs === fact.changedAtMs)
+  }
+
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#init.clock.schedule(ms, resolve))
+  }
+}
+
+const isSameName = (one: string, other: string): boolean =>
+  foldText(one) === foldText(other) || (slugOf(one) !== '' && slugOf(one) === slugOf(other))
+
+const contains = (bytes: Uint8Array, part: Uint8Array): boolean => {
+  const first = part[0] ?? 0
+  for (let at = bytes.indexOf(first); at >= 0; at = bytes.indexOf(first, at + 1))
+    if (part.every((byte, i) => bytes[at + i] === byte)) return true
+  return false
+}
+
+const readFilter = (reader: Reader): ChangeFilter => {
+  const filter = {
+    sinceMs: reader.uint('since'),
+    limit: reader.uint('limit', ROWS_MAX),
+    team: parseDeveloperId(reader.text('team', 64)),
+    name: reader.text('name', 1_024) || undefined,
+    registeredBy: reader.text('actor', 1_024) || undefined,
+  }
+  reader.skipRest()
+  return filter
+}
+
+const loggedIn = (row: Uint8Array, node: LoggedChange['node']): LoggedChange | undefined => {
+  const link = readLinkRow(row)
+  if (!link.ok || link.value.change === undefined) return undefined
+  const { change, fact, number } = link.value
+  // A peer could send a time that no date can hold.
+  return { ...change, atMs: Math.min(fact.atMs, WALL_MS_MAX), node, link: number }
+}

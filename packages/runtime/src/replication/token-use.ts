@@ -1,0 +1,53 @@
+/** Warns the operator before a token that is in use expires, and before the cluster runs out of tokens. */
+import type { Clock, ClusterToken, ClusterWarning, RegistryState } from '@rollcall/core'
+import { LIMITS } from '@rollcall/protocol'
+
+const DAY_MS = 86_400_000
+/** A token that this node has not seen for so long was probably replaced. */
+const IN_USE_MS = DAY_MS
+const NOTICE_MS = 14 * DAY_MS
+/** Of a short life, only this last part gets a warning. */
+const NOTICE_SHARE = 0.2
+const NAMED_MAX = 20
+const MINTED_SHARE = 0.8
+
+export class TokenUse {
+  readonly #state: RegistryState
+  readonly #clock: Clock
+  /** Only tokens that expire soon. */
+  readonly #seenMs = new Map<ClusterToken, number>()
+
+  constructor({ state, clock }: { readonly state: RegistryState; readonly clock: Clock }) {
+    this.#state = state
+    this.#clock = clock
+  }
+
+  note(token: ClusterToken): void {
+    const { createdAtMs, expiresAtMs } = token
+    if (expiresAtMs === undefined) return
+    const nowMs = this.#clock.wallMs()
+    if (expiresAtMs - nowMs <= Math.min(NOTICE_MS, NOTICE_SHARE * (expiresAtMs - createdAtMs)))
+      this.#seenMs.set(token, nowMs)
+  }
+
+  warnings(): readonly ClusterWarning[] {
+    const { decisions, self } = this.#state
+    const { tokens, teams } = decisions
+    const nowMs = this.#clock.wallMs()
+    for (const [token, seenMs] of this.#seenMs) {
+      const hasEnded = (token.expiresAtMs ?? 0) <= nowMs || tokens.isRevoked(token.id)
+      if (hasEnded || nowMs - seenMs > IN_USE_MS) this.#seenMs.delete(token)
+    }
+    // Every reader sees warnings, so they leave out the note.
+    const warnings = [...this.#seenMs.keys()]
+      .slice(0, NAMED_MAX)
+      .map(({ id, expiresAtMs = 0, teams: [first] }): ClusterWarning => {
+        const team = teams.get(first)
+        const text = `the token ${id}${team ? ` of the team ${team.name}` : ''} is in use and expires at ${new Date(expiresAtMs).toISOString()}; replace it, then revoke it`
+        return { kind: 'token_expiring', nodes: [self], text }
+      })
+    if (tokens.size < MINTED_SHARE * LIMITS.tokensMax) return warnings
+    const text = `the cluster has minted ${tokens.size} of the ${LIMITS.tokensMax} tokens that it can ever mint; let people and jobs log in instead (access.issuers)`
+    return [...warnings, { kind: 'token_limit', nodes: [self], text }]
+  }
+}
