@@ -4,7 +4,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { loadConfig, type RunningNode, startNode } from '@rollcall/node'
+import type { Signer } from '@rollcall/protocol'
 import { runCommand } from '../../packages/cli/src/program/main.ts'
+import { createClusterKey } from '../../packages/node/src/membership/cluster-key.ts'
 import { until } from '../e2e/support/wait.ts'
 
 export class LocalCluster {
@@ -24,17 +26,22 @@ export class LocalCluster {
     return node
   }
 
+  /** Returns the cluster key, which it creates before the first node. */
+  key(): Promise<Signer> {
+    return createClusterKey(join(this.folder, 'cluster.key'))
+  }
+
   async stop(node: RunningNode): Promise<void> {
     this.nodes.splice(this.nodes.indexOf(node), 1)
     await node.stop()
   }
 
-  /** Runs a command against the first node. Those of `token` get the cluster key. */
+  /** Runs a command against the first node. Those of `token` and `team` get the cluster key. */
   async command(line: string, variables: Readonly<Record<string, string>> = {}) {
     const printed = { stdout: '', stderr: '' }
     const stream = (name: keyof typeof printed) => ({ write: (text: string) => (printed[name] += text) })
     const environment = { HOME: this.folder, ROLLCALL_REGISTRY_URL: this.nodes[0]?.url, ...variables }
-    const args = [...line.split(' '), ...(line.startsWith('token ') ? ['--set', this.#key] : [])]
+    const args = [...line.split(' '), ...(/^(?:token|team|remove) /.test(line) ? ['--set', this.#key] : [])]
     const code = await runCommand(args, { stdout: stream('stdout'), stderr: stream('stderr'), environment })
     return { code, stdout: printed.stdout.trim(), stderr: printed.stderr }
   }
@@ -48,6 +55,26 @@ export class LocalCluster {
       this.nodes.every(({ registry }) => registry.cluster.tokens.list().some((one) => one.id === id)),
     )
     return token
+  }
+
+  /** Creates a team, and returns a function that mints its tokens. */
+  async team(name: string, options = '') {
+    const created = await this.command(`team create ${name} ${options}`.trim())
+    assert.equal(created.code, 0, created.stderr)
+    return async (more = ''): Promise<string> => {
+      const line = [`team token ${name} --json`, options, more].filter(Boolean).join(' ')
+      const { code, stdout, stderr } = await this.command(line)
+      assert.equal(code, 0, stderr)
+      await this.agreed()
+      return JSON.parse(stdout).token
+    }
+  }
+
+  /** Resolves when all nodes have the same tokens and teams. */
+  async agreed(): Promise<void> {
+    const stateOf = ({ registry: { cluster } }: RunningNode) =>
+      JSON.stringify([cluster.tokens.list(), cluster.teams.list()])
+    await until(30_000, 'the decisions on every node', async () => new Set(this.nodes.map(stateOf)).size === 1)
   }
 
   async clear(): Promise<void> {

@@ -149,8 +149,8 @@ test('the page of an implied service shows instances, observers, arguments and t
 
 test('an admin mutes a service on its page, and others see that without a button', { skip }, async (t) => {
   const page = await openPage(t, '/services/ledger')
-  await page.getByText('Log in as an admin to mute its alerts').click()
-  await page.getByLabel('Admin token').fill(adminToken)
+  await page.getByText('Log in as one of its team or as an admin to mute its alerts').click()
+  await page.getByLabel('Token').fill(adminToken)
   await page.keyboard.press('Enter')
   await page.getByLabel('Duration').selectOption('for 8 h')
   await page.getByLabel('Reason').fill('<b>migration</b>')

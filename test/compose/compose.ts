@@ -69,6 +69,11 @@ export class Compose {
     return this.#init.project
   }
 
+  /** What a shell needs to run compose on this project. */
+  get invocation(): Pick<ComposeInit, 'command' | 'environment' | 'files'> {
+    return this.#init
+  }
+
   isEngineAvailable(): boolean {
     return spawnSync('docker', ['info'], { env: this.#init.environment, stdio: 'ignore' }).status === 0
   }

@@ -1,5 +1,6 @@
 /** Fault tests, in the order in which they run on the same cluster. */
 
+import { checkCompany } from './company.ts'
 import type { Compose } from './compose.ts'
 import { killedBriefly, killedForLong, paused } from './faults/kill-and-pause.ts'
 import { oldCopy } from './faults/old-copy.ts'
@@ -70,5 +71,7 @@ export const faultChecks = (world: World, short: Compose): readonly Check[] => {
     fault('S4, T3: a node with a wiped volume joins as a new node and recovers all entries', () =>
       wiped(world, 'volume'),
     ),
+    // Comes last, because it leaves the nodes private.
+    { name: 'the guide for a company works as printed', isIndependent: true, run: () => checkCompany(short) },
   ]
 }

@@ -7,13 +7,10 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
-import type { Running } from '../../packages/cli/test/command.ts'
-import { repoRoot } from '../../scripts/repo.ts'
-import { COMPANY_PAGE, Machine } from './support/guide.ts'
+import { CompanyGuide, SECTIONS } from './support/company-guide.ts'
+import { Machine } from './support/guide.ts'
 import { NodeProcess } from './support/node-process.ts'
 import { until } from './support/wait.ts'
-
-const BLOCKS = [...readFileSync(join(repoRoot, COMPANY_PAGE), 'utf8').matchAll(/^```(sh|toml)\n(.*?)^```$/gms)]
 
 test('the guide leads from an open cluster to a private one with two teams and alerts', async (t) => {
   // Stands in for the receivers of alerts and for the server of the team.
@@ -45,56 +42,56 @@ test('the guide leads from an open cluster to a private one with two teams and a
   machine.set('ROLLCALL_REGISTRY_URL', first.url)
   const invitation = await machine.shell(`rollcall cluster invite --data ./data --address ${first.mesh} -q`)
   const second = await add('node-b', 'other', { ROLLCALL_JOIN: invitation })
-  const isWhole = async () => (await machine.shell('rollcall status --json || true')).includes('"healthy":true')
+  const isWhole = async () =>
+    (await machine.shell('ROLLCALL_TOKEN=$PAYMENTS rollcall status --json || true')).includes('"healthy":true')
 
-  let instance: Running | undefined
-  let printed = ''
-  await until(30_000, 'a healthy cluster', isWhole)
-  for (const [, kind, written = ''] of BLOCKS) {
-    const block = written.replaceAll(/https:\/\/alerts\.example\.org|http:\/\/127\.0\.0\.1:5000/g, origin)
-    if (kind === 'toml') {
-      appendFileSync(config, block)
-      for (const node of nodes) {
-        await node.kill('SIGTERM')
-        await (await node.start()).ready()
-      }
-      await until(30_000, 'a healthy cluster', isWhole)
-    } else if (block.includes('rollcall run')) {
-      instance = machine.startShell(block.replace('rollcall run', 'exec rollcall run'))
-      await instance.printed(/^checkout is active/m)
-    } else {
-      printed += await machine.shell(`set -e\n${block}\necho "$ROLLCALL_TOKEN" > token`)
-      machine.set('ROLLCALL_TOKEN', readFileSync(join(machine.folder, 'token'), 'utf8').trim())
+  const configure = async (settings) => {
+    appendFileSync(config, settings)
+    for (const node of nodes) {
+      await node.kill('SIGTERM')
+      await (await node.start()).ready()
     }
+    await until(30_000, 'a healthy cluster', isWhole)
   }
+  const guide = new CompanyGuide(machine, { origin, alerts: origin, configure })
+  await until(30_000, 'a healthy cluster', isWhole)
+  for (const step of ['1.', '2.', '3.']) await guide.follow(step)
+  await guide.isListed()
+  const lines = SECTIONS.slice(0, 3).flatMap(({ blocks }) =>
+    blocks.flatMap(({ kind, code }) => (kind === 'sh' ? code.trim().split('\n') : [])),
+  )
+  assert.equal(lines.length, 8, 'with the restart, nine commands')
+
+  for (const title of ['Let programs read', 'Send each team']) await guide.follow(title)
+  const statusWith = async (token) =>
+    (await fetch(`${second.url}/v1/services`, { headers: { authorization: `Bearer ${token.trim()}` } })).status
+  assert.equal(await statusWith(readFileSync(join(machine.folder, 'traefik.token'), 'utf8')), 200)
   assert.match(
-    printed,
-    /payments\/checkout[\s\S]*register +payments[\s\S]*register +support[\s\S]*revoked [0-9a-f]{12}/,
+    await guide.follow('See who'),
+    /Z {2}laptop-7 \(token \w{12}\) muted payments\/checkout for 2 h: database upgrade, from 127\.0\.0\.1 at node-a$/m,
   )
+  await guide.follow('A secret leaks')
+  assert.match(await guide.follow('A token is lost'), /support +\S+ +\S+ +watcher-east-2/)
+  await guide.isListed()
 
-  const statusWith = async (file: string) => {
-    const authorization = `Bearer ${readFileSync(join(machine.folder, file), 'utf8').trim()}`
-    return (await fetch(`${second.url}/v1/services`, { headers: { authorization } })).status
-  }
-  await until(10_000, 'the revocation', async () => (await statusWith('traefik.token')) === 401)
-  assert.deepEqual([await statusWith('token'), await statusWith('support.token')], [200, 403])
-  await assert.rejects(
-    machine.shell('rollcall service create other --key payments.json --token "$(cat support.token)"'),
-    /registers only for the team/,
-  )
+  guide.programs[0].kill('SIGKILL')
+  const told = () => received.filter((line) => line.includes('service.degraded')).map((line) => line.split(' ')[0])
+  await until(120_000, 'the alerts', async () => told().length >= 2)
+  assert.deepEqual(told().sort(), ['/payments', '/rollcall'])
 
+  assert.match(await guide.follow('A person leaves'), /it registered 2 entries:[\s\S]*removed 2 entries/)
+  assert.equal((await guide.programs[1].ended).code, 4)
+  await until(10_000, 'the revocation', async () => (await statusWith(await machine.shell('echo $PAYMENTS'))) === 401)
+  assert.equal(guide.programs[2].hasEnded, false)
+
+  machine.set('ROLLCALL_TOKEN', await machine.shell('echo $SUPPORT'))
   assert.doesNotMatch(await machine.shell('rollcall alerts list 2>&1'), /warning/)
-  await machine.shell('rollcall handle release support --key support.json')
+  await machine.shell('rollcall handle release support')
   assert.match(
     await machine.shell('rollcall alerts list 2>&1'),
     /support gets nothing for "support": no team has this handle/,
   )
-
-  const isHealthy = async () =>
-    (await machine.shell('rollcall service info checkout --json')).includes('"status":"healthy"')
-  await until(30_000, 'a healthy instance', isHealthy)
-  instance?.kill('SIGKILL')
-  const told = () => received.filter((line) => line.includes('service.down')).map((line) => line.split(' ')[0])
-  await until(120_000, 'the alerts', async () => told().length >= 2)
-  assert.deepEqual(told().sort(), ['/payments', '/rollcall'])
+  const key = (await machine.shell('echo $SUPPORT')).split('.')[2].slice(0, 64)
+  assert.equal((await machine.shell(`grep -rlF ${key} data other | wc -l`)).trim(), '0')
+  for (const node of nodes) assert.ok(!node.log.join().includes(key))
 })

@@ -60,8 +60,24 @@ test('the story', async (t) => {
   }
   Object.assign(desk.environment, {
     ROLLCALL_REGISTRY_URL: cluster.nodes.map(({ url }) => url).join(),
-    ROLLCALL_TOKEN: token,
+    ROLLCALL_MESH_CLUSTER_KEY_FILE: cluster.keyFile,
   })
+  await cluster.connected()
+  const operator = async (...args) => {
+    const { code, stdout, stderr } = await desk.call(args)
+    assert.equal(code, 0, stderr)
+    return stdout.trim()
+  }
+  const tokens = {}
+  for (const team of ['payments', 'support']) await until(30_000, team, () => operator('team', 'create', team))
+  for (const [note, team] of [
+    ['watchers', 'payments'],
+    ['on-call', 'payments'],
+    ['leaver', 'payments'],
+    ['helpdesk', 'support'],
+  ])
+    tokens[note] = await operator('team', 'token', team, '--note', note, '-q')
+  const as = (note, ...args) => desk.call(args, { ROLLCALL_TOKEN: tokens[note] })
 
   const others = await serve()
   const replicas = { 'ledger-1': await serve(), 'ledger-2': await serve() }
@@ -69,19 +85,23 @@ test('the story', async (t) => {
     const services = [
       ...Object.entries(replicas).map(([id, { origin }]) => ({
         name: 'ledger',
+        team: 'payments',
         id,
         url: `${origin}/mcp/`,
         interval: '500ms',
       })),
-      { name: 'planner', url: `${others.url}/a2a/planner` },
-      { name: 'shop', url: `${others.url}/shop`, protocol: 'http' },
-      { name: 'files', transport: 'stdio' },
+      { name: 'planner', team: 'support', url: `${others.url}/a2a/planner` },
+      { name: 'shop', team: 'payments', url: `${others.url}/shop`, protocol: 'http' },
+      { name: 'files', team: 'support', transport: 'stdio' },
     ]
     writeFileSync(desk.path('next.yaml'), JSON.stringify({ services }))
     renameSync(desk.path('next.yaml'), desk.path('services.yaml'))
   }
   const watch = (key, host) =>
-    desk.start(['run', '--file', desk.path('services.yaml'), '--key', desk.path(key, 'key.json')], onHost(host))
+    desk.start(['run', '--file', desk.path('services.yaml'), '--key', desk.path(key, 'key.json')], {
+      ...onHost(host),
+      ROLLCALL_TOKEN: `${tokens.watchers},${tokens.helpdesk}`,
+    })
 
   const wanted = {
     planner: ['healthy', '1 of 1'],
@@ -102,7 +122,7 @@ test('the story', async (t) => {
         })
   }
   let heard = 0
-  /** Waits for these alerts. Any other fails this or a later step. */
+  /** Waits for these alerts, in the order of their texts. Any other fails this or a later step. */
   const hears = async (...patterns) => {
     const events = () => [...new Map(hook.seen.events.map((event) => [event.id, event])).values()]
     await until(90_000, `alerts ${patterns}`, async () => events().length >= heard + patterns.length)
@@ -111,7 +131,7 @@ test('the story', async (t) => {
       .map(({ text }) => text)
     heard += texts.length
     assert.equal(texts.length, patterns.length, JSON.stringify(events().slice(-texts.length), undefined, 1))
-    for (const [at, pattern] of patterns.entries()) assert.match(texts[at], pattern)
+    for (const [at, pattern] of patterns.entries()) assert.match(texts.toSorted()[at], pattern)
   }
   /** The new program starts to answer only after the watchers have its address. */
   const replace = async (id, description) => {
@@ -147,8 +167,14 @@ test('the story', async (t) => {
         ['host-b', 4],
       ],
     )
-    assert.equal((await nodes[1].ask('/v1/services')).total, 0, 'released programs see what they saw')
-    assert.match(await nodes[1].command('search', '--name', 'ledger'), /^NAME.*\nledger +2 of 2 healthy.*\n$/)
+    assert.deepEqual(
+      (await nodes[1].ask('/v1/services')).services.map(({ title }) => title),
+      ['support/files', 'payments/ledger', 'support/planner', 'payments/shop'],
+    )
+    assert.match(
+      await nodes[1].command('search', '--name', 'ledger'),
+      /^NAME.*\n(?:payments\/)?ledger +2 of 2 healthy.*\n$/,
+    )
     assert.match(await nodes[1].command('tools', 'ledger'), /tide_9/)
     assert.match(await nodes[1].command('history', 'ledger'), /uptime +100 %/)
     assert.match(await nodes[1].command('call', 'ledger', 'tide_1', '--json'), /"content"/)
@@ -159,20 +185,25 @@ test('the story', async (t) => {
     for (const id of Object.keys(replicas)) await replace(id)
     await hears()
     for (const id of Object.keys(replicas)) await replace(id, 'Returns the tides of next week')
-    await hears(/^Service ledger has changed its tools: changed tide_0, /)
+    await hears(/^Service payments\/ledger has changed its tools: changed tide_0, /)
   })
 
   await t.test('4. a crash is one alert, and the service can be muted for its repair', async () => {
+    const messages = hook.seen.messages
     replicas['ledger-1'].stop()
     await agree('degraded', '1 of 2', [replicas['ledger-2']])
-    await hears(/^ledger has an instance that is down: http:.+ \(ledger-1\); 1 of 2 healthy$/)
+    await hears(
+      /^Service payments\/ledger is degraded: 1 of 2 instances healthy/,
+      /^payments\/ledger has an instance that is down: http:.+ \(ledger-1\); 1 of 2 healthy$/,
+    )
+    assert.equal(hook.seen.messages, messages + 1)
     for (const _ of [1, 2, 3]) await nodes[0].command('call', 'ledger', 'tide_1')
-    assert.match(await nodes[0].command('alerts', 'mute', 'ledger', '--for', '10m'), /^ledger is muted/)
+    assert.match((await as('on-call', 'alerts', 'mute', 'ledger', '--for', '10m')).stdout, /^payments\/ledger is muted/)
     replicas['ledger-1'] = await serve('Returns the tides of next week')
     writeFile()
     await agree()
-    await hears(/^ledger has an instance that is up again/)
-    await nodes[0].command('alerts', 'unmute', 'ledger')
+    await hears(/^Service payments\/ledger is up again/, /^payments\/ledger has an instance that is up again/)
+    assert.equal((await as('on-call', 'alerts', 'unmute', 'ledger')).code, 0)
   })
 
   await t.test(
@@ -197,6 +228,43 @@ test('the story', async (t) => {
       await hears()
     },
   )
+
+  await t.test('6. a person leaves, and the names of the team stay with it', async () => {
+    const run = (note, path) =>
+      desk.start(['run', '--name', 'refunds', '--url', others.url + path, '--no-detect'], {
+        ROLLCALL_TOKEN: tokens[note],
+      })
+    const program = run('leaver', '/refunds')
+    await program.printed(/is active/)
+    assert.match(
+      await operator('token', 'revoke', tokens.leaver, '--remove-entries'),
+      /payments\/refunds [\s\S]*removed 1 entry$/,
+    )
+    assert.equal((await program.ended).code, 4)
+    for (const { url } of cluster.nodes)
+      for (const line of [
+        'ls',
+        'call ledger tide_1',
+        'service rotate ledger',
+        'service remove ledger',
+        'alerts mute ledger --for 1h',
+      ])
+        await until(10_000, `${line} refused`, async () =>
+          /was revoked/.test((await as('leaver', ...line.split(' '), '--registry', url)).stderr),
+        )
+    await hears(/^Service payments\/refunds is down/)
+    // The service has no instance left, as after an outage that outlasts the expiry.
+    const rival = run('helpdesk', '/rival')
+    await rival.printed(/is active/)
+    for (const node of nodes)
+      await until(30_000, 'the name stays', async () => {
+        assert.equal((await node.ask('/v1/services/support/refunds')).counts.total, 1)
+        const seen = await node.compare('refunds')
+        assert.deepEqual([seen.service.title, seen.routes, seen.disagreements], ['payments/refunds', [], []])
+        return true
+      })
+    await agree()
+  })
 
   await t.test('7. the nodes restart, lose one for a while, and are restored from a backup', async () => {
     const backup = desk.path('nodes.backup')
@@ -228,6 +296,20 @@ test('the story', async (t) => {
       hook.seen.events.slice(heard).filter(({ type }) => type === 'entity.down'),
       [],
       'nothing that runs is reported',
+    )
+  })
+
+  await t.test('8. the operator asks who changed the service, and gets names', async () => {
+    const log = await operator('audit', 'log', '--service', 'payments/ledger', '--since', '1d')
+    assert.match(log, /watchers \(token \w+\) created the service payments\/ledger, from 127\.0\.0\.1 at node-0/)
+    assert.match(log, /on-call \(token \w+\) muted payments\/ledger for 10 min/)
+    assert.match(
+      await operator('audit', 'log', '--service', 'payments/refunds'),
+      /leaver .* registered [\s\S]*the holder of the cluster key removed payments\/refunds/,
+    )
+    assert.doesNotMatch(
+      (await as('helpdesk', 'audit', 'log', '--service', 'payments/ledger')).stdout,
+      /on-call|watchers/,
     )
   })
 })

@@ -194,6 +194,10 @@ export class Cluster {
     }
   }
 
+  get keyFile(): string {
+    return join(this.#folder, 'cluster.key')
+  }
+
   /** Starts another node. By default it joins all others. `settings` override those of the cluster. */
   async add(
     options: {
@@ -206,11 +210,7 @@ export class Cluster {
     const node = new NodeProcess({
       name: `node-${number}`,
       dataDir: join(this.#folder, String(number)),
-      settings: [
-        `mesh.cluster_key_file=${join(this.#folder, 'cluster.key')}`,
-        ...this.#settings,
-        ...(options.settings ?? []),
-      ],
+      settings: [`mesh.cluster_key_file=${this.keyFile}`, ...this.#settings, ...(options.settings ?? [])],
       join: options.join ?? this.nodes.map((other) => other.mesh),
       environment: this.#environment,
       http: options.http,

@@ -1,10 +1,10 @@
 /** Signs operator decisions with the cluster key and sends them to a node. */
 import { RollcallError } from '@rollcall/client'
-import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject, signDecision } from '@rollcall/protocol'
+import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import { clusterKey } from './cluster-key.ts'
+import { clusterKey, withClusterKey } from './cluster-key.ts'
 
 export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
   texts.map((text) => {
@@ -35,9 +35,10 @@ export const decideAll = async (
 export const submitDecision = async (
   context: Context,
   options: DataOptions,
-  { nowMs, ...decision }: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
+  decision: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
 ): Promise<void> => {
-  const signed = signDecision(await clusterKey(context, options), { ...decision, issuedAtMs: nowMs })
+  await clusterKey(context, options)
+  const signed = await withClusterKey(context, options, (config, { decide }) => decide(config, decision))
   try {
     await context.client().decide(signed)
   } catch (error) {

@@ -59,8 +59,8 @@ interface EntityOperation {
 }
 
 /**
- * Registers an entity as inactive (L1, M1). Only a native registration may replace a live record: one in Zynd's form (M7), or
- * one that gains an owner or a service by it (M7a).
+ * Registers an entity as inactive (L1, M1). Only a native registration may replace a live record: one in Zynd's form, or
+ * one that gains an owner or a service by it (M7).
  */
 export const register = (context: StepContext, operation: Operation, sent?: readonly Content[]): OperationResult => {
   const content = admit(context, operation)

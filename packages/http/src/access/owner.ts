@@ -1,17 +1,9 @@
 /** Proofs of keys (P2). An owner reads its own entries without a token, and the holder of the cluster key reads all. */
-import { holder, type Principal } from '@rollcall/core'
+import { CLUSTER_KEY_HOLDER, type Principal } from '@rollcall/core'
 import { fail, KEY_PROOF_HEADER, ok, parseKeyProof, type Result } from '@rollcall/protocol'
 import type { FastifyRequest } from 'fastify'
 import type { HttpContext } from '../context.ts'
 import type { DeclaredRoute, RouteCall } from '../routing/route.ts'
-
-/** No admin: the node that receives a proof could repeat it at others, and a member must not drain or copy them. */
-const CLUSTER_KEY_HOLDER: Principal = holder({
-  subject: 'cluster key',
-  scopes: ['search', 'register'],
-  teams: [],
-  hasClusterKey: true,
-})
 
 export const hasKeyProof = ({ headers }: FastifyRequest): boolean => headers[KEY_PROOF_HEADER] !== undefined
 

@@ -22,6 +22,7 @@ from .key import Key
 from .nodes import Nodes
 from .proxy import proxy_for
 from .registry_urls import registry_urls
+from .team import without_team_key
 
 Entity = dict[str, Any]
 """An entity as the API returns it: `entity_id`, `name`, `entity_url`, `status`, … (docs/api.md)."""
@@ -83,6 +84,8 @@ class Client:
         self._registries = registry_urls(registries)
         self._nodes = Nodes(self._registries)
         self._key = key
+        #: Called with the refusal of a registration. Returns True if it has created what was missing.
+        self._provide: Callable[[RollcallError, str], bool] | None = None
 
     def ensure(
         self, name: str, *, admin_token: str | None = None, service_proof: Mapping[str, str] | None = None, **fields: Any
@@ -194,7 +197,12 @@ class Client:
         body = {**fields, "entity_id": key.agent_id, "entity_type": "agent", "public_key": key.public_key}
         if proof is not None:
             body["service_proof"] = proof
-        entity = self._write("POST", "/v1/entities", "register", body, admin_token)
+        try:
+            entity = self._write("POST", "/v1/entities", "register", body, admin_token)
+        except RollcallError as error:
+            if self._provide is None or not self._provide(error, self._nodes.current):
+                raise
+            entity = self._write("POST", "/v1/entities", "register", body, admin_token)
         if proof is not None and "service_id" not in entity:
             # The node ignored the proof. The agent would hold the name of the service without belonging to it.
             self.deregister()
@@ -212,7 +220,9 @@ class Client:
 
     def _at(self, url: str) -> Client:
         """Returns a client that asks only this node."""
-        return Client(url, self._key, token=self._token)
+        client = Client(url, self._key, token=self._token)
+        client._provide = self._provide
+        return client
 
     def _find(self, entity_id: str) -> Entity | None:
         try:
@@ -256,7 +266,7 @@ class Client:
         failures: list[RollcallError] = []
         token = admin_token or (self._token() if callable(self._token) else self._token)
         # A token from a file often ends with a line break, which headers must not contain.
-        headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
+        headers = {"Authorization": f"Bearer {without_team_key(token.strip())}"} if token else {}
         if method == "GET" and self._key is not None:
             now = str(time.time_ns() // 1_000_000)
             headers["X-Rollcall-Key-Proof"] = f"{self._key.public_key} {now} {self._key.sign('rollcall/key-proof/1', now)}"

@@ -6,7 +6,6 @@ import math
 import os
 import time
 from collections.abc import Iterable, Mapping
-from datetime import datetime
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -14,20 +13,24 @@ from urllib.parse import quote
 from .client import Client, Token, query_string
 from .errors import RollcallError
 from .heartbeats import Health, Heartbeats
+from .kept_record import time_ms
 from .key import SEED_BYTES, Key
 from .key_evidence import KeyEvidence
 from .service_secret import ServiceSecret, key_bytes, service_id
+from .team import instances_seed, team_key
 
 Service = dict[str, Any]
 """A service as the API returns it: `service_id`, `name`, `status`, `counts`, … (docs/services.md)."""
 
 PAGE = 1000
+REVOKED_KEYS_MAX = 32
 
 
 def instance(
     entity_url: str,
     *,
     secret: str | None = None,
+    name: str | None = None,
     registries: str | Iterable[str] | None = None,
     token: Token | None = None,
     health: Health | None = None,
@@ -39,18 +42,21 @@ def instance(
 
     `secret`, `registries` and `token` default to the variables ROLLCALL_SERVICE, ROLLCALL_REGISTRY_URL and
     ROLLCALL_TOKEN or ROLLCALL_TOKEN_FILE. Fields are those of `Client.ensure`. The key exists only in memory.
+    With the token of a team, `name` takes the place of the secret, and a missing service is created.
     After the registration, trouble at the registry only causes a warning, and the record is repaired.
 
     Raises ValueError for an invalid secret, and RollcallError, such as `secret_revoked` or `service_not_found`.
     """
     secret = secret or os.environ.get("ROLLCALL_SERVICE")
-    if not secret:
-        raise ValueError("an instance needs the argument `secret` or the variable ROLLCALL_SERVICE")
-    service = ServiceSecret.parse(secret)
     key = Key.generate()
     file = os.environ.get("ROLLCALL_TOKEN_FILE")
     token = token or os.environ.get("ROLLCALL_TOKEN") or (Path(file).read_text if file else None)
     client = Client(registries or os.environ.get("ROLLCALL_REGISTRY_URL") or "http://127.0.0.1:8081", key, token=token)
+    team = None if secret else _TeamService(token, name)
+    service = team.secret if team else ServiceSecret.parse(secret or "")
+    if name is not None and _folded(name) != service.name:
+        raise ValueError(f"an instance has the name of its service, {service.name}")
+    client._provide = team.provide if team else None
     refusals: list[RollcallError] = []
     for url in client._nodes.in_order():
         client._nodes.current = url
@@ -62,6 +68,8 @@ def instance(
             if error.code in ("secret_revoked", "service_not_found") and not _shows_end(error, service.proof(key)):
                 continue
             break
+        if team:
+            team.is_starting = False
         # Gossip may not have reached the other nodes yet, so the heartbeats start at the one that answered.
         nodes = client._nodes.in_order()
         return Heartbeats(nodes, key, health=health, check=check, check_kind=check_kind, record=client._record)
@@ -72,11 +80,41 @@ def _shows_end(error: RollcallError, proof: Mapping[str, str]) -> bool:
     return KeyEvidence(proof, registered_ms=math.inf).has_ended(error.details, time.time() * 1000)
 
 
+class _TeamService:
+    """The service that a program with the token of a team joins. It is created when a node turns out to lack it."""
+
+    def __init__(self, token: Token | None, name: str | None) -> None:
+        team = team_key(_text(token))
+        if team is None:
+            raise ValueError(
+                "an instance needs the argument `secret` or the variable ROLLCALL_SERVICE, "
+                "or a token from `rollcall team token`"
+            )
+        if not name:
+            raise ValueError("with the token of a team, an instance needs the argument `name` of its service")
+        self.secret = ServiceSecret(_folded(name), key_bytes(team), instances_seed(team, _folded(name)))
+        self.is_starting = True
+        self._token = token
+
+    def provide(self, refusal: RollcallError, url: str) -> bool:
+        evidence = refusal.details.get("service_keys") or {}
+        was_removed = "removed_ms" in refusal.details or evidence.get("kind") == "remove_service"
+        if refusal.code not in ("service_not_found", "secret_revoked"):
+            return False
+        # Running programs would otherwise undo the end of a service or of its key.
+        if not self.is_starting and (was_removed or refusal.code == "secret_revoked"):
+            return False
+        Services(url, token=self._token)._open_to_team(self.secret.name, exists=refusal.code == "secret_revoked")
+        return True
+
+
 class Services:
-    """The services of a registry. Changes need the key of the developer who owns the service."""
+    """The services of a registry. Changes need the key of the developer who owns the service, or a team's token."""
 
     def __init__(self, registries: str | Iterable[str], key: Key | None = None, *, token: Token | None = None) -> None:
-        self._client = Client(registries, key, token=token)
+        team = team_key(_text(token))
+        self._is_team = team is not None
+        self._client = Client(registries, key or team, token=token)
 
     def get(self, service: str, **filters: Any) -> Service:
         """Returns a service, given as name, `handle/name` or id, with its `instances`.
@@ -100,19 +138,28 @@ class Services:
     def create(self, name: str, *, expire_seconds: float | None = None, admin_token: str | None = None) -> str:
         """Creates a service and returns its secret, which no node stores."""
         expiry = {} if expire_seconds is None else {"expire_seconds": expire_seconds}
-        return self._with_new_secret("create-service", name, {**expiry, "keys": []}, admin_token)
+        keys = [self._team_key(name)] if self._is_team else []
+        return self._with_new_secret("create-service", name, {**expiry, "keys": keys}, admin_token)
 
     def rotate(self, name: str, *, overlap_seconds: float = 600) -> str:
         """Returns a new secret for a service of this key. Instances of earlier secrets end after the overlap."""
         now = time.time()
+        service = self.get(self._id(name), limit=1)
+        of_team = self._team_key(name)
+        secrets = [key for key in service["keys"] if key["public_key"] != of_team["public_key"]]
         earlier = []
-        for key in self.get(self._id(name), limit=1)["keys"]:
+        for key in secrets:
             until = now + overlap_seconds
             if "until" in key:
-                until = min(until, datetime.fromisoformat(key["until"].replace("Z", "+00:00")).timestamp())
+                until = min(until, (time_ms(key["until"]) or 0) / 1000)
             if until > now:
                 earlier.append({"public_key": key["public_key"], "until": round(until * 1000)})
-        return self._with_new_secret("update-service", name, {"keys": earlier})
+        fields: dict[str, Any] = {"keys": earlier if len(secrets) == len(service["keys"]) else [*earlier, of_team]}
+        if overlap_seconds == 0:
+            # Other rotations leave this field alone, so one in another partition cannot bring a leaked secret back.
+            leaked = [*(key["public_key"] for key in secrets), *service.get("revoked_keys", [])]
+            fields["revoked_keys"] = leaked[:REVOKED_KEYS_MAX]
+        return self._with_new_secret("update-service", name, fields)
 
     def set_expiry(self, name: str, seconds: float) -> Service:
         """Sets the time after which inactive instances of a service of this key disappear."""
@@ -121,6 +168,23 @@ class Services:
     def remove(self, name: str) -> None:
         """Removes a service of this key and ends its instances."""
         self._write("remove-service", name, {})
+
+    def _team_key(self, name: str) -> dict[str, Any]:
+        return {"public_key": Key(instances_seed(self._client._require_key(), _folded(name))).public_key}
+
+    def _open_to_team(self, name: str, *, exists: bool) -> None:
+        """Creates a service with the key of the team, or adds that key. Whoever does so meanwhile lists the same."""
+        of_team = self._team_key(name)
+        others = [
+            {**key, "until": time_ms(key["until"])} if "until" in key else key
+            for key in (self.get(self._id(name), limit=1)["keys"] if exists else [])
+            if key["public_key"] != of_team["public_key"]
+        ]
+        try:
+            self._write("update-service" if exists else "create-service", name, {"keys": [*others, of_team]})
+        except RollcallError as error:
+            if error.code not in ("already_registered", "stale_write"):
+                raise
 
     def _id(self, name: str) -> str:
         return service_id(key_bytes(self._client._require_key()), _folded(name))
@@ -141,6 +205,10 @@ class Services:
         if kind == "create-service":
             return self._client._write("POST", "/v1/services", kind, body, admin_token)
         return self._client._write("DELETE" if kind == "remove-service" else "PUT", _path(self._id(name)), kind, body)
+
+
+def _text(token: Token | None) -> str | None:
+    return token() if callable(token) else token
 
 
 def _folded(name: str) -> str:

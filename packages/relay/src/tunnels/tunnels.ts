@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { ANONYMOUS, type Cluster, type Principal } from '@rollcall/core'
 import { AddressCounts, rateLimited } from '@rollcall/http'
-import { type DeveloperId, type EntityId, type Failure, relayRootOf } from '@rollcall/protocol'
+import { type DeveloperId, type EntityId, type Failure, fail, relayRootOf } from '@rollcall/protocol'
 import { ignoreError, MESSAGE_BYTES_MAX, PING_MS, Sender, SILENCE_MS, socketStream } from '@rollcall/tunnel'
 import { type WebSocket, WebSocketServer } from 'ws'
 import type { RelayInit } from '../init.ts'
@@ -11,6 +11,13 @@ import { handshake } from './handshake.ts'
 
 /** An agent that moves has two tunnels for a moment, and one that lost its network leaves dead ones behind. */
 const PER_ENTITY_MAX = 4
+
+const TOKEN_ENDED: Principal = {
+  ...ANONYMOUS,
+  rejection: fail('unauthenticated', 'the token was revoked or has expired'),
+}
+
+const errorFrame = ({ code, message }: Failure): string => JSON.stringify({ type: 'error', error: code, message })
 
 interface Tunnel {
   readonly socket: WebSocket
@@ -85,7 +92,11 @@ export class Tunnels {
     const nowMs = this.#init.clock.monotonicMs()
     for (const [socket, connection] of this.#connections) {
       // The token may have ended, or the team may have become managed.
-      if (connection.caller && this.#cluster.teams.denial(connection.team, connection.caller)) socket.terminate()
+      const denial = connection.caller && this.#cluster.teams.denial(connection.team, connection.caller)
+      if (denial !== undefined) {
+        socket.send(errorFrame(denial))
+        socket.terminate()
+      }
       if (connection.id === undefined || nowMs - connection.pingedMs < PING_MS) continue
       // Compares with the last ping, so that a pause of this process drops nobody. Pongs can be queued by pings, too.
       const isDead = connection.pingedMs - connection.heardMs > SILENCE_MS - PING_MS
@@ -118,13 +129,13 @@ export class Tunnels {
     const greeted = (entity.ok && this.#cluster.teams.denial(entity.value.developerId, caller)) || entity
     if (socket.readyState !== socket.OPEN) return
     if (!greeted.ok) {
-      socket.send(JSON.stringify({ type: 'error', error: greeted.code, message: greeted.message }))
+      socket.send(errorFrame(greeted))
       return socket.close(1008)
     }
     const { id, developerId: team } = greeted.value
     Object.assign(connection, { id, team, caller })
     const onTokenEnd = (): void => {
-      connection.caller = ANONYMOUS
+      connection.caller = TOKEN_ENDED
     }
     socket.once('close', authenticator.watch(caller, onTokenEnd))
     socket.send(JSON.stringify({ type: 'welcome', url: relayRootOf(address, id), nodes: this.#cluster.urls() }))

@@ -32,7 +32,7 @@ import type { ClusterHealth } from '../replication/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Projection } from '../search/projection.ts'
 import { problemOfDecision } from './decision-problem.ts'
-import { changeOf, deedOfDecision } from './deeds.ts'
+import { asDecider, changeOf, deedOfDecision } from './deeds.ts'
 import { HomeCounts } from './home-counts.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
 import type { Views } from './views.ts'
@@ -129,7 +129,7 @@ export class ClusterService implements Cluster {
     const { peers, clock, state, random } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
-    const change = context && changeOf(deedOfDecision(state, decision.value), context, random)
+    const change = context && changeOf(deedOfDecision(state, decision.value), asDecider(context), random)
     return peers.decisions.take(bytes, problemOfDecision(state, decision.value, clock.wallMs()), change)
   }
 

@@ -1,6 +1,8 @@
 /** Describes writes for the audit log, and names the team that each concerns. */
 import {
+  ANONYMOUS,
   type Change,
+  CLUSTER_KEY_HOLDER,
   type Deed,
   type Random,
   type RegistryState,
@@ -25,6 +27,10 @@ export const changeOf = (deed: Deed, { caller, address }: RequestContext, random
     actor: { subject: caller.subject, note: caller.note ?? '', address },
     salt: random.bytes(SALT_BYTES),
   }
+
+/** The signature of a decision proves the cluster key, so its sender is not anonymous. */
+export const asDecider = (context: RequestContext): RequestContext =>
+  context.caller?.id === ANONYMOUS.id ? { ...context, caller: CLUSTER_KEY_HOLDER } : context
 
 export const deedOnEntity = ({ kind }: Operation, { id, developerId, name }: EntityRecord): Deed => ({
   action: kind,

@@ -26,6 +26,14 @@ export const ANONYMOUS: Principal = { id: 'anonymous', subject: 'anonymous', sco
 /** Returns the principal of a valid token. */
 export const holder = (rights: Omit<Principal, 'id' | 'rejection'>): Principal => ({ ...rights, id: 'holder' })
 
+/** No admin: the node that receives a proof could repeat it at others, and a member must not drain or copy them. */
+export const CLUSTER_KEY_HOLDER: Principal = holder({
+  subject: 'cluster key',
+  scopes: ['search', 'register'],
+  teams: [],
+  hasClusterKey: true,
+})
+
 export const allows = ({ scopes }: Principal, scope: Scope): boolean =>
   scopes.includes(scope) || scopes.includes('admin')
 
