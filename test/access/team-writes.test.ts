@@ -186,6 +186,7 @@ for (const policy of ['open', 'token', 'developers'])
     const last = [
       'DELETE /v1/names/:handle/:name',
       'DELETE /v1/entities/:id',
+      'PUT /v1/services/:id',
       'DELETE /v1/services/:id',
       'DELETE /v1/handles/:handle',
       'POST /v1/handles',

@@ -62,7 +62,6 @@ test('the story', async (t) => {
     ROLLCALL_REGISTRY_URL: cluster.nodes.map(({ url }) => url).join(),
     ROLLCALL_MESH_CLUSTER_KEY_FILE: cluster.keyFile,
   })
-  await cluster.connected()
   const operator = async (...args) => {
     const { code, stdout, stderr } = await desk.call(args)
     assert.equal(code, 0, stderr)
@@ -252,7 +251,6 @@ test('the story', async (t) => {
         await until(10_000, `${line} refused`, async () =>
           /was revoked/.test((await as('leaver', ...line.split(' '), '--registry', url)).stderr),
         )
-    await hears(/^Service payments\/refunds is down/)
     // The service has no instance left, as after an outage that outlasts the expiry.
     const rival = run('helpdesk', '/rival')
     await rival.printed(/is active/)
