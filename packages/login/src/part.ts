@@ -3,7 +3,7 @@ import type { Host, Part } from '@rollcall/module'
 import { type Holders, remoteHolders } from './holders.ts'
 import { IssuedTokens } from './issued-tokens.ts'
 import { Issuer } from './issuer.ts'
-import { loginParameters } from './resource.ts'
+import { acceptedAudiences, loginParameters } from './resource.ts'
 import { loginRoutes, type Provider } from './routes.ts'
 import type { LOGIN_SETTINGS } from './settings.ts'
 
@@ -20,7 +20,7 @@ export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
       : remoteHolders({ ...host, fullNodeUrls })
   const login: Login = {
     tokens: new IssuedTokens({ issuers, grants: settings.grants, holders, clock }),
-    audiences: settings.issuers.flatMap(({ audiences }) => audiences),
+    audiences: settings.issuers.flatMap(({ audiences }) => acceptedAudiences(audiences)),
     challengeParameters: (dialed) => loginParameters(settings, dialed),
     tokenEndpointSource: () => tokenEndpointSource({ settings, issuer }),
   }

@@ -8,17 +8,33 @@ export const METADATA_PATH = '/.well-known/oauth-protected-resource'
  * Returns the URL for which a client asks the issuer for a token. Clients reject one that they did not dial, and issuers
  * copy it into the audience. A proxy may have replaced the header Host.
  */
-export const resourceOf = ({ issuers }: LoginSettings, { headers: { host = '' }, nodeUrl, path }: Dialed): string => {
+export const resourceOf = ({ issuers }: LoginSettings, dialed: Dialed): string => {
+  const { headers, nodeUrl, path } = dialed
+  const { host = '' } = headers
   const isDialed = (url: string): boolean => URL.canParse(url) && new URL(url).host === host.toLowerCase()
-  const urls = (issuers[0]?.audiences ?? []).filter((name) => /^https?:\/\//.test(name) && URL.canParse(name))
-  const fitting = [...(path === '' ? [] : urls.filter(isMcp)), ...urls.filter((url) => !isMcp(url))]
+  const urls = (issuers[0]?.audiences ?? []).filter(isUrl)
+  const roots = urls.filter((url) => !isMcp(url))
+  const fitting = path === '' ? roots : [...urls.filter(isMcp), ...roots.map(mcpBelow)]
   const listed = fitting.find(isDialed) ?? fitting[0]
   if (listed !== undefined) return listed
-  if (isDialed(nodeUrl) || !/^[\w.:[\]-]+$/.test(host)) return nodeUrl + path
-  return `${nodeUrl.startsWith('https:') ? 'https' : 'http'}://${host}${path}`
+  const scheme = isTlsAtProxy(dialed) || nodeUrl.startsWith('https:') ? 'https' : 'http'
+  if (isDialed(nodeUrl)) return nodeUrl.replace(/^https?/, scheme) + path
+  return /^[\w.:[\]-]+$/.test(host) ? `${scheme}://${host}${path}` : nodeUrl + path
 }
 
+/** Returns the listed audiences, and those that `resourceOf` makes of them for MCP clients. */
+export const acceptedAudiences = (listed: readonly string[]): readonly string[] => [
+  ...listed,
+  ...listed.filter((name) => isUrl(name) && !isMcp(name)).map(mcpBelow),
+]
+
+const isUrl = (name: string): boolean => /^https?:\/\//.test(name) && URL.canParse(name)
 const isMcp = (url: string): boolean => /\/mcp\/?$/.test(new URL(url).pathname)
+const mcpBelow = (url: string): string => `${url.replace(/\/$/, '')}/mcp`
+
+/** Of several proxies, the first one has seen the client. */
+const isTlsAtProxy = ({ headers, trustProxy }: Dialed): boolean =>
+  trustProxy && /^https *(?:,|$)/i.test(String(headers['x-forwarded-proto']))
 
 /** `offline_access` concerns the client and the issuer. MCP forbids a server to ask for it. */
 export const resourceScopes = ({ loginScopes }: LoginSettings): readonly string[] =>

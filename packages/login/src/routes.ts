@@ -77,8 +77,10 @@ export const loginRoutes = (login: Provider | undefined): readonly Route[] => [
       served: 'local',
       docs: 'unlisted',
       disabled: login === undefined ? 'this node has no issuer; see access.issuers' : undefined,
-      handler: ({ context: { info }, request: { headers } }) =>
-        ok(login && metadataJson(login, resourceOf(login.settings, { headers, nodeUrl: info.url, path }))),
+      handler: ({ context: { info, settings }, request: { headers } }) => {
+        const dialed = { headers, nodeUrl: info.url, path, trustProxy: settings.http.trustProxy }
+        return ok(login && metadataJson(login, resourceOf(login.settings, dialed)))
+      },
     }),
   ),
 ]

@@ -2,6 +2,7 @@
 import { type Failure, fail, ok, quoteText, type Result } from '@rollcall/protocol'
 import type { JWTPayload, JWTVerifyGetKey } from 'jose'
 import type { Issuer } from './issuer.ts'
+import { acceptedAudiences } from './resource.ts'
 
 type Jose = typeof import('jose')
 
@@ -68,7 +69,7 @@ const verifyWith = async (jose: Jose, token: string, issuer: Issuer, nowMs: numb
     return { isKeyUnknown: true, failure }
   }
   // `https://host` and `https://host/` are one URL, and clients write both.
-  const audience = settings.audiences.flatMap((name) => {
+  const audience = acceptedAudiences(settings.audiences).flatMap((name) => {
     const [, origin] = /^(https?:\/\/[^/]+)\/?$/.exec(name) ?? []
     return origin === undefined ? name : [origin, `${origin}/`]
   })

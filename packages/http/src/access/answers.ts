@@ -25,9 +25,10 @@ export const sendDenial = (
   return sendFailure(reply, denial)
 }
 
-const setChallenge = ({ login, info }: HttpContext, reply: FastifyReply, denial: Failure): void => {
+const setChallenge = ({ login, info, settings }: HttpContext, reply: FastifyReply, denial: Failure): void => {
   const { principal, headers, declared } = reply.request
-  const dialed = { headers, nodeUrl: info.url, path: declared?.endpoint === 'POST /mcp' ? '/mcp' : '' } as const
+  const path = declared?.endpoint === 'POST /mcp' ? '/mcp' : ''
+  const dialed = { headers, nodeUrl: info.url, path, trustProxy: settings.http.trustProxy } as const
   const challenge = challengeOf(denial, principal, login?.challengeParameters(dialed))
   if (challenge !== undefined) reply.header('www-authenticate', challenge)
 }

@@ -17,4 +17,6 @@ export interface Dialed {
   /** Public URL of this node. */
   readonly nodeUrl: string
   readonly path: '' | '/mcp'
+  /** The setting `http.trust_proxy`. */
+  readonly trustProxy: boolean
 }
