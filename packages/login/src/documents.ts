@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { readUpTo, send } from '@rollcall/outbound'
 import { isJsonObject, jsonProblem, quoteText } from '@rollcall/protocol'
+import { MANY_TENANTS } from './providers.ts'
 import type { IssuerSettings } from './settings.ts'
 
 /** What a browser needs for the code flow. */
@@ -24,6 +25,7 @@ export const readDocuments = async (settings: IssuerSettings, signal: AbortSigna
   if (keysFile !== '') return { keySet: await readKeyFile(keysFile) }
   if (keysUrl !== '') return { keySet: await getJson(keysUrl, settings, signal) }
   const found = await getJson(`${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`, settings, signal)
+  if (String(found.issuer).includes('{tenantid}')) throw new Error(MANY_TENANTS)
   if (found.issuer !== issuer)
     throw new Error(`the provider calls itself ${quoteText(String(found.issuer), 300)}; set issuer to exactly that`)
   const [keys, authorization, token] = [found.jwks_uri, found.authorization_endpoint, found.token_endpoint].map((url) =>

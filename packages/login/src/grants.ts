@@ -52,7 +52,7 @@ const rightsFrom = (grant: Grant, claims: Claims, teamOf: TeamOf): Rights => {
   return { scopes: teams.length > 0 ? scopes : scopes.filter((scope) => scope !== 'register'), teams }
 }
 
-const textsOf = (claims: Claims, name: string): readonly string[] => {
+export const textsOf = (claims: Claims, name: string): readonly string[] => {
   const value = claimAt(claims, name)
   if (typeof value === 'string' && SPACED.includes(name)) return value.split(' ')
   return [value].flat().flatMap((item) => (item === undefined || typeof item === 'object' ? [] : String(item)))

@@ -4,11 +4,13 @@ import { type Clock, holder, type Principal } from '@rollcall/core'
 import { SUBJECT_CHARS_MAX, type TokenSource } from '@rollcall/http'
 import { fail, LIMITS, ok, quoteText, type Result } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
+import { describeClaims, noteOf } from './claims.ts'
 import { handlesIn, type Rights, rightsOf } from './grants.ts'
 import type { Holders } from './holders.ts'
 import type { Issuer } from './issuer.ts'
+import { GOOGLE_OPAQUE, isOfGoogle } from './providers.ts'
 import type { Grant } from './settings.ts'
-import { expired, type Verified, verifyToken } from './verify.ts'
+import { expired, invalid, type Verified, verifyToken } from './verify.ts'
 
 interface IssuedTokensInit {
   readonly issuers: readonly Issuer[]
@@ -33,17 +35,25 @@ export class IssuedTokens implements TokenSource {
   readonly #init: IssuedTokensInit
   /** By the hash of the token. */
   readonly #known = new LruMap<string, Known>(CACHE_CHARS_MAX, { sizeOf: ({ chars }) => chars })
+  readonly #origins = new WeakMap<Principal, Verified>()
 
   constructor(init: IssuedTokensInit) {
     this.#init = init
   }
 
   check(token: string): Checked | undefined {
+    if (isOfGoogle(token)) return invalid(GOOGLE_OPAQUE)
     // A JSON object in base64url, and further parts.
     if (!token.startsWith('ey') || !token.includes('.')) return undefined
     const key = hash('sha256', token, 'base64')
     const known = this.#known.get(key)
     return known !== undefined && known.keys === known.issuer.keys ? this.#resultOf(known) : this.#verify(token, key)
+  }
+
+  /** Returns undefined for a principal that `check` has not returned. */
+  describe(principal: Principal): string | undefined {
+    const origin = this.#origins.get(principal)
+    return origin && describeClaims(origin.claims, this.#grantsFor(origin))
   }
 
   async #verify(token: string, key: string): Promise<Result<Principal>> {
@@ -67,13 +77,19 @@ export class IssuedTokens implements TokenSource {
 
   #map(known: Known): Checked {
     const { holders } = this.#init
-    const grants = this.#init.grants.filter(({ issuer }) => issuer === '' || issuer === known.issuer.settings.issuer)
-    const map = () =>
-      principalOf(
-        known,
-        rightsOf(known.claims, grants, (handle) => holders.get(handle)),
-      )
+    const grants = this.#grantsFor(known)
+    const map = (): Result<Principal> => {
+      const rights = rightsOf(known.claims, grants, (handle) => holders.get(handle))
+      const result = principalOf(known, rights)
+      if (!result.ok) return fail(result.code, `${result.message}; ${describeClaims(known.claims, grants)}`)
+      this.#origins.set(result.value, known)
+      return result
+    }
     return holders.load?.(handlesIn(known.claims, grants))?.then(map) ?? map()
+  }
+
+  #grantsFor({ issuer: { settings } }: Verified): readonly Grant[] {
+    return this.#init.grants.filter(({ issuer }) => issuer === '' || issuer === settings.issuer)
   }
 }
 
@@ -85,7 +101,8 @@ const principalOf = ({ issuer, claims, expiresAtMs }: Verified, rights: Rights |
   // The subject goes into headers and log lines.
   const subject = `${issuer.settings.issuer}#${sub.replace(/[^!-$&-~]+/g, percentEncoded)}`
   if (subject.length > SUBJECT_CHARS_MAX) return fail('forbidden', `${valid}, but its claim sub is too long`)
-  return ok(holder({ ...rights, subject, expiresAtMs }))
+  const note = noteOf(claims)
+  return ok(holder({ ...rights, subject, expiresAtMs, ...(note && { note }) }))
 }
 
 const percentEncoded = (text: string): string => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&')

@@ -18,8 +18,10 @@ export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
     fullNodeUrls === undefined
       ? { get: (handle) => registry.names.holderOf(handle)?.id }
       : remoteHolders({ ...host, fullNodeUrls })
+  const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders, clock })
   const login: Login = {
-    tokens: new IssuedTokens({ issuers, grants: settings.grants, holders, clock }),
+    tokens,
+    describeClaims: (principal) => tokens.describe(principal),
     audiences: settings.issuers.flatMap(({ audiences }) => acceptedAudiences(audiences)),
     challengeParameters: (dialed) => loginParameters(settings, dialed),
     tokenEndpointSource: () => tokenEndpointSource({ settings, issuer }),

@@ -16,7 +16,8 @@ const ISSUER_FIELDS = [
     default: [],
     max: 64,
     required: true,
-    reason: 'The claim aud must contain one of these. Use the URL at which clients reach the cluster.',
+    reason:
+      'The claim aud must contain one of these. Use the URL at which clients reach the cluster; for Entra, the client id of the API.',
   },
   {
     key: 'keys_url',

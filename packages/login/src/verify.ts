@@ -2,6 +2,7 @@
 import { type Failure, fail, ok, quoteText, type Result } from '@rollcall/protocol'
 import type { JWTPayload, JWTVerifyGetKey } from 'jose'
 import type { Issuer } from './issuer.ts'
+import { ENTRA_AUDIENCE, isForManyTenants, isOfEntra, MANY_TENANTS } from './providers.ts'
 import { acceptedAudiences } from './resource.ts'
 
 type Jose = typeof import('jose')
@@ -24,7 +25,7 @@ const ALGORITHMS = [
 const SKEW_SECONDS = 60
 const URL_CHARS_MAX = 200
 
-const invalid = (reason: string): Failure => fail('unauthenticated', `invalid token: ${reason}`)
+export const invalid = (reason: string): Failure => fail('unauthenticated', `invalid token: ${reason}`)
 
 export const expired = (expiresAtMs: number): Failure =>
   invalid(`it expired at ${new Date(Math.max(0, expiresAtMs)).toISOString()}; log in again`)
@@ -50,11 +51,15 @@ export const verifyToken = async (
 const issuerOf = (jose: Jose, token: string, issuers: readonly Issuer[]): Result<Issuer> => {
   try {
     const { alg = 'none' } = jose.decodeProtectedHeader(token)
-    const { iss } = jose.decodeJwt(token)
+    const claims = jose.decodeJwt(token)
+    const { iss } = claims
     if (alg === 'none' || token.endsWith('.')) return invalid('it is not signed')
     if (!ALGORITHMS.includes(alg)) return invalid(`its algorithm ${quoteText(alg)} is not one with a public key`)
     const issuer = issuers.find(({ settings }) => settings.issuer === iss)
-    return issuer ? ok(issuer) : invalid(`its issuer ${quoteText(iss ?? '', URL_CHARS_MAX)} is not in access.issuers`)
+    if (issuer !== undefined) return ok(issuer)
+    const unknown = `its issuer ${quoteText(iss ?? '', URL_CHARS_MAX)} is not in access.issuers`
+    const lacksTenant = isOfEntra(claims) && issuers.some(({ settings }) => isForManyTenants(settings.issuer))
+    return invalid(lacksTenant ? `${unknown}; ${MANY_TENANTS}` : unknown)
   } catch {
     return invalid('it is not a signed JSON Web Token, or incomplete')
   }
@@ -100,9 +105,9 @@ const failureOf = ({ errors }: Jose, error: unknown, audiences: readonly string[
     return invalid(`it cannot be verified: ${quoteText(error instanceof Error ? error.message : String(error))}`)
   const { claim, reason, payload } = error
   if (reason === 'missing') return invalid(`it has no claim ${claim}`)
-  if (claim === 'aud')
-    return invalid(
-      `its audience is ${quoteText(String(payload.aud), URL_CHARS_MAX)}; expected ${audiences.join(' or ')}`,
-    )
+  if (claim === 'aud') {
+    const wrong = `its audience is ${quoteText(String(payload.aud), URL_CHARS_MAX)}; expected ${audiences.join(' or ')}`
+    return invalid(isOfEntra(payload) ? `${wrong}; ${ENTRA_AUDIENCE}` : wrong)
+  }
   return invalid(reason === 'invalid' ? `its claim ${claim} is malformed` : 'it is not valid yet; compare the clocks')
 }

@@ -9,18 +9,21 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
 import { holder } from '@rollcall/core'
-import type { DeveloperId } from '@rollcall/protocol'
-import { ManualClock } from '@rollcall/testkit'
+import { type DeveloperId, LIMITS } from '@rollcall/protocol'
+import { CountingMetrics, inlineVerifier, ManualClock } from '@rollcall/testkit'
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import { selfSigned } from '../../../test/e2e/support/self-signed.ts'
 import { mayCreateService } from '../../gateway/src/api/registration-policy.ts'
 import type { GatewayContext } from '../../gateway/src/context.ts'
 import { LinesLog, startGateway } from '../../gateway/test/support/harness.ts'
+import { nodeSigner } from '../../gateway/test/support/keys.ts'
+import { ScriptedRegistry } from '../../gateway/test/support/scripted-registry.ts'
+import { startWithModules } from '../../gateway/test/support/with-modules.ts'
 import { Authenticator } from '../../http/src/access/authenticator.ts'
 import { rightsOf } from '../src/grants.ts'
 import { IssuedTokens } from '../src/issued-tokens.ts'
 import { Issuer } from '../src/issuer.ts'
-import { loginParameters, resourceOf } from '../src/resource.ts'
+import { loginParameters, METADATA_PATH, resourceOf } from '../src/resource.ts'
 import type { Grant, IssuerSettings, LoginSettings } from '../src/settings.ts'
 
 const AUDIENCE = 'https://rollcall.example'
@@ -244,7 +247,8 @@ test('grants add up, and one whose teams are unknown does not allow registration
 test('the announced resource is the URL that the client dialed', () => {
   const nodeUrl = 'https://node-a.example'
   for (const [audiences, host, resource, base] of [
-    [['https://a.example', 'https://b.example/'], 'b.example', 'https://b.example/', 'https://b.example'],
+    [['https://a.example'], 'a.example', 'https://a.example/mcp', 'https://a.example'],
+    [['https://a.example', 'https://b.example/'], 'b.example', 'https://b.example/mcp', 'https://b.example'],
     [
       ['https://a.example/x', 'https://a.example/x/mcp'],
       '10.0.0.1:8080',
@@ -256,11 +260,130 @@ test('the announced resource is the URL that the client dialed', () => {
     [['rollcall'], 'a", x="y', `${nodeUrl}/mcp`, nodeUrl],
   ] as const) {
     const settings = { ...settingsOf([{ audiences }]), loginScopes: ['registry', 'offline_access'] }
-    const dialed = { headers: { host }, nodeUrl, path: '/mcp' } as const
+    const dialed = { headers: { host }, nodeUrl, path: '/mcp', trustProxy: false } as const
     assert.equal(resourceOf(settings, dialed), resource)
     assert.deepEqual(loginParameters(settings, dialed), {
       resource_metadata: `${base}/.well-known/oauth-protected-resource/mcp`,
       scope: 'registry',
     })
+  }
+})
+
+/** Starts a private gateway whose login module verifies the tokens. */
+const gatewayOf = async (t: TestContext, { issuers, grants }: LoginSettings, others: object = {}) => {
+  const settings = { 'access.read': 'token', 'access.issuers': issuers, 'access.grants': grants, ...others }
+  const log = new LinesLog()
+  const given = { clock: new ManualClock(), registry: new ScriptedRegistry(), metrics: new CountingMetrics(), log }
+  const random = { next: () => 0.5, bytes: (length: number) => new Uint8Array(length) }
+  const gateway = await startWithModules({ ...given, random, signer: nodeSigner, verifier: inlineVerifier }, settings)
+  t.after(() => gateway.stop())
+  return gateway
+}
+
+test('a token for the announced resource of /mcp is accepted', async (t) => {
+  const { issuer } = await publish(t)
+  const { sign, verdict } = open(t, settingsOf([{ issuer, audiences: [`${AUDIENCE}/`, 'rollcall'] }]))
+  assert.equal(await verdict(sign({ aud: `${AUDIENCE}/mcp` })), 'search')
+  for (const aud of [`${AUDIENCE}/wiki`, `${AUDIENCE}/mcp/mcp`, 'rollcall/mcp'])
+    assert.match(await verdict(sign({ aud })), /its audience is/)
+})
+
+test('the metadata has the scheme that a trusted proxy names', async (t) => {
+  const settings = settingsOf([{ issuer: (await publish(t)).issuer, audiences: ['rollcall'] }])
+  for (const [trustProxy, named, scheme] of [
+    [true, 'https', 'https'],
+    [true, 'HTTPS, http', 'https'],
+    [true, 'gopher', 'http'],
+    [false, 'https', 'http'],
+  ] as const) {
+    const { url } = await gatewayOf(t, settings, { 'http.trust_proxy': trustProxy })
+    const [headers, base] = [{ 'x-forwarded-proto': named }, url.replace('http', scheme)]
+    const metadata = await (await fetch(`${url}${METADATA_PATH}/mcp`, { headers })).json()
+    assert.equal(metadata.resource, `${base}/mcp`)
+    const challenge = (await fetch(`${url}/mcp`, { method: 'POST', headers })).headers.get('www-authenticate')
+    assert.ok(challenge?.includes(`resource_metadata="${base}${METADATA_PATH}/mcp"`), String(challenge))
+  }
+  const dialed = { headers: { host: 'a.example', 'x-forwarded-proto': 'https' }, trustProxy: true }
+  assert.equal(resourceOf(settings, { ...dialed, nodeUrl: 'http://a.example', path: '/mcp' }), 'https://a.example/mcp')
+})
+
+const TENANT = '11111111-2222-3333-4444-555555555555'
+const ENTRA = { tid: TENANT, ver: '2.0' }
+
+test('a token of Entra with a client id as its audience is rejected with that cause', async (t) => {
+  const { sign, verdict } = open(t, settingsOf([{ issuer: (await publish(t)).issuer }]))
+  const aud = 'aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee'
+  assert.match(await verdict(sign({ ...ENTRA, aud })), /audience is "aaaa.*Entra .* client id.* audiences$/)
+  assert.doesNotMatch(await verdict(sign({ aud })), /Entra/)
+})
+
+test('a token whose groups Entra has left out is rejected with that cause', async (t) => {
+  const grants = [grant({ claims: { groups: 'staff' } })]
+  const { sign, verdict } = open(t, settingsOf([{ issuer: (await publish(t)).issuer }], grants))
+  const token = sign({ ...ENTRA, _claim_names: { groups: 'src1' }, _claim_sources: { src1: {} } })
+  assert.match(await verdict(token), /^forbidden: .*left out groups.*Entra .*over 200 groups.*app roles/)
+  assert.doesNotMatch(await verdict(sign({ _claim_names: { address: 'src1' } })), /left out/)
+})
+
+test('an issuer for all tenants of Entra is named as the cause, in the log and in the answer', async (t) => {
+  const state = await publish(t)
+  const base = state.issuer
+  state.issuer = `${base}/{tenantid}/v2.0`
+  const { sign, verdict, login, log } = open(t, settingsOf([{ issuer: `${base}/organizations/v2.0` }]))
+  await login.issuer.refresh()
+  const cause = /stands for many tenants.*id of your tenant/
+  assert.match(String(log.lines[0]?.fields.reason), cause)
+  assert.match(await verdict(sign({ ...ENTRA, iss: `${base}/${TENANT}/v2.0` })), cause)
+  assert.doesNotMatch(await verdict(sign({ iss: 'https://other.example' })), cause)
+})
+
+test('an access token of Google is rejected as no JSON Web Token', async (t) => {
+  const { url } = await gatewayOf(t, settingsOf([{ issuer: (await publish(t)).issuer }]))
+  const response = await fetch(`${url}/v1/entities`, { headers: { authorization: 'Bearer ya29.a0-opaque' } })
+  assert.equal(response.status, 401)
+  assert.match((await response.json()).message, /Google.* not a JSON Web Token.* broker such as Dex/)
+})
+
+test('a 403 for a valid token names its claims, and the values that grants look at', async (t) => {
+  const grants = [
+    grant({ claims: { groups: 'staff' }, scopes: ['call'] }),
+    grant({ claims: { 'realm.roles': 'a' }, teamsClaim: 'unit' }),
+  ]
+  const settings = settingsOf([{ issuer: (await publish(t)).issuer }], grants)
+  const { sign } = open(t, settings)
+  const { url } = await gatewayOf(t, settings)
+  const refusal = async (claims: object): Promise<string> => {
+    const headers = { authorization: `Bearer ${await sign(claims)}` }
+    const response = await fetch(`${url}/v1/entities`, { headers })
+    assert.equal(response.status, 403)
+    return (await response.json()).message
+  }
+  assert.equal(
+    await refusal({ groups: ['/staff', 'sales'], realm: { roles: ['b'] }, email: 'private' }),
+    'the token of "someone" is valid, but matches no entry of access.grants; grants look at groups = ["/staff", "sales"], ' +
+      'realm.roles = ["b"], unit (missing); its claims are "iss", "aud", "sub", "exp", "groups", "realm", "email"',
+  )
+  assert.match(await refusal({ groups: 'staff' }), /lacks the scope search.*groups = \["staff"\].*its claims are "iss"/)
+  const many = Array.from({ length: 40 }, (_, at) => `${at}\n${'x'.repeat(100)}`)
+  const long = await refusal({
+    groups: many,
+    unit: many.slice(30),
+    ...Object.fromEntries(many.map((name) => [name, 1])),
+  })
+  assert.ok(long.length < 1_400 && !long.includes('\n'), long)
+  assert.match(long, /groups = \["0.*, \d+ more\].*unit = .*its claims are .* more$/)
+})
+
+test('the note of a login is its user name, or else its address or name', async (t) => {
+  const { sign, check } = open(t, settingsOf([{ issuer: (await publish(t)).issuer }]))
+  for (const [claims, note] of [
+    [{ preferred_username: 'user', email: 'address', name: 'name' }, 'user'],
+    [{ preferred_username: '', email: 'address', name: 'name' }, 'address'],
+    [{ email: ['address'], name: 'two\nlines' }, 'two\uFFFDlines'],
+    [{ name: 'n'.repeat(500) }, 'n'.repeat(LIMITS.tokenNoteCharsMax)],
+    [{}, undefined],
+  ] as const) {
+    const result = await check(sign(claims))
+    assert.equal(result.ok ? result.value.note : result.message, note)
   }
 })

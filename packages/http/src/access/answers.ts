@@ -22,7 +22,13 @@ export const sendDenial = (
       fail(absentCode, `not registered, or hidden from this caller: ${denial.message}`, denial.details),
     )
   setChallenge(shared, reply, denial)
-  return sendFailure(reply, denial)
+  return sendFailure(reply, withClaims(shared, reply, denial))
+}
+
+/** The holder of a login cannot see which of its claims have failed to give it a scope or a team. */
+const withClaims = ({ login }: HttpContext, { request }: FastifyReply, failure: Failure): Failure => {
+  const claims = failure.code === 'forbidden' ? login?.describeClaims(request.principal) : undefined
+  return claims === undefined ? failure : { ...failure, message: `${failure.message}; ${claims}` }
 }
 
 const setChallenge = ({ login, info, settings }: HttpContext, reply: FastifyReply, denial: Failure): void => {
@@ -50,5 +56,8 @@ export const shownToCaller = (shared: HttpContext, reply: FastifyReply, result: 
     if (rule !== 'no-store') reply.header('cache-control', `private, ${rule}`)
   }
   const mayRead = readDenial(shared, request, request.declared?.view) === undefined
-  return mayRead ? result : concealed(result, [request.url, ...request.principal.teams, bodyText(request)].join())
+  const shown = mayRead
+    ? result
+    : concealed(result, [request.url, ...request.principal.teams, bodyText(request)].join())
+  return shown.ok ? shown : withClaims(shared, reply, shown)
 }

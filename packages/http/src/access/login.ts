@@ -1,11 +1,14 @@
 /** What a node knows of the login by OpenID Connect. The module `login` implements it. */
 import type { IncomingHttpHeaders } from 'node:http'
+import type { Principal } from '@rollcall/core'
 import type { TokenSource } from './authenticator.ts'
 
 export interface Login {
   readonly tokens: TokenSource
   /** Audiences of the JSON Web Tokens that are meant for nodes. */
   readonly audiences: readonly string[]
+  /** Returns the claims of the caller's token in words, or undefined if this node has verified no login for it. */
+  describeClaims(principal: Principal): string | undefined
   /** Returns the parameters of `WWW-Authenticate` that tell a client where to log in. */
   challengeParameters(dialed: Dialed): Readonly<Record<string, string>>
   /** Returns the source for `connect-src` with which the dashboard can exchange its code for a token. */
