@@ -86,7 +86,8 @@ export const withApiServer = async (folder: string, work: (server: ApiServer) =>
     'authorization-mode': 'RBAC',
     'service-account-key-file': keyFile,
     'service-account-signing-key-file': keyFile,
-    'service-account-issuer': server,
+    // The default of kubeadm. It is only a name in tokens.
+    'service-account-issuer': 'https://kubernetes.default.svc.cluster.local',
     // A test can listen at the address of a Service.
     'service-cluster-ip-range': '127.88.0.0/20',
     'watch-cache': false,

@@ -4,9 +4,11 @@ import { spawn } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { atDesk, type Desk, type Ended, Running } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk, type Desk, type Ended, Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
+import { recipe } from '../e2e/support/login-recipes.ts'
 import { type ApiServer, withApiServer, withoutKubernetes } from './api-server.ts'
+import { checkAccounts } from './service-accounts.ts'
 
 const CHART = join(repoRoot, 'deploy/helm/rollcall')
 const VALUES = `
@@ -41,6 +43,7 @@ settings:
 `
 
 interface Pod {
+  readonly automountServiceAccountToken: boolean
   readonly terminationGracePeriodSeconds: number
   readonly containers: readonly [Container]
 }
@@ -59,7 +62,7 @@ const helm = (desk: Desk, ...args: readonly string[]): Promise<Ended> =>
 const deployed = async (desk: Desk, server: ApiServer, ...command: readonly string[]) => {
   const done = await helm(desk, ...command, `--kubeconfig=${server.kubeconfig}`)
   assert.equal(done.code, 0, done.stderr)
-  const path = '/apis/apps/v1/namespaces/default/statefulsets/registry'
+  const path = `/apis/apps/v1/namespaces/default/statefulsets/${command[1]}`
   const pod = (await server.read<{ spec: { template: { spec: Pod } } }>(path)).spec.template.spec
   const [{ args, env, ports }] = pod.containers
   const expanded = (text = ''): string => text.replace('$(POD_NAME)', 'registry-0')
@@ -108,6 +111,7 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
     'metrics.listen=0.0.0.0:9102',
   ])
   assert.deepEqual(three.pod.containers[0].envFrom, [{ secretRef: { name: 'registry-alerts' } }])
+  assert.equal(three.pod.automountServiceAccountToken, false, 'no issuer needs the token of the pod')
   assert.match(three.settings.join(), /registry-2\.registry-nodes/)
   assert.deepEqual([three.pod.terminationGracePeriodSeconds, three.metricsPort], [90, 9102])
   assert.equal(three.environment.NODE_OPTIONS, '--max-semi-space-size=16 --max-old-space-size=700')
@@ -124,6 +128,20 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
   assert.match(twice.stderr, /limits\.reads_per_address_per_minute is given twice/)
 }
 
-test('Kubernetes accepts the objects of the Helm chart, and the node its settings', { skip: withoutKubernetes() }, () =>
-  atDesk((desk) => withApiServer(desk.home, (server) => checkChart(desk, server))),
+const checkLogin = async (desk: Desk, server: ApiServer): Promise<void> => {
+  const values = desk.path('login.yaml')
+  await writeFile(values, recipe('Kubernetes', 'yaml'))
+  const { pod } = await deployed(desk, server, 'install', 'login', CHART, '--values', values)
+  await checkAccounts(desk, server, pod)
+}
+
+test('the Helm chart', { skip: withoutKubernetes() }, (t) =>
+  atBuiltDesk((desk) =>
+    withApiServer(desk.home, async (server) => {
+      await t.test('has objects that Kubernetes accepts, and settings that the node accepts', () =>
+        checkChart(desk, server),
+      )
+      await t.test('lets service accounts log in as docs/login.md says', () => checkLogin(desk, server))
+    }),
+  ),
 )

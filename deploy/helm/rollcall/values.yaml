@@ -20,6 +20,7 @@ clusterKeySecret: rollcall-cluster-key
 #       - claims: {groups: staff}
 #         scopes: [search]
 #   security.cors_origins: [https://example.org]
+# The pods get the token of their service account if an issuer here names its files, as in docs/login.md.
 settings: {}
 
 # Secret whose keys become variables of all nodes, for settings that are secrets: ROLLCALL_ALERTS_WEBHOOK_URL,

@@ -25,7 +25,8 @@ spec:
     metadata:
       labels: {{- include "rollcall.labels" . | nindent 8 }}
     spec:
-      automountServiceAccountToken: false
+      # A node needs the token of its pod only to fetch the keys of Kubernetes as an issuer.
+      automountServiceAccountToken: {{ get $settings "access.issuers" | contains "/run/secrets/kubernetes.io/serviceaccount/" }}
       {{- if not (kindIs "invalid" .Values.terminationGracePeriodSeconds) }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | toJson | trimAll "\"" }}
       {{- end }}
