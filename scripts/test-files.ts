@@ -57,6 +57,7 @@ const LONG = [
   'test/story/',
   'test/zynd/',
   'test/browser/dashboard',
+  'test/browser/keycloak',
   'test/e2e/',
   'packages/search/test/search-laws',
   'packages/simulator/',

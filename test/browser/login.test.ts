@@ -1,12 +1,7 @@
 /** Logs in to a private cluster at a real OpenID provider: with the dashboard in Chromium, and with the official MCP client. */
 import assert from 'node:assert/strict'
 import { after, before, type TestContext, test } from 'node:test'
-import {
-  Client,
-  type OAuthClientProvider,
-  StreamableHTTPClientTransport,
-  UnauthorizedError,
-} from '@modelcontextprotocol/client'
+import { Client, StreamableHTTPClientTransport, UnauthorizedError } from '@modelcontextprotocol/client'
 import { decodeJwt, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import type { Browser, Page } from 'playwright-core'
 import { atDesk } from '../../packages/cli/test/command.ts'
@@ -16,6 +11,7 @@ import { freePort } from '../e2e/support/free-port.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
 import { stretched, until } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+import { editor } from './editor.ts'
 import { browserMissing, launchBrowser } from './page.ts'
 
 const skip = browserMissing ?? providerMissing ?? false
@@ -163,32 +159,12 @@ test('the dashboard renews its token, and asks for a login when that ends', { sk
   await headline(page, 'This registry is private.')
 })
 
-/** Keeps in memory what an editor would keep on disk. */
-const editor = (open: (url: URL) => void): OAuthClientProvider => {
-  const kept: Record<string, never> = {}
-  const keep = (name: string) => (value: unknown) => void Object.assign(kept, { [name]: value })
-  const redirectUrl = `${callback.url}/`
-  return {
-    redirectUrl,
-    clientMetadata: { redirect_uris: [redirectUrl], token_endpoint_auth_method: 'none' },
-    clientInformation: () => kept.client,
-    saveClientInformation: keep('client'),
-    tokens: () => kept.tokens,
-    saveTokens: keep('tokens'),
-    codeVerifier: () => kept.verifier ?? '',
-    saveCodeVerifier: keep('verifier'),
-    discoveryState: () => kept.discovery,
-    saveDiscoveryState: keep('discovery'),
-    redirectToAuthorization: open,
-  }
-}
-
 test('the official MCP client finds the issuer and logs in, at a full node and at an edge node', {
   skip,
 }, async (t) => {
   for (const url of [full, edge]) {
     let authorization = ''
-    const authProvider = editor(({ href }) => {
+    const authProvider = editor(`${callback.url}/`, ({ href }) => {
       authorization = href
     })
     const transport = () => new StreamableHTTPClientTransport(new URL(`${url}/mcp`), { authProvider })

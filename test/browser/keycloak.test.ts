@@ -1,0 +1,172 @@
+/** Follows the recipe for Keycloak in docs/login.md, in a realm that is otherwise as Keycloak creates it. */
+import assert from 'node:assert/strict'
+import { mkdtemp, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, type TestContext, test } from 'node:test'
+import { Client, StreamableHTTPClientTransport, UnauthorizedError } from '@modelcontextprotocol/client'
+import type { Browser, Page } from 'playwright-core'
+import { Desk } from '../../packages/cli/test/command.ts'
+import { serve } from '../clients/support/mcp-servers.ts'
+import { freePort } from '../e2e/support/free-port.ts'
+import { createCheckout, outputOf, recipe } from '../e2e/support/login-recipes.ts'
+import { NodeProcess } from '../e2e/support/node-process.ts'
+import { stretched, until } from '../e2e/support/wait.ts'
+import { editor } from './editor.ts'
+import { type Keycloak, keycloakMissing, startKeycloak } from './keycloak.ts'
+import { browserMissing, headline, launchBrowser } from './page.ts'
+
+const skip = browserMissing ?? keycloakMissing() ?? false
+const PASSWORD = 'only for this test'
+const GROUPS = { engineer: ['staff', 'payments'], seller: ['staff', 'sales'], visitor: ['guests'] } as const
+type User = keyof typeof GROUPS
+
+const desk = new Desk(await mkdtemp(join(tmpdir(), 'rollcall-keycloak-')), [])
+/** Stands for the agent, the receiver of alerts, and the port at which an MCP client waits for its code. */
+const other = await serve({ '/': (_, response) => response.end('ok') })
+let keycloak: Keycloak
+let node: NodeProcess
+let browser: Browser
+let secret = ''
+
+const userJson = ([username, groups]: readonly [string, readonly string[]]): object => ({
+  ...{ username, groups, enabled: true, credentials: [{ type: 'password', value: PASSWORD }] },
+  // Keycloak would ask for these at the first login.
+  ...{ email: `${username}@example.com`, firstName: 'The', lastName: username },
+})
+
+before(async () => {
+  if (skip !== false) return
+  keycloak = await startKeycloak(desk.home)
+  const http = `127.0.0.1:${await freePort()}`
+  const adapted = (language: string): string =>
+    recipe('Keycloak', language)
+      .replaceAll('https://rollcall.example.com', `http://${http}`)
+      .replaceAll('https://login.example.com', keycloak.url)
+  await keycloak.create([
+    ['', { realm: 'acme', enabled: true }],
+    ['/acme/clients', JSON.parse(adapted('json'))],
+    ...[...new Set(Object.values(GROUPS).flat())].map((name) => ['/acme/groups', { name }] as const),
+    ...Object.entries(GROUPS).map((user) => ['/acme/users', userJson(user)] as const),
+  ])
+  const environment = { ROLLCALL_CONFIG: desk.path('node.toml') }
+  await writeFile(environment.ROLLCALL_CONFIG, adapted('toml'))
+  const settings = [`alerts.webhook_url=${other.url}/`]
+  node = await new NodeProcess({
+    name: 'node',
+    dataDir: desk.path('node'),
+    settings,
+    join: [],
+    environment,
+    http,
+  }).start()
+  await node.ready()
+  secret = await createCheckout(desk, node)
+  await outputOf(desk, node, ['team', 'create', 'sales', '--data', node.dataDir])
+  browser = await launchBrowser()
+})
+
+after(async () => {
+  await Promise.all([browser?.close(), node?.kill(), keycloak?.stop()])
+  await desk.clear()
+  other.close()
+})
+
+/** Each page has its own cookies. */
+const openPage = async (t: TestContext, url: string): Promise<Page> => {
+  const page = await browser.newPage()
+  t.after(() => page.close())
+  page.setDefaultTimeout(stretched(60_000))
+  await page.goto(url)
+  return page
+}
+
+const signIn = async (page: Page, user: User): Promise<void> => {
+  await page.locator('#username').fill(user)
+  await page.locator('#password').fill(PASSWORD)
+  await page.getByRole('button', { name: 'Sign In' }).click()
+}
+
+/** Logs in to the dashboard, and returns the token with which it asks the node. */
+const logIn = async (t: TestContext, user: User): Promise<{ readonly page: Page; readonly token: string }> => {
+  const page = await openPage(t, node.url)
+  await headline(page, 'This registry is private.')
+  await page.getByRole('button', { name: /^Log in at/ }).click()
+  const asked = page.waitForRequest((one) => one.url().startsWith(node.url) && 'authorization' in one.headers())
+  const [request] = await Promise.all([asked, signIn(page, user)])
+  return { page, token: request.headers().authorization?.replace('Bearer ', '') ?? '' }
+}
+
+const RUN = ['run', '--url', other.url, '--no-detect']
+const MUTE = ['alerts', 'mute', 'payments/checkout', '--for', '1h']
+const variablesWith = (token: string): Record<string, string> => ({
+  ROLLCALL_REGISTRY_URL: node.url,
+  ROLLCALL_SERVICE: secret,
+  ROLLCALL_TOKEN: token,
+})
+
+test('a member of a team logs in, starts an instance, mutes its service, and is named in the log', {
+  skip,
+}, async (t) => {
+  const { page, token } = await logIn(t, 'engineer')
+  await page.getByRole('link', { name: 'The engineer' }).waitFor()
+  const instance = desk.start(RUN, variablesWith(token))
+  const log = (): Promise<string> => outputOf(desk, node, ['audit', 'log', '--service', 'payments/checkout'], token)
+  const byEngineer = (deed: string): RegExp =>
+    new RegExp(` engineer \\(\\S+/realms/acme#\\S+\\) ${deed} payments/checkout`)
+  await until(30_000, 'registration', async () => {
+    assert.ok(!instance.hasEnded, instance.stderr)
+    return byEngineer('registered').test(await log())
+  })
+  await page
+    .getByRole('link', { name: /checkout/ })
+    .first()
+    .click()
+  await page.getByRole('button', { name: 'Mute alerts' }).click()
+  await page.getByRole('button', { name: 'Unmute' }).waitFor()
+  assert.match(await log(), byEngineer('muted'))
+  await outputOf(desk, node, ['alerts', 'unmute', 'payments/checkout'], token)
+  assert.match(await log(), byEngineer('unmuted'))
+  instance.kill('SIGKILL')
+})
+
+test('a member of another team can neither start an instance nor mute, and learns its groups', { skip }, async (t) => {
+  const { token } = await logIn(t, 'seller')
+  for (const command of [RUN, MUTE]) {
+    const { code, stderr } = await desk.call(command, variablesWith(token))
+    assert.equal(code, 4, stderr)
+    assert.match(stderr, /groups = \[[^\]]*"\/sales"/)
+  }
+})
+
+test('the dashboard tells a user without a grant which claims the token had', { skip }, async (t) => {
+  const { page } = await logIn(t, 'visitor')
+  const hasText = /matches no entry of access.grants.*groups = \["\/guests"\].*"preferred_username"/
+  await page.getByRole('alert').filter({ hasText }).waitFor()
+})
+
+test('the official MCP client logs in with the id of the client, and cannot register itself', { skip }, async (t) => {
+  let authorization = ''
+  const open = ({ href }: URL): void => {
+    authorization = href
+  }
+  const [url, client] = [new URL(`${node.url}/mcp`), new Client({ name: 'editor', version: '1' })]
+  t.after(() => client.close())
+  const unknown = new StreamableHTTPClientTransport(url, { authProvider: editor(`${other.url}/`, open) })
+  await assert.rejects(client.connect(unknown), /Trusted Hosts/)
+
+  const authProvider = editor(`${other.url}/`, open, { client_id: 'rollcall', issuer: `${keycloak.url}/realms/acme` })
+  const refused = new StreamableHTTPClientTransport(url, { authProvider })
+  await assert.rejects(client.connect(refused), UnauthorizedError)
+  assert.equal(new URL(authorization).searchParams.get('resource'), url.href)
+  const byName = new URL(authorization)
+  byName.searchParams.set('redirect_uri', `${other.url.replace('127.0.0.1', 'localhost')}/callback`)
+  assert.equal((await fetch(byName, { redirect: 'manual' })).status, 200, 'clients may also wait at localhost')
+  const page = await openPage(t, authorization)
+  await signIn(page, 'engineer')
+  await page.waitForURL(`${other.url}/**`)
+  await refused.finishAuth(new URL(page.url()).searchParams)
+  await client.connect(new StreamableHTTPClientTransport(url, { authProvider }))
+  const found = await client.callTool({ name: 'search_agents', arguments: { query: 'checkout' } })
+  assert.ok(!found.isError, JSON.stringify(found.content))
+})
