@@ -159,6 +159,7 @@ test('R4: the agent learns who called, and gets its own Authorization but no tok
   assert.deepEqual(await seenWith({ ...own, authorization: 'Basic YTpi' }), [...member, 'Basic YTpi'])
   assert.deepEqual(await seenWith({ ...own, authorization: 'Bearer rca_of-another-node' }), [...member, undefined])
   assert.deepEqual(await seenWith({ ...own, authorization: jwt(`${AUDIENCE}/`) }), [...member, undefined])
+  assert.deepEqual(await seenWith({ ...own, authorization: jwt(`${AUDIENCE}/mcp`) }), [...member, undefined])
   assert.deepEqual(await seenWith({ authorization: jwt('the-agent') }), ['anonymous', undefined, jwt('the-agent')])
 })
 
