@@ -101,7 +101,7 @@ const attemptsOf = ({ team, instance, agent }, options) => {
 }
 
 for (const policy of ['open', 'token', 'developers'])
-  test(`under the policy ${policy}, the keys of a team change nothing without a live token of it`, async (t) => {
+  test(`P6: under the policy ${policy}, the keys of a team change nothing without a live token of it`, async (t) => {
     const cluster = new LocalCluster()
     const receiver = createServer((_, response) => response.end()).listen(0, '127.0.0.1')
     await once(receiver, 'listening')

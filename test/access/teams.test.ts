@@ -85,7 +85,7 @@ test('the token of a team mutes and rotates for that team alone, and a rotation 
   await refused('alerts mute payments/checkout --for 2h', reader)
 })
 
-test('the log names who changed a service, to its team and to admins, and every reader can verify it', async () => {
+test('A2: the log names who changed a service, to its team and to admins, and every reader can verify it', async () => {
   const [own, other] = [await payments('--scope search'), await support()]
   const { stdout } = await say('audit log --service payments/checkout --since 1h', own)
   for (const sentence of [
@@ -196,7 +196,7 @@ test('a lost token is replaced by another with the same key, and a team that los
   await say('service info payments/checkout', first)
 })
 
-test('a rotation without an overlap holds against a later plain one that did not know of it', async () => {
+test('O10: a rotation without an overlap holds against a later plain one that did not know of it', async () => {
   const token = await payments()
   const options = { registries: [cluster.nodes[0].url], token, signer: Team.ofToken(token).signer }
   const { secret: leaked, service } = await new DeveloperClient(options).createService('vault')

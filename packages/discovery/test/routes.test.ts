@@ -29,7 +29,7 @@ test('every route has an access rule and an id of its own', async (t) => {
 
 test('routes for operators need their token, and edge nodes answer them themselves', async (t) => {
   const { gateway, url } = await startGateway(t, {}, OPERATOR)
-  const guarded = gateway.routes.filter(({ access }) => access === 'admin' || access === 'token')
+  const guarded = gateway.routes.filter(({ access }) => ['admin', 'token', 'team'].includes(access))
   assert.deepEqual(guarded.map(({ id }) => id).sort(), [
     'addPeer',
     'approveDeveloper',

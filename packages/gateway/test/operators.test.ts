@@ -89,7 +89,7 @@ test('only an admin can drain a node and revert it', async (t) => {
     drain: () => void drained++,
     resume: () => void drained--,
   }
-  const { url } = await startGateway(t, {}, change)
+  const { url, registry } = await startGateway(t, {}, change)
   const drain = (authorization?: string) =>
     fetch(`${url}/v1/admin/drain`, { method: 'POST', headers: authorization === undefined ? {} : { authorization } })
   assert.equal((await drain()).status, 401)
@@ -103,6 +103,7 @@ test('only an admin can drain a node and revert it', async (t) => {
   assert.equal((await fetch(`${url}/v1/admin/drain`, { method: 'DELETE' })).status, 401)
   assert.equal((await fetch(`${url}/v1/admin/drain`, undo)).status, 200)
   assert.equal(drained, 0)
+  assert.match(registry.deeds.join(), /^drain token:\S+,resume token:\S+$/)
   const without = await startGateway(t)
   const headers = { authorization: 'Bearer let-me-in' }
   assert.equal((await fetch(`${without.url}/v1/admin/drain`, { method: 'POST', headers })).status, 404)

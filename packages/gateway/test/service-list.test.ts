@@ -11,7 +11,15 @@ const idOf = (name: string) => serviceIdOf(OWNER, name)
 const serviceOf = (name: string, developerHandle: string): ServiceView => {
   const times = { registeredAtMs: WALL_MS, updatedAtMs: WALL_MS, expireMs: undefined }
   const identity = { id: idOf(name), name, publicKey: OWNER, developerId: developerIdOf(OWNER) }
-  const record: ServiceRecord = { kind: 'service', form: 'native', keys: [], bytes: OWNER, ...times, ...identity }
+  const record: ServiceRecord = {
+    kind: 'service',
+    form: 'native',
+    keys: [],
+    revokedKeys: [],
+    bytes: OWNER,
+    ...times,
+    ...identity,
+  }
   return { id: record.id, record, developerHandle, fqan: undefined, holdsName: true, rival: undefined, expireMs: 1 }
 }
 

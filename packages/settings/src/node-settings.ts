@@ -60,7 +60,7 @@ export const NODE_SETTINGS = [
     kind: 'flag',
     default: false,
     reason:
-      'Reads the client address from X-Forwarded-For. Enable only behind a proxy that sets this header: otherwise clients can forge their address.',
+      'Reads the client address from X-Forwarded-For, and the scheme from X-Forwarded-Proto. Enable only behind a proxy that sets the first: otherwise clients can forge their address.',
   },
   {
     key: 'http.mcp',

@@ -238,12 +238,15 @@ export class ScriptedRegistry implements Registry {
     forget: async (node) => (node === OTHER_NODE ? ok(node) : fail('not_found', `${node} is not listed`)),
   }
 
+  readonly deeds: string[] = []
   readonly audit: AuditChain = {
     links: async ({ after, limit }) => this.links.filter(({ number }) => number > after).slice(0, limit),
     verify: () => {
       this.verifications++
       return this.onVerify()
     },
+    record: ({ action }, { caller }) => void this.deeds.push(`${action} ${caller?.subject}`),
+    changes: async () => ({ changes: [], hasMore: false, unanswered: [] }),
   }
 
   readonly events: Events = {
