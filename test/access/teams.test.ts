@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { DeveloperClient, nobleSigner, RollcallClient, Team } from '@rollcall/client'
 import { startInstance, Tunnel } from '@rollcall/client/node'
+import { KEY_PROOF_HEADER, OPERATOR_PROOF_HEADER, signKeyProof, signOperatorProof } from '@rollcall/protocol'
 import { freePort } from '../e2e/support/free-port.ts'
 import { runPython, withoutPython } from '../e2e/support/python-sources.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -34,10 +35,10 @@ after(async () => {
 })
 
 const start = async (token, name, { node = 0, ...options } = {}) => {
-  const registries = [cluster.nodes[node].url]
+  const [registries, patient] = [[cluster.nodes[node].url], { attemptTimeoutMs: 60_000, deadlineMs: 60_000 }]
   const instance = await startInstance(
     { name, entity_url: 'http://127.0.0.1:1' },
-    { token, registries, log: () => {}, ...options },
+    { token, registries, log: () => {}, ...patient, ...options },
   )
   running.push(instance)
   return instance
@@ -248,6 +249,19 @@ test('the cluster key removes by name without a token, and says what the removal
   await assert.rejects(start(token, 'tickets'), /was revoked/)
   const legacy = JSON.parse((await say('team list --json')).stdout).teams[0].developer_id
   assert.match((await say(`remove ${legacy}`)).stderr, /ends 1 service \(ledger\) and 2 instances with their history/)
+  assert.equal((await say('team remove legacy')).stdout, 'removed the team legacy', 'its tokens were left')
+})
+
+test('a proof of the cluster key counts for the request that it signs, and for no other', async () => {
+  const url = `${cluster.nodes[1].url}/v1/teams`
+  const headers = {
+    [OPERATOR_PROOF_HEADER]: signOperatorProof(await cluster.key(), { method: 'GET', url, body: '' }, Date.now()),
+  }
+  assert.equal((await fetch(url, { headers })).status, 200)
+  for (const other of [`${url}?a`, url.replace('teams', 'audit/log')])
+    assert.equal((await (await fetch(other, { headers })).json()).error, 'signature_invalid')
+  const old = { [KEY_PROOF_HEADER]: signKeyProof(await cluster.key(), Date.now()) }
+  assert.equal((await fetch(url, { headers: old })).status, 401)
 })
 
 test('the log says which node did not answer', async () => {
@@ -256,4 +270,6 @@ test('the log says which node did not answer', async () => {
   assert.equal(code, 5)
   assert.match(stdout, /at b$/m)
   assert.match(stderr, /no answer from c;/)
+  const partial = await cluster.command(`token revoke ${await payments()} --remove-entries`)
+  assert.deepEqual([partial.code, /may have registered further entries/.test(partial.stderr)], [5, true])
 })

@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
+import { nameProblem } from '@rollcall/protocol'
 import { Desk } from '../../packages/cli/test/command.ts'
+import { serviceNameOf } from '../../packages/watcher/src/loop/teams.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -152,6 +154,14 @@ test('one watcher serves the teams of its tokens, and an entry moves with its `t
   await stop(watcher)
 })
 
+test('names that no service can have are adapted, and stay apart', () => {
+  const names = ['Café.v2', '2fa', 'C++ API', 'C# API', '検索', 'Платежи', `${'a'.repeat(40)}1`, `${'a'.repeat(40)}2`]
+  const adapted = names.map((name) => serviceNameOf('payments', name))
+  assert.deepEqual(adapted.slice(0, 2), ['cafe-v2', 'payments-2fa'])
+  assert.equal(new Set(adapted).size, names.length)
+  assert.deepEqual(adapted.filter(nameProblem), [])
+})
+
 test('a label chooses a team only where the watcher allows it for the project', async (t) => {
   const desk = newDesk()
   const engine = await mockEngine({})
@@ -169,11 +179,20 @@ test('a label chooses a team only where the watcher allows it for the project', 
     c: container('desk', 'intruder', 'payments'),
     d: container('lab', 'stray', 'payments'),
     e: container('shared', 'chosen', 'support'),
+    f: { ...container('desk', 'twin'), 'rollcall.name': 'ledger-api', 'rollcall.id': 'one' },
+    g: { ...container('shop', 'twin'), 'rollcall.name': 'ledger-api', 'rollcall.id': 'one' },
   })
   const places = ['--team', 'payments=shop,shared', '--team', 'support=desk,shared']
   const environment = { DOCKER_HOST: engine.host, ROLLCALL_TOKEN: `${payments} ${support}` }
   const watcher = desk.start(['run', '--docker', '--key', desk.path('key.json'), ...places], environment)
-  for (const name of ['payments/web', 'support/web', 'support/intruder', 'support/chosen'])
+  for (const name of [
+    'payments/web',
+    'support/web',
+    'support/intruder',
+    'support/chosen',
+    'support/ledger-api',
+    'payments/ledger-api',
+  ])
     await shows(name, healthy(1))
   await watcher.printed(/rollcall.team has no effect: the team payments is not allowed for desk/)
   await watcher.printed(

@@ -76,8 +76,8 @@ export class TeamService {
     const evidence = details?.service_keys
     const wasRemoved =
       details?.removed_ms !== undefined || (isJsonObject(evidence) && evidence.kind === 'remove_service')
-    // Running programs would otherwise undo every removal.
-    if (wasRemoved && !this.#isStarting) return false
+    // Running programs would otherwise undo the end of a service or of its key.
+    if (!this.#isStarting && (wasRemoved || code === 'secret_revoked')) return false
     const { clock = systemClock, random = systemRandom } = options
     const client = new RollcallClient({ ...options, signer: this.#team })
     const owner = new ServiceOwner({ client, signer: this.#team, clock, random, isTeam: async () => true })

@@ -5,7 +5,7 @@
 
 import type { Clock } from '@rollcall/core'
 import { type Answer, ConnectionPool, OutboundError, send } from '@rollcall/outbound'
-import { ERRORS, isWellFormedJson, type JsonObject, parseJsonObject } from '@rollcall/protocol'
+import { ERRORS, isWellFormedJson, type JsonObject, parseJsonObject, withoutTeamKey } from '@rollcall/protocol'
 
 /** Requests to a link that does not answer would otherwise pile up. */
 const RUNNING_MAX = 256
@@ -85,7 +85,7 @@ export class LinkClient {
       // Keeps the link from granting the rights of this node's network to the callers of this node.
       via: '1.1 rollcall-link',
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-      ...(this.#token === '' ? {} : { authorization: `Bearer ${this.#token}` }),
+      ...(this.#token === '' ? {} : { authorization: `Bearer ${withoutTeamKey(this.#token)}` }),
     }
     const request = { url: this.#url + path, method: body ? 'POST' : 'GET', body: body && JSON.stringify(body) }
     try {

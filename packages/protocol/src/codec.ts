@@ -175,6 +175,11 @@ export class Reader {
     return this.#left === 1
   }
 
+  /** Returns true if a field is left. Used for fields that earlier releases do not send. */
+  hasMore(): boolean {
+    return this.#left > 0
+  }
+
   /** Rejects additional fields, because a message must have only one encoding. */
   end(): void {
     if (this.#left > 0) reject('unexpected additional fields')

@@ -53,7 +53,7 @@ const unescaped = (text: string): Uint8Array =>
     text.split(/%([0-9a-f]{2})/i).flatMap((part, at) => (at % 2 === 1 ? [Number.parseInt(part, 16)] : [...utf8(part)])),
   )
 
-const isLoopback = (host: string): boolean =>
+export const isLoopback = (host: string): boolean =>
   /(?:^|\.)localhost$/.test(host) || /^(?:127\.|::1$|0\.0\.0\.0$|::$)/.test(parseIp(host)?.address ?? '')
 
 /** An entry is `*`, a domain with its subdomains, an address or a network. Domains and addresses may have a port. */

@@ -26,6 +26,7 @@ export const DOMAINS = {
   caller: 'rollcall/caller/1',
   tunnel: 'rollcall/tunnel/1',
   watcher: 'rollcall/watcher/1',
+  operator: 'rollcall/operator/1',
   team_key: 'rollcall/team-key/1',
   instances_key: 'rollcall/instances-key/1',
 } as const

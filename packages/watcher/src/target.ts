@@ -111,3 +111,6 @@ export interface SelfListener {
 export const WATCH_LABEL = 'rollcall.watch'
 
 export const keyOf = ({ name, id }: Pick<Target, 'name' | 'id'>): string => JSON.stringify([foldText(name), id])
+
+/** Sources keep the targets of different projects apart, because they do not know whose labels count. */
+export const keyInPlace = (target: Target): string => `${target.place} ${keyOf(target)}`

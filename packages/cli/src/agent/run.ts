@@ -1,9 +1,9 @@
 /** `rollcall run` for one entity: turns the options into a target, and the end of the loop into an exit code. */
 import { RollcallError } from '@rollcall/client'
-import { withoutQuotes } from '@rollcall/identity/node'
-import { entityIdOf, withoutTeamKey } from '@rollcall/protocol'
+import { entityIdOf } from '@rollcall/protocol'
 import { Wrapper } from '@rollcall/watcher/command'
 import { registrationToken } from '../credentials/admin-token.ts'
+import { tokensForChild } from '../credentials/token-text.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
 import type { EndpointOptions } from './endpoint-options.ts'
@@ -43,11 +43,9 @@ export const runOne = async (context: Context, words: readonly string[], options
     expose === undefined
       ? undefined
       : await prepareTunnel({ ...client, signer, type, expose, allow, log: output.log }, output.onRetry)
-  // The program may read and call with the token, but it has no use for the key of the team.
-  const inherited = context.team && context.environment.ROLLCALL_TOKEN
   const variables = async () => ({
     ROLLCALL_SERVICE: undefined,
-    ...(inherited !== undefined && { ROLLCALL_TOKEN: withoutTeamKey(withoutQuotes(inherited.trim())) }),
+    ...tokensForChild(context.environment),
     ROLLCALL_ENTITY_ID: id,
     ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, { id, signer })),
     ...(tunnel && { ROLLCALL_RELAY_URL: tunnel.url }),

@@ -26,9 +26,7 @@ export const auditLog = (command: Command) => {
   )
   return async (context: Context, options: Options): Promise<number> => {
     const { service, since, limit } = options
-    // With a token, the caller means to act as its holder.
-    if (context.token === undefined || (options.data ?? options.config) !== undefined)
-      await clusterKeyIfAny(context, options)
+    await clusterKeyIfAny(context, options)
     const query = {
       limit: String(limit),
       ...(service !== undefined && { service }),

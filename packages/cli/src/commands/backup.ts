@@ -1,5 +1,6 @@
 import { errorOfAnswer, proxiedFetch, RollcallError } from '@rollcall/client'
 import type { BackupSummary } from '@rollcall/data'
+import { withoutTeamKey } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { withBackups } from '../local/backup-failure.ts'
@@ -62,7 +63,7 @@ async function* bytesFrom(registry: string, token: string): AsyncGenerator<Uint8
 
 const fetched = async (url: string, token: string, registry: string): Promise<Response> => {
   try {
-    return await proxiedFetch(url, { headers: { authorization: `Bearer ${token}` }, redirect: 'error' })
+    return await proxiedFetch(url, { headers: { authorization: `Bearer ${withoutTeamKey(token)}` }, redirect: 'error' })
   } catch (error) {
     const cause = error instanceof Error ? (error.cause ?? error) : error
     const reason = cause instanceof Error ? cause.message : String(cause)

@@ -1,6 +1,6 @@
 /** Shared by the commands that sign with the cluster key. */
 import type { Config } from '@rollcall/node'
-import type { Signer } from '@rollcall/protocol'
+import { isLoopback, type Signer } from '@rollcall/protocol'
 import { type DataOptions, nodeConfig } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -27,9 +27,15 @@ export const clusterKey = async (context: Context, options: DataOptions): Promis
   return key
 }
 
-/** For reads that a token allows too. The key is required only where the options name it. */
+/**
+ * For reads that a token allows too. Unless the options name the key, it is optional, and used only at this machine: the
+ * registry of someone else could repeat the request here.
+ */
 export const clusterKeyIfAny = async (context: Context, options: DataOptions): Promise<void> => {
+  const isNamed = (options.data ?? options.config) !== undefined
+  const isHere = context.registries.urls.every((url) => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')))
+  if (!isNamed && (!isHere || context.token !== undefined)) return
   await clusterKey(context, options).catch((error: unknown) => {
-    if (!(error instanceof UsageError) || (options.data ?? options.config) !== undefined) throw error
+    if (isNamed || !(error instanceof UsageError)) throw error
   })
 }

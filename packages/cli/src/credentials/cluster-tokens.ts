@@ -84,13 +84,11 @@ export const revokeClusterToken = (context: Context, options: DataOptions, token
 export const isClusterTokenId = (text: string): boolean => text.length === TOKEN_ID_CHARS && /^[0-9a-f]+$/.test(text)
 
 /** Returns a client that proves the cluster key, so that no token is needed to create the first one. */
-const keyHolder = async (context: Context, options: DataOptions): Promise<RollcallClient> => {
-  await clusterKey(context, options)
-  return context.client()
-}
+const keyHolder = async (context: Context, options: DataOptions): Promise<RollcallClient> =>
+  context.client(await clusterKey(context, options))
 
 /** Explains a denial of a request that proves the cluster key. */
-export const withOwnKey = <T>(request: Promise<T>): Promise<T> =>
+const withOwnKey = <T>(request: Promise<T>): Promise<T> =>
   request.catch((error: unknown) => {
     const isDenied = error instanceof RollcallError && (error.code === 'unauthenticated' || error.code === 'forbidden')
     throw isDenied ? foreignKey(error) : error

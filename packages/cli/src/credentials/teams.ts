@@ -17,7 +17,6 @@ import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { clusterKey } from './cluster-key.ts'
-import { withOwnKey } from './cluster-tokens.ts'
 
 export interface TeamKeyOptions extends DataOptions {
   readonly fromKey?: string
@@ -53,9 +52,12 @@ export const teamKey = async (
 
 /** @throws CommandError if the node is too old to have teams. */
 export const listTeams = async (context: Context): Promise<readonly ListedTeam[]> => {
-  const { teams } = await withOwnKey(context.client().read('/v1/teams')).catch(async (error: unknown) => {
-    throw error instanceof RollcallError && error.http === 404 ? await oldNodes(context, error) : error
-  })
+  const { teams } = await context
+    .client()
+    .read('/v1/teams')
+    .catch(async (error: unknown) => {
+      throw error instanceof RollcallError && error.http === 404 ? await oldNodes(context, error) : error
+    })
   return (Array.isArray(teams) ? teams : []).filter((team): team is ListedTeam => isJsonObject(team))
 }
 

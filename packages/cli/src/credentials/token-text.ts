@@ -1,5 +1,6 @@
 import { withoutQuotes } from '@rollcall/identity/node'
 import { CLUSTER_TOKEN_PREFIX, parseTeamToken } from '@rollcall/protocol'
+import type { Environment } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
 
 /** Returns a token without what users copy along with it; undefined for an empty text. @throws UsageError if it is invalid. */
@@ -28,3 +29,12 @@ export const tokensIn = (text: string | undefined, source: string): readonly str
     (word) => tokenIn(word, source) ?? [],
   )
 }
+
+/** Returns the variables with tokens, without the keys of teams. A wrapped program may read and call, but has no use for those. */
+export const tokensForChild = (environment: Environment): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    ['ROLLCALL_TOKEN', 'ROLLCALL_ADMIN_TOKEN'].flatMap((name) => {
+      const text = environment[name]
+      return text === undefined ? [] : [[name, text.replace(/(rcc_[\w-]+)\.[\w.-]*/g, '$1')]]
+    }),
+  )

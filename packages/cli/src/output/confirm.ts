@@ -10,7 +10,7 @@ export interface ConfirmOptions {
 
 export const withYesOption = (command: Command): Command => command.option('--yes', 'do not ask at a terminal')
 
-export const canAsk = (context: Context): boolean => context.hasScreen && process.stdin.isTTY === true
+const canAsk = (context: Context): boolean => context.hasScreen && process.stdin.isTTY === true
 
 /** Returns false without a terminal. */
 export const isAffirmed = async (context: Context, question: string): Promise<boolean> => {

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { type ClientOptions, proxiedFetch, RollcallClient, Team } from '@rollcall/client'
 import { type KeyPair, nativeSigner, parsePath, readKeyFile, readTextFile } from '@rollcall/identity/node'
-import { KEY_PROOF_HEADER, type Signer, signKeyProof } from '@rollcall/protocol'
+import { OPERATOR_PROOF_HEADER, type Signer, signOperatorProof } from '@rollcall/protocol'
 import { tokenIn, tokensIn } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
@@ -95,12 +95,13 @@ export class Context {
     return { registries, onWarning: (text) => this.warn(text), ...this.#proof }
   }
 
-  /** Adds a proof of this key to the requests of all later clients. */
+  /** Adds a proof of the cluster key to the requests of all later clients. */
   prove(key: Signer): void {
     this.#proof = {
       fetch: (url, init) => {
         const headers = new Headers(init.headers)
-        headers.set(KEY_PROOF_HEADER, signKeyProof(key, this.nowMs()))
+        const request = { method: init.method ?? 'GET', url: new URL(url).href, body: String(init.body ?? '') }
+        headers.set(OPERATOR_PROOF_HEADER, signOperatorProof(key, request, this.nowMs()))
         return proxiedFetch(url, { ...init, headers })
       },
     }

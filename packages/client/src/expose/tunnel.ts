@@ -38,6 +38,8 @@ const BACKOFF = { baseMs: 100, capMs: 10_000 }
 /** Time for running calls after `stop`. */
 const STOP_MS = 2_000
 
+const NOT_SENT = '; yours goes only to the registries that you name, so name this one too'
+
 export class Tunnel {
   readonly #options: TunnelOptions
   readonly #client: RollcallClient
@@ -129,7 +131,8 @@ export class Tunnel {
       void connection.closed.then(() => this.#connections.delete(connection))
       const reason = await connection.left
       if (signal.aborted) return
-      if (failures < roster.urls.length) log?.(`[relay] no tunnel at ${registry}: ${reason}`)
+      const withheld = this.#options.token && !this.#isChosen(registry) && reason.includes('token') ? NOT_SENT : ''
+      if (failures < roster.urls.length) log?.(`[relay] no tunnel at ${registry}: ${reason}${withheld}`)
       roster.advance()
       await pause(systemClock, backoffMs(Math.floor(failures++ / roster.urls.length), Math.random(), BACKOFF), signal)
     }

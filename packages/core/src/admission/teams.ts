@@ -1,5 +1,5 @@
 import { compareText, type DeveloperId, type Failure, fail, type SignedDecision } from '@rollcall/protocol'
-import { ANONYMOUS, allows, type Principal, writesFor } from '../ports/registry/principal.ts'
+import { ANONYMOUS, isOperator, type Principal, writesFor } from '../ports/registry/principal.ts'
 
 export interface ManagedTeam {
   readonly id: DeveloperId
@@ -30,7 +30,7 @@ export class ManagedTeams {
   /** Returns the failure for a caller that has a key of this developer or of one of its entities, but no right to use it. */
   denial(id: DeveloperId | undefined, caller: Principal, use: 'write' | 'read' = 'write'): Failure | undefined {
     const team = this.get(id)
-    if (team === undefined || caller.hasClusterKey || allows(caller, 'admin')) return undefined
+    if (team === undefined || isOperator(caller)) return undefined
     if (use === 'write' ? writesFor(caller, team.id) : caller.teams.includes(team.id)) return undefined
     const remedy = `the team ${team.name} needs a live token, which \`rollcall team token ${team.name}\` creates`
     const { rejection } = caller

@@ -1,5 +1,5 @@
 /** `GET /v1/audit/log`: who changed what, from the audit chains of all nodes (A2). */
-import { allows, type ChangeFilter, type LoggedChange, type Principal, type Registry } from '@rollcall/core'
+import { type ChangeFilter, isOperator, type LoggedChange, type Principal, type Registry } from '@rollcall/core'
 import { field, inQuery, scopeDenial } from '@rollcall/http'
 import { base16, fail, foldHandle, ok, quoteText, type Result } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
@@ -32,8 +32,6 @@ const LogSchema = Type.Object({
   has_more: Type.Boolean({ description: 'Older changes may match too.' }),
   unanswered: Type.Array(NodeSchema, { description: 'Nodes whose changes are missing.' }),
 })
-
-const isOperator = (caller: Principal): boolean => caller.hasClusterKey === true || allows(caller, 'admin')
 
 export const auditLogRoute: Route = route({
   id: 'listChanges',

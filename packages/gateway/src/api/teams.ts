@@ -30,12 +30,15 @@ export const teamRoutes: readonly Route[] = [
       responses: { 200: Type.Object({ teams: Type.Array(TeamSchema) }) },
     },
     handler: async ({ context }) => {
-      const { cluster } = context.registry
+      const { cluster, names } = context.registry
       const nowMs = context.clock.wallMs()
       const live = cluster.tokens.list().filter(({ expiresAtMs }) => expiresAtMs === undefined || expiresAtMs > nowMs)
       const tokens = new Map<string, number>()
       for (const id of live.flatMap(({ teams }) => teams)) tokens.set(id, (tokens.get(id) ?? 0) + 1)
-      const teams = cluster.teams.list().filter(({ id, sinceMs }) => !cluster.voids(id, sinceMs))
+      // `rollcall remove` leaves the tokens, with which the team can return.
+      const exists = ({ id, sinceMs }: ManagedTeam): boolean =>
+        !cluster.voids(id, sinceMs) || tokens.has(id) || names.handleOf(id) !== undefined
+      const teams = cluster.teams.list().filter(exists)
       return ok({ teams: await Promise.all(teams.map((team) => teamJson(context, team, tokens.get(team.id) ?? 0))) })
     },
   }),

@@ -126,7 +126,7 @@ const decodeStatement = (payload: Uint8Array): Result<Statement> =>
     const [address, isDenied] = [reader.text('address', 64), reader.uint('denied', 1) === 1]
     const subject = reader.text('subject', SUBJECT_CHARS_MAX)
     const rights = { subject, scopes: readScopes(reader), teams: readTeams(reader) }
-    const { note = '', memberOf = [] } = reader.isLast() ? reader.nested('person', readPerson) : {}
+    const { note = '', memberOf = [] } = reader.hasMore() ? reader.nested('person', readPerson) : {}
     reader.skipRest()
     const unbound = memberOf.length > 0 && { teams: memberOf, registersUnder: [] }
     const principal = subject === ANONYMOUS.subject ? ANONYMOUS : holder({ ...rights, note, ...unbound })

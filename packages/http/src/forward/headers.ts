@@ -1,12 +1,20 @@
 /** Selects the headers that an edge node passes on. */
 import type { IncomingHttpHeaders } from 'node:http'
-import { KEY_PROOF_HEADER } from '@rollcall/protocol'
+import { KEY_PROOF_HEADER, OPERATOR_PROOF_HEADER } from '@rollcall/protocol'
 import { CALLER_HEADER } from '../access/forwarded-caller.ts'
 
 /** Marks passed requests (RFC 9110 §7.6.3), so that two edge nodes cannot pass one in circles. */
 export const VIA = '1.1 rollcall-edge'
 
-const REQUEST = ['accept', 'content-type', 'if-none-match', 'last-event-id', 'user-agent', KEY_PROOF_HEADER]
+const REQUEST = [
+  'accept',
+  'content-type',
+  'if-none-match',
+  'last-event-id',
+  'user-agent',
+  KEY_PROOF_HEADER,
+  OPERATOR_PROOF_HEADER,
+]
 /** Signatures of Zynd's clients (zynd-wire.md S2b, S3). Tokens of operators must not reach another machine. */
 const SIGNATURE = /^bearer(-dev)?[ \t]+ed25519:/i
 /** Headers for one connection, and those that this node sets itself. */

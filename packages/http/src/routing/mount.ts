@@ -1,10 +1,10 @@
 /** Serves declared routes: availability → access → full node (F3a) → path, query, body → readiness → policy → handler. */
 
-import { fail, ok, type Result } from '@rollcall/protocol'
+import { fail, OPERATOR_PROOF_HEADER, ok, type Result } from '@rollcall/protocol'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { endWithToken, sendDenial, shownToCaller } from '../access/answers.ts'
 import { routeDenial } from '../access/gate.ts'
-import { hasKeyProof, isOwner, provenCaller } from '../access/owner.ts'
+import { isOwner, mayBeOwner, provenCaller } from '../access/owner.ts'
 import type { HttpContext } from '../context.ts'
 import type { Forwarder } from '../forward/forwarder.ts'
 import { originFailure } from '../server/cors.ts'
@@ -42,15 +42,9 @@ export const mountRoute = <Context extends HttpContext>(
     handler: async (request, reply) => {
       if (headers !== undefined) reply.headers(headers)
       if (disabled !== undefined) return sendFailure(reply, fail('not_found', disabled))
-      const hasProof = hasKeyProof(request)
-      if (hasProof) {
-        const caller = await provenCaller(shared, request)
-        if (!caller.ok) return sendFailure(reply, caller)
-        request.principal = caller.value
-      }
+      if (request.headers[OPERATOR_PROOF_HEADER] !== undefined) request.principal = await provenCaller(shared, request)
       const denial = routeDenial(shared, request, declared)
-      if (denial !== undefined && !(hasProof && declared.isOwner !== undefined))
-        return sendDenial(shared, reply, declared, denial)
+      if (denial !== undefined && !mayBeOwner(declared, request)) return sendDenial(shared, reply, declared, denial)
       const foreign = declared.checksOrigin && originFailure(request, shared.settings.security.corsOrigins)
       if (foreign !== undefined) return send(reply, foreign)
       if (declared.endless !== undefined) endWithToken(shared, reply)

@@ -96,6 +96,7 @@ export class Tunnels {
       if (denial !== undefined) {
         socket.send(errorFrame(denial))
         socket.terminate()
+        continue
       }
       if (connection.id === undefined || nowMs - connection.pingedMs < PING_MS) continue
       // Compares with the last ping, so that a pause of this process drops nobody. Pongs can be queued by pings, too.

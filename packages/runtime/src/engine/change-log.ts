@@ -5,6 +5,7 @@ import {
   type ChangeFilter,
   type ChangeList,
   type Clock,
+  type Log,
   type LoggedChange,
   type Mesh,
   type RegistryState,
@@ -30,6 +31,7 @@ export interface ChangeLogInit {
   readonly store: Store
   readonly mesh: Mesh
   readonly clock: Clock
+  readonly log: Log
   readonly settings: { readonly name: string }
 }
 
@@ -39,6 +41,13 @@ interface Found {
   /** Older rows were not read. */
   readonly isCut: boolean
 }
+
+interface Line {
+  queue: Promise<unknown>
+  waiting: number
+}
+
+const newLine = (): Line => ({ queue: Promise.resolve(), waiting: 0 })
 
 const SCAN_MS = 8_000
 const TIMEOUT_MS = 12_000
@@ -53,8 +62,8 @@ const ROWS_MAX = 1_000
 
 export class ChangeLog {
   readonly #init: ChangeLogInit
-  #queue: Promise<unknown> = Promise.resolve()
-  #waiting = 0
+  /** Only operators ask for the entries of a token, and readers must not hold them up. */
+  readonly #lines: Readonly<Record<'readers' | 'operators', Line>> = { readers: newLine(), operators: newLine() }
 
   constructor(init: ChangeLogInit) {
     this.#init = init
@@ -72,7 +81,11 @@ export class ChangeLog {
     const answers = await Promise.allSettled(
       nodes.map(({ id }) => (id === state.self ? this.#scanInTurn(filter) : this.#ask(id, filter))),
     )
-    const found = answers.map((answer) => (answer.status === 'fulfilled' ? answer.value : undefined))
+    const found = answers.map((answer, at) => {
+      if (answer.status === 'fulfilled') return answer.value
+      this.#init.log.debug('a node did not tell its changes', { node: nodes[at]?.id, error: answer.reason })
+      return undefined
+    })
     const changes = nodes
       .flatMap((node, at) => (found[at]?.rows ?? []).flatMap((row) => loggedIn(row, node) ?? []))
       .sort((one, other) => other.atMs - one.atMs)
@@ -105,19 +118,22 @@ export class ChangeLog {
     return found.value
   }
 
-  /** A scan can read a million rows. Only one runs at a time, and a pause as long follows it. */
+  /** A scan can read a million rows. Those of readers run one at a time, each followed by a pause as long. */
   #scanInTurn(filter: ChangeFilter): Promise<Found> {
     const { clock } = this.#init
-    if (this.#waiting === WAITING_MAX) return Promise.reject(new Error('too many scans of the audit log'))
-    this.#waiting++
+    const line = this.#lines[filter.registeredBy === undefined ? 'readers' : 'operators']
+    if (line.waiting === WAITING_MAX) return Promise.reject(new Error('too many scans of the audit log'))
+    line.waiting++
+    // The wait counts, so that the answer arrives in time, and says that it is cut.
+    const endMs = clock.monotonicMs() + SCAN_MS
     let startedMs = 0
-    const found = this.#queue.then(() => {
+    const found = line.queue.then(() => {
       startedMs = clock.monotonicMs()
-      return this.#scan(filter, startedMs + SCAN_MS)
+      return this.#scan(filter, endMs)
     })
-    this.#queue = Promise.allSettled([found]).then(() => {
-      this.#waiting--
-      return this.#pause(clock.monotonicMs() - startedMs)
+    line.queue = Promise.allSettled([found]).then(() => {
+      line.waiting--
+      return this.#pause(line === this.#lines.readers ? clock.monotonicMs() - startedMs : 0)
     })
     return found
   }

@@ -188,7 +188,7 @@ export class Entry {
     if (this.#isUp === undefined && entity.verdict !== undefined) this.#verdictText = JSON.stringify(entity.verdict)
     this.#isOnlyVerdict &&= this.publisher.isDue
     this.#note('registry', problem)
-    if (lacksDeveloper) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
+    if (lacksDeveloper && this.team === undefined) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
   }
 
   #note(topic: Topic, text: string | undefined): void {

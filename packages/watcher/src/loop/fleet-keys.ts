@@ -1,6 +1,6 @@
 /** The entries of a fleet. The registry is their only memory: a label finds them, and their keys are derived. */
 import { createHmac } from 'node:crypto'
-import type { EntityFields, SearchHit } from '@rollcall/client'
+import type { EntityFields, SearchHit, Token } from '@rollcall/client'
 import { developerProof } from '@rollcall/identity'
 import { nativeSigner } from '@rollcall/identity/node'
 import { entityIdOf, foldText, ID_LABEL, type Signer, watcherProofJson } from '@rollcall/protocol'
@@ -91,14 +91,23 @@ export class FleetKeys {
   }
 
   /** Returns the entries of one source, or of all. @throws RollcallError */
-  listed(registry: Registry, source: string | undefined, signal?: AbortSignal): Promise<readonly Listed[]> {
+  listed(
+    registry: Registry,
+    source: string | undefined,
+    signal?: AbortSignal,
+    token?: Token,
+  ): Promise<readonly Listed[]> {
     const label = source === undefined ? WATCH_LABEL : `${WATCH_LABEL}:${this.#markOf(source)}`
-    return registry.ask(undefined, async (client) => {
-      const found: Listed[] = []
-      for await (const hit of client.searchAll({ labels: [label], status: 'any', limit: PAGE }, signal && { signal }))
-        found.push(...this.#own(hit))
-      return found
-    })
+    return registry.ask(
+      undefined,
+      async (client) => {
+        const found: Listed[] = []
+        for await (const hit of client.searchAll({ labels: [label], status: 'any', limit: PAGE }, signal && { signal }))
+          found.push(...this.#own(hit))
+        return found
+      },
+      token,
+    )
   }
 
   #registration(signer: Signer, developer = this.#identity.developer): Omit<RecordRules, 'fieldsOf'> {
@@ -117,7 +126,7 @@ export class FleetKeys {
     const key = keyOf({ name: labels?.[NAME_LABEL] ?? name, id })
     const isOwn = entityIdOf('agent', this.signerOf(key).publicKey) === entityId
     const isActive = status === 'active' && suspect !== true
-    return isOwn ? [{ key, name, id, isActive, developerId: String(hit.developer_id) }] : []
+    return isOwn ? [{ key, name, id, isActive, developerId: String(hit.developer_id ?? '') }] : []
   }
 
   #markOf(source: string): string {

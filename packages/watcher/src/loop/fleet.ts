@@ -1,6 +1,6 @@
 /** The entries of one source. It adds, changes and deregisters them as the source says. */
 import { setMaxListeners } from 'node:events'
-import { RollcallError } from '@rollcall/client'
+import { RollcallError, type Token } from '@rollcall/client'
 import { entityIdOf } from '@rollcall/protocol'
 import { keyOf, type Target } from '../target.ts'
 import { Entry } from './entry.ts'
@@ -9,7 +9,7 @@ import { isScoped, LocalNames } from './local-names.ts'
 import { OwnRecord } from './own-record.ts'
 import type { RecordRules } from './record-writer.ts'
 import { messageOf, type Shared } from './shared.ts'
-import type { TeamAccess } from './teams.ts'
+import { type TeamAccess, withOwnKeys } from './teams.ts'
 
 /** A node that was cut off may bring entries that an earlier sweep did not see. */
 const SWEEP_MS = 600_000
@@ -46,7 +46,7 @@ export class Fleet {
 
   want(all: readonly Target[], unreadable: readonly string[]): void {
     if (this.#end.signal.aborted) return
-    const targets = this.#withTeams(all)
+    const targets = withOwnKeys(this.#withTeams(all), (key) => this.#entries.get(key)?.team)
     this.#unreadable = unreadable
     this.#waiting = !this.#wasSwept && targets.some(isScoped) ? targets : undefined
     if (this.#waiting === undefined) this.#apply(targets, new Set())
@@ -144,7 +144,7 @@ export class Fleet {
 
   /** Deregisters the entries that were removed while the watcher or the registry was down, and takes back abandoned ones. */
   async #sweep(keys: FleetKeys): Promise<void> {
-    const listed = await keys.listed(this.#shared.registry, this.#source, this.#end.signal)
+    const listed = await this.#listed(keys, this.#source)
     if (this.#wasSwept) this.#restoreMissing(listed)
     this.#onListed(listed.map(({ key }) => key))
     for (const one of listed) {
@@ -153,7 +153,7 @@ export class Fleet {
     }
     if (![...this.#entries.values()].some(({ publisher }) => publisher.isYielding)) return
     // The other process may have given the entries the mark of its own source, as one in a copied folder does.
-    const all = await keys.listed(this.#shared.registry, undefined, this.#end.signal)
+    const all = await this.#listed(keys, undefined)
     const active = new Set(all.filter(({ isActive }) => isActive).map(({ key }) => key))
     for (const [key, { publisher }] of this.#entries) if (!active.has(key)) publisher.onAbandoned()
     if ([...this.#entries.keys()].every((key) => !active.has(key))) {
@@ -163,11 +163,23 @@ export class Fleet {
     this.sweepSoon()
   }
 
-  /** A record can leave its team only by a deregistration. Its entry then registers again. */
-  #isKept({ key, id }: Listed, access: TeamAccess | undefined): boolean {
+  /** The token of one team can end while the others need their sweeps. */
+  async #listed(keys: FleetKeys, source: string | undefined): Promise<readonly Listed[]> {
+    const { registry, teams } = this.#shared
+    const ask = (token?: Token): Promise<readonly Listed[]> => keys.listed(registry, source, this.#end.signal, token)
+    const isRejected = (error: unknown): boolean => error instanceof RollcallError && error.code === 'unauthenticated'
+    return teams.tokens.reduce(
+      (before, token) => before.catch((error: unknown) => (isRejected(error) ? ask(token) : Promise.reject(error))),
+      ask(),
+    )
+  }
+
+  /** A record can leave its team or its developer only by a deregistration. Its entry then registers again. */
+  #isKept({ key, id, developerId }: Listed, access: TeamAccess | undefined): boolean {
     const entry = this.#entries.get(key)
     if (this.#leaving.has(key) || this.#inDoubt.has(key)) return true
-    return entry === undefined ? this.#unreadable.includes(id) : access === undefined || access.team.name === entry.team
+    if (entry === undefined) return this.#unreadable.includes(id)
+    return access === undefined ? developerId === '' || entry.team === undefined : access.team.name === entry.team
   }
 
   /** Instances expire, and one that is down has no session by which it would learn of that. */

@@ -1,8 +1,18 @@
 /** Decides for which team a watcher lists a target, and so with which of its tokens. */
 import type { Team, Token } from '@rollcall/client'
-import { compareText, foldText, nameProblem, quoteText, slugOf } from '@rollcall/protocol'
+import {
+  base16,
+  compareText,
+  foldText,
+  ID_LABEL,
+  nameProblem,
+  quoteText,
+  sha256,
+  slugOf,
+  utf8,
+} from '@rollcall/protocol'
 import { UsageError } from '../input.ts'
-import type { Target } from '../target.ts'
+import { keyOf, type Target } from '../target.ts'
 
 export interface TeamAccess {
   readonly team: Team
@@ -50,23 +60,22 @@ export class Teams {
     const allowed = this.#all.map(({ team }) => team.name).filter((name) => this.#allows(name, place))
     if (asked !== undefined && allowed.includes(asked)) return target
     if (asked !== undefined && place === undefined) return lacking(this.#all, asked)
-    const why =
-      asked === undefined
-        ? undefined
-        : this.named(asked) === undefined
-          ? lacking(this.#all, asked)
-          : `the team ${asked} is not allowed for ${place}; start the watcher with --team ${asked}=${place}`
-    const team = allowed.length === 1 ? allowed[0] : undefined
-    if (team !== undefined || this.own === undefined)
-      return {
-        ...target,
-        team,
-        warnings: why ? [...target.warnings, `rollcall.team has no effect: ${why}`] : target.warnings,
-      }
-    if (why !== undefined) return why
-    return allowed.length === 0
-      ? `no team is allowed for ${place}; start the watcher with --team TEAM=${place}`
-      : `it has no team; set ${place === undefined ? 'team' : 'rollcall.team'} to one of ${allowed.join(', ')}`
+    const ignored = asked === undefined ? undefined : this.#whyNot(asked, place)
+    if (allowed.length === 1 || this.own === undefined) {
+      const warnings = [
+        ...target.warnings,
+        ...(ignored === undefined ? [] : [`rollcall.team has no effect: ${ignored}`]),
+      ]
+      return { ...target, team: allowed.length === 1 ? allowed[0] : undefined, warnings }
+    }
+    if (ignored !== undefined) return ignored
+    if (allowed.length === 0) return `no team is allowed for ${place}; start the watcher with --team TEAM=${place}`
+    return `it has no team; set ${place === undefined ? 'team' : 'rollcall.team'} to one of ${allowed.join(', ')}`
+  }
+
+  #whyNot(team: string, place: string | undefined): string {
+    if (this.named(team) === undefined) return lacking(this.#all, team)
+    return `the team ${team} is not allowed for ${place}; start the watcher with --team ${team}=${place}`
   }
 
   /** Whoever may start a container or annotate a Service writes labels, so the operator of the watcher has the last word. */
@@ -90,9 +99,42 @@ export const checkPlaces = ({ teams = [], places = {} }: TeamsInit): void => {
 
 const SERVICE_CHARS_MAX = 40
 
-/** Returns the name of the service of a target. Services have stricter names than entities: `db` becomes `payments-db`. */
+const HASH_CHARS = 6
+
+/**
+ * Returns the name of the service of a target. Services have stricter names than entities: `db` becomes `payments-db`. A
+ * name that loses more than accents and separators gets a hash, so that `C++ API` and `C# API` do not become replicas.
+ */
 export const serviceNameOf = (team: string, name: string): string => {
-  const cut = (text: string): string => slugOf(text).slice(0, SERVICE_CHARS_MAX).replace(/-$/, '')
-  const plain = cut(foldText(name).normalize('NFKD').replace(/\p{M}/gu, ''))
-  return nameProblem(plain) === undefined ? plain : cut(`${team}-${plain}`)
+  const plain = foldText(name).normalize('NFKD').replace(/\p{M}/gu, '')
+  const slug = /^[a-z].{2}/.test(slugOf(plain)) ? slugOf(plain) : slugOf(`${team}-${plain}`)
+  if (nameProblem(slug) === undefined && /^[\w ./-]+$/.test(plain)) return slug
+  const start = slug.slice(0, SERVICE_CHARS_MAX - HASH_CHARS - 1).replace(/-$/, '')
+  return `${start}-${base16(sha256(utf8(foldText(name)))).slice(0, HASH_CHARS)}`
 }
+
+/**
+ * Labels choose name and id, so targets of two projects can have one key. Of one team, that which runs is listed. Of different
+ * teams, each is: the one that does not hold the key gets its place into its id.
+ */
+export const withOwnKeys = (
+  targets: readonly Target[],
+  teamAt: (key: string) => string | undefined,
+): readonly Target[] => {
+  const rank = (target: Target): number =>
+    2 * Number(target.team !== teamAt(keyOf(target))) + Number(target.down !== undefined)
+  const chosen = new Map<string, Target>()
+  for (const target of targets.toSorted((one, other) => rank(one) - rank(other))) {
+    const holder = chosen.get(keyOf(target))
+    const own =
+      holder === undefined || holder.team === target.team ? target : withId(target, `${target.place}:${target.id}`)
+    if (!chosen.has(keyOf(own))) chosen.set(keyOf(own), own)
+  }
+  return [...chosen.values()]
+}
+
+const withId = (target: Target, id: string): Target => ({
+  ...target,
+  id,
+  fields: { ...target.fields, labels: { ...target.fields.labels, [ID_LABEL]: id } },
+})

@@ -41,7 +41,7 @@ export const parseServices = (text: string, file: string, environment: Environme
     try {
       let service = parseService(written, environment, { own })
       // Two teams may each have a service of one name.
-      if (service.id === '' && service.team && (teams.get(keyOf(service)) ?? service.team) !== service.team)
+      if (service.id === '' && service.team && teams.has(keyOf(service)) && teams.get(keyOf(service)) !== service.team)
         service = parseService({ ...written, id: service.team }, environment, { own })
       if (teams.has(keyOf(service)))
         throw new ServiceError('name', `${quoteText(service.name)} is listed twice; give each instance its own id`)

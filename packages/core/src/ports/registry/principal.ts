@@ -26,7 +26,7 @@ export const ANONYMOUS: Principal = { id: 'anonymous', subject: 'anonymous', sco
 /** Returns the principal of a valid token. */
 export const holder = (rights: Omit<Principal, 'id' | 'rejection'>): Principal => ({ ...rights, id: 'holder' })
 
-/** No admin: the node that receives a proof could repeat it at others, and a member must not drain or copy them. */
+/** No admin: the node that receives a request could repeat it at others, and a member must not drain or copy them. */
 export const CLUSTER_KEY_HOLDER: Principal = holder({
   subject: 'cluster key',
   scopes: ['search', 'register'],
@@ -36,6 +36,9 @@ export const CLUSTER_KEY_HOLDER: Principal = holder({
 
 export const allows = ({ scopes }: Principal, scope: Scope): boolean =>
   scopes.includes(scope) || scopes.includes('admin')
+
+export const isOperator = (principal: Principal): boolean =>
+  principal.hasClusterKey === true || allows(principal, 'admin')
 
 /** Returns true if the caller is one of this team and may change what it owns. */
 export const writesFor = (principal: Principal, team: DeveloperId | undefined): boolean => {

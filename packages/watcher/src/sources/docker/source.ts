@@ -2,7 +2,7 @@
 import { backoffMs, pause, systemClock } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../../input.ts'
-import { keyOf, type Source, type SourceListener, type Target } from '../../target.ts'
+import { keyInPlace, type Source, type SourceListener, type Target } from '../../target.ts'
 import { ServiceError } from '../service.ts'
 import type { DockerEngine } from './engine.ts'
 import { Inspector } from './health.ts'
@@ -97,9 +97,9 @@ export class Containers {
         if (labeled === undefined) continue
         const service = { ...labeled, ...this.lives.of(container, Date.now()) }
         // A container and its replacement exist side by side for a moment. The newer one comes first.
-        const other = present.get(keyOf(service))?.service
+        const other = present.get(keyInPlace(service))?.service
         if (other === undefined || (other.down !== undefined && service.down === undefined))
-          present.set(keyOf(service), { service, container })
+          present.set(keyInPlace(service), { service, container })
       } catch (error) {
         if (!(error instanceof ServiceError)) throw error
         invalid.add(stableName(container))

@@ -47,6 +47,7 @@ export class Login {
     const program = String(command).includes('/') ? resolve(this.#user.folder, String(command)) : String(command)
     const env = {
       ...this.#environment,
+      ROLLCALL_TOKEN: undefined,
       ...Object.fromEntries(objectsIn(variables).map(({ name, value }) => [name, value])),
       KUBERNETES_EXEC_INFO: JSON.stringify({ apiVersion, kind: 'ExecCredential', spec: { interactive: false } }),
     }

@@ -2,7 +2,7 @@
 import { pause, systemClock } from '@rollcall/client'
 import type { Environment } from '../../input.ts'
 import { messageOf } from '../../loop/shared.ts'
-import { keyOf, type Source, type SourceListener, type Target } from '../../target.ts'
+import { keyInPlace, type Source, type SourceListener, type Target } from '../../target.ts'
 import type { KubernetesApi } from './api.ts'
 import { Mirror } from './mirror.ts'
 import { readyServiceOf, type Service, serviceOf } from './objects.ts'
@@ -60,8 +60,8 @@ const targetsOf = (services: ReadonlyMap<string, Valid>, ready: ReadonlySet<stri
   const targets = new Map<string, Target>()
   for (const [id, { target, hasEndpoints }] of services) {
     const isReady = ready.has(id) || !hasEndpoints
-    if (targets.has(keyOf(target))) to.warn(`Service ${id}: another one has its name and id`)
-    else targets.set(keyOf(target), isReady ? target : { ...target, down: 'the Service has no ready endpoint' })
+    if (targets.has(keyInPlace(target))) to.warn(`Service ${id}: another one has its name and id`)
+    else targets.set(keyInPlace(target), isReady ? target : { ...target, down: 'the Service has no ready endpoint' })
   }
   return [...targets.values()]
 }
