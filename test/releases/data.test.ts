@@ -5,11 +5,13 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { DeveloperClient, Team } from '@rollcall/client'
 import { restoreBackup } from '@rollcall/data'
 import type { JsonObject } from '@rollcall/protocol'
 import { NodeProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { assertAnswers, contentOf, get, unpack } from './fixture.ts'
+import { TEAM } from './fixture-data.ts'
 import { accepted, Owner } from './owners.ts'
 
 const ROLLCALL =
@@ -40,13 +42,29 @@ for (const release of ['b0feae96', '0.2.0']) {
   })
 }
 
+test('P6: a backup of 0.3.0 keeps its team protected, its token valid, and its log of changes', async (t) => {
+  const { folder, answers, teamToken = '', changes } = unpack(t, '0.3.0')
+  await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })
+  const node = await start(t, join(folder, 'restored'), [])
+  await assertAnswers(node.url, answers)
+  const log = await rollcall('audit', 'log', '--quiet', '--registry', node.url, '--data', join(folder, 'n1'))
+  assert.match(log.output, new RegExp(`${TEAM.holder} .* created the service ${TEAM.name}/${TEAM.service}`))
+  assert.equal(log.output, changes)
+  const { signer } = Team.ofToken(teamToken) ?? assert.fail('the token has no key')
+  const release = (options: { readonly token?: string }): Promise<unknown> =>
+    new DeveloperClient({ registries: [node.url], signer, ...options }).releaseHandle(TEAM.name)
+  await assert.rejects(release({}), { http: 401 })
+  await release({ token: teamToken })
+  assert.deepEqual(node.faults, [])
+})
+
 test('a data directory of 6e4ca93 opens whole', async (t) => {
   const { folder, nodeId, token, answers, links } = unpack(t, '6e4ca93')
   const dataDir = join(folder, 'n1')
 
   const before = contentOf(dataDir)
   const { output } = await rollcall('node', 'check', '--data', dataDir)
-  assert.match(output, /store: format 1, \d+ entries; the next start migrates it to format 3/)
+  assert.match(output, /store: format 1, \d+ entries; the next start migrates it to format 4/)
   assert.match(output, new RegExp(`inherited: ${new Owner('purged').id}: purged deregistration`))
   assert.deepEqual(contentOf(dataDir), before)
 

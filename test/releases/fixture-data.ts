@@ -82,6 +82,14 @@ export const writeFormat3 = async (url: string): Promise<void> => {
   await register(url, 'with-tools', { tools, summary: 'long '.repeat(700), labels: { env: 'prod' } })
 }
 
+/** The managed team in the fixtures from format 4 on. */
+export const TEAM = {
+  name: 'payments',
+  holder: 'grace',
+  service: 'invoices',
+  questions: ['/v1/teams', '/v1/handles/payments', '/v1/services?name=invoices'],
+} as const
+
 /** Writes what only the first release accepts or keeps. */
 export const writeFormat1 = async (url: string): Promise<void> => {
   const [ada, bare] = [owner('dev-ada'), owner('dev-bare')]

@@ -19,6 +19,9 @@ export interface Fixture {
   /** The rest describes `n1`. */
   readonly nodeId: string
   readonly token: string
+  /** From format 4 on: the token of the managed team, and the output of `rollcall audit log`. */
+  readonly teamToken?: string
+  readonly changes?: string
   readonly answers: Readonly<Record<string, Answer>>
   readonly links: readonly JsonObject[]
 }
@@ -47,7 +50,7 @@ export const answersOf = async (url: string, paths: readonly string[]): Promise<
 
 /** Members that depend on the date, the node or the clock that ordered the writes, and two whose content was corrected. */
 const VARYING =
-  /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|suspect|inactive_reason|uptime_percent|flapping|down|node_id|url|handle_error)$/
+  /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|suspect|state|cause|since|inactive_reason|uptime_percent|flapping|down|node_id|url|handle_error)$/
 
 /** Returns the members of `value` that `shape` has too, because later releases add members. */
 const stable = (value: Json | undefined, shape: Json | undefined): Json | undefined => {

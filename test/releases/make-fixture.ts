@@ -12,6 +12,7 @@ import {
   LIVE,
   owner,
   questions,
+  TEAM,
   writeCommon,
   writeContested,
   writeFormat1,
@@ -98,6 +99,15 @@ const firstCluster = async (): Promise<[Started, ...Started[]]> => {
   return [...nodes]
 }
 
+/** Writes the kinds of rows that format 4 added: a managed team and its changes. Returns the token of the team. */
+const writeFormat4 = ({ url, dataDir }: Started): string => {
+  const asOperator = ['--registry', url, '--data', dataDir]
+  run('team', 'create', TEAM.name, ...asOperator)
+  const teamToken = run('team', 'token', TEAM.name, '--note', TEAM.holder, '--quiet', ...asOperator).trim()
+  run('service', 'create', TEAM.service, '--registry', url, '--token', teamToken)
+  return teamToken
+}
+
 const singleNode = async (): Promise<[Started]> => {
   const early = await start('n1')
   await writeCommon(early.url)
@@ -120,7 +130,10 @@ for (const label of release.startsWith('0.') ? [...LIVE, 'with-tools'] : LIVE) {
   }
   socket.close()
 }
-const recorded = { nodeId: n1.nodeId, token, answers: await answersOf(n1.url, questions()) }
+const teamToken = ['6e4ca93', 'b0feae96', '0.2.0'].includes(release) ? undefined : writeFormat4(n1)
+const paths = [...questions(), ...(teamToken === undefined ? [] : TEAM.questions)]
+const changes = teamToken && run('audit', 'log', '--quiet', '--registry', n1.url, '--data', n1.dataDir)
+const recorded = { nodeId: n1.nodeId, token, teamToken, changes, answers: await answersOf(n1.url, paths) }
 const { links } = (await get(n1.url, '/v1/audit?limit=1000')).body
 writeFileSync(join(folder, 'answers.json'), JSON.stringify({ ...recorded, links }, null, 2))
 process.env.ROLLCALL_ADMIN_TOKEN = token

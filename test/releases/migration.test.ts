@@ -19,7 +19,7 @@ import {
   type Result,
   utf8,
 } from '@rollcall/protocol'
-import { type AnyTable, StoreView } from '@rollcall/store-level'
+import { type AnyTable, StoreView, writeRows } from '@rollcall/store-level'
 import { readOldEntry } from '../../packages/data/src/migration/format1-rows.ts'
 import { createStore } from '../../packages/data/src/store.ts'
 import { contentOf, unpack } from './fixture.ts'
@@ -124,6 +124,7 @@ for (const [release, format] of [
   ['6e4ca93', 1],
   ['b0feae96', 2],
   ['0.2.0', 3],
+  ['0.3.0', 4],
 ] as const) {
   test(`the store and the backups of ${release} have format ${format}, and only a start migrates them`, async (t) => {
     const { folder } = unpack(t, release)
@@ -132,12 +133,13 @@ for (const [release, format] of [
     assert.equal((await checkStore(location))?.format, format)
     await makeBackup(dataDir, join(folder, 'new.backup'), { overwrite: false })
     assert.deepEqual(contentOf(dataDir), files)
-    assert.ok(readFileSync(join(folder, 'new.backup'), 'latin1').startsWith(`rollcall backup ${format < 3 ? 1 : 3}\n`))
+    const mark = format < 3 ? 1 : format
+    assert.ok(readFileSync(join(folder, 'new.backup'), 'latin1').startsWith(`rollcall backup ${mark}\n`))
     await migrate(location)
-    if (format < 3) assert.deepEqual(await rowsOf(`${location}.format-${format}`), rows)
+    if (format < 4) assert.deepEqual(await rowsOf(`${location}.format-${format}`), rows)
     const meta = await rowsOf(location, 'meta')
-    assert.deepEqual(meta.get('meta schema_version'), utf8('3'))
-    assert.deepEqual(meta.get('meta migrated_from'), format < 3 ? utf8(String(format)) : undefined)
+    assert.deepEqual(meta.get('meta schema_version'), utf8('4'))
+    assert.deepEqual(meta.get('meta migrated_from'), format < 4 ? utf8(String(format)) : undefined)
     for (const name of ['with-key', 'without-key', 'new']) {
       const { hasKey } = await restoreBackup(join(folder, `${name}.backup`), join(folder, name), { replace: false })
       assert.equal(hasKey, name !== 'without-key')
@@ -146,6 +148,14 @@ for (const [release, format] of [
     }
   })
 }
+
+test('C4: a store that 0.2.0 converted from format 1 is still known as one of the first release', async (t) => {
+  const location = join(unpack(t, '0.2.0').folder, 'n1', 'store')
+  await writeRows(location, [[['meta', utf8('migrated_from'), utf8('1')]]])
+  await migrate(location)
+  const meta = await rowsOf(location, 'meta')
+  assert.deepEqual([meta.get('meta migrated_from'), meta.get('meta schema_version')], [utf8('1'), utf8('4')])
+})
 
 for (const release of ['6e4ca93', 'b0feae96']) {
   test(`the migration of ${release} survives kill -9 before each change of a folder`, async (t) => {

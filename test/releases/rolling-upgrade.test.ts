@@ -18,6 +18,7 @@ import { call } from '../e2e/support/zynd-agent.ts'
 import { buildRelease } from './build-release.ts'
 import { RELEASES, type Release } from './releases.ts'
 import { SteadyWriter } from './steady-writer.ts'
+import { assertTeamIsCreated, assertTeamIsRefused } from './teams-in-upgrade.ts'
 
 const CURRENT_VERSION = readManifest('packages/cli').version
 /** The threshold must outlast a restart on a busy machine. Otherwise the stored heartbeats expire, as they should. */
@@ -138,7 +139,8 @@ const versionOf = async ({ url }: NodeProcess): Promise<unknown> => (await call(
 const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
   const upgrade = newUpgrade(t)
   const { folder, nodes, activeSinceMs } = upgrade
-  await startCluster(upgrade, await buildRelease(release.commit, join(folder, 'release')))
+  const program = await buildRelease(release.commit, join(folder, 'release'))
+  await startCluster(upgrade, program)
   const urls = nodes.map(({ url }) => url)
   const witness = new Witness(nodes)
   t.after(() => witness.stop())
@@ -156,7 +158,13 @@ const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
     assert.deepEqual(await notActiveAt(node, activeSinceMs.keys()), [], `not active at the upgraded ${node.name}`)
     assert.equal(await versionOf(node), CURRENT_VERSION)
     await startAgents(upgrade, node)
-    await outlastLeases(upgrade)
+    const isLast = node === nodes.at(-1)
+    const teams = async (): Promise<void> => {
+      if (isLast) await assertTeamIsCreated(nodes, program)
+      else if (node === nodes[0]) await assertTeamIsRefused(nodes)
+    }
+    // The commands use the time in which the leases run out.
+    await Promise.all([outlastLeases(upgrade), release.name === '0.2.0' && teams()])
     assert.ok(writer.acknowledged > acknowledged, 'writes were acknowledged during the stage')
   }
 

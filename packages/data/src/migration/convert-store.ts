@@ -32,9 +32,12 @@ export interface InheritedItem {
   readonly reason: string
 }
 
-/** Returns the rows that mark a store as migrated. */
-export const migrationMarks = (from: number): readonly RawRow[] => [
-  ['meta', utf8('migrated_from'), utf8(String(from))],
+/** Row with the format that a store had before its first migration. A node of format 1 may still lack its cluster. */
+export const ORIGIN_KEY: Uint8Array = utf8('migrated_from')
+
+/** Returns the rows that mark a store as migrated. @param origin its row `ORIGIN_KEY`, if it has one. */
+export const migrationMarks = (from: number, origin?: Uint8Array): readonly RawRow[] => [
+  ['meta', ORIGIN_KEY, origin ?? utf8(String(from))],
   ['meta', FORMAT_KEY, utf8(String(STORE_FORMAT))],
 ]
 

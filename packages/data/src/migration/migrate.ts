@@ -2,15 +2,16 @@
  * Brings a store to the current format. The store of the earlier format stays beside it. See docs/data-formats.md.
  *
  * Format 1 is converted into a draft, and two renames put the draft in place. Before the first, the store is unchanged
- * and the next start begins again. After the first, the draft is complete and the next start does the second.
+ * and the next start begins again. After the first, the draft is complete and the next start does the second. Later
+ * formats are copied, and then get their new mark in one write.
  */
 import { existsSync, lstatSync, readlinkSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { type Log, StoreError } from '@rollcall/core'
 import { syncFolder } from '@rollcall/identity/node'
-import { copyStore, STORE_FORMAT, StoreView, writeRows } from '@rollcall/store-level'
-import { migrationMarks, StoreConversion } from './convert-store.ts'
+import { copyStore, type RawRow, STORE_FORMAT, StoreView, writeRows } from '@rollcall/store-level'
+import { migrationMarks, ORIGIN_KEY, StoreConversion } from './convert-store.ts'
 import { detectFormat } from './detect-format.ts'
 
 /** Folder that is being written, and is deleted after a crash. */
@@ -38,16 +39,16 @@ export const prepareStore = async (path: string, log: Log | undefined): Promise<
     if (currentFolder(location) !== location) await moveDurably(resultOf(location), location)
     const view = await StoreView.open(location)
     if (view === undefined) return
-    const from = await prepare(view, location, log).finally(() => view.close())
-    if (from === 2) await writeRows(location, [migrationMarks(from)])
+    const marks = await prepare(view, location, log).finally(() => view.close())
+    if (marks.length > 0) await writeRows(location, [marks])
   } catch (error) {
     if (error instanceof StoreError || !(error instanceof Error)) throw error
     throw new StoreError('unavailable', `the migration failed: ${error.message}`, { cause: error })
   }
 }
 
-/** Does all that needs the lock of the view. Returns the format that the store had. */
-const prepare = async (view: StoreView, location: string, log: Log | undefined): Promise<number> => {
+/** Does all that needs the lock of the view. Returns the rows that remain to be written. */
+const prepare = async (view: StoreView, location: string, log: Log | undefined): Promise<readonly RawRow[]> => {
   const from = await detectFormat(view)
   if (view.droppedBytes > 0) {
     log?.warn('skipped damaged writes in the log of the store; the next sync restores them', {
@@ -55,7 +56,8 @@ const prepare = async (view: StoreView, location: string, log: Log | undefined):
     })
   }
   await view.removeLeftovers()
-  if (from === STORE_FORMAT) return from
+  if (from === STORE_FORMAT) return []
+  const marks = from === 1 ? [] : migrationMarks(from, await view.get('meta', ORIGIN_KEY))
   log?.info(`migrating the store from format ${from} to format ${STORE_FORMAT}`, { store: location })
   const [draft, kept] = [draftOf(location), freeName(`${location}.format-${from}`)]
   for (const leftover of [draft, resultOf(location)]) await rm(leftover, { recursive: true, force: true })
@@ -71,7 +73,7 @@ const prepare = async (view: StoreView, location: string, log: Log | undefined):
   log?.info(`kept the store of format ${from} as the way back; delete it when the upgrade is complete`, {
     folder: kept,
   })
-  return from
+  return marks
 }
 
 const convert = async (
