@@ -122,6 +122,17 @@ test('A1: unmodified chains are ok on every node', () =>
     assert.match(stdout, /^node-0 +ok +\d+ +- +node-1 +ok/m)
   }))
 
+test('A1: the chains of a cluster in which nothing has happened are ok', async (t) => {
+  const idle = await Cluster.start(2)
+  t.after(() => idle.stop())
+  await idle.connected()
+  await atBuiltDesk(async (desk) => {
+    const { code, stdout } = await desk.call(['audit', 'verify', '--all-nodes', '--registry', idle.node(0).url])
+    assert.equal(code, 0, stdout)
+    assert.match(stdout, /^node-0 +ok +0 +- +node-1 +ok/m)
+  })
+})
+
 test('A1: a modified link is reported with its number, even if the node claims that its chain is valid', () =>
   withModifiedChain(
     (store) => flipByte(store, 3, 'registered'),
@@ -197,8 +208,9 @@ test('A1: without another node, the result is tail_unwitnessed, which is not ok'
     await atBuiltDesk(async (desk) => {
       const args = ['audit', 'verify', '--json', '--registry', alone.node(0).url]
       const { code, stdout } = await desk.run(args)
-      const { ok, result } = JSON.parse(stdout)
+      const { ok, result, nodes } = JSON.parse(stdout)
       assert.deepEqual([code, ok, result], [1, false, 'tail_unwitnessed'])
+      assert.match(nodes[0].advice[0], /^the cluster has no other node/)
     })
   } finally {
     await alone.stop()

@@ -54,8 +54,8 @@ const verifyAgainst = async (
 ): Promise<ChainResult> => {
   const oldest = numberOf(report.oldest)
   const length = numberOf(report.length)
-  // Heads of pruned links cannot be compared.
-  const witnesses = remembered.filter(({ head }) => head.number >= Math.max(1, oldest))
+  // Heads of pruned links cannot be compared, and the head of an empty chain says nothing about a longer one.
+  const witnesses = remembered.filter(({ head }) => length === 0 || head.number >= Math.max(1, oldest))
   const waitUntil = performance.now() + WRITE_DELAY_MS
   const linksAfter = async (after: number): Promise<readonly Json[]> => {
     onLinks(after)

@@ -1,11 +1,13 @@
 /** Collects the audit heads that the nodes of a cluster remember of each other. */
-import type { ClusterNode } from '@rollcall/client'
+import { type ClusterNode, type RollcallClient, RollcallError } from '@rollcall/client'
+import { GENESIS } from '@rollcall/core'
 import { NativeVerifier } from '@rollcall/identity/node'
 import { auditHeadCheck, parseNodeId } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
-import { type ClusterView, clusterViews, viewFrom } from '../remote/cluster-views.ts'
+import type { ClusterView } from '../remote/cluster-views.ts'
 import { readHead, readSignedHead } from './read-link.ts'
 import type { Witness } from './walk.ts'
+
+export type ClientOf = (urls: readonly string[]) => RollcallClient
 
 /** Node of the cluster with a URL that is reachable from here. */
 export interface Place {
@@ -18,28 +20,79 @@ export interface Witnesses {
   readonly places: readonly Place[]
   /** Returns the heads that other nodes remember of the node's chain. */
   readonly witnessesOf: (nodeId: string) => readonly Witness[]
+  /** Says for each other node why it is no witness of the node's chain, and what to do. */
+  readonly adviceOf: (nodeId: string) => readonly string[]
+  /** Says why the node that announces this URL could not be asked, and what to do. */
+  readonly obstacleAt: (url: string) => string | undefined
 }
 
 /**
  * Fetches the cluster view of the given URLs and of every node in those views. Skips nodes that do not answer. @throws
  * RollcallError if none of the given URLs answers.
  */
-export const collectWitnesses = async (context: Context, urls: readonly string[]): Promise<Witnesses> => {
-  const answered = await clusterViews(context, urls)
+export const collectWitnesses = async (clientOf: ClientOf, urls: readonly string[]): Promise<Witnesses> => {
+  const answered = (await Promise.all(urls.map((url) => viewAt(clientOf, url)))).filter(isView)
+  if (answered.length === 0) await clientOf(urls).cluster()
+  // A restarted node knows no URL of a member that is away, but another node may.
+  const listed = answered.flatMap(({ nodes }) => nodes).sort((a, b) => Number(a.url !== '') - Number(b.url !== ''))
+  const members = [...new Map(listed.map((node) => [node.node_id, node])).values()]
   const asked = new Set(answered.map(({ self }) => self.node_id))
-  const others = answered.flatMap(({ nodes }) => nodes).filter(({ node_id, url }) => !asked.has(node_id) && url !== '')
-  const unasked = [...new Map(others.map((node) => [node.node_id, node.url])).values()]
-  const more = await Promise.all(unasked.map((url) => viewFrom(context, url)))
-  const found = [...answered, ...more.filter((view) => view !== undefined)]
-  const views = await Promise.all(found.map(withProvenHeads))
-  const byId = new Map(views.map((view) => [view.self.node_id, view]))
-  const unanswered = others.filter(({ node_id }) => !byId.has(node_id)).map(({ name, url }) => ({ node: name, url }))
+  const others = await Promise.all(
+    members
+      .filter(({ node_id }) => !asked.has(node_id))
+      .map(async (node) => ({ node, answer: node.url === '' ? undefined : await viewAt(clientOf, node.url) })),
+  )
+  const found = [...others.map(({ answer }) => answer).filter(isView), ...answered]
+  // A URL that the user has named replaces an announced one.
+  const byId = new Map([...answered, ...found].map((view) => [view.self.node_id, view]))
+  const views = await Promise.all([...byId.values()].map(withProvenHeads))
+  const absent = others
+    .filter(({ node }) => !byId.has(node.node_id))
+    .map(({ node, answer }) => ({ ...node, obstacle: obstacleOf(node, answer) }))
+  const unanswered = absent.filter(({ url }) => url !== '').map(({ name, url }) => ({ node: name, url }))
   return {
     places: [
-      ...[...byId.values()].map(({ self, url }) => ({ node: self.name, url })),
+      ...views.map(({ self, url }) => ({ node: self.name, url })),
       ...new Map(unanswered.map((place) => [place.url, place])).values(),
     ],
-    witnessesOf: (nodeId) => [...byId.values()].flatMap((view) => rememberedHead(view, nodeId)),
+    witnessesOf: (nodeId) => views.flatMap((view) => rememberedHead(view, nodeId)),
+    adviceOf: (nodeId) => {
+      const advice = [
+        ...absent.filter(({ node_id }) => node_id !== nodeId).map(({ obstacle }) => obstacle),
+        ...views.filter(({ self }) => self.node_id !== nodeId).map(({ self }) => withoutHead(self)),
+      ]
+      return advice.length > 0 ? advice : [ALONE]
+    },
+    obstacleAt: (url) => absent.find((node) => node.url === url)?.obstacle,
+  }
+}
+
+const ALONE = 'the cluster has no other node: add one with `rollcall cluster invite`'
+const NAME_IT = 'add --registry with a URL at which it answers'
+
+const withoutHead = ({ name }: ClusterNode): string =>
+  `${name} remembers no signed head among the stored links: check in \`rollcall node status\` that both are connected, and repeat in a minute`
+
+const obstacleOf = ({ name, url }: ClusterNode, answer: Answer): string => {
+  if (url === '') return `${name} has announced no URL: start it, or ${NAME_IT}`
+  if (isView(answer)) return `${name} announces ${url}, where ${answer.self.name} answers: ${NAME_IT}`
+  if (answer?.details?.scope !== undefined)
+    return `${name} needs a token, which goes only to URLs that you name: add --registry ${url}`
+  return `${name} does not answer at ${url}: ${NAME_IT}, or run the command in the network of the nodes`
+}
+
+type Answer = ClusterView | RollcallError | undefined
+
+const isView = (answer: Answer): answer is ClusterView => answer !== undefined && !(answer instanceof RollcallError)
+
+const viewAt = async (clientOf: ClientOf, url: string): Promise<Answer> => {
+  try {
+    const { nodes } = await clientOf([url]).cluster()
+    const self = nodes.find((node) => node.self === true)
+    return self && { url, self, nodes }
+  } catch (error) {
+    if (error instanceof RollcallError) return error
+    throw error
   }
 }
 
@@ -47,20 +100,23 @@ const verifier = new NativeVerifier()
 
 const withProvenHeads = async (view: ClusterView): Promise<ClusterView> => ({
   ...view,
-  nodes: await Promise.all(view.nodes.map(withProvenHead)),
+  nodes: (await Promise.all(view.nodes.map(withProvenHead))).flat(),
 })
 
-/** Removes the audit head of `node` unless that node signed it: other nodes could forge it. */
-const withProvenHead = async (node: ClusterNode): Promise<ClusterNode> => {
+/** Removes a node with an audit head that it has not signed: other nodes could forge it. */
+const withProvenHead = async (node: ClusterNode): Promise<readonly ClusterNode[]> => {
+  if (node.audit === null) return [node]
   const [id, head] = [parseNodeId(node.node_id), readSignedHead(node.audit)]
-  if (id === undefined || head === undefined) return { ...node, audit: null }
+  if (id === undefined || head === undefined) return []
   const { publicKey, messages, signature } = auditHeadCheck(head, id)
   const answers = await Promise.all(messages.map((message) => verifier.verify(publicKey, message, signature)))
-  return answers.includes(true) ? node : { ...node, audit: null }
+  return answers.includes(true) ? [node] : []
 }
 
 const rememberedHead = ({ self, nodes }: ClusterView, nodeId: string): readonly Witness[] => {
   if (self.node_id === nodeId) return []
-  const head = readHead(nodes.find((node) => node.node_id === nodeId)?.audit)
+  const node = nodes.find(({ node_id }) => node_id === nodeId)
+  // Nodes store no head of an empty chain. One that hears the node and has none has seen no link.
+  const head = node?.audit === null && node.connected ? GENESIS : readHead(node?.audit)
   return head === undefined ? [] : [{ node: self.name, head }]
 }

@@ -1,7 +1,7 @@
-import { RollcallError } from '@rollcall/client'
+import { RollcallClient, RollcallError } from '@rollcall/client'
 import type { Command } from 'commander'
 import type { ChainResult } from '../audit/verify.ts'
-import type { Place } from '../audit/witnesses.ts'
+import type { Place, Witnesses } from '../audit/witnesses.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
@@ -16,6 +16,8 @@ interface Options {
 interface Outcome extends Place {
   readonly verdict?: ChainResult
   readonly error?: RollcallError
+  /** Why the chain could not be verified, with the remedies. */
+  readonly advice: readonly string[]
 }
 
 /** Timeout per request. The node verifies its whole chain to answer. */
@@ -40,12 +42,17 @@ export const auditVerify = (command: Command) => {
     const { verifyNode } = await import('../audit/verify.ts')
     const { collectWitnesses } = await import('../audit/witnesses.ts')
     const trimmed = [...new Set([...named, ...urls])]
-    const cluster = await context.progress('collecting remembered heads', collectWitnesses(context, trimmed))
+    // The user has named the URLs of --node too, so they get the token. Announced ones do not.
+    const clientOf = (some: readonly string[], limits = {}): RollcallClient => {
+      const options = context.clientOptions(some.every((url) => trimmed.includes(url)) ? urls : some)
+      return new RollcallClient({ ...options, ...limits, registries: some })
+    }
+    const cluster = await context.progress('collecting remembered heads', collectWitnesses(clientOf, trimmed))
     const chosen =
       options.allNodes === true ? cluster.places : placesOf(trimmed.slice(0, named.length || 1), cluster.places)
     const outcomes: Outcome[] = []
     for (const place of chosen) {
-      const client = context.clientOf([place.url], undefined, { timeoutMs: TIMEOUT_MS })
+      const client = clientOf([place.url], { attemptTimeoutMs: TIMEOUT_MS, deadlineMs: TIMEOUT_MS })
       let followed = 0
       const verified = settled(
         verifyNode(client, cluster.witnessesOf, (upTo) => {
@@ -53,7 +60,8 @@ export const auditVerify = (command: Command) => {
         }),
       )
       const words = (): string => `verifying the chain of ${place.node}: ${followed} links`
-      outcomes.push({ ...place, ...(await context.progress(words, verified)) })
+      const outcome = { ...place, ...(await context.progress(words, verified)) }
+      outcomes.push({ ...outcome, advice: adviceFor(outcome, cluster) })
     }
     print(context, outcomes)
     return exitOf(outcomes)
@@ -70,6 +78,12 @@ const settled = async (work: Promise<ChainResult>): Promise<Pick<Outcome, 'verdi
     if (error instanceof RollcallError) return { error }
     throw error
   }
+}
+
+const adviceFor = ({ url, verdict }: Omit<Outcome, 'advice'>, cluster: Witnesses): readonly string[] => {
+  if (verdict !== undefined) return verdict.result === 'tail_unwitnessed' ? cluster.adviceOf(verdict.nodeId) : []
+  const obstacle = cluster.obstacleAt(url)
+  return obstacle === undefined ? [] : [obstacle]
 }
 
 const resultOf = ({ verdict, error }: Outcome): string => verdict?.result ?? error?.code ?? 'failed'
@@ -89,7 +103,13 @@ const print = (context: Context, outcomes: readonly Outcome[]): void => {
     json: {
       ok: worst === undefined,
       ...(worst === undefined ? { result: 'ok' } : brief(worst)),
-      nodes: outcomes.map((one) => ({ node: one.node, url: one.url, ...brief(one), ...details(one) })),
+      nodes: outcomes.map((one) => ({
+        node: one.node,
+        url: one.url,
+        ...brief(one),
+        ...details(one),
+        ...(one.advice.length > 0 && { advice: one.advice }),
+      })),
     },
     quiet: outcomes.map(resultOf),
     human: [
@@ -105,7 +125,7 @@ const print = (context: Context, outcomes: readonly Outcome[]): void => {
           one.url,
         ]),
       ),
-      ...outcomes.flatMap((one) => reasonLine(one)),
+      ...outcomes.flatMap((one) => [...reasonLine(one), ...one.advice.map((line) => `  ${line}`)]),
     ],
   })
 }

@@ -65,7 +65,7 @@ export class StoredAuditChain {
   async verify(): Promise<AuditReport> {
     const { state } = this.#init
     const { number: length } = state.auditHead
-    const witnessed = await this.#witnessedHeads()
+    const witnessed = await this.#witnessedHeads(length)
     const witnesses = witnessed.map(({ peer }) => peer)
     for (;;) {
       const anchor = await this.#anchor()
@@ -150,13 +150,14 @@ export class StoredAuditChain {
   }
 
   /** Requests the heads that peers stored for this chain. Only heads signed by this node count. */
-  async #witnessedHeads(): Promise<{ readonly peer: NodeId; readonly head: AuditHead }[]> {
+  async #witnessedHeads(length: number): Promise<{ readonly peer: NodeId; readonly head: AuditHead }[]> {
     const { mesh, log, signatures } = this.#init
     const requests = mesh.connectedPeers().map(async (peer) => {
       try {
         const options = { timeoutMs: REQUEST_TIMEOUT_MS, maxResponseBytes: HEAD_BYTES_MAX }
         const answer = await mesh.request(peer, '/rollcall/audit/1', new Uint8Array(), options)
-        if (answer.length === 0) return []
+        // Peers store no head of an empty chain, so having none confirms it.
+        if (answer.length === 0) return length === 0 ? [{ peer, head: GENESIS }] : []
         const head = decodeWith('audit head', answer, HEAD_BYTES_MAX, readAuditHead)
         if (head.ok && (await signatures.verify(auditHeadCheck(head.value, mesh.nodeId))))
           return [{ peer, head: head.value }]
