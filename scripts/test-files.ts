@@ -3,7 +3,13 @@
 /** Folders whose tests drive whole nodes or real processes, and mostly wait for them. */
 const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/test\/nodes)\//
 /** Tests that only compute, so that a lack of CPU time cannot fail them. */
-const PURE_TESTS = /^packages\/(core\/|protocol\/|simulator\/|search\/test\/search-laws)/
+const PURE_TESTS = /^packages\/(core|protocol|runtime|search|simulator)\//
+
+/** Tests that run clusters on a manual clock, and so create millions of promises. */
+const SIMULATED_TESTS = /^packages\/(alerts|core|discovery|runtime|search|simulator)\//
+
+/** Tests whose nodes must restart within a lease. No further file starts beside them. */
+const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
 
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
 const QUICK = [
@@ -93,7 +99,12 @@ export const isQuick = (path: string): boolean =>
 export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
 
 /** Divides the full suite. CI runs `seeds` beside the container test, which leaves a processor idle. */
-export const partOf = (path: string): 'main' | 'seeds' => (path.startsWith('packages/simulator/') ? 'seeds' : 'main')
+export const partOf = (path: string): 'main' | 'seeds' =>
+  /^packages\/(search|simulator)\//.test(path) ? 'seeds' : 'main'
+
+export const isDelicate = (path: string): boolean => DELICATE_TESTS.test(path)
+
+export const isUntracked = (path: string): boolean => SIMULATED_TESTS.test(path)
 
 export const isPure = (path: string): boolean => PURE_TESTS.test(path)
 

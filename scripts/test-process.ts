@@ -11,15 +11,18 @@ type Report = Outcome | { kind: 'ended'; title: string; cpuMs: number; memoryByt
 
 /** Takes files from a queue that it may share with other lanes, and runs one at a time. */
 export type Lane = {
-  next: () => string | undefined
+  next: () => string | undefined | Promise<string | undefined>
   /** Returns true for a file that needs a process of its own. */
   isAlone: (path: string) => boolean
+  /** Returns true for a file in which `node:test` need not follow promises; see test-worker.mjs. */
+  isUntracked?: (path: string) => boolean
   fileTimeoutMs: number
   /** Lets the lane use only the CPU time that the others leave. */
   isBackground?: boolean
 }
 
-export const sources = ['--import', 'tsx', '--conditions=@rollcall/source']
+const loader = new URL('./source-loader.mjs', import.meta.url).href
+export const sources = ['--import', loader, '--conditions=@rollcall/source']
 
 const reporter = new URL('./test-reporter.mjs', import.meta.url)
 const worker = fileURLToPath(new URL('./test-worker.mjs', import.meta.url))
@@ -47,7 +50,8 @@ class TestProcess {
     const { NODE_TEST_CONTEXT: _, ...env } = process.env
     const child = spawn(process.execPath, [...sources, `--test-reporter=${reporter}`, program], {
       cwd: repoRoot,
-      env,
+      // Tests pass the loader on to the processes that they start from sources.
+      env: { ...env, ROLLCALL_TEST_LOADER: loader },
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     })
     if (isBackground && child.pid !== undefined) setPriority(child.pid, 10)
@@ -57,8 +61,8 @@ class TestProcess {
   }
 
   /** Names the next file to test-worker.mjs, or none. If the process has ended, `results` reports that. */
-  send(path?: string): void {
-    this.#child.send({ path }, (error) => {
+  send(path?: string, isUntracked = false): void {
+    this.#child.send({ path, isUntracked }, (error) => {
       if (error) this.isReusable = false
     })
   }
@@ -122,7 +126,7 @@ export async function runLane(lane: Lane, onResult: (result: FileResult) => void
     if (ending) endings.push(ending.then((result) => result && onResult(result)))
     shared = undefined
   }
-  for (let path = lane.next(); path !== undefined; path = lane.next()) {
+  for (let path = await lane.next(); path !== undefined; path = await lane.next()) {
     if (lane.isAlone(path)) {
       endShared()
       onResult(await new TestProcess(path, lane).results(path, 'exit', lane.fileTimeoutMs))
@@ -130,7 +134,7 @@ export async function runLane(lane: Lane, onResult: (result: FileResult) => void
     }
     shared ??= new TestProcess(worker, lane)
     lastPath = path
-    shared.send(path)
+    shared.send(path, lane.isUntracked?.(path))
     onResult(await shared.results(path, 'suite', lane.fileTimeoutMs))
     if (!shared.isReusable) endShared()
   }

@@ -5,7 +5,7 @@
  *   npm test -- gossip e2e/      all test files whose path contains one of these words, without the checks
  *   npm run test:all             the checks and all tests, with more cases of property tests and more simulator seeds
  *   npm run test:all -- --rest   the same without what `npm test` has already shown
- *   npm run test:all -- --part seeds    only the tests of the simulator, on one core; `main` runs the others
+ *   npm run test:all -- --part seeds    only the simulator and other tests that only compute, on one core; `main` runs the others
  *   npm run test:watch -- gossip unit tests, rerun after each change
  *
  * Every step runs even if an earlier one fails, so that one run shows all failures. The last line is
@@ -18,14 +18,28 @@ import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { idleProcessors } from './idle.ts'
 import { stageProgram } from './pack/program.ts'
 import { readRepo, repoRoot } from './repo.ts'
-import { hasDepth, inStartOrder, isAllowedSkip, isAlone, isPure, isQuick, isTestFile, partOf } from './test-files.ts'
+import {
+  hasDepth,
+  inStartOrder,
+  isAllowedSkip,
+  isAlone,
+  isDelicate,
+  isPure,
+  isQuick,
+  isTestFile,
+  isUntracked,
+  partOf,
+} from './test-files.ts'
 import { type Lane, runLane, sources } from './test-process.ts'
 import { conclude, describeFile, describeSlowest, type FileResult } from './test-totals.ts'
 
 const FILE_TIMEOUT_MS = 600_000
 const FULL_DEPTH = '5'
+const IDLE_WINDOW_MS = 2_000
+const IDLE_PROCESSORS_MIN = 0.6
 
 const CHECKS = {
   types: ['node_modules/typescript/bin/tsc', '-b'],
@@ -61,24 +75,44 @@ async function bundleProgram(): Promise<void> {
   process.env.ROLLCALL_TEST_PROGRAM = join(folder, 'bin/rollcall.js')
 }
 
-/** Runs two files at a time. While both wait for real processes, a third lane computes in the background. */
-async function runFiles(files: string[], withPassed: boolean): Promise<FileResult[]> {
+/**
+ * Runs two files at a time. While both wait for real processes, a third lane computes in the background. After that, it
+ * takes short files whenever a processor is idle.
+ */
+async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean): Promise<FileResult[]> {
   console.log(`▶ tests: ${files.length} files`)
   const queue = inStartOrder(files)
-  const lane: Lane = { next: () => queue.shift(), isAlone, fileTimeoutMs: FILE_TIMEOUT_MS }
+  const results: FileResult[] = []
+  const lane: Lane = { next: () => queue.shift(), isAlone, isUntracked, fileTimeoutMs: FILE_TIMEOUT_MS }
+  const nextIfIdle = async (): Promise<string | undefined> => {
+    while (queue.some(isAlone)) {
+      const isIdle = (await idleProcessors(IDLE_WINDOW_MS)) >= IDLE_PROCESSORS_MIN
+      const isDelicateLeft = files.some((path) => isDelicate(path) && !results.some((result) => result.path === path))
+      if (isIdle && !isDelicateLeft) return queue.pop()
+    }
+    return undefined
+  }
   const nextPure = (): string | undefined => {
     const index = queue.findIndex(isPure)
     return index >= 0 && queue.some(isAlone) ? queue.splice(index, 1)[0] : undefined
   }
-  const background: Lane = { next: nextPure, isAlone, fileTimeoutMs: 3 * FILE_TIMEOUT_MS, isBackground: true }
-  const results: FileResult[] = []
+  const background: Lane = {
+    next: nextPure,
+    isAlone,
+    isUntracked,
+    fileTimeoutMs: 3 * FILE_TIMEOUT_MS,
+    isBackground: true,
+  }
   const onResult = (result: FileResult): void => {
     results.push(result)
     console.log(describeFile(result, withPassed))
   }
-  const isOnlySeeds = files.every((path) => partOf(path) === 'seeds')
-  const lanes = isOnlySeeds ? [{ ...background, next: lane.next }] : [lane, lane, background]
-  await Promise.all(lanes.map((one) => runLane(one, onResult)))
+  const third = async (): Promise<void> => {
+    await runLane(background, onResult)
+    await runLane({ ...lane, next: nextIfIdle }, onResult)
+  }
+  if (isOneLane) await runLane({ ...background, next: lane.next }, onResult)
+  else await Promise.all([runLane(lane, onResult), runLane(lane, onResult), third()])
   return results
 }
 
@@ -89,8 +123,10 @@ async function main(): Promise<number> {
     options: { all: flag, rest: flag, watch: flag, 'no-skips': flag, part: { type: 'string' } },
   })
   const hasWords = words.length > 0
+  // `npm test` follows a depth in the environment too, and then leaves no cases to repeat.
+  const isDeeper = process.env.ROLLCALL_TEST_DEPTH === undefined
   const files = readRepo((path) => isTestFile(path) && (!hasWords || words.some((word) => path.includes(word))))
-    .filter(({ path, text }) => !values.rest || !isQuick(path) || hasDepth(path, text))
+    .filter(({ path, text }) => !values.rest || !isQuick(path) || (isDeeper && hasDepth(path, text)))
     .map(({ path }) => path)
     .filter((path) => (values.part ?? partOf(path)) === partOf(path))
     .filter((path) => values.all || hasWords || isQuick(path))
@@ -98,7 +134,7 @@ async function main(): Promise<number> {
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
   const failedChecks = hasWords || values.rest ? [] : await runChecks()
   if (files.some(isAlone) && !failedChecks.includes('types')) await bundleProgram()
-  const results = await runFiles(files, hasWords)
+  const results = await runFiles(files, hasWords, values.part === 'seeds')
   if (!hasWords) console.log(describeSlowest(results))
   return conclude({ results, failedChecks, maySkip: values['no-skips'] ? isAllowedSkip : () => true }, console.log)
     ? 0

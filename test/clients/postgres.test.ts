@@ -35,7 +35,12 @@ after(async () => {
 })
 
 const startCopy = (): ChildProcess => {
-  const args = ['--import', 'tsx', '--conditions=@rollcall/source', 'search-in-postgres.ts']
+  const args = [
+    '--import',
+    process.env.ROLLCALL_TEST_LOADER ?? 'tsx',
+    '--conditions=@rollcall/source',
+    'search-in-postgres.ts',
+  ]
   const child = spawn(process.execPath, args, {
     cwd: folder,
     env: { ...process.env, ...database.env },

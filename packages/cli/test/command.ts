@@ -9,7 +9,7 @@ import { runCommand } from '../src/program/main.ts'
 
 const binary = fileURLToPath(new URL('../bin/rollcall.js', import.meta.url))
 const built = process.env.ROLLCALL_TEST_PROGRAM ?? binary
-const sources = ['--import', 'tsx', '--conditions=@rollcall/source']
+const sources = ['--import', process.env.ROLLCALL_TEST_LOADER ?? 'tsx', '--conditions=@rollcall/source']
 
 export interface Ended {
   readonly code: number | null

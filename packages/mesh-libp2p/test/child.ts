@@ -20,7 +20,13 @@ export class Child {
   readonly exited: Promise<unknown>
 
   constructor(settings: ChildSettings, environment: Record<string, string> = {}) {
-    const options = ['--import', 'tsx', '--conditions=@rollcall/source', PROGRAM, JSON.stringify(settings)]
+    const options = [
+      '--import',
+      process.env.ROLLCALL_TEST_LOADER ?? 'tsx',
+      '--conditions=@rollcall/source',
+      PROGRAM,
+      JSON.stringify(settings),
+    ]
     this.#process = spawn(process.execPath, options, { env: { ...process.env, ...environment } })
     this.exited = once(this.#process, 'exit')
     assert.ok(this.#process.stdout && this.#process.stderr)

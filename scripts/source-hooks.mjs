@@ -1,0 +1,56 @@
+/**
+ * Module hooks that run TypeScript sources in tests. They only remove types, which is all that `erasableSyntaxOnly` needs.
+ * tsx also tries other extensions for each import, and names each closure at run time, which every test process would pay for.
+ */
+
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { fileURLToPath } from 'node:url'
+import { threadId } from 'node:worker_threads'
+
+const OPTIONS = {
+  loader: 'ts',
+  format: 'esm',
+  target: `node${process.versions.node}`,
+  sourcemap: 'inline',
+  sourcesContent: false,
+  tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+}
+const COMPILER = createRequire(import.meta.url)('esbuild/package.json').version + JSON.stringify(OPTIONS)
+const CACHE = fileURLToPath(new URL('../node_modules/.cache/rollcall-sources/', import.meta.url))
+const SOURCE = /^file:[^?#]*\.ts(?:$|[?#])/
+
+/** Results for packages, by importing folder. Without it, each import reads the manifests again. */
+const resolved = new Map()
+
+export async function resolve(specifier, context, nextResolve) {
+  const { parentURL } = context
+  if (parentURL === undefined || !parentURL.startsWith('file:')) return nextResolve(specifier, context)
+  if (specifier.startsWith('.') && specifier.endsWith('.ts'))
+    return { url: new URL(specifier, parentURL).href, format: 'module', shortCircuit: true }
+  const key = `${parentURL.slice(0, parentURL.lastIndexOf('/'))} ${specifier}`
+  if (!resolved.has(key)) resolved.set(key, await nextResolve(specifier, context))
+  return { ...resolved.get(key), shortCircuit: true }
+}
+
+export async function load(url, context, nextLoad) {
+  const isSource = SOURCE.test(url)
+  if (!isSource && (context.format !== 'module' || !url.startsWith('file:'))) return nextLoad(url, context)
+  const path = fileURLToPath(url)
+  return { format: 'module', source: isSource ? await compiled(path) : readFileSync(path), shortCircuit: true }
+}
+
+async function compiled(path) {
+  const text = readFileSync(path, 'utf8')
+  const cached = CACHE + createHash('sha256').update(`${COMPILER}\0${path}\0${text}`).digest('hex')
+  if (existsSync(cached)) return readFileSync(cached)
+  const { transform } = await import('esbuild')
+  const { code } = await transform(text, { ...OPTIONS, sourcefile: path })
+  // Other processes read the cache meanwhile.
+  const draft = `${cached}.${process.pid}.${threadId}`
+  mkdirSync(CACHE, { recursive: true })
+  writeFileSync(draft, code)
+  renameSync(draft, cached)
+  return code
+}
