@@ -11,6 +11,7 @@ import { RollcallClient } from '@rollcall/client'
 import { atDesk } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { freePortRange } from './support/free-port-range.ts'
+import { ROLLCALL } from './support/node-process.ts'
 import { until } from './support/wait.ts'
 
 const SHOWN_MS = 60_000
@@ -24,8 +25,11 @@ after(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-const startCluster = (port: number, ...more: string[]) => {
-  const flags = ['packages/cli/bin/rollcall.js', 'dev']
+/** The command that `npm run cluster` starts. Its processes take twice as long to start as those of the bundle. */
+const CHECKOUT = 'packages/cli/bin/rollcall.js'
+
+const startWith = (program: string, port: number, ...more: string[]) => {
+  const flags = [program, 'dev']
   const options = ['--fast', '--no-open', '--data', data, '--http-port', `${port}`, '--mesh-port', `${port + 3}`]
   const child = spawn(process.execPath, [...flags, ...options, ...more], { cwd: repoRoot })
   started.push(child)
@@ -43,6 +47,8 @@ const startCluster = (port: number, ...more: string[]) => {
   }
   return { child, seen, ended, shown }
 }
+
+const startCluster = (port: number, ...more: string[]) => startWith(ROLLCALL, port, ...more)
 
 const isRunning = (pid: number): boolean => {
   try {
@@ -82,7 +88,7 @@ const CALLS = [
 
 test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops every process', async () => {
   const port = await freePortRange(6)
-  const { child, seen, ended, shown } = startCluster(port)
+  const { child, seen, ended, shown } = startWith(CHECKOUT, port)
   await shown(/^all 3 agents are active on all 3 nodes$/m)
   await shown(/^all nodes have converged$/m)
   for (let node = 0; node < 3; node++) {

@@ -103,7 +103,7 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     const all = [...pinned, ...faithful]
     await a.kill(signal)
     await a.start()
-    await moreBeats(all, 3)
+    await Promise.all([a.ready(), moreBeats(all, 3)])
     await activeEverywhere(agentsOf(all))
     witness.neverInactive(idsOf(agentsOf(all)))
   })

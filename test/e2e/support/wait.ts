@@ -6,7 +6,15 @@
 import { availableParallelism, loadavg } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 
-const POLL_MS = 25
+const POLL_MIN_MS = 25
+const POLL_MAX_MS = 200
+
+/**
+ * Returns the pause before the next poll. It grows with the wait and with the cost of a poll: requests at the shortest pause
+ * take more processor time than the nodes need for their work.
+ */
+const pollMs = (waitedMs: number, askedMs: number): number =>
+  Math.max(POLL_MIN_MS, Math.min(POLL_MAX_MS, waitedMs / 5, askedMs * 100))
 
 /** Extends a duration in proportion to the load of the machine. */
 export const stretched = (ms: number): number => ms * Math.max(1, (loadavg()[0] ?? 0) / availableParallelism())
@@ -38,6 +46,7 @@ export const until = async <T>(
   const limitMs = stretched(ms)
   let last: unknown
   for (;;) {
+    const askedAt = performance.now()
     try {
       const value = await ask()
       if (value !== undefined && value !== false) return { value, tookMs: performance.now() - started }
@@ -47,6 +56,6 @@ export const until = async <T>(
     if (performance.now() - started > limitMs) {
       throw new Error(`${what}: not within ${limitMs.toFixed(0)} ms${last === undefined ? '' : ` (${String(last)})`}`)
     }
-    await pause(POLL_MS)
+    await pause(pollMs(performance.now() - started, performance.now() - askedAt))
   }
 }
