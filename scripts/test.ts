@@ -14,12 +14,11 @@
  */
 
 import { spawn } from 'node:child_process'
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { idleProcessors } from './idle.ts'
-import { stageProgram } from './pack/program.ts'
 import { readRepo, repoRoot } from './repo.ts'
 import {
   hasDepth,
@@ -34,6 +33,7 @@ import {
   partOf,
 } from './test-files.ts'
 import { type Lane, runLane, sources } from './test-process.ts'
+import { stageTestProgram } from './test-program.ts'
 import { conclude, describeFile, describeSlowest, type FileResult } from './test-totals.ts'
 
 const FILE_TIMEOUT_MS = 600_000
@@ -70,9 +70,7 @@ async function runChecks(): Promise<string[]> {
 async function bundleProgram(): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'rollcall-program-'))
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-  await stageProgram(folder)
-  symlinkSync(join(repoRoot, 'node_modules'), join(folder, 'node_modules'))
-  process.env.ROLLCALL_TEST_PROGRAM = join(folder, 'bin/rollcall.js')
+  process.env.ROLLCALL_TEST_PROGRAM = await stageTestProgram(folder)
 }
 
 /**

@@ -10,8 +10,8 @@ const POLL_MIN_MS = 25
 const POLL_MAX_MS = 200
 
 /**
- * Returns the pause before the next poll. It grows with the wait and with the cost of a poll: requests at the shortest pause
- * take more processor time than the nodes need for their work.
+ * Returns the pause before the next poll. It grows with the wait and with the cost of a poll: at the shortest pause, one
+ * request after another takes a seventh of a processor.
  */
 const pollMs = (waitedMs: number, askedMs: number): number =>
   Math.max(POLL_MIN_MS, Math.min(POLL_MAX_MS, waitedMs / 5, askedMs * 100))
