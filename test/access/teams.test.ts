@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -154,6 +155,9 @@ test('a node that is sent the whole text takes the token in it, and a damaged te
     )
   assert.match(await ask(token), /"handles":\{"payments":"zns:dev:/)
   assert.ok(!(await ask(`rcc_x${token.slice(5)}`)).includes(token.slice(-40, -10)))
+  writeFileSync(join(cluster.folder, 'token'), `# payments\r\n${token} # since May\r\n`)
+  const { stdout } = await cluster.command('whoami', { ROLLCALL_TOKEN_FILE: join(cluster.folder, 'token') })
+  assert.match(stdout, /^team +payments, with the token \w{12}\nregistry/)
   assert.match(await refused('service list', token.slice(0, -3)), /incomplete or was changed; copy all of it/)
   assert.match(
     await refused('team token paymnets'),

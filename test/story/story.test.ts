@@ -35,7 +35,7 @@ const onHost = (name) => {
 
 test('the story', async (t) => {
   const desk = new Desk(mkdtempSync(join(tmpdir(), 'rollcall-story-')), [])
-  const hook = await startWebhook()
+  const [hook, ofSupport] = [await startWebhook(), await startWebhook()]
   const servers = []
   const serve = async (description) => {
     const server = await new ManyServers().start()
@@ -44,11 +44,17 @@ test('the story', async (t) => {
     return Object.assign(server, { origin: server.url })
   }
   const token = (await desk.call(['token', 'mint', '--quiet', '--file', desk.path('tokens')])).stdout.trim()
-  const environment = { ROLLCALL_ALERTS_WEBHOOK_URL: `${hook.url}/hook`, ROLLCALL_ALERTS_WEBHOOK_SECRET: hook.secret }
+  const environment = {
+    ROLLCALL_ALERTS_WEBHOOK_URL: `${hook.url}/hook`,
+    ROLLCALL_ALERTS_WEBHOOK_SECRET: hook.secret,
+    ROLLCALL_ALERTS_RECEIVERS: JSON.stringify([
+      { name: 'support', url: `${ofSupport.url}/hook`, secret: ofSupport.secret, teams: ['support'] },
+    ]),
+  }
   const cluster = await Cluster.start(0, [...SETTINGS, `security.admin_token_file=${desk.path('tokens')}`], environment)
   const agents = []
   t.after(async () => {
-    for (const server of [hook, ...servers]) server.stop()
+    for (const server of [hook, ofSupport, ...servers]) server.stop()
     await Promise.all([...agents.map((one) => one.stop()), desk.clear(), cluster.stop()])
   })
   const nodes = []
@@ -210,6 +216,8 @@ test('the story', async (t) => {
     async () => {
       watchers.first.kill('SIGKILL')
       await hears(/^Watcher host-a is down: its connection was lost; nobody observes 1 of its 4 services now$/)
+      await until(30_000, 'the other team of the watcher', async () => ofSupport.seen.events.length > 0)
+      assert.deepEqual([...new Set(ofSupport.seen.events.map(({ type }) => type))], ['watcher.down'])
       await agree()
       watchers.second.kill('SIGTERM')
       await watchers.second.ended

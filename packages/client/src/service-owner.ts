@@ -77,8 +77,10 @@ export class ServiceOwner {
   }
 
   /** Creates a service without a secret. Whoever does so at the same time lists the same key. */
-  async createForTeam(name: string, options: CallOptions): Promise<void> {
-    await this.#write('create_service', name, { keys: [{ public_key: this.#teamKey(name) }] }, options).catch(
+  async createForTeam(name: string, removedAtMs: number | undefined, options: CallOptions): Promise<void> {
+    // Another clock dated the removal, and the instance that follows must be later by this one.
+    const after = removedAtMs && { removed_at: Math.min(removedAtMs, Math.floor(this.#init.clock.wallMs()) - 1) }
+    await this.#write('create_service', name, { keys: [{ public_key: this.#teamKey(name) }], ...after }, options).catch(
       unlessRepeated,
     )
   }

@@ -4,12 +4,13 @@ import {
   type DeveloperId,
   developerIdOf,
   instancesSeed,
-  isJsonObject,
   type JsonObject,
   nameProblem,
+  parseServiceEvidence,
   parseTeamToken,
   quoteText,
   type Signer,
+  serviceIdOf,
   serviceProofJson,
 } from '@rollcall/protocol'
 import { type CallOptions, type ClientOptions, RollcallClient } from './client.ts'
@@ -73,15 +74,22 @@ export class TeamService {
   /** Returns true if the registration that got this refusal is worth another try. @throws RollcallError */
   async provide({ code, details }: RollcallError, options: ClientOptions, call: CallOptions): Promise<boolean> {
     if (code !== 'service_not_found' && code !== 'secret_revoked') return false
-    const evidence = details?.service_keys
-    const wasRemoved =
-      details?.removed_ms !== undefined || (isJsonObject(evidence) && evidence.kind === 'remove_service')
+    const removedAtMs = this.#removalIn(details)
     // Running programs would otherwise undo the end of a service or of its key.
-    if (!this.#isStarting && (wasRemoved || code === 'secret_revoked')) return false
+    if (!this.#isStarting && (removedAtMs !== undefined || code === 'secret_revoked')) return false
     const { clock = systemClock, random = systemRandom } = options
     const client = new RollcallClient({ ...options, signer: this.#team })
     const owner = new ServiceOwner({ client, signer: this.#team, clock, random, isTeam: async () => true })
-    await (code === 'service_not_found' ? owner.createForTeam(this.#name, call) : owner.openToTeam(this.#name, call))
+    await (code === 'service_not_found'
+      ? owner.createForTeam(this.#name, removedAtMs, call)
+      : owner.openToTeam(this.#name, call))
     return true
+  }
+
+  #removalIn(details: JsonObject | undefined): number | undefined {
+    if (typeof details?.removed_ms === 'number') return details.removed_ms
+    const [name, { publicKey }] = [this.#name, this.#team]
+    const evidence = parseServiceEvidence(details?.service_keys, { id: serviceIdOf(publicKey, name), publicKey, name })
+    return evidence?.keys.length === 0 ? evidence.timeMs : undefined
   }
 }

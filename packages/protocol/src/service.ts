@@ -39,6 +39,8 @@ export interface ServiceRecord extends ServiceIdentity {
   readonly keys: readonly ServiceKey[]
   /** Keys that a rotation ended at once. They are not among `keys`, even if a concurrent rotation lists them (O10). */
   readonly revokedKeys: readonly string[]
+  /** Time of a removal that the creation followed. A team's key outlasts a removal, and earlier instances must not (O10). */
+  readonly removedAtMs?: number
   /** Time for which the owner lets an instance stay inactive; undefined for the default (O4). */
   readonly expireMs: number | undefined
   /** Name in the MCP registry that the owner has reserved, with the time of that claim (H8). */
@@ -141,6 +143,7 @@ export const parseServiceRecord = (bytes: Uint8Array): Result<ServiceRecord> => 
     updatedAtMs: operations.value.at(-1)?.timeMs ?? creation.timeMs,
     keys: readServiceKeys(latest('keys')).filter((key) => !revokedKeys.includes(formatKey(key.publicKey))),
     revokedKeys,
+    ...(typeof creation.body.removed_at === 'number' && { removedAtMs: creation.body.removed_at }),
     expireMs: typeof seconds === 'number' ? 1_000 * seconds : undefined,
     ...(reserved && isServerName(mcpName) && { mcpName: { name: mcpName, claimMs: reserved.timeMs } }),
     bytes: new Uint8Array(bytes),

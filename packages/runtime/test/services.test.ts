@@ -145,6 +145,22 @@ test('O3: a node that has missed a rotation asks the others before it refuses th
   })
 })
 
+test('O10: a creation that names the removal before it ends the earlier instances at a node that missed that removal', async () => {
+  await withCluster(2, async (cluster) => {
+    const [node, other, agent] = [cluster.node(0), cluster.node(1), new Agent(1)]
+    await on(cluster, node).apply(checkout.creation(node.nowMs(), first))
+    await on(cluster, node).register(agent, checkout.proofOf(agent, first))
+    assert.deepEqual(instancesOn(other), idsOf(agent))
+    const [{ publish }, removedMs] = [node.mesh, Math.floor(node.nowMs())]
+    node.mesh.publish = () => undefined
+    await on(cluster, node).remove(checkout.removal(removedMs))
+    node.mesh.publish = publish
+    await on(cluster, node).apply(checkout.creation(node.nowMs(), first, { removed_at: removedMs }))
+    await cluster.pass(5_000)
+    assert.deepEqual([instancesOn(node), instancesOn(other)], [[], []])
+  })
+})
+
 test('B3: a developer has a limited number of services', async () => {
   await withCluster(
     1,

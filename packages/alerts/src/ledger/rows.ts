@@ -1,4 +1,5 @@
 /** Rows of the ledger, as they are stored and sent to peers. Members that a later version adds are kept. */
+import { LIMITS } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
 
@@ -34,6 +35,8 @@ const EventRow = Type.Object({
   serviceId: Type.Optional(Id),
   team: Type.Optional(Id),
   handle: Type.Optional(Text),
+  /** Of a watcher: ids and handles of the other teams whose entries it has. */
+  otherTeams: Type.Optional(Type.Array(Text, { maxItems: 2 * LIMITS.teamsMax })),
   /** Of a service, those of all its instances. */
   labels: Type.Optional(Type.Array(Type.Tuple([Text, Text]))),
   healthy: Type.Optional(Count),

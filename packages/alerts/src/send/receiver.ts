@@ -35,7 +35,8 @@ export const wants = ({ filters }: Receiver, type: string, about: AlertEvent): b
   filters.some(
     ({ teams, labels, types }) =>
       (types.length === 0 || types.includes(type) || types.includes(STOOD_FOR[type] ?? type)) &&
-      (teams.length === 0 || teams.some((team) => [about.team, about.handle].includes(foldText(team)))) &&
+      (teams.length === 0 ||
+        teams.some((team) => [about.team, about.handle, ...(about.otherTeams ?? [])].includes(foldText(team)))) &&
       labels.every((label) =>
         (about.labels ?? []).some(([key, value]) =>
           isSelected({ tags: [], labels: { [key]: value } }, { labels: [label] }),

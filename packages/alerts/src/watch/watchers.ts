@@ -1,5 +1,5 @@
 /** Decides when a watcher is down. A planned stop counts too, because nobody observes its entries afterwards (W1). */
-import { cutText, type EntityId } from '@rollcall/protocol'
+import { cutText, type EntityId, LIMITS } from '@rollcall/protocol'
 import { isOpen } from '../event-types.ts'
 import { closing, NAME_CHARS_MAX, ownership, type Scene, type Verdict } from './finding.ts'
 
@@ -23,9 +23,16 @@ export const judgeWatcher = (scene: Scene, id: EntityId): Verdict => {
       const watcher = registry.catalog.watcher(id)
       // Filters that select one of its entries must select it too.
       const records = [...entries].flatMap((entry) => vitals.entity(entry)?.record ?? [])
+      const teams = new Set(
+        records.flatMap(({ developerId: team }) => (team && team !== own.record.developerId ? team : [])),
+      )
+      const otherTeams = [...teams]
+        .slice(0, LIMITS.teamsMax)
+        .flatMap((team) => [team, registry.names.handleOf(team) ?? []].flat())
       return {
         name: cutText(watcher?.name ?? own.record.name, NAME_CHARS_MAX),
         ...ownership(scene, own.record.developerId, records),
+        ...(otherTeams.length > 0 && { otherTeams }),
         reason: own.health.reason ?? 'stopped',
         lastBeatMs: beatMs,
         sinceMs: Math.round(watcher?.sinceMs ?? beatMs),

@@ -30,7 +30,11 @@ export const tokenRevoke = (command: Command) => {
     const file = await tokenFile(context, options)
     const { revokeToken } = await import('@rollcall/node/admin-tokens')
     if (!revokeToken(file, id)) {
-      throw new LocalError({ ok: false, code: 'not_found', message: `no token ${id} in ${file}` })
+      throw new LocalError({
+        ok: false,
+        code: 'not_found',
+        message: `no token ${id} in ${file}; \`rollcall token list --cluster\` shows the ids of the tokens of teams`,
+      })
     }
     context.result({ json: { id, revoked: true, file }, quiet: [id], human: [`revoked ${id}`] })
     return undefined

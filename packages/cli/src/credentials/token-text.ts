@@ -19,6 +19,9 @@ export const tokenIn = (text: string | undefined, source: string): string | unde
   throw new UsageError(`invalid ${source}: ${team.message}.`)
 }
 
+/** A file with tokens may say in comments whose they are. */
+export const withoutComments = (text: string): string => text.replace(/(?:^|\s)#.*/g, '')
+
 const SEPARATOR = /[\s,]+/
 
 /** Like `tokenIn`, for the tokens of a watcher, which lines, spaces or commas separate. */

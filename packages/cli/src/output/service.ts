@@ -33,6 +33,7 @@ export const rivalLine = (service: Service): string | undefined => {
 export const secretViews = (context: Context, { secret, service }: NewSecret, headline: string): Views => {
   const { urls, source } = context.registries
   const registries = source === 'default' ? '' : ` ROLLCALL_REGISTRY_URL=${shellWord(urls.join(','))}`
+  const team = context.team?.id === service.developer_id ? context.team.name : undefined
   return {
     json: { ...service, secret },
     quiet: [secret],
@@ -43,7 +44,10 @@ export const secretViews = (context: Context, { secret, service }: NewSecret, he
       '',
       'Start any number of instances with it:',
       '',
-      `  ROLLCALL_SERVICE=SECRET${registries} rollcall run --url URL -- COMMAND`,
+      `  ROLLCALL_SERVICE=SECRET${team ? ' ROLLCALL_TOKEN=TOKEN' : ''}${registries} rollcall run --url URL -- COMMAND`,
+      ...(team
+        ? ['', `\`rollcall team token ${team} --no-key\` creates a TOKEN that can start nothing without a secret.`]
+        : []),
     ],
   }
 }

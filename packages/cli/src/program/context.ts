@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type ClientOptions, proxiedFetch, RollcallClient, Team } from '@rollcall/client'
 import { type KeyPair, nativeSigner, parsePath, readKeyFile, readTextFile } from '@rollcall/identity/node'
 import { OPERATOR_PROOF_HEADER, type Signer, signOperatorProof } from '@rollcall/protocol'
-import { tokenIn, tokensIn } from '../credentials/token-text.ts'
+import { tokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
 import { drawScreen } from '../output/screen.ts'
@@ -140,7 +140,9 @@ export class Context {
     if (tokensIn(text, source).length > 0 || file.trim() === '') return [text, source]
     const path = this.path(file.trim(), 'ROLLCALL_TOKEN_FILE')
     try {
-      return [readTextFile(path), `token in ${path}`]
+      const saved = withoutComments(readTextFile(path))
+      if (saved.trim() === '') this.warn(`${path}, which ROLLCALL_TOKEN_FILE names, has no token`)
+      return [saved, `token in ${path}`]
     } catch (error) {
       if (error instanceof UsageError || !(error instanceof Error)) throw error
       throw new UsageError(`cannot read ROLLCALL_TOKEN_FILE: ${error.message}`)

@@ -35,18 +35,19 @@ const expireMsOfInstance = (state: RegistryState, service: ServiceRecord, record
     : expireMsOf(service, state.settings)
 
 /** Returns the time until which the key of an instance is valid. An edge node trusts the full nodes until it knows better. */
-const validUntilMs = (state: RegistryState, proof: ServiceProof): number => {
+const validUntilMs = (state: RegistryState, proof: ServiceProof, registeredAtMs: number): number => {
   const service = state.services.get(proof.id)
-  if (service !== undefined) return keyValidUntilMs(service, proof.serviceKey)
+  if (service !== undefined)
+    return registeredAtMs <= (service.removedAtMs ?? -1) ? -1 : keyValidUntilMs(service, proof.serviceKey)
   return state.isEdge() && !state.entities.has(proof.id) ? Number.POSITIVE_INFINITY : -1
 }
 
 /** Returns the reason for rejecting the registration of an instance, or undefined. */
 export const secretProblem = (
   { state, nodeMs }: StepContext,
-  { service: proof }: EntityRecord,
+  { service: proof, registeredAtMs }: EntityRecord,
 ): Failure | undefined => {
-  if (proof === undefined || nodeMs < validUntilMs(state, proof)) return undefined
+  if (proof === undefined || nodeMs < validUntilMs(state, proof, registeredAtMs)) return undefined
   const details = endDetails(state, proof)
   return state.services.get(proof.id) === undefined
     ? fail(
@@ -73,7 +74,7 @@ const endDetails = ({ entities, decisions }: RegistryState, { id, publicKey }: S
 export const instanceRejection = ({ state, nodeMs }: StepContext, delta: EntryDelta): RejectionReason | undefined => {
   const record = recordIn(delta.entry)
   if (record?.service === undefined) return undefined
-  if (nodeMs >= validUntilMs(state, record.service)) return 'revoked'
+  if (nodeMs >= validUntilMs(state, record.service, record.registeredAtMs)) return 'revoked'
   const service = state.services.get(record.service.id)
   const held = state.entities.get(record.id)
   if (service === undefined || (held !== undefined && sameRegistration(held.entry, record))) return undefined
@@ -102,7 +103,7 @@ export const endInstances = (context: StepContext, limit: number): number => {
     const entity = state.entities.get(id)
     const record = recordIn(entity?.entry)
     if (entity === undefined || record?.service === undefined) continue
-    const revokedMs = validUntilMs(state, record.service)
+    const revokedMs = validUntilMs(state, record.service, record.registeredAtMs)
     const expiredMs = expiryMs(context, entity, record)
     if (nodeMs >= revokedMs) {
       context.remove(id, 'revoked')

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 import os
 import time
@@ -98,13 +99,16 @@ class _TeamService:
 
     def provide(self, refusal: RollcallError, url: str) -> bool:
         evidence = refusal.details.get("service_keys") or {}
-        was_removed = "removed_ms" in refusal.details or evidence.get("kind") == "remove_service"
+        removed_ms = refusal.details.get("removed_ms")
+        if evidence.get("kind") == "remove_service":
+            removed_ms = json.loads(evidence["payload"])["issued_at"]
         if refusal.code not in ("service_not_found", "secret_revoked"):
             return False
         # Running programs would otherwise undo the end of a service or of its key.
-        if not self.is_starting and (was_removed or refusal.code == "secret_revoked"):
+        if not self.is_starting and (removed_ms is not None or refusal.code == "secret_revoked"):
             return False
-        Services(url, token=self._token)._open_to_team(self.secret.name, exists=refusal.code == "secret_revoked")
+        services = Services(url, token=self._token)
+        services._open_to_team(self.secret.name, removed_ms, exists=refusal.code == "secret_revoked")
         return True
 
 
@@ -172,7 +176,7 @@ class Services:
     def _team_key(self, name: str) -> dict[str, Any]:
         return {"public_key": Key(instances_seed(self._client._require_key(), _folded(name))).public_key}
 
-    def _open_to_team(self, name: str, *, exists: bool) -> None:
+    def _open_to_team(self, name: str, removed_ms: int | None, *, exists: bool) -> None:
         """Creates a service with the key of the team, or adds that key. Whoever does so meanwhile lists the same."""
         of_team = self._team_key(name)
         others = [
@@ -180,8 +184,12 @@ class Services:
             for key in (self.get(self._id(name), limit=1)["keys"] if exists else [])
             if key["public_key"] != of_team["public_key"]
         ]
+        fields: dict[str, Any] = {"keys": [*others, of_team]}
+        if removed_ms is not None and not exists:
+            # Another clock dated the removal, and the instance that follows must be later by this one.
+            fields["removed_at"] = min(removed_ms, time.time_ns() // 1_000_000 - 1)
         try:
-            self._write("update-service" if exists else "create-service", name, {"keys": [*others, of_team]})
+            self._write("update-service" if exists else "create-service", name, fields)
         except RollcallError as error:
             if error.code not in ("already_registered", "stale_write"):
                 raise

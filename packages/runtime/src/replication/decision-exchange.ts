@@ -39,7 +39,7 @@ export interface DecisionExchangeInit {
 
 const NOT_STORED = fail(
   'storage_unavailable',
-  'this node cannot use its store, so the others do not learn of the decision; send it to another node',
+  'this node cannot use its store, as with a full disk: the others do not learn of the decision, and a restart loses it here; repeat it after the repair, or send it to another node',
 )
 
 const TIMEOUT_MS = 5_000

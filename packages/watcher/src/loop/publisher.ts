@@ -266,7 +266,10 @@ export class Publisher implements Member {
     const detail = `not written to the registry: ${messageOf(error)}${code}`
     // What may pass concerns all entries alike, and is reported once.
     if (known?.retryable) this.#shared.emit({ kind: 'problem', detail })
-    else if (this.#lastRefusal !== (known?.code ?? detail)) this.#of.warn(`${detail}; it is tried again`)
+    else if (this.#lastRefusal !== (known?.code ?? detail))
+      this.#of.warn(
+        `${detail}; ${known?.code === 'service_not_found' ? 'a restart of the watcher creates it again' : 'it is tried again'}`,
+      )
     if (!known?.retryable) this.#lastRefusal = known?.code ?? detail
     return retryInMs
   }
