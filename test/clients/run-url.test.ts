@@ -99,6 +99,15 @@ test('a web page is no MCP server, and the card at the root describes only its o
   assert.equal((await check({ kind: 'tcp', url: server.url.replace('http', 'tcp') }, PATIENT)).cause, 'ok')
 })
 
+test('a server that comes up in the middle of a reading is not taken for a web site', async () => {
+  for (let failures = 1; failures <= 6; failures++) {
+    let left = failures
+    routes['/starting'] = (request, response) =>
+      left-- > 0 ? response.writeHead(502).end() : tides.route(request, response)
+    assert.notEqual((await detect(at('/starting'), PATIENT)).kind, 'http', `after ${failures} failures`)
+  }
+})
+
 test('a login reaches only its origin, and its private tools need consent', async () => {
   const without = await detect(at('/login?key=made-up'), PATIENT)
   assert.deepEqual([without.cause, without.tools], [`${at('/login')} needs a login (HTTP 401)`, undefined])

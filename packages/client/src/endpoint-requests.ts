@@ -26,6 +26,8 @@ export interface McpOpening extends McpGreeting {
   readonly stream?: Response | undefined
   /** The JSON-RPC error with which the server refused `initialize`. */
   readonly refusal?: JsonObject | undefined
+  /** A greeting met an error of the server or its proxy, so the refusal may pass. */
+  readonly hasFailed?: boolean | undefined
 }
 
 export interface EndpointRequest {
@@ -50,12 +52,14 @@ export const greetMcp = async (request: EndpointRequest, known?: McpDialect): Pr
 /** Like `greetMcp`, but the caller ends the session or the stream. */
 export const openMcp = async (request: EndpointRequest, known: McpDialect = 'stateless'): Promise<McpOpening> => {
   let refused: McpOpening = { dialect: undefined, status: 0, namesMetadata: false }
+  let hasFailed = false
   for (const dialect of new Set<McpDialect>([known, 'stateless', 'sessions', 'sse'])) {
     const opening = await greetIn(dialect, request)
     if (opening.dialect !== undefined || asksForLogin(opening.status)) return opening
     if (dialect === 'sessions') refused = { ...opening, namesMetadata: false }
+    hasFailed ||= opening.status >= 500
   }
-  return refused
+  return { ...refused, hasFailed }
 }
 
 const greetIn = async (asked: McpDialect, request: EndpointRequest): Promise<McpOpening> => {

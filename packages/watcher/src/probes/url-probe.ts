@@ -101,6 +101,9 @@ export class UrlProbe implements Probe {
     const isRefused = (asHttp.status ?? 0) >= 400
     if (asMcp?.outcome === 'needs_login' && (isRefused || (opening?.status === 401 && asHttp.outcome === 'answers')))
       return this.#checkedByPost(asMcp)
+    // The server may have come up between the greeting and this request.
+    const again = asHttp.outcome === 'answers' && opening?.hasFailed ? await openMcp(request) : undefined
+    if (again?.dialect !== undefined) return this.#readMcp(request, again, known)
     if (isAlive(asHttp)) this.#check = { kind: 'http', url }
     return asHttp.outcome === 'answers' ? { ...asHttp, kind: 'http' } : asHttp
   }
