@@ -45,7 +45,8 @@ export class CompanyGuide {
   /** Waits until the command of step 3 shows both services with both replicas. */
   async isListed(): Promise<void> {
     await until(90_000, 'two replicas each', async () => {
-      const listed = await this.#run(SECTIONS[2].blocks.at(-1).code)
+      // The cluster of the container test has more services than one page shows.
+      const listed = await this.#run(`${SECTIONS[2].blocks.at(-1).code.trim()} --limit 100`)
       for (const name of ['payments/checkout', 'support/tickets'])
         assert.match(listed, new RegExp(`^${name} +(?:healthy|not checked) +.*2`, 'm'))
       return true
