@@ -14,6 +14,7 @@ const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zyn
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
 const QUICK = [
   'test/e2e/main-job.test.ts',
+  'packages/calls/test/nodes/calls.test.ts',
   'packages/links/test/nodes/search.test.ts',
   'packages/relay/test/nodes/calls.test.ts',
 ]

@@ -45,6 +45,8 @@ export interface EntityFields {
   readonly watcher_proof?: Json
   /** Set by a watcher while the check does not pass, or if there is none. */
   readonly verdict?: Json
+  /** Set by a watcher that passes calls of tools on: who may call which. */
+  readonly callable?: Json
 }
 
 /** Entity as one node returns it. Times are ISO 8601 strings. */

@@ -5,6 +5,7 @@ import type { Signer } from '@rollcall/protocol'
 
 export { environmentToken } from './environment-token.ts'
 export { parseExposed } from './expose/exposed-port.ts'
+export * from './expose/kept-tunnel.ts'
 export * from './expose/tunnel.ts'
 export * from './instance.ts'
 export * from './kept/start-entity.ts'

@@ -19,7 +19,7 @@ import { traefikRoutes } from './traefik.ts'
 export type DiscoveryHost = Host<typeof DISCOVERY_SETTINGS, typeof METRICS>
 
 export const createPart = (host: DiscoveryHost): Part => {
-  const { config, registry, clock } = host
+  const { config, registry, clock, ports } = host
   const instances = new InstanceIndex(registry, clock)
   const queries = new BlockingQueries(host)
   const servers = new LazyServerIndex(registry, config.node.registryHost)
@@ -29,7 +29,7 @@ export const createPart = (host: DiscoveryHost): Part => {
     ...inView('consul', [...consulRoutes(instances, queries), ...consulAgentRoutes]),
     ...inView('mcp_registry', mcpRegistryRoutes(servers)),
     ...inView('ard', ardRoutes),
-    ...(config.http.mcp ? inView('mcp', mcpRoutes()) : []),
+    ...(config.http.mcp ? inView('mcp', mcpRoutes(ports.tools)) : []),
   ]
   let dns: DnsServer | undefined
   return {

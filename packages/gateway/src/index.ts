@@ -3,6 +3,7 @@
  * parts from which modules build their routes.
  */
 
+export { serviceFilter } from './api/audit-log.ts'
 export { findLocally } from './api/find.ts'
 export { findAnywhere, REGISTRY_FIELD } from './api/find-anywhere.ts'
 export { namedEntityInPath } from './api/names.ts'

@@ -6,6 +6,7 @@ import type { Cards, Links } from '@rollcall/gateway'
 import type { Authenticator, Login, NodeInfo, TlsSource } from '@rollcall/http'
 import type { EntityId, NodeId, RelayAddress, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { ConfigOf, NodeConfig, Setting } from '@rollcall/settings'
+import type { CallTunnels, Tools } from './tools.ts'
 
 export interface Host<Settings extends readonly Setting[], Own extends MetricSpecs = Record<never, never>> {
   readonly config: NodeConfig & ConfigOf<Settings>
@@ -43,7 +44,8 @@ export interface Peers {
 
 /** What the module keeps on disk. Backups contain it. */
 export interface Rows {
-  values(): AsyncIterable<Uint8Array>
+  /** In the order of their keys. */
+  values(options?: { readonly reverse?: boolean }): AsyncIterable<Uint8Array>
   /** Applies all changes or none, durably. Undefined deletes a row. @throws StoreError */
   write(changes: readonly (readonly [key: string, value: Uint8Array | undefined])[]): Promise<void>
 }
@@ -53,6 +55,8 @@ export interface Ports {
   readonly links: Links
   readonly login: Login
   readonly relay: RelayPort
+  readonly tunnels: CallTunnels
+  readonly tools: Tools
 }
 
 /** The address of the relay, and the way to the cards of exposed agents. */

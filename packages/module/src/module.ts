@@ -31,7 +31,7 @@ export interface Part {
   /** What it offers to the API and to other modules. */
   readonly ports?: Partial<Ports>
   /** Answers the request of a peer. Undefined becomes an empty answer. If it throws, the peer receives `rejected`. */
-  answer?(body: Uint8Array, from: NodeId): Uint8Array | undefined
+  answer?(body: Uint8Array, from: NodeId): Promise<Uint8Array> | Uint8Array | undefined
   /** Runs once the API listens. @param indexed resolves when the registry can list and search. */
   start?(indexed: () => Promise<void>): void | Promise<void>
   /** Runs at a stop while the API still serves, to move clients to other nodes. */

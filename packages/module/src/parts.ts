@@ -68,7 +68,7 @@ export class Parts {
     }
   }
 
-  answer(protocol: ModuleProtocol, body: Uint8Array, from: NodeId): Uint8Array | undefined {
+  answer(protocol: ModuleProtocol, body: Uint8Array, from: NodeId): Promise<Uint8Array> | Uint8Array | undefined {
     for (const [{ requestProtocol }, part] of this.#parts)
       if (requestProtocol === protocol) return part.answer?.(body, from)
     return undefined

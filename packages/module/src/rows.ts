@@ -4,9 +4,10 @@ import type { Rows } from './host.ts'
 
 /** Rows of modules are in the table `meta`, so that releases without the module can open and copy the store. */
 export const rowsOf = (store: Store, module: string): Rows => ({
-  async *values() {
+  async *values({ reverse = false } = {}) {
     // 0 is the character after the slash.
-    for await (const [, value] of store.scan('meta', { gte: utf8(`${module}/`), lt: utf8(`${module}0`) })) yield value
+    for await (const [, value] of store.scan('meta', { gte: utf8(`${module}/`), lt: utf8(`${module}0`), reverse }))
+      yield value
   },
   write: (changes) =>
     store.write(

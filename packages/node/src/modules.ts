@@ -1,4 +1,5 @@
 import { alerts } from '@rollcall/alerts'
+import { calls } from '@rollcall/calls'
 import { cards } from '@rollcall/cards'
 import { discovery } from '@rollcall/discovery'
 import { links } from '@rollcall/links'
@@ -6,4 +7,4 @@ import { login } from '@rollcall/login'
 import { relay } from '@rollcall/relay'
 
 /** In the order of their start. */
-export const MODULES = [alerts, login, links, cards, relay, discovery] as const
+export const MODULES = [alerts, login, links, cards, relay, calls, discovery] as const

@@ -44,10 +44,12 @@ export const parseJsonObject = (text: string): JsonObject | undefined => {
 }
 
 /** Like `parseJsonObject`, for any value. */
-export const parseJson = (text: string): Json | undefined => {
+export const parseJson = (text: string): Json | undefined => parseJsonWithin(text, LIMITS.jsonDepthMax)
+
+export const parseJsonWithin = (text: string, depthMax: number): Json | undefined => {
   try {
     const value: Json = JSON.parse(text)
-    return isShallow(value, LIMITS.jsonDepthMax) ? value : undefined
+    return isShallow(value, depthMax) ? value : undefined
   } catch {
     return undefined
   }

@@ -273,6 +273,27 @@ export const ERRORS = {
     meaning: 'Several services that run have this name.',
     remedy: 'Use one of the names or ids in the message.',
   },
+  tool_not_found: {
+    http: 404,
+    exit: 3,
+    retryable: false,
+    meaning: 'The service has no tool of this name.',
+    remedy: 'List its tools with `rollcall tools NAME`.',
+  },
+  tool_changed: {
+    http: 409,
+    exit: 4,
+    retryable: false,
+    meaning: 'The server defines the tool otherwise than its record, so the tool was not called.',
+    remedy: 'Read the definition again before the next call.',
+  },
+  agent_error: {
+    http: 424,
+    exit: 4,
+    retryable: false,
+    meaning: 'The server of a tool answered with an error instead of a result, or asked for more input.',
+    remedy: 'Tell the team of the service.',
+  },
 } as const satisfies Record<string, ErrorSpec>
 
 export interface ErrorSpec {

@@ -2,6 +2,7 @@
  * The fields that the owner of an entity sets. Validation, the profile, the JSON of an entity, OpenAPI and search follow from
  * this table. Records store the signed text, so a new field needs no new format.
  */
+import { callable } from './calls.ts'
 import { isJsonObject, type Json } from './canonical-json.ts'
 import {
   displayName,
@@ -125,6 +126,12 @@ const OPTIONAL = {
     usable: (value) => verdict.read(value) ?? null,
     isDetail: true,
     about: 'Why the check does not pass, or that there is none. Read state and cause instead.',
+  },
+  callable: {
+    key: 'callable',
+    type: removable(callable),
+    usable: (value) => callable.read(value) ?? null,
+    about: 'Who may call which of its tools through its watcher. It counts only under a managed team.',
   },
 } as const satisfies Record<string, FieldDeclaration>
 

@@ -7,7 +7,8 @@ import type { RELAY_SETTINGS } from './settings.ts'
 export type RelayHost = Host<typeof RELAY_SETTINGS, typeof METRICS>
 
 export interface RelayInit extends RelayHost {
-  readonly address: RelayAddress
+  /** Undefined without `relay.listen`. The node then passes on only calls of tools. */
+  readonly address: RelayAddress | undefined
   /** Returns true if the principal may learn which entities exist. */
   readonly mayRead: (principal: Principal) => boolean
 }

@@ -2,20 +2,25 @@ import { listenAt, publicUrl, ReadAccess, withPort } from '@rollcall/http'
 import type { Part } from '@rollcall/module'
 import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/protocol'
 import type { RelayHost } from './init.ts'
+import { Relay } from './relay.ts'
 import { relayRoutes } from './routes.ts'
 
 export const createPart = async (host: RelayHost): Promise<Part> => {
   const { listen } = host.config.relay
-  if (listen === '') return { routes: relayRoutes(undefined) }
-  // Most nodes have no relay, and do not load its code.
-  const { Relay } = await import('./relay.ts')
-  const at = await listenAt('relay.listen', listen, withPort)
+  const at = listen === '' ? undefined : await listenAt('relay.listen', listen, withPort)
+  const address = at && addressOf(host, at)
   const access = new ReadAccess(host.config.access)
-  const relay = new Relay({ ...host, address: addressOf(host, at), mayRead: (principal) => access.admits(principal) })
+  const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
   return {
-    routes: relayRoutes(relay),
-    ports: { relay },
-    start: () => listenAt('relay.listen', listen, () => relay.start(at)),
+    routes: relayRoutes(relay, address),
+    ports: {
+      tunnels: relay,
+      ...(address && { relay: { address, requestCard: (...card) => relay.requestCard(address, ...card) } }),
+    },
+    async start() {
+      if (at && address) await listenAt('relay.listen', listen, () => relay.listen(at, address))
+      await relay.start()
+    },
     drain: () => relay.stop(),
   }
 }

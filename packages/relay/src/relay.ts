@@ -1,10 +1,11 @@
 import { once } from 'node:events'
 import type { IncomingMessage, Server } from 'node:http'
-import type { Duplex } from 'node:stream'
+import type { Duplex, Readable } from 'node:stream'
 import type { Registry } from '@rollcall/core'
 import { followRenewals } from '@rollcall/http'
-import type { RelayedAnswer, RelayPort } from '@rollcall/module'
+import type { CallTunnels, RelayedAnswer } from '@rollcall/module'
 import {
+  type CallRequest,
   type EntityId,
   type Failure,
   fail,
@@ -13,18 +14,20 @@ import {
   type Result,
   relayRootOf,
 } from '@rollcall/protocol'
-import { READ_AHEAD_BYTES } from '@rollcall/tunnel'
+import { HEADER, READ_AHEAD_BYTES } from '@rollcall/tunnel'
 import { Entry } from './callers/entry.ts'
 import { createListener } from './callers/listener.ts'
 import { NOT_CONNECTED } from './calls/call.ts'
 import { Calls } from './calls/calls.ts'
+import { sendOwn } from './calls/own-request.ts'
+import { Quota } from './calls/quota.ts'
 import { requestCard } from './card-request.ts'
 import type { RelayInit } from './init.ts'
 import { PeerLinks } from './peers/peer-links.ts'
 import { PeerServer } from './peers/peer-server.ts'
 import { remoteLocator } from './peers/remote-locator.ts'
 import { Directory } from './routing/directory.ts'
-import { locator } from './routing/locator.ts'
+import { type Locate, locator } from './routing/locator.ts'
 import { Tunnels } from './tunnels/tunnels.ts'
 
 const SWEEP_MS = 250
@@ -33,8 +36,7 @@ const STOP_MS = 3_000
 const STOP_POLL_MS = 20
 
 /** Connects the parts of the relay, and starts and stops them. */
-export class Relay implements RelayPort {
-  readonly address: RelayAddress
+export class Relay implements CallTunnels {
   readonly #init: RelayInit
   readonly #registry: Registry
   readonly #directory = new Directory()
@@ -42,13 +44,16 @@ export class Relay implements RelayPort {
   readonly #links: PeerLinks
   readonly #calls: Calls
   readonly #peerServer: PeerServer
-  readonly #listener: Server
+  readonly #locate: Locate
+  readonly #callers: Quota
   readonly #subscriptions: (() => void)[] = []
   #cancelSweep = (): void => undefined
+  #listener: Server | undefined
+  /** Most clusters have neither exposed agents nor teams, and then keep no sessions between their nodes. */
+  #isNeeded = false
   #isStopping = false
 
   constructor(init: RelayInit) {
-    this.address = init.address
     this.#init = init
     this.#registry = init.registry
     const self = this.#registry.cluster.nodeId
@@ -60,26 +65,36 @@ export class Relay implements RelayPort {
       toNode: (node) => links.senders.get(node),
     })
     const locate = init.config.node.mode === 'edge' ? undefined : locator(init, this.#directory)
-    const entry = new Entry(init, { calls, locate: locate ?? remoteLocator(links.senders, init.clock) })
+    this.#locate = locate ?? remoteLocator(links.senders, init.clock)
+    this.#callers = new Quota('caller', init.config.relay, init)
     this.#directory.add(self, tunnels.times)
     this.#tunnels = tunnels
     this.#links = links
     this.#calls = calls
     this.#peerServer = new PeerServer({ self, calls, tunnels: tunnels.times, locate })
-    this.#listener = createListener(init, (exchange) => void entry.serve(exchange))
   }
 
   /** Rejects if the address is unavailable. */
-  async start(at: HostPort): Promise<void> {
-    const { peers, tls, log } = this.#init
+  async listen(at: HostPort, address: RelayAddress): Promise<void> {
+    const { tls, log } = this.#init
+    const entry = new Entry(
+      { ...this.#init, address },
+      { calls: this.#calls, locate: this.#locate, callers: this.#callers },
+    )
+    this.#listener = createListener(this.#init, (exchange) => void entry.serve(exchange))
     await once(this.#listener.listen({ ...at, backlog: 4_096 }), 'listening')
     this.#listener.on('error', (error) => log.warn('relay cannot accept a connection', { error }))
-    await peers.accept(READ_AHEAD_BYTES, (stream, peer) => {
+    if (tls !== undefined) this.#subscriptions.push(followRenewals(this.#listener, tls))
+    this.#isNeeded = true
+    log.info(`relay started: ${address.url}`)
+  }
+
+  async start(): Promise<void> {
+    await this.#init.peers.accept(READ_AHEAD_BYTES, (stream, peer) => {
       if (this.#isStopping) return void stream.destroy()
       this.#peerServer.serve(stream, peer)
       void this.#links.open(peer)
     })
-    if (tls !== undefined) this.#subscriptions.push(followRenewals(this.#listener, tls))
     this.#subscriptions.push(
       this.#registry.events.subscribe({
         listener: ({ type, entityId }) => {
@@ -88,7 +103,6 @@ export class Relay implements RelayPort {
       }),
     )
     this.#sweep()
-    log.info(`relay started: ${this.address.url}`)
   }
 
   acceptTunnel(request: IncomingMessage, socket: Duplex, head: Buffer, address: string): Failure | undefined {
@@ -96,10 +110,29 @@ export class Relay implements RelayPort {
     return this.#tunnels.accept(request, socket, head, address)
   }
 
-  async requestCard(agent: EntityId, path: string, signal: AbortSignal): Promise<Result<RelayedAnswer>> {
+  has(tunnel: EntityId): boolean {
+    return this.#directory.nodeOf(tunnel) !== undefined
+  }
+
+  async send(tunnel: EntityId, request: CallRequest, signal: AbortSignal): Promise<Result<Readable>> {
+    const node = this.#directory.nodeOf(tunnel)
+    if (node === undefined) return NOT_CONNECTED
+    const text = JSON.stringify(request)
+    const share = this.#callers.enter(request.caller)
+    if (!share.ok) return share
+    const headers = { ':method': 'POST', ':path': '/call', [HEADER.agent]: tunnel }
+    return sendOwn(this.#calls, { agent: tunnel, node, headers, text, shares: [share.value], signal })
+  }
+
+  async requestCard(
+    address: RelayAddress,
+    agent: EntityId,
+    path: string,
+    signal: AbortSignal,
+  ): Promise<Result<RelayedAnswer>> {
     const node = this.#directory.nodeOf(agent)
     if (node === undefined) return NOT_CONNECTED
-    return requestCard(this.#calls, { agent, node, path, signal, root: relayRootOf(this.address, agent) })
+    return requestCard(this.#calls, { agent, node, path, signal, root: relayRootOf(address, agent) })
   }
 
   /** Asks the agents to move, and waits a moment for them and for open calls. */
@@ -107,7 +140,7 @@ export class Relay implements RelayPort {
     const { clock } = this.#init
     this.#isStopping = true
     this.#cancelSweep()
-    this.#listener.close()
+    this.#listener?.close()
     this.#tunnels.move()
     const untilMs = clock.monotonicMs() + STOP_MS
     const canMove = (): boolean => this.#tunnels.times.size > 0 && this.#links.senders.size > 0
@@ -120,11 +153,13 @@ export class Relay implements RelayPort {
     this.#peerServer.stop()
     // The answers about interrupted calls are written first.
     await new Promise(setImmediate)
-    this.#listener.closeAllConnections()
+    this.#listener?.closeAllConnections()
   }
 
   #sweep(): void {
     this.#cancelSweep = this.#init.clock.schedule(SWEEP_MS, () => this.#sweep())
+    this.#isNeeded ||= this.#registry.cluster.teams.list().length > 0
+    if (!this.#isNeeded) return
     this.#links.sweep()
     this.#calls.sweep()
     this.#tunnels.sweep()

@@ -1,13 +1,26 @@
-/** The routes of the API for the relay: its address, and the socket for tunnels. */
+/** The routes of the API for the relay: its address, and the sockets for tunnels. */
 
-import { type Route, route } from '@rollcall/gateway'
-import { type Failure, fail, ok } from '@rollcall/protocol'
+import { type Call, type Route, route } from '@rollcall/gateway'
+import { type Failure, fail, ok, type RelayAddress } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Relay } from './relay.ts'
+import { NO_RELAY } from './tunnels/handshake.ts'
 
-const NO_RELAY: Failure = fail('not_found', 'this node has no relay; set relay.listen')
+const SOCKET = {
+  access: 'public',
+  cost: 'read',
+  served: 'local',
+  hasHead: false,
+  handler: ({ reply }: Call): Failure => {
+    reply.headers({ upgrade: 'websocket', connection: 'Upgrade' })
+    return fail(
+      'protocol_incompatible',
+      'expected a WebSocket upgrade; proxies must forward the Upgrade and Connection headers',
+    )
+  },
+} as const
 
-export const relayRoutes = (relay: Relay | undefined): readonly Route[] => [
+export const relayRoutes = (relay: Relay, address: RelayAddress | undefined): readonly Route[] => [
   route({
     id: 'getRelay',
     endpoint: 'GET /v1/relay',
@@ -25,16 +38,13 @@ export const relayRoutes = (relay: Relay | undefined): readonly Route[] => [
         }),
       },
     },
-    handler: () => (relay === undefined ? NO_RELAY : ok(relay.address)),
+    handler: () => (address === undefined ? NO_RELAY : ok(address)),
   }),
   route({
+    ...SOCKET,
     id: 'openTunnel',
     endpoint: 'GET /v1/tunnel',
-    access: 'public',
-    cost: 'read',
-    served: 'local',
-    hasHead: false,
-    upgrade: (...upgrade) => (relay === undefined ? NO_RELAY : relay.acceptTunnel(...upgrade)),
+    upgrade: (...upgrade) => (address === undefined ? NO_RELAY : relay.acceptTunnel(...upgrade)),
     docs: {
       summary: 'Tunnel through which the relay calls an exposed agent',
       description:
@@ -42,12 +52,17 @@ export const relayRoutes = (relay: Relay | undefined): readonly Route[] => [
       tag: 'heartbeat',
       responses: {},
     },
-    handler: ({ reply }) => {
-      reply.headers({ upgrade: 'websocket', connection: 'Upgrade' })
-      return fail(
-        'protocol_incompatible',
-        'expected a WebSocket upgrade; proxies must forward the Upgrade and Connection headers',
-      )
+  }),
+  route({
+    ...SOCKET,
+    id: 'openCallTunnel',
+    endpoint: 'GET /v1/calls/tunnel',
+    upgrade: (...upgrade) => relay.acceptTunnel(...upgrade),
+    docs: {
+      summary: 'Tunnel through which nodes call the tools that a watcher offers for a team',
+      description: 'Like /v1/tunnel, with a token of the team and its id in the hello. It needs no relay.listen.',
+      tag: 'heartbeat',
+      responses: {},
     },
   }),
 ]

@@ -13,7 +13,7 @@ export const RELAY_SETTINGS = [
     format: FORMATS.optional_host_port,
     default: '',
     reason:
-      'Address on which callers reach exposed agents. It uses the certificate of the API, if there is one. Empty: this node takes no part in the relay.',
+      'Address on which callers reach exposed agents. It uses the certificate of the API, if there is one. Empty: this node has no exposed agents. Calls of tools do not need it.',
   },
   {
     key: 'relay.public_url',

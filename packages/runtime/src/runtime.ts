@@ -70,7 +70,11 @@ export interface RuntimeInit {
   readonly log: Log
   readonly metrics: Metrics
   /** Answers the request of a peer to a module. Undefined becomes an empty answer. */
-  readonly answerModule?: (protocol: ModuleProtocol, body: Uint8Array, from: NodeId) => Uint8Array | undefined
+  readonly answerModule?: (
+    protocol: ModuleProtocol,
+    body: Uint8Array,
+    from: NodeId,
+  ) => Promise<Uint8Array> | Uint8Array | undefined
   /** Returns the address of the relay of this node, if it has one. */
   readonly relayAddress?: () => RelayAddress | undefined
   /** Called once if an engine step throws. The state in memory is then undefined, so the process must exit. */

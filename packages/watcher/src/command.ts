@@ -1,4 +1,5 @@
 /** For `rollcall run`, and for `deregister --watcher`. Other commands start faster without it: import this on demand. */
+export { offerOf } from './calls/offer.ts'
 export type { WatcherEvent } from './event.ts'
 export { retire } from './identity/retire.ts'
 export { savedNames } from './identity/saved-name.ts'

@@ -1,5 +1,5 @@
 /** For `rollcall call`, which reads a server as the probes do. Loading the official client is slow: import this on demand. */
-export { listTools, TOOL_MEMBERS, untilAborted } from './probes/mcp-client.ts'
+export { LOST_ANSWER, listTools, TOOL_MEMBERS, untilAborted } from './probes/mcp-client.ts'
 export { Connection } from './probes/mcp-http.ts'
 export { webStreamOf } from './probes/plain-fetch.ts'
 export { pick } from './probes/tools.ts'

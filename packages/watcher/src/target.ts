@@ -1,6 +1,6 @@
 /** What sources tell the loop. */
 import type { EntityFields, HeartbeatSession, Refusal, RegisterOptions, RollcallError } from '@rollcall/client'
-import { foldText, type Signer, type Tool } from '@rollcall/protocol'
+import { type Callable, foldText, type Signer, type Tool } from '@rollcall/protocol'
 import type { CheckTarget, Detection, Kind } from './probes/types.ts'
 
 /** Tells which targets are wanted, and when that changes. */
@@ -40,6 +40,13 @@ export interface Target {
   readonly address?: string | undefined
   /** Instead of an address: the command of a local MCP server, which the watcher runs. */
   readonly command?: readonly string[] | undefined
+  /** What the command gets beside the environment of the watcher, and where it runs. */
+  readonly env?: Readonly<Record<string, string>> | undefined
+  readonly cwd?: string | undefined
+  /** Who may call which of its tools through this watcher. */
+  readonly callable?: Callable | undefined
+  /** All callers use one session, or the one process that is also checked. */
+  readonly isShared?: boolean | undefined
   /** The address has a path or query that the public URL lacks, which is taken for a login. */
   readonly isSecretUrl?: boolean | undefined
   readonly protocol?: Kind | undefined

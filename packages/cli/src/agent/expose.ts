@@ -8,6 +8,9 @@ import { collect, words } from '../program/options.ts'
 export interface ExposeFlags {
   readonly expose?: string
   readonly allow?: readonly string[]
+  /** True, or names of tools with commas. */
+  readonly callable?: true | string
+  readonly shared?: boolean
 }
 
 export const withExposeOptions = (command: Command): Command =>
@@ -17,8 +20,13 @@ export const withExposeOptions = (command: Command): Command =>
       'let callers reach this local port through the relay of every node, as in 5000 or 5000/mcp',
     )
     .option(
+      '--callable [tools]',
+      "let tokens call its tools through any node, or only these tools, with commas; needs a team's token",
+    )
+    .option('--shared', 'with --callable: all callers share one session, or one process')
+    .option(
       '--allow <who>',
-      'who may call with --expose: callers (default: tokens with the scope call), a team, or anyone; repeatable',
+      'who may call: callers (default: tokens with the scope call), a team, or with --expose anyone; repeatable',
       collect,
     )
 
@@ -27,7 +35,8 @@ export const exposedUrl = async (
   options: ExposeFlags & { readonly url?: string; readonly stdio?: boolean },
 ): Promise<string | undefined> => {
   if (options.expose === undefined) {
-    if (options.allow !== undefined) throw new UsageError('--allow needs --expose.')
+    if (options.allow !== undefined && options.callable === undefined)
+      throw new UsageError('--allow needs --expose or --callable.')
     return undefined
   }
   if (options.url !== undefined || options.stdio)

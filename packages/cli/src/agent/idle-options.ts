@@ -21,7 +21,7 @@ export const idleOptions = (
   const unasked =
     !isAsked && (self.publishes ? 'there is no --url and no --check' : '--no-detect sends no request without --check')
   const reasons: readonly (readonly [option: string, given: unknown, reason: string | false])[] = [
-    ['--drain', options.drain, !hasChild && expose === undefined && noCommand],
+    ['--drain', options.drain, !hasChild && (expose ?? options.callable) === undefined && noCommand],
     ['--foreground', options.foreground, !hasChild && noCommand],
     [
       '--keep-daemons',

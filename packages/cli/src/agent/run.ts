@@ -3,9 +3,11 @@ import { RollcallError } from '@rollcall/client'
 import { entityIdOf } from '@rollcall/protocol'
 import { Wrapper } from '@rollcall/watcher/command'
 import { registrationToken } from '../credentials/admin-token.ts'
+import { teamInUse } from '../credentials/developer.ts'
 import { tokensForChild } from '../credentials/token-text.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
+import { offerIn } from './callable.ts'
 import type { EndpointOptions } from './endpoint-options.ts'
 import { endpointPlan } from './endpoint-plan.ts'
 import { type ExposeFlags, exposedUrl, prepareTunnel } from './expose.ts'
@@ -29,6 +31,7 @@ export const runOne = async (context: Context, words: readonly string[], options
   const localUrl = await exposedUrl(options)
   const local = localUrl === undefined ? options : { ...options, url: localUrl }
   const plan = endpointPlan(options, profileFields(local, { allowCredentials: true }), words, context.environment)
+  const offer = offerIn(context, options, plan)
   const hasChild = words.length > 0 && !options.stdio
   const { urls } = context.registries
   const token = registrationToken(context)
@@ -50,12 +53,27 @@ export const runOne = async (context: Context, words: readonly string[], options
     ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, { id, signer })),
     ...(tunnel && { ROLLCALL_RELAY_URL: tunnel.url }),
   })
+  // Only such an entity keeps its record from an earlier run, which may have been callable.
+  const withdrawn = !isNamed && teamInUse(context) !== undefined && { callable: null }
   const wrapper = new Wrapper({
     registry: { ...client, ...token },
     onEvent: output.onEvent,
     listener: output,
-    target: { ...plan.target, name: fields.name ?? id, id: '', fields, startedMs: Date.now() },
-    self: { ...plan.self, signer, register: { type, ...proof }, isNamed, isChecked: plan.self.isChecked || !isNamed },
+    target: {
+      ...plan.target,
+      ...offer,
+      name: fields.name ?? id,
+      id: '',
+      fields: { ...fields, ...withdrawn },
+      startedMs: Date.now(),
+    },
+    self: {
+      ...plan.self,
+      signer,
+      register: { type, ...proof },
+      isNamed,
+      isChecked: plan.self.isChecked || !isNamed || offer.callable !== undefined,
+    },
     tunnel,
     child: hasChild
       ? {
@@ -65,7 +83,11 @@ export const runOne = async (context: Context, words: readonly string[], options
           keepsDaemons: options.keepDaemons === true,
         }
       : undefined,
-    drainMs: hasChild ? (options.drain ?? DRAIN_MS) : tunnel === undefined ? 0 : (options.drain ?? 0),
+    drainMs: hasChild
+      ? (options.drain ?? DRAIN_MS)
+      : (tunnel ?? offer.callable) === undefined
+        ? 0
+        : (options.drain ?? 0),
   })
   const end = await wrapper.run().catch((error: unknown) => {
     const isUnknown = error instanceof RollcallError && /^entity_(?:not_found|deregistered)$/.test(error.code)

@@ -1,7 +1,7 @@
-/** Puts a change of the audit log into words. */
+/** Puts a change or a call of the audit log into words. */
 
 import { span } from '../output/time.ts'
-import { fullName, type LoggedChange } from '../remote/changes.ts'
+import { fullName, type LoggedCall, type LoggedChange } from '../remote/changes.ts'
 
 type Phrase = (change: LoggedChange) => string
 
@@ -47,7 +47,7 @@ const PHRASES: Readonly<Record<string, Phrase>> = {
   add_peer: ({ name }) => `added the peer ${name}`,
 }
 
-const who = ({ actor }: LoggedChange): string => {
+const who = ({ actor }: LoggedChange | LoggedCall): string => {
   if (actor === undefined) return 'somebody'
   const { subject, note } = actor
   if (subject === 'anonymous') return 'somebody without a token'
@@ -56,8 +56,16 @@ const who = ({ actor }: LoggedChange): string => {
   return note === '' ? id : `${note} (${id})`
 }
 
+const where = ({ actor, node }: LoggedChange | LoggedCall): string =>
+  `${actor?.address ? `from ${actor.address} ` : ''}at ${node.name}`
+
+export const sentenceOfCall = (call: LoggedCall): string => {
+  const { service, tool, outcome, duration_ms: ms } = call
+  return `${who(call)} called ${service}:${tool}, ${where(call)}: ${outcome}${ms === undefined ? '' : ` after ${ms} ms`}`
+}
+
 export const sentenceOf = (change: LoggedChange): string => {
-  const { action, actor, node } = change
+  const { action } = change
   const phrase = Object.hasOwn(PHRASES, action) ? PHRASES[action]?.(change) : `did ${action} to ${fullName(change)}`
-  return `${who(change)} ${phrase}, ${actor?.address ? `from ${actor.address} ` : ''}at ${node.name}`
+  return `${who(change)} ${phrase}, ${where(change)}`
 }

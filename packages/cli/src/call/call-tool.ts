@@ -2,13 +2,12 @@
 import { type CallToolResult, type Tool as McpTool, type Progress, ProtocolError } from '@modelcontextprotocol/client'
 import { asksForLogin, EndpointFault, openMcp, RollcallError, reasonOf } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
-import { Connection, listTools, untilAborted } from '@rollcall/watcher/mcp'
-import type { Context } from '../program/context.ts'
+import { Connection, LOST_ANSWER, listTools, untilAborted } from '@rollcall/watcher/mcp'
 import { CommandError, EXIT } from '../program/failure.ts'
-import { forTerminal } from './call-path.ts'
 import { McpExchange } from './mcp-exchange.ts'
 import { type Call, interrupted, refused } from './send.ts'
 import { registeredTool, requireSame } from './tool-definition.ts'
+import { progressText, showResult } from './tool-result.ts'
 
 export interface ToolCall {
   readonly name: string
@@ -26,9 +25,7 @@ export const callTool = async (call: Call, tool: ToolCall): Promise<void> => {
   const result = await resultOf(call, exchange, tool).catch((error: unknown) => {
     throw explained(call, exchange, exchange.signal.aborted ? exchange.signal.reason : error)
   })
-  await print(call.context, result)
-  if (result.isError !== true) return
-  throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message: `the tool ${tool.name} reports an error` })
+  await showResult(call.context, tool.name, result)
 }
 
 const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Promise<CallToolResult> => {
@@ -51,7 +48,7 @@ const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Prom
     const live = tools.find(({ name }) => name === tool.name)
     if (registered !== undefined) requireSame(target, registered, live)
     connection.bytesMax = RESULT_BYTES_MAX
-    endWithAnswer(connection)
+    connection.failLostRequests()
     const options = {
       // With a definition, the client neither lists the tools again nor repeats the call. The caller judges the output.
       toolDefinition: { name: tool.name, inputSchema: live?.inputSchema ?? { type: 'object' } } as McpTool,
@@ -66,18 +63,6 @@ const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Prom
   }
 }
 
-/** Ends the connection when the stream of an answer ends for good. The client would wait for the result forever. */
-const endWithAnswer = ({ client: { transport }, end }: Connection): void => {
-  if (transport === undefined) return
-  const send = transport.send.bind(transport)
-  // A result that has just arrived comes first.
-  const onRequestStreamEnd = (): void => void setImmediate(end, new Error('its answer ended without a result'))
-  transport.send = (message, options) => send(message, { ...options, onRequestStreamEnd })
-}
-
-const progressText = ({ progress, total, message }: Progress): string =>
-  [total === undefined ? progress : `${progress}/${total}`, message].join(' ').trim()
-
 /** Says for each failure whether the tool may have run. */
 const explained = ({ target }: Call, { hasCalled, signal }: McpExchange, error: unknown): unknown => {
   if (error instanceof CommandError && error.code === 'call_interrupted' && !hasCalled) {
@@ -85,25 +70,9 @@ const explained = ({ target }: Call, { hasCalled, signal }: McpExchange, error: 
     return new CommandError({ code: 'unreachable', exit: EXIT.unreachable, message, cause: error })
   }
   if (error instanceof CommandError || error instanceof RollcallError || signal.aborted) return error
-  if (hasCalled && !(error instanceof ProtocolError)) return interrupted(target, reasonOf(error))
+  if (hasCalled && (!(error instanceof ProtocolError) || error.message.endsWith(LOST_ANSWER)))
+    return interrupted(target, reasonOf(error))
   const what = error instanceof EndpointFault ? error.message : `answered with an error: ${reasonOf(error)}`
   const message = `${target.name} ${what}${hasCalled ? '' : '. The tool was not called'}`
   return new CommandError({ code: 'agent_error', exit: hasCalled ? EXIT.rejected : EXIT.failed, message, cause: error })
-}
-
-const print = async (context: Context, result: CallToolResult): Promise<void> => {
-  const { content, structuredContent } = result
-  if (context.json) return context.result({ json: result, quiet: [], human: [] })
-  if (content.length === 0 && structuredContent !== undefined) return context.jsonLine(structuredContent)
-  for (const part of content) {
-    const text = textOf(part)
-    if (text === undefined) context.warn(`the result has a part of type ${part.type}; --json prints it`)
-    else await context.write(`${(context.isTerminal ? forTerminal(text) : text).replace(/\n$/, '')}\n`)
-  }
-}
-
-const textOf = (part: CallToolResult['content'][number]): string | undefined => {
-  if (part.type === 'text') return part.text
-  if (part.type === 'resource_link') return part.uri
-  return part.type === 'resource' && 'text' in part.resource ? part.resource.text : undefined
 }

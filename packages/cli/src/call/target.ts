@@ -6,7 +6,7 @@ import { ago } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { ambiguous } from '../remote/find-entity.ts'
-import { anyRoute, findNamed, routesOf } from '../remote/find-service.ts'
+import { anyRoute, type Named, routesOf } from '../remote/find-service.ts'
 import { getAnywhere } from '../remote/get-anywhere.ts'
 
 export interface Target {
@@ -21,8 +21,7 @@ export interface Target {
 }
 
 /** @throws CommandError `agent_offline` if no instance is active. */
-export const findTarget = async (context: Context, text: string): Promise<Target> => {
-  const named = await findNamed(context, text)
+export const findTarget = async (context: Context, named: Named, text: string): Promise<Target> => {
   const entity = named.id === undefined ? instanceOf(named.service) : await getAnywhere(context.client(), named.id)
   const name = named.service?.name ?? entity?.name ?? text
   if (entity?.status !== 'active') throw offline(context, name, entity?.last_heartbeat, notSent(entity))

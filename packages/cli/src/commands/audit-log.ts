@@ -1,25 +1,30 @@
 import type { Command } from 'commander'
-import { sentenceOf } from '../audit/sentence.ts'
+import { sentenceOf, sentenceOfCall } from '../audit/sentence.ts'
 import { clusterKeyIfAny } from '../credentials/cluster-key.ts'
 import { lifetimeMs } from '../credentials/token-options.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { count } from '../program/options.ts'
-import { readChanges, warnOfUnanswered } from '../remote/changes.ts'
+import { type CallPage, type ChangePage, readCalls, readChanges, warnOfUnanswered } from '../remote/changes.ts'
 
 interface Options extends DataOptions {
   readonly service?: string
   /** In milliseconds. */
   readonly since?: number
   readonly limit: number
+  readonly calls?: boolean
 }
+
+const linesOf = <T extends { readonly at: string }>(newestFirst: readonly T[], inWords: (one: T) => string): string[] =>
+  newestFirst.toReversed().map((one) => `${one.at.replace(/\.\d+Z$/, 'Z')}  ${inWords(one)}`)
 
 /** `rollcall audit log`: who changed what, oldest first. Exits with 5 if a node did not answer. */
 export const auditLog = (command: Command) => {
   withDataOptions(
     command
       .description('show who changed what, from the logs of all nodes')
+      .option('--calls', 'show who called which tool instead')
       .option('--service <name>', 'only changes of this service and its instances, as NAME or TEAM/NAME')
       .option('--since <time>', 'only changes of this past time, such as 2h or 7d', lifetimeMs)
       .option('--limit <n>', 'number of the latest changes to show, at most 1000', count, 100),
@@ -32,18 +37,19 @@ export const auditLog = (command: Command) => {
       ...(service !== undefined && { service }),
       ...(since !== undefined && { since_seconds: String(Math.ceil(since / 1_000)) }),
     }
-    const page = await context.progress('asking all nodes', readChanges(context, query))
-    const lines = page.changes
-      .toReversed()
-      .map((change) => `${change.at.replace(/\.\d+Z$/, 'Z')}  ${sentenceOf(change)}`)
+    const page = await context.progress<CallPage | ChangePage>(
+      'asking all nodes',
+      (options.calls ? readCalls : readChanges)(context, query),
+    )
+    const lines = 'calls' in page ? linesOf(page.calls, sentenceOfCall) : linesOf(page.changes, sentenceOf)
     context.result({
       json: page,
       quiet: lines,
       human: lines,
       notes: [
-        ...(lines.length === 0 ? ['no changes'] : []),
-        ...(page.has_more ? ['older changes are not shown; raise --limit, or pass --service'] : []),
-        ...(page.changes.some(({ actor }) => actor === undefined)
+        ...(lines.length === 0 ? [options.calls ? 'no calls that you may see' : 'no changes'] : []),
+        ...(page.has_more ? ['older ones are not shown; raise --limit, or pass --service'] : []),
+        ...('changes' in page && page.changes.some(({ actor }) => actor === undefined)
           ? ['only its team and admins see who made a change']
           : []),
       ],

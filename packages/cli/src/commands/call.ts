@@ -1,4 +1,6 @@
 import { constants } from 'node:os'
+import type { ServiceDetail } from '@rollcall/client'
+import { isJsonObject } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { parseHeaders } from '../agent/headers.ts'
@@ -8,6 +10,7 @@ import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
+import { findNamed, routesOf } from '../remote/find-service.ts'
 
 interface Options {
   readonly data?: string
@@ -42,7 +45,15 @@ export const call = (command: Command) => {
       tool === undefined
         ? undefined
         : { name: tool, arguments: argumentsIn(data), skipsCheck: options.skipCheck === true }
-    const target = await findTarget(context, text)
+    const named = await findNamed(context, text)
+    const { service } = named
+    if (toolCall !== undefined && service !== undefined && isCallable(service)) {
+      if (options.header !== undefined || options.skipCheck)
+        context.warn(`--header and --skip-check have no effect: the watcher of ${service.name} makes the call`)
+      const { callThroughNode } = await import('../call/through-node.ts')
+      return void (await cancelable(options.timeout, (signal) => callThroughNode(context, service, toolCall, signal)))
+    }
+    const target = await findTarget(context, named, text)
     await cancelable(options.timeout, async (signal) => {
       const begun = { context, target, headers, signal }
       if (toolCall !== undefined) return (await import('../call/call-tool.ts')).callTool(begun, toolCall)
@@ -56,6 +67,10 @@ export const call = (command: Command) => {
     })
   }
 }
+
+/** Stopped instances count only if none runs, so that an owner can take an offer back. */
+const isCallable = (service: ServiceDetail): boolean =>
+  (routesOf(service).length > 0 ? routesOf(service) : service.instances).some(({ callable }) => isJsonObject(callable))
 
 const method = (text: string): string => {
   if (/^(?!connect$)[a-z]+$/i.test(text)) return text.toUpperCase()

@@ -1,6 +1,7 @@
 /** Options with which `rollcall run` watches many services. The code behind them is loaded on demand. */
 import { foldHandle } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
+import { collect } from '../program/options.ts'
 
 export interface FleetOptions {
   readonly file?: string
@@ -10,6 +11,7 @@ export interface FleetOptions {
   readonly watcher?: string
   /** By team, the compose projects and namespaces. */
   readonly team?: Readonly<Record<string, readonly string[]>>
+  readonly callableIn?: readonly string[]
 }
 
 export const withFleetOptions = (command: Command): Command =>
@@ -29,6 +31,11 @@ export const withFleetOptions = (command: Command): Command =>
       'compose projects or namespaces whose labels may list services of this team, with commas, or *; repeatable',
       places,
     )
+    .option(
+      '--callable-in <places>',
+      'compose projects or namespaces whose labels may make a service callable, with commas, or *; repeatable',
+      collect,
+    )
 
 const places = (text: string, before: NonNullable<FleetOptions['team']> = {}): NonNullable<FleetOptions['team']> => {
   const [name = '', list = '', ...rest] = text.split('=')
@@ -38,5 +45,5 @@ const places = (text: string, before: NonNullable<FleetOptions['team']> = {}): N
   return { ...before, [team]: [...((Object.hasOwn(before, team) && before[team]) || []), ...named] }
 }
 
-export const isFleet = ({ file, docker, kubernetes, watcher, team }: FleetOptions): boolean =>
-  (file ?? docker ?? kubernetes ?? watcher ?? team) !== undefined
+export const isFleet = ({ file, docker, kubernetes, watcher, team, callableIn }: FleetOptions): boolean =>
+  (file ?? docker ?? kubernetes ?? watcher ?? team ?? callableIn) !== undefined

@@ -17,6 +17,7 @@ import { registrationToken } from '../credentials/admin-token.ts'
 import { watcherKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { words as commaWords } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
 import type { FleetOptions } from './options.ts'
 import { keepHeapSmall } from './small-heap.ts'
@@ -35,6 +36,7 @@ const OWN_OPTIONS: readonly string[] = [
   'kubernetes',
   'watcher',
   'team',
+  'callableIn',
   'token',
   'developerKey',
   'refresh',
@@ -65,6 +67,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
     registry: { ...registry, ...registrationToken(context) },
     teams,
     places: options.team,
+    callableIn: options.callableIn?.flatMap(commaWords),
     sources,
     key: { path: context.keyPath, seed: pair.seed },
     name,
@@ -87,6 +90,8 @@ const checkOptions = (words: readonly string[], options: Options): void => {
     throw new UsageError(
       '--team needs --docker or --kubernetes. Otherwise the token, and `team` in a file, name the team.',
     )
+  if (options.callableIn !== undefined && (options.docker ?? options.kubernetes) === undefined)
+    throw new UsageError('--callable-in needs --docker or --kubernetes. In a file, `callable: true` suffices.')
   if (source === undefined) throw new UsageError('--watcher needs --file, --docker or --kubernetes.')
   if (words.length > 0) throw new UsageError(`--${source} runs no command.`)
   // `--no-detect` makes `detect` true by default.

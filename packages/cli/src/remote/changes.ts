@@ -1,4 +1,4 @@
-/** Reads the changes in the audit logs of all nodes, which the node that answers has merged. */
+/** Reads the changes and calls in the logs of all nodes, which the node that answers has merged. */
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
 
@@ -25,18 +25,42 @@ export interface ChangePage {
   readonly unanswered: readonly LoggedNode[]
 }
 
+export interface LoggedCall extends JsonObject, Pick<LoggedChange, 'at' | 'node' | 'actor'> {
+  readonly service: string
+  readonly tool: string
+  readonly outcome: string
+  readonly duration_ms?: number
+}
+
+export interface CallPage extends Omit<ChangePage, 'changes'> {
+  /** Newest first. */
+  readonly calls: readonly LoggedCall[]
+}
+
 /** The node waits up to 12 s for the others. */
 const TIMEOUT_MS = 20_000
 
-export const readChanges = async (context: Context, query: Readonly<Record<string, string>>): Promise<ChangePage> => {
-  const client = context.clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS })
-  const answer = await client.read(`/v1/audit/log?${new URLSearchParams(query)}`)
-  return {
-    changes: objectsIn<LoggedChange>(answer.changes),
-    has_more: answer.has_more === true,
-    unanswered: objectsIn<LoggedNode>(answer.unanswered),
-  }
+type Query = Readonly<Record<string, string>>
+
+export const readChanges = async (context: Context, query: Query): Promise<ChangePage> => {
+  const answer = await ask(context, 'log', query)
+  return { changes: objectsIn<LoggedChange>(answer.changes), ...gapsIn(answer) }
 }
+
+export const readCalls = async (context: Context, query: Query): Promise<CallPage> => {
+  const answer = await ask(context, 'calls', query)
+  return { calls: objectsIn<LoggedCall>(answer.calls), ...gapsIn(answer) }
+}
+
+const ask = (context: Context, log: string, query: Query): Promise<JsonObject> =>
+  context
+    .clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS })
+    .read(`/v1/audit/${log}?${new URLSearchParams(query)}`)
+
+const gapsIn = (answer: JsonObject): Omit<ChangePage, 'changes'> => ({
+  has_more: answer.has_more === true,
+  unanswered: objectsIn<LoggedNode>(answer.unanswered),
+})
 
 const objectsIn = <T extends JsonObject>(list: Json | undefined): readonly T[] =>
   (Array.isArray(list) ? list : []).filter((one): one is T => isJsonObject(one))
@@ -46,5 +70,5 @@ export const fullName = ({ team, name, subject }: LoggedChange): string =>
 
 export const warnOfUnanswered = (context: Context, nodes: readonly LoggedNode[]): void => {
   if (nodes.length > 0)
-    context.warn(`no answer from ${nodes.map(({ name }) => name).join(', ')}; what callers changed there is missing`)
+    context.warn(`no answer from ${nodes.map(({ name }) => name).join(', ')}; what callers did there is missing`)
 }

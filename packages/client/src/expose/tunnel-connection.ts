@@ -1,5 +1,7 @@
 /** One WebSocket of a tunnel: the handshake (R3), then HTTP/2 in which the node sends the requests. */
 import {
+  callTunnelId,
+  type DeveloperId,
   type EntityId,
   formatKey,
   formatSignature,
@@ -18,6 +20,7 @@ export interface ConnectionInit {
   readonly signer: Signer
   /** A managed team needs one. */
   readonly token?: string | undefined
+  readonly team?: DeveloperId
   readonly onRequest: OnRequest
   /** `url` stands for the exposed port at the relay of this node. */
   readonly onOpen: (url: string) => void
@@ -35,7 +38,8 @@ export class TunnelConnection {
   #receiver: Receiver | undefined
 
   constructor(init: ConnectionInit) {
-    const socket = new NodeSocket(`${init.registry.replace(/^http/i, 'ws')}/v1/tunnel`, MESSAGE_BYTES_MAX, init.token)
+    const path = init.team === undefined ? '/v1/tunnel' : '/v1/calls/tunnel'
+    const socket = new NodeSocket(init.registry.replace(/^http/i, 'ws') + path, MESSAGE_BYTES_MAX, init.token)
     this.#socket = socket
     this.closed = new Promise((resolve) => socket.once('close', () => resolve()))
     this.left = new Promise((leave) => {
@@ -65,14 +69,16 @@ export class TunnelConnection {
   }
 
   #onText(text: string, init: ConnectionInit, leave: (reason: string) => void): void {
-    const { id, signer } = init
+    const { id, signer, team } = init
     const frame = parseJsonObject(text) ?? {}
     const node = typeof frame.node_id === 'string' ? parseNodeId(frame.node_id) : undefined
     init.onNodes(textsIn(frame.nodes))
     if (frame.type === 'challenge' && node !== undefined && typeof frame.nonce === 'string') {
-      const signature = formatSignature(signer.sign(tunnelProofBytes(id, node, frame.nonce)))
+      const signature = formatSignature(
+        signer.sign(tunnelProofBytes(team === undefined ? id : callTunnelId(id, team), node, frame.nonce)),
+      )
       this.#socket.send(
-        JSON.stringify({ type: 'hello', entity_id: id, public_key: formatKey(signer.publicKey), signature }),
+        JSON.stringify({ type: 'hello', entity_id: id, team, public_key: formatKey(signer.publicKey), signature }),
       )
     } else if (frame.type === 'welcome' && typeof frame.url === 'string' && this.#receiver === undefined) {
       this.#receiver = new Receiver(socketStream(this.#socket), init.onRequest)

@@ -12,12 +12,11 @@ import { backoffMs } from '../backoff.ts'
 import { type CallOptions, type ClientOptions, RollcallClient } from '../client.ts'
 import { pause, systemClock } from '../clock.ts'
 import { RollcallError } from '../errors.ts'
-import { textOfToken } from '../http/with-token.ts'
 import { registryUrls } from '../registry-urls.ts'
 import { Roster } from '../roster.ts'
 import { type ExposedPort, parseExposed, resolveAllowed } from './exposed-port.ts'
+import { KeptTunnel } from './kept-tunnel.ts'
 import { LocalServer } from './local-server.ts'
-import { TunnelConnection } from './tunnel-connection.ts'
 
 export interface ExposeOptions {
   /** Port of the local server, optionally with a host and the path of its endpoint: `5000`, `'5000/mcp'`, `'app:5000'`. */
@@ -33,13 +32,6 @@ export interface TunnelOptions extends ExposeOptions, CallOptions, Omit<ClientOp
   readonly log?: (line: string) => void
 }
 
-/** Every second without a tunnel refuses calls, so the first attempts follow quickly. */
-const BACKOFF = { baseMs: 100, capMs: 10_000 }
-/** Time for running calls after `stop`. */
-const STOP_MS = 2_000
-
-const NOT_SENT = '; yours goes only to the registries that you name, so name this one too'
-
 export class Tunnel {
   readonly #options: TunnelOptions
   readonly #client: RollcallClient
@@ -47,11 +39,10 @@ export class Tunnel {
   readonly #exposed: ExposedPort
   readonly #allow: readonly string[]
   readonly #local: LocalServer
-  readonly #connections = new Set<TunnelConnection>()
   readonly #stop = new AbortController()
   #url: string
   #published: Promise<void> = Promise.resolve()
-  #running: Promise<void> | undefined
+  #kept: KeptTunnel | undefined
 
   /**
    * Asks a node for the address of its relay. @throws RangeError for an invalid option; RollcallError `not_found`
@@ -90,63 +81,32 @@ export class Tunnel {
 
   /** Connects, and reconnects at any node until stopped. Call it after the registration. */
   start(): void {
-    this.#running ??= this.#run()
+    const { signer, registries, token, log } = this.#options
+    if (this.#stop.signal.aborted) return
+    this.#kept ??= new KeptTunnel({
+      registries: [this.#client.registry, ...registries],
+      id: this.#id,
+      signer,
+      token,
+      onRequest: (stream, headers) => this.#local.serve(stream, headers),
+      onProblem: (problem) => log?.(`[relay] ${problem}`),
+      onOpen: (url, registry) => {
+        log?.(`[relay] calls to ${url}/ go to ${this.#exposed.origin}`)
+        this.#published = this.#published.then(() => this.#publish(url, registry))
+      },
+    })
   }
 
   /** Gives running calls two seconds, and closes the tunnel. */
   async stop(): Promise<void> {
     this.#stop.abort()
-    const connections = [...this.#connections]
-    for (const connection of connections) connection.retire(0)
-    const timer = setTimeout(() => connections.map((connection) => connection.terminate()), STOP_MS)
-    await Promise.all([this.#running, this.#published, ...connections.map(({ closed }) => closed)])
-    clearTimeout(timer)
+    await Promise.all([this.#kept?.stop(), this.#published])
     this.#local.close()
-  }
-
-  async #run(): Promise<void> {
-    const { signer, registries, log } = this.#options
-    const { signal } = this.#stop
-    const roster = new Roster([this.#client.registry, ...registries])
-    let failures = 0
-    while (!signal.aborted) {
-      const registry = roster.current
-      const token = await this.#tokenFor(registry)
-      if (signal.aborted) return
-      const connection: TunnelConnection = new TunnelConnection({
-        registry,
-        id: this.#id,
-        signer,
-        token,
-        onRequest: (stream, headers) => this.#local.serve(stream, headers),
-        onNodes: (urls) => roster.learn(urls),
-        onOpen: (url) => {
-          failures = 0
-          for (const older of this.#connections) if (older !== connection) older.retire()
-          log?.(`[relay] calls to ${url}/ go to ${this.#exposed.origin}`)
-          this.#published = this.#published.then(() => this.#publish(url, registry))
-        },
-      })
-      this.#connections.add(connection)
-      void connection.closed.then(() => this.#connections.delete(connection))
-      const reason = await connection.left
-      if (signal.aborted) return
-      const withheld = this.#options.token && !this.#isChosen(registry) && reason.includes('token') ? NOT_SENT : ''
-      if (failures < roster.urls.length) log?.(`[relay] no tunnel at ${registry}: ${reason}${withheld}`)
-      roster.advance()
-      await pause(systemClock, backoffMs(Math.floor(failures++ / roster.urls.length), Math.random(), BACKOFF), signal)
-    }
   }
 
   /** A token must not go to a URL that a node has announced. */
   #isChosen(registry: string): boolean {
     return registryUrls(this.#options.registries).includes(registry)
-  }
-
-  async #tokenFor(registry: string): Promise<string | undefined> {
-    const { token, log } = this.#options
-    if (token === undefined || !this.#isChosen(registry)) return undefined
-    return textOfToken(token).catch((error: unknown) => void log?.(`[relay] ${String(error)}`))
   }
 
   /** Keeps the record pointing at a relay that is up, where nodes have different addresses. */

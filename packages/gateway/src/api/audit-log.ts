@@ -65,7 +65,8 @@ export const auditLogRoute: Route = route({
   },
 })
 
-const serviceFilter = (
+/** Also finds a service that was removed. */
+export const serviceFilter = (
   { catalog, cluster, names }: Registry,
   text: string,
 ): Result<Pick<ChangeFilter, 'team' | 'name'>> => {

@@ -40,7 +40,10 @@ const setChallenge = ({ login, info, settings }: HttpContext, reply: FastifyRepl
 }
 
 /** Closes a stream when the token of its reader is revoked or expires. */
-export const endWithToken = ({ authenticator }: HttpContext, { raw, request }: FastifyReply): void => {
+export const endWithToken = (
+  { authenticator }: Pick<HttpContext, 'authenticator'>,
+  { raw, request }: FastifyReply,
+): void => {
   raw.once(
     'close',
     authenticator.watch(request.principal, () => raw.destroy()),

@@ -6,8 +6,9 @@
  * not need: owners sign their writes.
  */
 
-import { type Failure, fail, ok, type Result, type Signer } from '@rollcall/protocol'
+import { CALL_BROKE, type Failure, fail, ok, type Result, type Signer } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import { endWithToken } from '../access/answers.ts'
 import { ownAddress } from '../access/caller.ts'
 import { statementWriter } from '../access/forwarded-caller.ts'
 import { readDenial } from '../access/gate.ts'
@@ -24,11 +25,16 @@ const SLOW_MS = 300
 const IDLE_MS = 15_000
 /** Streams and blocking queries can be silent for up to ten minutes. */
 const ENDLESS_IDLE_MS = 660_000
+const AS_CALL = { isRepeatable: false, idleMs: ENDLESS_IDLE_MS }
+const WRITE_UNANSWERED = fail('timeout', 'no answer in time; read the entity to see if the request was applied')
 const RUNNING_MAX = 2_048
 /** Keeps a client with many streams from excluding the others. */
 const RUNNING_PER_ADDRESS_MAX = 512
 
-type ForwarderInit = Pick<HttpContext, 'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'readAccess'> & {
+type ForwarderInit = Pick<
+  HttpContext,
+  'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'readAccess' | 'authenticator'
+> & {
   readonly signer: Signer
   /** Returns the URLs of the full nodes that serve requests. */
   readonly fullNodeUrls: () => readonly string[]
@@ -59,20 +65,23 @@ export class Forwarder {
       },
       request.declared?.cost === 'write',
     )
+    const isCall = request.declared?.isCall?.(bodyText(request)) === true
+    if (isCall) endWithToken(this.#init, reply)
     const relay = new Relay({
       connections: this.#connections,
       urls: this.#urls(),
-      forwarded: forwardedRequest(request, statement),
+      forwarded: { ...forwardedRequest(request, statement), ...(isCall && AS_CALL) },
+      unanswered: isCall ? CALL_BROKE : WRITE_UNANSWERED,
       log: this.#init.log,
     })
     this.#running.add(request.callerAddress, 1)
-    if (isEndless(request)) this.#streams.add(relay)
+    if (isCall || isEndless(request)) this.#streams.add(relay)
     reply.raw.once('close', () => {
       this.#running.add(request.callerAddress, -1)
       this.#streams.delete(relay)
       relay.abort()
     })
-    const answer = await this.#firstAnswer(relay, isRead(request) && !isEndless(request))
+    const answer = await this.#firstAnswer(relay, isRead(request) && !isCall && !isEndless(request))
     if (!answer.ok) {
       // Otherwise, all writes would go to a node that does not answer.
       this.#current = relay.next ?? this.#current

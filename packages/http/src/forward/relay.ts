@@ -16,6 +16,8 @@ interface RelayInit {
   /** Full nodes in the order to ask them. */
   readonly urls: readonly string[]
   readonly forwarded: ForwardedRequest
+  /** For a request that may have run and cannot be repeated. */
+  readonly unanswered: Failure
   readonly log: Log
 }
 
@@ -56,11 +58,16 @@ export class Relay {
         this.#rejection = { url, request, response: outcome.response }
         continue
       }
-      if (this.#isAborted) break
-      log.warn('full node did not answer', { url, requestId: forwarded.headers['x-request-id'], error: outcome.error })
+      if (this.#isAborted && forwarded.isRepeatable) break
+      if (!this.#isAborted)
+        log.warn('full node did not answer', {
+          url,
+          requestId: forwarded.headers['x-request-id'],
+          error: outcome.error,
+        })
       if (!outcome.mayHaveRun || forwarded.isRepeatable) continue
       this.#rejection = undefined
-      this.#failure = fail('timeout', 'no answer in time; read the entity to see if the request was applied')
+      this.#failure = this.#init.unanswered
       break
     }
     throw new Error('no full node answered')

@@ -54,6 +54,11 @@ export interface RouteRules {
   readonly endless?: true | { readonly with: string }
   /** Accepts a larger body with the media type of contents. */
   readonly takesContents?: true
+  /**
+   * Returns true for a body that calls a tool. Such a request can take minutes, and an edge node sends it only once. Callers
+   * with the scope `call` may send the route bodies as large as those with contents.
+   */
+  readonly isCall?: (body: string) => boolean
   /** Has the format of another tool, so its inputs decide about warnings of unknown parameters. */
   readonly isForeign?: true
   /**

@@ -3,6 +3,7 @@
  * curl examples send JSON with the type of a form (zynd-wire.md §3, §4). Invalid UTF-8 is rejected, so that text and
  * bytes are equivalent except for a byte order mark.
  */
+import { allows } from '@rollcall/core'
 import { CONTENTS_MEDIA_TYPE, fail, fromSavedUtf8, LIMITS } from '@rollcall/protocol'
 import type { FastifyBodyParser, FastifyInstance, FastifyRequest } from 'fastify'
 import { limitKeyOf } from '../address.ts'
@@ -33,7 +34,9 @@ export const takeRawBodies = (app: FastifyInstance): void => {
     const { headers } = request.raw
     if (headers['content-type'] === undefined) return done()
     const hasContents =
-      request.declared?.takesContents === true && headers['content-type'].startsWith(CONTENTS_MEDIA_TYPE)
+      request.declared?.isCall === undefined
+        ? request.declared?.takesContents === true && headers['content-type'].startsWith(CONTENTS_MEDIA_TYPE)
+        : allows(request.principal, 'call')
     // Fastify rejects an invalid Content-Type before it calls a custom parser.
     headers['content-type'] = hasContents ? CONTENTS_MEDIA_TYPE : 'application/json'
     if (!hasContents) return done()
@@ -45,11 +48,13 @@ export const takeRawBodies = (app: FastifyInstance): void => {
     )
       return done(
         new FailureError(
-          fail('overloaded', 'this node is receiving too many tools at once; the request was not executed'),
+          fail('overloaded', 'this node is receiving too many large requests at once; the request was not executed'),
         ),
       )
     count(address, bytes)
-    reply.raw.once('close', () => count(address, -bytes))
+    // A call can run for minutes after its body has arrived.
+    const holder = request.declared?.isCall === undefined ? reply.raw : request.raw
+    holder.once('close', () => count(address, -bytes))
     done()
   })
   app.addHook('onSend', (_request, reply, payload, done) => {

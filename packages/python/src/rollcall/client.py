@@ -36,6 +36,7 @@ TIMEOUT_SECONDS = 5.0
 #: Fields that the owner of an agent sets, apart from its name.
 FIELDS = frozenset(
     {
+        "callable",
         "capability_summary",
         "category",
         "entity_name",

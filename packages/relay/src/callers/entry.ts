@@ -1,12 +1,12 @@
 /** Takes the request of a caller: who calls, whom, whether that is allowed, and where the agent is connected. */
 import { ANONYMOUS } from '@rollcall/core'
 import { addressOf, limitKeyOf } from '@rollcall/http'
-import { type Failure, fail, ok, type Result } from '@rollcall/protocol'
+import { type Failure, fail, ok, type RelayAddress, type Result } from '@rollcall/protocol'
 import { HEADER } from '@rollcall/tunnel'
 import { type Call, type Downstream, NOT_CONNECTED } from '../calls/call.ts'
 import { type CallFacts, CallLog } from '../calls/call-log.ts'
 import type { Calls } from '../calls/calls.ts'
-import { Quota } from '../calls/quota.ts'
+import type { Quota } from '../calls/quota.ts'
 import type { RelayInit } from '../init.ts'
 import { type Locate, withLastHeartbeat } from '../routing/locator.ts'
 import { credentialsOf } from './credentials.ts'
@@ -16,18 +16,20 @@ import { addressedBy } from './target.ts'
 
 const TOKEN_ENDED = fail('unauthenticated', 'the token was revoked or has expired; the request may have run')
 
+type EntryInit = RelayInit & { readonly address: RelayAddress }
+
 export class Entry {
-  readonly #init: RelayInit
+  readonly #init: EntryInit
   readonly #calls: Calls
   readonly #locate: Locate
   readonly #callers: Quota
   readonly #log: CallLog
 
-  constructor(init: RelayInit, parts: { readonly calls: Calls; readonly locate: Locate }) {
+  constructor(init: EntryInit, parts: { readonly calls: Calls; readonly locate: Locate; readonly callers: Quota }) {
     this.#init = init
     this.#calls = parts.calls
     this.#locate = parts.locate
-    this.#callers = new Quota('caller', init.config.relay, init)
+    this.#callers = parts.callers
     this.#log = new CallLog(init)
   }
 

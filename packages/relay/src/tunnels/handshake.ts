@@ -1,14 +1,19 @@
 import {
   base64Url,
-  type EntityRecord,
+  callTunnelId,
+  type DeveloperId,
+  type EntityId,
+  type Failure,
   fail,
   followsFromKey,
   ok,
+  parseDeveloperId,
   parseEntityId,
   parseJsonObject,
   parseKey,
   parseSignature,
   type Result,
+  relayRootOf,
   tunnelProofBytes,
 } from '@rollcall/protocol'
 import type { WebSocket } from 'ws'
@@ -16,7 +21,18 @@ import type { RelayInit } from '../init.ts'
 
 const HELLO_MS = 10_000
 
-export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Result<EntityRecord>> => {
+export const NO_RELAY: Failure = fail('not_found', 'this node has no relay; set relay.listen')
+const NO_TEAM = fail('forbidden', 'only services of a team that `rollcall team create` made can be callable')
+
+export interface Greeted {
+  /** Of the exposed entity, or `callTunnelId`. */
+  readonly id: EntityId
+  readonly team: DeveloperId | undefined
+  /** The relayed address. Empty for a watcher. */
+  readonly url: string
+}
+
+export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Result<Greeted>> => {
   const { cluster, entities } = init.registry
   const nonce = base64Url(init.random.bytes(16))
   socket.send(JSON.stringify({ type: 'challenge', nonce, node_id: cluster.nodeId }))
@@ -30,12 +46,17 @@ export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Res
   ]
   if (hello.type !== 'hello' || id === undefined || key === undefined || signature === undefined)
     return fail('malformed', 'expected a hello with entity_id, public_key and signature')
+  const team = parseDeveloperId(textOf(hello.team))
+  const tunnel = team === undefined ? id : callTunnelId(id, team)
   // Comes first, so that only the holder of the key learns whether the entity is registered.
   const isSigned =
-    followsFromKey(id, key) && (await init.verifier.verify(key, tunnelProofBytes(id, cluster.nodeId, nonce), signature))
+    followsFromKey(id, key) &&
+    (await init.verifier.verify(key, tunnelProofBytes(tunnel, cluster.nodeId, nonce), signature))
   if (!isSigned) return fail('signature_invalid', 'the hello is not signed by the key of the entity')
+  if (team !== undefined) return cluster.teams.get(team) === undefined ? NO_TEAM : ok({ id: tunnel, team, url: '' })
+  if (init.address === undefined) return NO_RELAY
   const entity = await entities.locate(id)
-  return entity.ok ? ok(entity.value.record) : entity
+  return entity.ok ? ok({ id, team: entity.value.record.developerId, url: relayRootOf(init.address, id) }) : entity
 }
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { ANONYMOUS, type Cluster, type Principal } from '@rollcall/core'
 import { AddressCounts, rateLimited } from '@rollcall/http'
-import { type DeveloperId, type EntityId, type Failure, fail, relayRootOf } from '@rollcall/protocol'
+import { type DeveloperId, type EntityId, type Failure, fail } from '@rollcall/protocol'
 import { ignoreError, MESSAGE_BYTES_MAX, PING_MS, Sender, SILENCE_MS, socketStream } from '@rollcall/tunnel'
 import { type WebSocket, WebSocketServer } from 'ws'
 import type { RelayInit } from '../init.ts'
@@ -125,21 +125,21 @@ export class Tunnels {
   }
 
   async #open(socket: WebSocket, connection: Connection, request: IncomingMessage): Promise<void> {
-    const { address, clock, authenticator } = this.#init
+    const { clock, authenticator } = this.#init
     const [entity, caller] = await Promise.all([handshake(socket, this.#init), authenticator.principalOf(request)])
-    const greeted = (entity.ok && this.#cluster.teams.denial(entity.value.developerId, caller)) || entity
+    const greeted = (entity.ok && this.#cluster.teams.denial(entity.value.team, caller)) || entity
     if (socket.readyState !== socket.OPEN) return
     if (!greeted.ok) {
       socket.send(errorFrame(greeted))
       return socket.close(1008)
     }
-    const { id, developerId: team } = greeted.value
+    const { id, team, url } = greeted.value
     Object.assign(connection, { id, team, caller })
     const onTokenEnd = (): void => {
       connection.caller = TOKEN_ENDED
     }
     socket.once('close', authenticator.watch(caller, onTokenEnd))
-    socket.send(JSON.stringify({ type: 'welcome', url: relayRootOf(address, id), nodes: this.#cluster.urls() }))
+    socket.send(JSON.stringify({ type: 'welcome', url, nodes: this.#cluster.urls() }))
     const sender = new Sender(socketStream(socket), () =>
       this.#set(
         id,

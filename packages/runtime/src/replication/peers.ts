@@ -64,7 +64,11 @@ export interface PeersInit {
   readonly settled: (queues: QueueSelection) => Promise<void>
   readonly auditHead: () => AuditHead
   readonly isFailing: () => boolean
-  readonly answerModule?: (protocol: ModuleProtocol, body: Uint8Array, from: NodeId) => Uint8Array | undefined
+  readonly answerModule?: (
+    protocol: ModuleProtocol,
+    body: Uint8Array,
+    from: NodeId,
+  ) => Promise<Uint8Array> | Uint8Array | undefined
 }
 
 /** Time for a gap in message numbers or a digest difference to close by itself, in batch windows. */

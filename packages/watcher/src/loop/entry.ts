@@ -1,5 +1,8 @@
 /** Joins the two halves of the loop for one target: what the observer sees is what the publisher tells the registry. */
-import type { JsonObject } from '@rollcall/protocol'
+import type { Entity } from '@rollcall/client'
+import { entityIdOf, type JsonObject } from '@rollcall/protocol'
+import { adviceOnOffer, adviceOnReplicas } from '../calls/advice.ts'
+import { EntryCalls } from '../calls/entry-calls.ts'
 import type { WatcherEvent } from '../event.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 import type { Target } from '../target.ts'
@@ -18,7 +21,11 @@ const NAME_WAIT_MS = 10_000
 const LACKS_DEVELOPER = '--developer-key has no effect: an entry that was registered without it keeps no developer'
 
 /** Kinds of problems. The same text is reported again only after its kind had none. */
-type Topic = 'reading' | 'check' | 'gap' | 'registry'
+type Topic = 'reading' | 'check' | 'gap' | 'registry' | 'offer'
+
+/** Equal for two targets whose callers can keep their sessions. */
+const sessionPart = (target: Target): string =>
+  `${observedPart(target)} ${target.isShared} ${target.callable === undefined}`
 
 export class Entry {
   readonly publisher: Publisher
@@ -27,6 +34,10 @@ export class Entry {
   readonly #problems: Partial<Record<Topic, string | undefined>> = {}
   readonly #standing: Standing
   readonly #startMs: number
+  readonly #rules: RecordRules
+  /** Present once the registry has it as callable. */
+  #calls: EntryCalls | undefined
+  #isStopped = false
   #target: Target
   #observer: Observer
   #description = new Description()
@@ -46,6 +57,7 @@ export class Entry {
   constructor(target: Target, rules: RecordRules, shared: Shared, after?: Promise<void>) {
     this.#target = target
     this.#shared = shared
+    this.#rules = rules
     this.#name = target.name
     this.#standing = new Standing(target)
     this.#startMs = shared.clock.monotonicMs()
@@ -89,7 +101,10 @@ export class Entry {
       this.#isReady = false
     }
     for (const warning of target.warnings) if (!before.warnings.includes(warning)) this.#emit('problem', warning)
-    this.#isStale ||= JSON.stringify([target.fields, target.tools]) !== JSON.stringify([before.fields, before.tools])
+    this.#isStale ||=
+      JSON.stringify([target.fields, target.tools, target.callable]) !==
+      JSON.stringify([before.fields, before.tools, before.callable])
+    if (this.#calls !== undefined && sessionPart(target) !== sessionPart(before)) void this.#calls.retire()
     if (observedPart(target) === observedPart(before)) this.#observer.change(target)
     else {
       this.#description = new Description()
@@ -102,7 +117,10 @@ export class Entry {
 
   /** Resolves when no request is under way. */
   async stop(): Promise<void> {
-    await Promise.all([this.#observer.stop(), this.publisher.stop()])
+    this.#isStopped = true
+    // Running calls may use the process of the observer.
+    const observed = this.#calls?.stop().then(() => this.#observer.stop()) ?? this.#observer.stop()
+    await Promise.all([observed, this.publisher.stop()])
   }
 
   #observe(after?: Promise<void>): Observer {
@@ -158,6 +176,7 @@ export class Entry {
     if (outcome === 'answers') this.#note('gap', gapOf(detection, target))
     this.#isReady ||= self !== undefined && (isAlive(detection) || kind !== undefined)
     if (!isAlive(detection)) return
+    this.#note('offer', adviceOnOffer(detection, target))
     this.#isChecked ||= kind === 'mcp' || kind === 'a2a'
     if (self?.publishes === false) return
     const hasChanged = this.#description.add(detection)
@@ -189,6 +208,28 @@ export class Entry {
     this.#isOnlyVerdict &&= this.publisher.isDue
     this.#note('registry', problem)
     if (lacksDeveloper && this.team === undefined) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
+    if (this.#target.callable !== undefined && this.#calls === undefined && !this.#isStopped) this.#offer(entity)
+  }
+
+  #offer(entity: Entity): void {
+    const { watcher, signer, token } = this.#rules
+    const { id } = this.publisher
+    this.#calls = new EntryCalls(this.#shared, {
+      id,
+      owner: { id: watcher ? entityIdOf('agent', watcher.publicKey) : id, signer: watcher ?? signer, token },
+      target: () => this.#target,
+      path: () => this.#description.value.path,
+      observer: () => this.#observer,
+      trouble: () => (this.#isUp === false ? this.#cause : undefined),
+    })
+    if (!this.#calls.offer(entity)) return this.#emit('problem', 'callable has no effect: it needs the token of a team')
+    if (this.#target.command === undefined) return
+    // A token that may not read gets no advice.
+    void Promise.allSettled([
+      adviceOnReplicas(this.#shared.registry.clientOf(undefined, token), entity).then(
+        (text) => text && this.#emit('problem', text),
+      ),
+    ])
   }
 
   #note(topic: Topic, text: string | undefined): void {

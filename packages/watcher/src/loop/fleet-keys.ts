@@ -71,6 +71,7 @@ export class FleetKeys {
     const renamed = service !== undefined && service !== foldText(wanted.name) && { [NAME_LABEL]: wanted.name }
     return {
       ...this.#registration(signer),
+      watcher: this.ownRules.signer,
       ...(access && service && { register: access.team.join(service, signer.publicKey), token: access.token }),
       // What only the server knows is left out while it does not tell, so that the registry keeps it.
       fieldsOf: async (target, { fields, isWhole, path }) => {
@@ -78,7 +79,7 @@ export class FleetKeys {
         const blank = isSilent || isWhole ? { ...BLANK, tools: target.tools ?? null } : {}
         const labels = { ...target.fields.labels, ...renamed, [WATCH_LABEL]: mark }
         const own = {
-          ...(service !== undefined && { name: service }),
+          ...(service !== undefined && { name: service, callable: null }),
           observed_by: this.name,
           watcher_proof: watcherProofJson(this.ownRules.signer, signer.publicKey),
           labels,

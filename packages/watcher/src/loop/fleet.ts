@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { RollcallError, type Token } from '@rollcall/client'
 import { entityIdOf } from '@rollcall/protocol'
+import { withAllowedOffer } from '../calls/offer.ts'
 import { keyOf, type Target } from '../target.ts'
 import { Entry } from './entry.ts'
 import type { FleetKeys, Listed } from './fleet-keys.ts'
@@ -74,7 +75,7 @@ export class Fleet {
     this.#inDoubt = inDoubt
     return targets.flatMap((target) => {
       const assigned = this.#shared.teams.assign(target)
-      if (typeof assigned !== 'string') return assigned
+      if (typeof assigned !== 'string') return withAllowedOffer(assigned, this.#shared.callableIn)
       this.#shared.emit({ kind: 'problem', detail: `${target.name} is not listed: ${assigned}` })
       if (target.place === undefined) inDoubt.add(keyOf(target))
       return []

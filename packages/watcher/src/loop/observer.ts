@@ -30,7 +30,17 @@ const NOT_CHECKED: CheckResult = { outcome: 'answers', cause: 'not checked' }
 export const observedPart = (target: Target): string => {
   const { address, command, isSecretUrl, protocol, check, headers, publishesPrivateTools, timeoutMs, refreshMs } =
     target
-  const reading = [address, command, isSecretUrl, protocol, headers, publishesPrivateTools, String(refreshMs)]
+  const reading = [
+    address,
+    command,
+    target.env,
+    target.cwd,
+    isSecretUrl,
+    protocol,
+    headers,
+    publishesPrivateTools,
+    String(refreshMs),
+  ]
   return JSON.stringify([...reading, check, timeoutMs])
 }
 
@@ -71,6 +81,16 @@ export class Observer {
     if (isUrgent) this.#wake.abort()
   }
 
+  get localServer(): StdioServer | undefined {
+    return this.#probe instanceof StdioServer ? this.#probe : undefined
+  }
+
+  readSoon(): void {
+    if (this.#times.readsOnce) return
+    this.#times.onChange()
+    this.#wake.abort()
+  }
+
   /** Resolves when no session and no local server is left. */
   stop(): Promise<void> {
     this.#stop.abort()
@@ -86,17 +106,14 @@ export class Observer {
     const { address, command, protocol, check, headers, isSecretUrl, publishesPrivateTools, self } = target
     const { readsOnce } = this.#times
     const listener: ProbeListener = {
-      onChange: () => {
-        if (readsOnce) return
-        this.#times.onChange()
-        this.#wake.abort()
-      },
+      onChange: () => this.readSoon(),
       onLoss: (wantsReading) => {
         if (wantsReading) this.#times.onLoss()
         this.#wake.abort()
       },
     }
-    if (command !== undefined) return new StdioServer(command, { timeoutMs: this.#timeoutMs, listener })
+    if (command !== undefined)
+      return new StdioServer(command, { timeoutMs: this.#timeoutMs, listener, ownEnv: target.env, cwd: target.cwd })
     if (address === undefined || (protocol === 'http' && check !== undefined)) return undefined
     return new UrlProbe(address, {
       kind: protocol,

@@ -7,7 +7,7 @@ import {
   lacksOwner,
   RollcallError,
 } from '@rollcall/client'
-import { cutText, type Json } from '@rollcall/protocol'
+import { cutText, type Json, type Signer } from '@rollcall/protocol'
 import type { Target } from '../target.ts'
 import type { Described } from './description.ts'
 import type { Registration, Registry } from './registry.ts'
@@ -15,6 +15,8 @@ import { messageOf } from './shared.ts'
 
 /** The part in which the entries of a fleet and entities that report on themselves differ. */
 export interface RecordRules extends Registration {
+  /** Key of the watcher that vouches for the entry. */
+  readonly watcher?: Signer
   fieldsOf(target: Target, described: Described, signal: AbortSignal): Promise<EntityFields>
   /** Returns true if `fieldsOf` now gives fields to which this refusal does not apply. */
   avoids?(error: RollcallError): boolean
@@ -32,6 +34,9 @@ export interface Written {
 }
 
 const SHORT_SUMMARY_CHARS = 200
+
+/** Also true for a server that has not answered yet. */
+const speaksMcp = ({ fields, isWhole }: Described): boolean => !isWhole || typeof fields.transport === 'string'
 
 export class RecordWriter {
   readonly #registry: Registry
@@ -63,6 +68,7 @@ export class RecordWriter {
     const attempt = async (what: Described, problem?: string): Promise<Written> => {
       const fields = {
         ...(await rules.fieldsOf(target, what, options.signal)),
+        ...(target.callable !== undefined && { callable: speaksMcp(what) ? target.callable : null }),
         ...(verdict !== undefined && { verdict }),
       }
       try {

@@ -1,5 +1,6 @@
 /** What the entries of one watcher share. */
 import type { Clock } from '@rollcall/client'
+import type { CallTunnels } from '../calls/tunnels.ts'
 import type { WatcherEvent } from '../event.ts'
 import type { Gate } from './gate.ts'
 import type { Registry } from './registry.ts'
@@ -12,6 +13,9 @@ export interface Shared {
   readonly registry: Registry
   readonly teams: Teams
   readonly sessions: Sessions
+  readonly tunnels: CallTunnels
+  /** Compose projects and namespaces whose labels may make a service callable. */
+  readonly callableIn: readonly string[]
   readonly readings: Gate
   readonly checks: Gate
   /** Returns the function that gives the permission for a stream back, or undefined if too many are open. */
@@ -20,6 +24,8 @@ export interface Shared {
   readonly defaults: {
     readonly intervalMs: () => number
     readonly refreshMs: number
+    /** Time for the running calls of an entry that ends. */
+    readonly drainMs: number
     readonly timeoutMs: number | undefined
   }
   /** An entry was taken over by another process. */

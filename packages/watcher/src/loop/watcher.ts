@@ -6,6 +6,7 @@
  */
 import { type Clock, systemClock, watchToken } from '@rollcall/client'
 import type { GoodbyeReason } from '@rollcall/protocol'
+import { CallTunnels } from '../calls/tunnels.ts'
 import type { WatcherEvent } from '../event.ts'
 import type { Source } from '../target.ts'
 import { Fleet } from './fleet.ts'
@@ -27,6 +28,8 @@ export interface WatcherInit extends TeamsInit {
   /** For targets that set none. */
   readonly refreshMs?: number | undefined
   readonly timeoutMs?: number | undefined
+  readonly drainMs?: number | undefined
+  readonly callableIn?: Shared['callableIn'] | undefined
   readonly onEvent: (event: WatcherEvent) => void
   /** Called when the number of targets of a source changes. */
   readonly onCount?: (source: string, count: number) => void
@@ -36,6 +39,8 @@ export interface WatcherInit extends TeamsInit {
 const INTERVAL_MS = 10_000
 /** The default interval grows so that a large fleet makes one check in this time. */
 const PER_CHECK_MS = 30
+/** Container engines kill a program that has not stopped after ten seconds. */
+const DRAIN_MS = 5_000
 const READINGS_MAX = 8
 const CHECKS_MAX = 32
 const PATIENCE_MS = 500
@@ -72,12 +77,19 @@ export class Watcher {
         warn: this.#warn,
         onReconnect: () => this.#fleets.map((fleet) => fleet.onReconnect()),
       }),
+      tunnels: new CallTunnels({
+        registries: registry.urls,
+        token: init.registry.token ?? init.registry.adminToken,
+        warn: this.#warn,
+      }),
+      callableIn: init.callableIn ?? [],
       readings: new Gate(READINGS_MAX, PATIENCE_MS),
       checks: new Gate(CHECKS_MAX, PATIENCE_MS),
       takeStream: () => this.#takeStream(),
       defaults: {
         intervalMs: () => Math.max(INTERVAL_MS, size() * PER_CHECK_MS),
         refreshMs: init.refreshMs ?? REFRESH_MS,
+        drainMs: Math.max(init.drainMs ?? 0, DRAIN_MS),
         timeoutMs: init.timeoutMs,
       },
       onYield: () => this.#fleets.map((fleet) => fleet.sweepSoon()),
@@ -117,6 +129,7 @@ export class Watcher {
         this.#presence?.publisher.stop(),
         ...this.#fleets.map((fleet) => fleet.stop()),
       ])
+      await this.#shared.tunnels.stop()
     }
   }
 

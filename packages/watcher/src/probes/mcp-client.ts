@@ -81,8 +81,11 @@ const readPages = async (client: Client, signal: AbortSignal) => {
   throw new EndpointFault('lists its tools in pages without end')
 }
 
-export const tooMuch = (bytesMax = LIST_BYTES_MAX): Error =>
-  new EndpointFault(`sent more than ${bytesMax / 2 ** 20} MiB`)
+export class TooMuch extends EndpointFault {}
+
+export const LOST_ANSWER = 'its answer ended without a result'
+
+export const tooMuch = (bytesMax = LIST_BYTES_MAX): Error => new TooMuch(`sent more than ${bytesMax / 2 ** 20} MiB`)
 
 /** Asks the server to report changes of its tools. `onEnd` is called if it stops doing so. */
 export const subscribe = async (client: Client, onChange: () => void, onEnd: () => void): Promise<void> => {

@@ -1,8 +1,9 @@
 /** Connections to an MCP server over HTTP. Each has a limit of bytes, and ends the sessions that it opened. */
+import { setMaxListeners } from 'node:events'
 import { type Client, SSEClientTransport, StreamableHTTPClientTransport } from '@modelcontextprotocol/client'
 import { asksForLogin, EndpointFault, type EndpointRequest, endMcpSession, type McpOpening } from '@rollcall/client'
 import { parseJsonObject } from '@rollcall/protocol'
-import { LIST_BYTES_MAX, newClient, PATIENT, tooMuch, untilAborted } from './mcp-client.ts'
+import { LIST_BYTES_MAX, LOST_ANSWER, newClient, PATIENT, tooMuch, untilAborted } from './mcp-client.ts'
 import type { Transport } from './types.ts'
 
 /** Follows the stream in which a server with a handshake sends its notifications. */
@@ -34,6 +35,8 @@ export class Connection {
   readonly #follow = (): void => this.end(this.#request.signal.reason)
 
   constructor(request: EndpointRequest, opening: McpOpening, listener?: StreamListener) {
+    // The body of each open request listens.
+    setMaxListeners(0, this.signal)
     this.#request = request
     this.#opening = opening
     this.#listener = listener
@@ -71,6 +74,28 @@ export class Connection {
     // The client does not close a transport that is still connecting.
     this.signal.addEventListener('abort', () => void transport.close())
     return untilAborted(this.signal, this.client.connect(transport, PATIENT))
+  }
+
+  /** Fails a request when the stream of its answer ends for good. The client would wait for the result forever. */
+  failLostRequests(): void {
+    const { transport } = this.client
+    if (transport === undefined) return
+    const send = transport.send.bind(transport)
+    const { onmessage } = transport
+    const waiting = new Set<unknown>()
+    transport.onmessage = (message, extra) => {
+      if (!('method' in message)) waiting.delete(message.id)
+      onmessage?.(message, extra)
+    }
+    transport.send = (message, options) => {
+      if (!('method' in message && 'id' in message)) return send(message, options)
+      const { id } = message
+      waiting.add(id)
+      const fail = (): void => {
+        if (waiting.delete(id)) onmessage?.({ jsonrpc: '2.0', id, error: { code: -32603, message: LOST_ANSWER } })
+      }
+      return send(message, { ...options, onRequestStreamEnd: () => void setImmediate(fail) })
+    }
   }
 
   close(): Promise<void> {

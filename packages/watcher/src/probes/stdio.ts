@@ -1,22 +1,36 @@
 /** A local MCP server. It runs from the first reading until `close`, and the next reading starts it again after a failure. */
+import type { ChildProcess } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Client } from '@modelcontextprotocol/client'
 import { EndpointFault, reasonOf } from '@rollcall/client'
 import type { Environment } from '../input.ts'
 import { Descendants, RUN_VARIABLE } from '../process/descendants.ts'
+import { forgetReaping, reapLater } from '../process/reaper.ts'
+import { throttle } from '../process/throttle.ts'
 import { ANSWERS, failed, probe } from './requests.ts'
 import type { CheckResult, Detection, Probe, ProbeListener, ProbeOptions } from './types.ts'
 
 export interface StdioOptions extends Pick<ProbeOptions, 'timeoutMs'> {
   /** Default: that of this process. The server gets none of rollcall's own variables, which hold secrets. */
   readonly env?: Environment | undefined
+  /** Set by the owner, on top of `env`. */
+  readonly ownEnv?: Readonly<Record<string, string>> | undefined
   readonly cwd?: string | undefined
+  /** The server is known to need the handshake. Finding that out takes a second process. */
+  readonly isLegacy?: boolean
   readonly listener?: ProbeListener | undefined
 }
 
 /** `npx` and `uvx` may have to download the server first. */
 const START_MS = 60_000
+
+interface Running {
+  readonly client: Client
+  readonly ended: AbortSignal
+  readonly close: () => Promise<void>
+}
 
 export class StdioServer implements Probe {
   readonly #command: readonly string[]
@@ -24,12 +38,22 @@ export class StdioServer implements Probe {
   /** Arguments may be secrets, so only this is published. */
   readonly #program: string
   readonly #runId = randomUUID()
-  #running: { readonly client: Client; readonly close: () => Promise<void> } | undefined
+  #running: Running | undefined
 
   constructor(command: readonly string[], options: StdioOptions) {
     this.#command = command
     this.#options = options
     this.#program = basename(command[0] ?? '')
+  }
+
+  get running(): Running | undefined {
+    return this.#running
+  }
+
+  /** Returns the same server as a further process, which starts with its first reading. */
+  twin(): StdioServer {
+    const isLegacy = this.#running?.client.getProtocolEra() === 'legacy'
+    return new StdioServer(this.#command, { ...this.#options, listener: undefined, isLegacy })
   }
 
   async read(stop?: AbortSignal): Promise<Detection> {
@@ -70,6 +94,7 @@ export class StdioServer implements Probe {
         if (!['ESRCH', 'EPERM'].includes(String((error as NodeJS.ErrnoException).code))) throw error
       }
     }
+    forgetReaping(this.#runId)
   }
 
   async #ask<T extends CheckResult>(
@@ -90,18 +115,32 @@ export class StdioServer implements Probe {
   async #start(signal: AbortSignal): Promise<Client> {
     await this.close()
     const { StdioClientTransport } = await import('@modelcontextprotocol/client/stdio')
-    const { LIST_BYTES_MAX, newClient, PATIENT, reportsChanges, subscribe, untilAborted } = await import(
+    const { LIST_BYTES_MAX, newClient, PATIENT, reportsChanges, subscribe, tooMuch, untilAborted } = await import(
       './mcp-client.ts'
     )
-    const { env: given = process.env, cwd = process.cwd(), listener } = this.#options
+    const { env: given = process.env, cwd = process.cwd(), listener, ownEnv, isLegacy } = this.#options
+    if (!existsSync(cwd)) throw new EndpointFault('cannot be started: its cwd does not exist')
     const env: Record<string, string> = {}
     for (const [name, value] of Object.entries(given))
       if (value !== undefined && !name.startsWith('ROLLCALL_')) env[name] = value
+    Object.assign(env, ownEnv)
     env[RUN_VARIABLE] = [process.env[RUN_VARIABLE] ?? [], this.#runId].flat().join(',')
     const [command = '', ...args] = this.#command
     const transport = new StdioClientTransport({ command, args, env, cwd, maxBufferSize: LIST_BYTES_MAX })
-    const client = newClient('auto')
-    this.#running = { client, close: () => transport.close() }
+    const client = newClient(isLegacy === true ? 'legacy' : 'auto')
+    const end = new AbortController()
+    this.#running = { client, ended: end.signal, close: () => transport.close() }
+    client.onerror = ({ message }) => message.includes('exceeded maximum size') && end.abort(tooMuch())
+    reapLater(this.#runId)
+    const start = transport.start.bind(transport)
+    transport.start = async () => {
+      await start()
+      // The library has no option for a limit on the output, and no event for the exit.
+      const child: ChildProcess = Reflect.get(transport, '_process')
+      if (child.stdout !== null) throttle(child.stdout)
+      reapLater(this.#runId, child.pid)
+      child.once('exit', () => this.#running?.client === client && reapLater(this.#runId))
+    }
     await untilAborted(signal, client.connect(transport, PATIENT))
     if (listener === undefined) return client
     client.onclose = () => this.#running?.client === client && listener.onLoss(false)

@@ -82,7 +82,7 @@ export class Wrapper {
   }
 
   #watch(finish: (end: End) => void): Watcher {
-    const { target, self, listener, tunnel, registry, onEvent } = this.#init
+    const { target, self, listener, tunnel, registry, onEvent, drainMs } = this.#init
     const own: SelfListener = {
       ...listener,
       onAdmitted: () => {
@@ -108,7 +108,7 @@ export class Wrapper {
         return { ...target.fields, ...tunnel?.fields }
       },
     }
-    return new Watcher({ registry, onEvent, sources: [fixedSource(target.name, [whole])] })
+    return new Watcher({ registry, onEvent, drainMs, sources: [fixedSource(target.name, [whole])] })
   }
 
   #onSignal(signal: NodeJS.Signals, stop: (end: End) => void): void {

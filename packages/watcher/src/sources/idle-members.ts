@@ -16,6 +16,8 @@ export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, p
     timeout: !isAsked && 'nothing is checked or read',
     interval: check === 'none' && 'nothing is checked',
     start_period: check === 'none' && prefix === '' && 'nothing is checked',
+    allow: target.callable === undefined && 'the service is not callable',
+    shared: target.callable === undefined && 'the service is not callable',
     refresh: !isRead && unread,
     private_tools: isRead
       ? (protocol === 'a2a' && 'only MCP has private tools') || (!hasLogin && 'the service has no login')

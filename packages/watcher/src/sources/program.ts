@@ -30,6 +30,9 @@ export interface ServiceOptions {
   readonly server_json?: JsonObject
   readonly tools?: readonly Tool[]
   readonly private_tools?: boolean
+  readonly callable?: boolean | readonly string[]
+  readonly allow?: readonly string[]
+  readonly shared?: boolean
 }
 
 /**

@@ -15,6 +15,7 @@ import {
   SERVER_NAME_LABEL,
   type Tool,
 } from '@rollcall/protocol'
+import { offerOf } from '../calls/offer.ts'
 import type { Environment } from '../input.ts'
 import { type OptionNames, type Target, WATCH_LABEL } from '../target.ts'
 import { idleMembers } from './idle-members.ts'
@@ -62,6 +63,9 @@ const MEMBERS: readonly string[] = [
     'refresh',
     'tools',
     'private_tools',
+    'callable',
+    'allow',
+    'shared',
   ],
   ...RECORD_MEMBERS,
 ]
@@ -112,6 +116,8 @@ export const parseService = (
     check,
     headers,
     publishesPrivateTools: entry.choice('private_tools', ['true', 'false']) === 'true',
+    callable: callableOf(entry),
+    isShared: entry.choice('shared', ['true', 'false']) === 'true',
     intervalMs: entry.period('interval'),
     timeoutMs: entry.period('timeout'),
     startPeriodMs: entry.period('start_period'),
@@ -165,6 +171,17 @@ const fieldsOf = (
     entity_url: valid('entity_url', url ?? '', 'url'),
     ...(protocol === undefined ? {} : { capability_summary: { protocols: [protocol] } }),
   }
+}
+
+const callableOf = (entry: Entry): Target['callable'] => {
+  const tools = entry.list('callable')
+  const word = Array.isArray(entry.written.callable) ? '' : (tools?.join() ?? 'false')
+  if (/^(?:false|no|off|0)$/i.test(word)) return undefined
+  // An empty `allow:` must not pass for an absent one, which allows more.
+  const allowed = entry.list('allow') ?? (Object.hasOwn(entry.written, 'allow') ? [] : undefined)
+  const offer = offerOf(/^(?:true|yes|on|1)$/i.test(word) ? undefined : tools, allowed)
+  if (typeof offer !== 'string') return offer
+  throw new ServiceError(offer.startsWith('cannot allow') ? 'allow' : 'callable', offer)
 }
 
 const checkOf = (entry: Entry, address: string | undefined): Target['check'] => {
@@ -223,6 +240,15 @@ class Entry {
     const value = this.written[member] ?? ''
     if (typeof value === 'object') throw new ServiceError(member, `${member} is a list or a mapping; expected a text`)
     return String(value).trim() || undefined
+  }
+
+  /** Reads a list, or a text with commas. */
+  list(member: string): readonly string[] | undefined {
+    const value = this.written[member]
+    const items: readonly Json[] | undefined = Array.isArray(value) ? value : this.text(member)?.split(',')
+    if (items?.some((item) => typeof item === 'object'))
+      throw new ServiceError(member, `${member} is not a list of names`)
+    return items?.flatMap((item) => String(item).trim() || [])
   }
 
   mapping(member: string): JsonObject {

@@ -1,0 +1,131 @@
+/** The lines of the calls that entered at this node, on its disk (R11). */
+import { WriteBehind } from '@rollcall/utils'
+import type { CallsHost } from '../host.ts'
+import { type Filter, fromBytes, Line, matches, type Page, toBytes } from './line.ts'
+
+type LogHost = Pick<CallsHost, 'rows' | 'clock' | 'log' | 'metrics'>
+
+const LINES_MAX = 500_000
+const AGE_MS_MAX = 90 * 86_400_000
+/** A crash loses the lines of this time. No call waits for the disk. */
+const FLUSH_MS = 200
+const TRIM_MS = 60_000
+/** Lines that wait while the disk is full. */
+const WAITING_MAX = 50_000
+const SCAN_MS = 8_000
+const SCANS_MAX = 4
+const PAGE_BYTES = 512 * 1024
+const TRIM_BATCH = 1_000
+
+const keyOf = (number: number): string => String(number).padStart(16, '0')
+
+export class CallLog {
+  readonly #host: LogHost
+  readonly #linesMax: number
+  readonly #writer: WriteBehind<Uint8Array>
+  #next = 0
+  #scans = 0
+  #cancelFlush: (() => void) | undefined
+  #cancelTrim: (() => void) | undefined
+  #trimming: Promise<void> | undefined
+  #isStopped = false
+
+  static async open(host: LogHost, linesMax: number = LINES_MAX): Promise<CallLog> {
+    const log = new CallLog(host, linesMax)
+    for await (const row of host.rows.values({ reverse: true })) {
+      log.#next = (fromBytes(Line, row)?.number ?? -1) + 1
+      if (log.#next > 0) break
+    }
+    log.#trimLater()
+    return log
+  }
+
+  private constructor(host: LogHost, linesMax: number) {
+    this.#host = host
+    this.#linesMax = linesMax
+    this.#writer = new WriteBehind({
+      write: (changes) => host.rows.write(changes),
+      onFailure: (error) => host.log.warn('writing the log of calls failed; retrying', { error }),
+    })
+  }
+
+  /** Logs a call at its start, so that a crash leaves a trace of it. Returns the function that adds its end. */
+  begin(call: Omit<Line, 'number' | 'atMs'>): (end: Required<Pick<Line, 'outcome' | 'durationMs'>>) => void {
+    const { clock, metrics } = this.#host
+    if (this.#writer.waiting.size >= WAITING_MAX)
+      return () => metrics.count('dropped_total', { queue: 'call_log', reason: 'full' })
+    const line = { ...call, number: this.#next++, atMs: Math.round(clock.wallMs()) }
+    this.#write(line)
+    return (end) => this.#write({ ...line, ...end })
+  }
+
+  /** Returns the newest lines first. Rejects if too many readers ask at once. */
+  async find(filter: Filter): Promise<Page> {
+    if (this.#scans === SCANS_MAX) throw new Error('too many scans of the log of calls')
+    this.#scans++
+    try {
+      await this.#writer.flush()
+      return await this.#scan(filter)
+    } finally {
+      this.#scans--
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#cancelFlush?.()
+    this.#cancelTrim?.()
+    await this.#trimming
+    await this.#writer.flush()
+  }
+
+  #write(line: Line): void {
+    this.#writer.set(keyOf(line.number), toBytes(line))
+    if (this.#isStopped) return
+    this.#cancelFlush ??= this.#host.clock.schedule(FLUSH_MS, () => {
+      this.#cancelFlush = undefined
+      void this.#writer.flush()
+    })
+  }
+
+  async #scan(filter: Filter): Promise<Page> {
+    const { rows, clock } = this.#host
+    const endMs = clock.monotonicMs() + SCAN_MS
+    const lines: Line[] = []
+    let bytes = 0
+    for await (const row of rows.values({ reverse: true })) {
+      if (clock.monotonicMs() > endMs) return { lines, isCut: true }
+      const line = fromBytes(Line, row)
+      if (line !== undefined && line.atMs < filter.sinceMs) break
+      if (line === undefined || !matches(line, filter)) continue
+      if (lines.length === filter.limit || bytes > PAGE_BYTES) return { lines, isCut: true }
+      lines.push(line)
+      bytes += row.length
+    }
+    return { lines, isCut: false }
+  }
+
+  #trimLater(): void {
+    const { clock, log } = this.#host
+    if (this.#isStopped) return
+    this.#cancelTrim = clock.schedule(TRIM_MS, () => {
+      this.#trimming = this.#trim()
+        .catch((error: unknown) => log.warn('trimming the log of calls failed; retrying', { error }))
+        .then(() => this.#trimLater())
+    })
+  }
+
+  async #trim(): Promise<void> {
+    const { rows, clock } = this.#host
+    await this.#writer.flush()
+    const old: (readonly [string, undefined])[] = []
+    for await (const row of rows.values()) {
+      const line = fromBytes(Line, row)
+      if (line === undefined) continue
+      const isKept = line.number >= this.#next - this.#linesMax && line.atMs > clock.wallMs() - AGE_MS_MAX
+      if (isKept || this.#isStopped) break
+      if (old.push([keyOf(line.number), undefined]) === TRIM_BATCH) await rows.write(old.splice(0))
+    }
+    if (old.length > 0) await rows.write(old)
+  }
+}

@@ -1,0 +1,59 @@
+/** What nodes ask each other: for lines of their logs, and to cancel a call. */
+import type { NodeId } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import type { Calls } from './calls.ts'
+import type { CallsHost } from './host.ts'
+import type { CallLog } from './log/call-log.ts'
+import { Filter, fromBytes, type Line, Page, toBytes } from './log/line.ts'
+
+const Question = Type.Object({
+  find: Type.Optional(Filter),
+  cancel: Type.Optional(Type.Object({ tag: Type.String(), subject: Type.String() })),
+})
+
+const LIMITS = { timeoutMs: 12_000, maxResponseBytes: 576 * 1024 }
+
+export const answerPeer = async (body: Uint8Array, log: CallLog, calls: Calls): Promise<Uint8Array> => {
+  const { find, cancel } = fromBytes(Question, body) ?? {}
+  if (cancel !== undefined) calls.cancel(cancel.tag, cancel.subject)
+  return toBytes(find === undefined ? {} : await log.find(find))
+}
+
+/** Behind a load balancer, a cancellation can arrive at another node than its call. */
+export const cancelAtPeers = ({ peers }: CallsHost, tag: string, subject: string): void =>
+  void Promise.allSettled(
+    peers.connected().map((peer) => peers.request(peer, toBytes({ cancel: { tag, subject } }), LIMITS)),
+  )
+
+export interface NamedNode {
+  readonly node_id: NodeId
+  readonly name: string
+}
+
+export interface MergedLog {
+  /** Newest first. */
+  readonly lines: readonly (Line & { readonly node: NamedNode })[]
+  readonly hasMore: boolean
+  readonly unanswered: readonly NamedNode[]
+}
+
+export const findEverywhere = async (host: CallsHost, log: CallLog, filter: Filter): Promise<MergedLog> => {
+  const { vitals, cluster } = host.registry
+  // An edge node passes its calls to a full node, which logs them.
+  const others = vitals.members().filter((id) => vitals.member(id)?.isEdge !== true)
+  const nodes = [
+    { node_id: cluster.nodeId, name: host.info.name },
+    ...others.map((id) => ({ node_id: id, name: vitals.member(id)?.name ?? id })),
+  ]
+  const answers = await Promise.allSettled([
+    log.find(filter),
+    ...others.map(async (id) => fromBytes(Page, await host.peers.request(id, toBytes({ find: filter }), LIMITS))),
+  ])
+  const pages = answers.map((answer) => (answer.status === 'fulfilled' ? answer.value : undefined))
+  const lines = nodes.flatMap((node, at) => pages[at]?.lines.map((line) => ({ ...line, node })) ?? [])
+  return {
+    lines: lines.sort((one, other) => other.atMs - one.atMs).slice(0, filter.limit),
+    hasMore: lines.length > filter.limit || pages.some((page) => page?.isCut),
+    unanswered: nodes.filter((_, at) => pages[at] === undefined),
+  }
+}

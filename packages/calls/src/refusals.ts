@@ -1,0 +1,33 @@
+/** Why a caller cannot call a tool. Search, description and call all ask here (R8). */
+import { allows, type CatalogService, type EntityView, type Principal, type Registry, titleOf } from '@rollcall/core'
+import { isoTime } from '@rollcall/gateway'
+import { scopeDenial } from '@rollcall/http'
+import { type Failure, fail, offerDenial } from '@rollcall/protocol'
+
+const NOT_CALLABLE = fail('forbidden', 'its owner has not made it callable')
+
+export const callerDenial = (caller: Principal): Failure | undefined =>
+  allows(caller, 'call') ? undefined : scopeDenial(caller, 'call', 'every call of a tool needs one')
+
+/** Returns the ids of the teams of a caller, and the names of the managed ones. */
+export const teamsOf = ({ cluster }: Registry, { teams }: Principal): readonly string[] =>
+  teams.flatMap((id) => [id, cluster.teams.get(id)?.name ?? []].flat())
+
+export const callDenial = (
+  registry: Registry,
+  caller: Principal,
+  entity: EntityView,
+  tool: string,
+): Failure | undefined => {
+  const { developerId, profile } = entity.record
+  if (profile.callable === undefined || registry.cluster.teams.get(developerId) === undefined) return NOT_CALLABLE
+  return callerDenial(caller) ?? offerDenial(profile.callable, tool, teamsOf(registry, caller))
+}
+
+export const offline = (service: CatalogService, last: EntityView | undefined, why: string): Failure => {
+  const at = last?.lastBeatMs === undefined ? null : isoTime(last.lastBeatMs)
+  const beat = at === null ? '' : `; its last heartbeat was at ${at}`
+  return fail('agent_offline', `${titleOf(service)} is offline: ${why}${beat}. The call was not sent`, {
+    last_heartbeat: at,
+  })
+}

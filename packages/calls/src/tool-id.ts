@@ -1,0 +1,79 @@
+/** The id of a tool, `TEAM/SERVICE:TOOL`, and the instances that have that tool. */
+import { type CatalogService, type EntityView, type Registry, titleOf } from '@rollcall/core'
+import { fail, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
+import { offline } from './refusals.ts'
+
+export const ID_CHARS_MAX = 1_500
+const COLONS_MAX = 8
+/** As objects, the lists take about ten times the memory. */
+const PARSED_CHARS_MAX = 2 * 1024 * 1024
+
+export interface NamedTool {
+  readonly service: CatalogService
+  readonly name: string
+}
+
+/** An instance, and its definition of a tool. They differ during a deployment. */
+export interface Provider {
+  readonly entity: EntityView
+  readonly tool: Tool
+}
+
+/** Has the id of the service where its name means another one. */
+export const idOfTool = ({ catalog }: Registry, { service, name }: NamedTool): string => {
+  const meant = catalog.find(titleOf(service))
+  return `${meant.ok && meant.value.id === service.id ? titleOf(service) : service.id}:${name}`
+}
+
+/** Both names can have colons, so it prefers the division at which the service has the tool. */
+export const parseToolId = (registry: Registry, id: string): Result<NamedTool> => {
+  const readings = [...id.matchAll(/:/g)].slice(0, COLONS_MAX).map(({ index }): Result<NamedTool> => {
+    const found = registry.catalog.find(id.slice(0, index).trim())
+    return found.ok ? ok({ service: found.value, name: id.slice(index + 1) }) : found
+  })
+  const known = readings.filter((one) => one.ok)
+  return (
+    (known.length > 1 ? known.find((one) => providersOf(registry, one.value).ok) : undefined) ??
+    known[0] ??
+    readings[0] ??
+    fail(
+      'validation_failed',
+      `invalid id ${quoteText(id)}: expected SERVICE:TOOL, such as payments/ledger:list_invoices`,
+    )
+  )
+}
+
+/** By the hash of their content, so none can be out of date. */
+const parsed = new LruMap<string, { readonly chars: number; readonly byName: ReadonlyMap<string, Tool> }>(
+  PARSED_CHARS_MAX,
+  { sizeOf: ({ chars }) => chars },
+)
+
+export const toolsOf = ({ record }: EntityView): ReadonlyMap<string, Tool> => {
+  const { tools } = record.profile
+  if (tools === undefined) return new Map()
+  return parsed.getOrCompute(tools.hash, () => ({
+    chars: tools.text.length,
+    byName: new Map(toolsIn(tools).map((tool) => [tool.name, tool])),
+  })).byName
+}
+
+/** Returns those that run. If none of the service does, it returns the others, the last one to run first. */
+export const providersOf = (
+  { catalog }: Registry,
+  { service, name }: NamedTool,
+): Result<readonly [Provider, ...Provider[]]> => {
+  const all = catalog.entities(service.id).toSorted((one, other) => (other.lastBeatMs ?? 0) - (one.lastBeatMs ?? 0))
+  const active = all.filter(({ status }) => status === 'active')
+  const entities = active.length > 0 ? active : all
+  const [first, ...others] = entities.flatMap((entity) => {
+    const tool = toolsOf(entity).get(name)
+    return tool === undefined ? [] : [{ entity, tool }]
+  })
+  if (first !== undefined) return ok([first, ...others])
+  if (active.length === 0) return offline(service, all[0], 'no instance runs')
+  const meant = entities[0] && nearestName(name, [...toolsOf(entities[0]).keys()])
+  const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
+  return fail('tool_not_found', `${titleOf(service)} has no tool ${quoteText(name)}${hint}`)
+}

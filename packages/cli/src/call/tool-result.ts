@@ -1,0 +1,31 @@
+import type { CallToolResult, Progress } from '@modelcontextprotocol/client'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
+import { forTerminal } from './call-path.ts'
+
+export const progressText = ({ progress, total, message }: Progress): string =>
+  [total === undefined ? progress : `${progress}/${total}`, message].join(' ').trim()
+
+/** @throws CommandError after the output, if the tool reports an error. */
+export const showResult = async (context: Context, tool: string, result: CallToolResult): Promise<void> => {
+  await print(context, result)
+  if (result.isError !== true) return
+  throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message: `the tool ${tool} reports an error` })
+}
+
+const print = async (context: Context, result: CallToolResult): Promise<void> => {
+  const { content, structuredContent } = result
+  if (context.json) return context.result({ json: result, quiet: [], human: [] })
+  if (content.length === 0 && structuredContent !== undefined) return context.jsonLine(structuredContent)
+  for (const part of content) {
+    const text = textOf(part)
+    if (text === undefined) context.warn(`the result has a part of type ${part.type}; --json prints it`)
+    else await context.write(`${(context.isTerminal ? forTerminal(text) : text).replace(/\n$/, '')}\n`)
+  }
+}
+
+const textOf = (part: CallToolResult['content'][number]): string | undefined => {
+  if (part.type === 'text') return part.text
+  if (part.type === 'resource_link') return part.uri
+  return part.type === 'resource' && 'text' in part.resource ? part.resource.text : undefined
+}

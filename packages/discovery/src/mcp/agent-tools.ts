@@ -1,0 +1,265 @@
+/**
+ * Tools with which a language model finds agents.
+ *
+ * Names and summaries are written by strangers and can contain instructions. They appear only as data in results, with
+ * limited length, never in descriptions of tools.
+ */
+
+import type { McpServer } from '@modelcontextprotocol/server'
+import { type EntityView, healthIn, mergeObserved, routable, type ServiceHealth, titleOf } from '@rollcall/core'
+import {
+  findAnywhere,
+  type GatewayContext,
+  type HeldCards,
+  isoTime,
+  type LinkCaller,
+  type Located,
+  protocolOf,
+  protocolsSpokenBy,
+} from '@rollcall/gateway'
+import { unknownNames, withoutEmpty } from '@rollcall/http'
+import {
+  cutText,
+  fail,
+  isSelected,
+  isWellFormedJson,
+  type JsonObject,
+  type Label,
+  LIMITS,
+  ok,
+  parseEntityId,
+  parseFqan,
+  parseJsonObject,
+  parseLabel,
+  type Result,
+  type Selector,
+} from '@rollcall/protocol'
+import { z } from 'zod'
+import { find } from '../find.ts'
+import { publicUrl } from '../instances/address.ts'
+import { findWithLinks, originJson } from './links.ts'
+import { resultOf } from './result.ts'
+
+const SUMMARY_CHARS_MAX = 500
+const TAGS_MAX = 20
+const LIMIT_MAX = 50
+/** A larger card would fill the context of a model. */
+const CARD_CHARS_MAX = 64 * 1024
+const INSTANCES_MAX = 20
+const WEAK_NOTE = 'No agent fits this query well. Those listed are only the nearest, and may be unable to do the task.'
+
+const texts = (description: string) =>
+  z.array(z.string()).max(LIMITS.queryFilterValuesMax).describe(description).default([])
+
+const FirstInput = z.object({
+  query: z.string().max(LIMITS.queryCharsMax).describe('The task, in plain words. Empty lists all agents.').default(''),
+  limit: z.number().int().min(1).max(LIMIT_MAX).default(10),
+  include_inactive: z.boolean().describe('Also returns agents that do not run now.').default(false),
+  protocol: z.enum(['mcp', 'a2a', 'api']).optional().describe('Returns only agents that speak this protocol.'),
+})
+
+/** Release 0.1 dropped these arguments, so an invalid one is ignored instead of refused. */
+const LaterInput = z.object({
+  version: z.string().max(LIMITS.versionCharsMax).optional().describe('Returns only instances of this version.'),
+  labels: texts('Returns only instances with all of these labels, such as env:prod.').refine(
+    (labels) => labels.every((text) => parseLabel(text).ok),
+    'expected labels such as env:prod',
+  ),
+  all_tags: texts('Returns only agents with all of these tags.'),
+  tags: texts('Returns only agents with any of these tags.'),
+  name: z.string().max(LIMITS.nameCharsMax).optional().describe('Returns only agents with this name.'),
+  tool: z.string().max(LIMITS.toolNameCharsMax).optional().describe('Returns only agents with a tool of this name.'),
+  federated: z.boolean().describe('Also searches linked registries, such as those of partners.').default(false),
+})
+
+/** The schemas of `LaterInput` as clients see them. They let any value pass. */
+const UNCHECKED = Object.fromEntries(
+  Object.entries(z.toJSONSchema(LaterInput, { io: 'input' }).properties ?? {}).map(([name, schema]) => [
+    name,
+    z
+      .unknown()
+      .optional()
+      .meta(typeof schema === 'object' ? schema : {}),
+  ]),
+)
+
+/** Models add arguments, write a version as a number, and write a list of one text as that text. */
+const SearchInput = z.looseObject({ ...FirstInput.shape, ...UNCHECKED }).transform((given: Record<string, unknown>) => {
+  const warnings = unknownNames('member', given as JsonObject, Object.keys({ ...FirstInput.shape, ...UNCHECKED }))
+  const valid: Record<string, unknown> = {}
+  for (const [name, schema] of Object.entries(LaterInput.shape)) {
+    const value = given[name] ?? undefined
+    const read = schema.safeParse(typeof value === 'string' && schema.unwrap() instanceof z.ZodArray ? [value] : value)
+    if (read.success) valid[name] = read.data
+    else warnings.push(`${name} was ignored: ${read.error.issues[0]?.message}`)
+  }
+  return { ...FirstInput.parse(given), ...LaterInput.parse(valid), warnings }
+})
+const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, a name, or team/name.') })
+
+export const addAgentTools = (server: McpServer, context: GatewayContext, caller: LinkCaller): void => {
+  server.registerTool(
+    'search_agents',
+    {
+      title: 'Find agents',
+      description:
+        'Finds AI agents and services that can do a task. Returns those that are running now, best first, and a service once with its healthy instances. matched_tools names the tools of an agent that fit. weak: true means that no agent fits well.',
+      inputSchema: SearchInput,
+      annotations: { readOnlyHint: true },
+    },
+    async (input) => resultOf(await search(context, caller, input)),
+  )
+  server.registerTool(
+    'get_agent',
+    {
+      title: 'Get an agent',
+      description: 'Returns the address, status and agent card of one agent or service.',
+      inputSchema: GetInput,
+      annotations: { readOnlyHint: true },
+    },
+    async ({ id }) => resultOf(await get(context, id, caller)),
+  )
+}
+
+const search = async (
+  context: GatewayContext,
+  caller: LinkCaller,
+  input: z.infer<typeof SearchInput>,
+): Promise<Result<object>> => {
+  const { query: text, limit, include_inactive: isAny, protocol, name, tool } = input
+  const selector = selectorOf(input)
+  if (!selector.ok) return selector
+  const accepts = (entity: EntityView): boolean =>
+    isSelected(entity.record.profile, selector.value) &&
+    (protocol === undefined || protocolsSpokenBy(entity, context.cards).includes(protocol))
+  const { anyTags: tags, ...selected } = selector.value
+  const request = { text, status: isAny ? 'any' : 'active', limit, group: 'service' } as const
+  const filtered = { ...request, ...withoutEmpty({ ...selected, tags, name, tool }) }
+  const isLinked = input.federated && caller.links.length > 0
+  const found: Awaited<ReturnType<typeof findWithLinks>> = await (isLinked
+    ? findWithLinks(context, caller, filtered, { accepts, isSelective: protocol !== undefined })
+    : find(context, caller.address, filtered, accepts))
+  if (!found.ok) return found
+  const { hits, total, weak, partial, report } = found.value
+  const agents = hits.map(({ entity, origin, matchedTools }) => {
+    const service = origin === undefined ? serviceOf(context, entity, accepts) : undefined
+    const routes = service?.routes ?? []
+    // The best match may be inactive while the service runs.
+    const shown = routes.some(({ id }) => id === entity.id) ? entity : (routes[0] ?? entity)
+    const tools = matchedTools?.() ?? []
+    return {
+      ...agentJson(shown, context.cards),
+      ...(tools.length === 0 ? {} : { matched_tools: tools }),
+      ...(origin === undefined ? serviceJson(service) : originJson(origin)),
+    }
+  })
+  const mayTryLinks = !isLinked && caller.links.length > 0 && (weak || agents.length === 0)
+  const { warnings } = input
+  return ok({
+    ...(warnings.length === 0 ? {} : { warnings }),
+    ...(weak ? { weak, note: WEAK_NOTE } : {}),
+    ...(mayTryLinks ? { hint: 'federated: true also searches the linked registries.' } : {}),
+    agents,
+    ...(protocol === undefined ? { total } : {}),
+    ...(partial ? { complete: false } : {}),
+    ...report,
+  })
+}
+
+const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof SearchInput>): Result<Selector> => {
+  const labels: Label[] = []
+  for (const text of texts) {
+    const label = parseLabel(text, 'labels')
+    if (!label.ok) return label
+    labels.push(label.value)
+  }
+  return ok({ version, labels, allTags: all_tags, anyTags: tags })
+}
+
+interface Shown {
+  readonly title: string
+  readonly health: ServiceHealth | undefined
+  /** The instances to which callers are sent. */
+  readonly routes: readonly EntityView[]
+}
+
+/** Returns undefined for an entity that neither an owner nor a watcher has joined with others. */
+const serviceOf = (
+  { registry: { catalog } }: GatewayContext,
+  { id, record }: EntityView,
+  accepts: (entity: EntityView) => boolean = () => true,
+): Shown | undefined => {
+  const service = catalog.of(id)
+  if (service === undefined || (record.service ?? record.profile.observedBy) === undefined) return undefined
+  const routes = routable(catalog.entities(service.id).filter(accepts))
+  return { title: titleOf(service), health: catalog.health(service.id), routes }
+}
+
+const get = async (context: GatewayContext, text: string, caller: LinkCaller): Promise<Result<object>> => {
+  const found = await entityNamed(context, caller, text.trim())
+  if (!found.ok) return found
+  const { entity, origin } = found.value
+  const fetched = await context.cards.get(entity, caller.address)
+  const isTooLarge = fetched.ok && fetched.value.text.length > CARD_CHARS_MAX
+  const card = fetched.ok && !isTooLarge ? parseJsonObject(fetched.value.text) : undefined
+  return ok({
+    ...agentJson(entity, context.cards),
+    ...(origin === undefined ? serviceJson(serviceOf(context, entity)) : originJson(origin)),
+    // Strict readers reject the whole answer for half a character.
+    card: card !== undefined && isWellFormedJson(card) ? card : null,
+    ...(isTooLarge ? { note: `The card is too large to show. GET /v1/entities/${entity.id}/card returns it.` } : {}),
+  })
+}
+
+const entityNamed = async (context: GatewayContext, caller: LinkCaller, text: string): Promise<Result<Located>> => {
+  const { registry } = context
+  const id = parseEntityId(text)
+  if (id !== undefined) return findAnywhere(context, caller, id, { consistency: 'fresh' })
+  const name = parseFqan(text)
+  const bound = name && registry.names.resolve(name)
+  if (bound !== undefined) return ok({ entity: bound })
+  const service = registry.catalog.find(text)
+  if (!service.ok)
+    return service.code === 'ambiguous' ? service : fail('entity_not_found', 'no agent has this id or name')
+  const all = registry.catalog.entities(service.value.id)
+  const selected = all.filter(({ record }) => isSelected(record.profile, { version: name?.version }))
+  const routes = routable(selected)
+  if (routes.length > 1 && (await registry.catalog.isContested(service.value.id))) {
+    const ids = routes.slice(0, INSTANCES_MAX).map((one) => one.id)
+    return fail('ambiguous', `agents at different addresses have this name; use ${ids.join(' or ')}`)
+  }
+  const entity = routes[0] ?? mergeObserved(selected)[0]
+  return entity === undefined ? fail('entity_not_found', 'the service has no such instance') : ok({ entity })
+}
+
+const serviceJson = (service: Shown | undefined) => {
+  if (service === undefined) return {}
+  const { title, health, routes } = service
+  return {
+    service: title,
+    service_state: health?.is,
+    instance_count: routes.length,
+    instances: routes.slice(0, INSTANCES_MAX).map(({ id, record: { profile } }) => ({
+      id,
+      url: publicUrl(profile.serviceEndpoint ?? profile.url),
+      ...withoutEmpty({ version: profile.version, labels: profile.labels }),
+    })),
+  }
+}
+
+const agentJson = (entity: EntityView, cards: HeldCards) => {
+  const { name, summary, url, serviceEndpoint, tags } = entity.record.profile
+  const health = healthIn(entity)
+  return {
+    id: entity.id,
+    name,
+    summary: cutText(summary, SUMMARY_CHARS_MAX),
+    url: publicUrl(serviceEndpoint ?? url),
+    protocol: protocolOf(entity, cards),
+    tags: tags.slice(0, TAGS_MAX),
+    status: entity.status,
+    ...withoutEmpty({ state: health.is, cause: health.cause }),
+    ...(entity.suspect ? { suspect: true } : {}),
+    last_heartbeat: entity.lastBeatMs === undefined ? null : isoTime(entity.lastBeatMs),
+  }
+}

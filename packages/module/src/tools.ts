@@ -1,0 +1,33 @@
+/** The ports by which a call of a tool passes from `discovery` through `calls` to `relay`. */
+import type { Readable } from 'node:stream'
+import type { Principal } from '@rollcall/core'
+import type { CallProgress, CallRequest, EntityId, JsonObject, Result } from '@rollcall/protocol'
+
+/** The tunnels of watchers, at this node and at the others. */
+export interface CallTunnels {
+  has(tunnel: EntityId): boolean
+  /** Sends the request once, and returns the body of the answer. After `agent_offline`, nothing was sent. */
+  send(tunnel: EntityId, request: CallRequest, signal: AbortSignal): Promise<Result<Readable>>
+}
+
+/** Answers have the same members at the API and at `/mcp`. */
+export interface Tools {
+  describe(id: string, caller: Principal): Result<JsonObject>
+  /** Returns the result of the tool, which can itself report an error. */
+  call(call: ToolCall): Promise<Result<JsonObject>>
+  /** Cancels the call of this caller with this tag, at whichever node it runs. */
+  cancel(tag: string, caller: Principal): void
+}
+
+export interface ToolCall {
+  /** `TEAM/SERVICE:TOOL` */
+  readonly id: string
+  readonly arguments: JsonObject
+  readonly caller: Principal
+  readonly address: string
+  readonly signal: AbortSignal
+  /** Refuses a tool that is not marked as read-only. */
+  readonly onlyReads?: boolean
+  readonly tag?: string | undefined
+  readonly onProgress?: ((progress: CallProgress) => void) | undefined
+}

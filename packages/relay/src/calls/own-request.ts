@@ -1,0 +1,36 @@
+/** A request that this node itself sends into a tunnel. */
+import { PassThrough, Readable } from 'node:stream'
+import type { RelayedAnswer } from '@rollcall/module'
+import { fail, ok, type Result } from '@rollcall/protocol'
+import type { Downstream } from './call.ts'
+import type { Calls, Dispatch } from './calls.ts'
+
+export interface OwnRequest extends Omit<Dispatch, 'downstream'> {
+  readonly text?: string
+  readonly signal: AbortSignal
+}
+
+/** Releases the shares at the end. */
+export const sendOwn = (calls: Calls, { text, signal, ...dispatch }: OwnRequest): Promise<Result<RelayedAnswer>> =>
+  new Promise((resolve) => {
+    const body = new PassThrough({ signal })
+    body.on('error', () => undefined)
+    body.once('close', () => {
+      for (const share of dispatch.shares) share.release()
+      resolve(fail('timeout', 'the agent did not answer in time'))
+    })
+    const downstream: Downstream = {
+      body: text === undefined ? undefined : Readable.from([Buffer.from(text)]),
+      respond: (statusCode, headers) => {
+        resolve(ok(Object.assign(body, { statusCode, headers })))
+        return body
+      },
+      fail: (failure) => {
+        resolve(failure)
+        body.destroy(new Error(failure.message))
+      },
+      onClose: (listener) => body.once('close', listener),
+    }
+    const call = calls.start({ ...dispatch, downstream })
+    if (!call.ok) downstream.fail(call)
+  })

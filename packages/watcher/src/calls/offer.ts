@@ -1,0 +1,46 @@
+/** Reads what an owner says about calls, in options, files and labels alike. */
+import { type Callable, foldHandle, parseDeveloperId, quoteText } from '@rollcall/protocol'
+import type { Target } from '../target.ts'
+
+/** The field is part of the signed text of a record, which has 16 KiB. */
+const BYTES_MAX = 8 * 1024
+
+/** Returns the field `callable`, or what is wrong. @param tools undefined offers all. */
+export const offerOf = (
+  tools: readonly string[] | undefined,
+  allowed: readonly string[] | undefined,
+): Callable | string => {
+  const allow = [...new Set(allowed?.map((entry) => foldHandle(entry.replace(/^@/, ''))) ?? ['callers'])]
+  const odd = allow.find((entry) => !/^[a-z0-9][a-z0-9-]*$/.test(entry) && parseDeveloperId(entry) === undefined)
+  if (allow.includes('anyone'))
+    return 'cannot allow anyone: every call of a tool needs a token; allow callers, or teams'
+  if (odd !== undefined || allow.length === 0)
+    return `cannot allow ${quoteText(odd ?? '')}: expected callers, or names of teams`
+  if (tools?.length === 0) return 'the list of callable tools is empty'
+  const offer = { allow, ...(tools && { tools }) }
+  return Buffer.byteLength(JSON.stringify(offer)) > BYTES_MAX
+    ? 'the names of tools and teams take more than 8 KiB'
+    : offer
+}
+
+/**
+ * Takes the offer from a target of a fleet that may not make it. Whoever writes labels could otherwise send callers to any
+ * address that the watcher reaches.
+ * @param places compose projects and namespaces whose labels count. `*` stands for all.
+ */
+export const withAllowedOffer = (target: Target, places: readonly string[]): Target => {
+  const why = target.callable === undefined || target.self !== undefined ? undefined : obstacleOf(target, places)
+  if (why === undefined) return target
+  return { ...target, callable: undefined, warnings: [...target.warnings, `callable has no effect: ${why}`] }
+}
+
+const obstacleOf = (
+  { team, place, address, command, protocol = 'mcp', down }: Target,
+  places: readonly string[],
+): string | undefined => {
+  if (protocol !== 'mcp') return 'it is no MCP server'
+  if ((address ?? command ?? down) === undefined) return 'the watcher has no address of it, and does not run it'
+  if (team === undefined) return 'it needs the token of a team'
+  const isAllowed = place === undefined || places.includes('*') || places.includes(place)
+  return isAllowed ? undefined : `start the watcher with --callable-in ${place || "'*'"}`
+}
