@@ -78,6 +78,7 @@ export interface Service extends Health {
 }
 
 export interface Instance extends Entity, Health {
+  readonly callable?: { readonly tools?: readonly string[] }
   readonly checked_at?: string
   readonly container?: string
   readonly observers?: readonly Readonly<Record<'name' | 'entity_id' | 'state', string>>[]

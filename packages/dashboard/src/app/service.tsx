@@ -12,6 +12,7 @@ import { pageOf } from './service-query.ts'
 import { Flapping } from './service-table.tsx'
 import { countText, stateVerb, toneOf } from './service-words.ts'
 import { ToolSections, useTools } from './tools.tsx'
+import { TryTool } from './try-tool.tsx'
 import { Uptime } from './uptime.tsx'
 import { clockTime, duration } from './words.ts'
 
@@ -66,6 +67,7 @@ export const ServicePage = ({ id }: { id: string }) => {
       </div>
       <div>
         <Uptime id={serviceId} state={state} version={live.version} />
+        <TryTool service={service} tools={tools.value?.tools ?? []} />
         <ToolSections id={serviceId} loaded={tools} nowMs={nowMs} />
         <Section title="Call it">
           {service.contested ? (

@@ -16,7 +16,7 @@ export interface Argument {
 
 const DEPTH_MAX = 3
 
-const membersOf = (value: unknown): Readonly<Record<string, unknown>> =>
+export const membersOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : {}
 
 const typeOf = (schema: unknown, depth = 0): string => {
@@ -44,4 +44,29 @@ export const argumentsOf = ({ inputSchema }: Tool): readonly Argument[] => {
       return { name, type: typeOf(schema), isRequired: needed.has(name), description: text }
     })
     .sort((a, b) => Number(b.isRequired) - Number(a.isRequired))
+}
+
+const BLANKS: ReadonlyMap<unknown, unknown> = new Map<unknown, unknown>([
+  ['string', ''],
+  ['number', 0],
+  ['integer', 0],
+  ['boolean', false],
+  ['array', []],
+])
+
+const draftOf = (schema: unknown, depth: number): unknown => {
+  const { type, enum: values, anyOf, oneOf, minimum, ...rest } = membersOf(schema)
+  const [[value], [choice], [kind]] = [[values].flat(), [anyOf ?? oneOf].flat(), [type].flat()]
+  const given = rest.const ?? rest.default ?? value ?? minimum
+  if (given !== undefined || depth > DEPTH_MAX) return given ?? null
+  if (choice !== undefined) return draftOf(choice, depth + 1)
+  return BLANKS.get(kind) ?? draftArguments(schema, depth + 1)
+}
+
+/** Returns the required arguments, with defaults or blanks, for the user to fill in. */
+export const draftArguments = (schema: unknown, depth = 0): Readonly<Record<string, unknown>> => {
+  const { properties, required } = membersOf(schema)
+  const needed = new Set(Array.isArray(required) ? required : [])
+  const members = Object.entries(membersOf(properties)).filter(([name]) => needed.has(name))
+  return Object.fromEntries(members.map(([name, member]) => [name, draftOf(member, depth)]))
 }

@@ -24,7 +24,7 @@ export const contentPolicy = (inlineScripts: readonly string[] = [], otherSource
     "default-src 'none'",
     ["script-src 'self'", ...inlineScripts.map(hashOf)].join(' '),
     "style-src 'self'",
-    "img-src 'self'",
+    "img-src 'self' data:",
     otherSource === undefined ? "connect-src 'self'" : `connect-src 'self' ${otherSource}`,
     "base-uri 'none'",
     "form-action 'none'",

@@ -1,0 +1,39 @@
+/** Calls tools from the page of a service, in Chromium. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
+import { browserMissing, faultsOf, launchBrowser } from './page.ts'
+
+const { b, support, server, watch, listed } = await company([])
+
+test('the dashboard calls a tool, and shows its result as text or as an image', { skip: browserMissing }, async (t) => {
+  const ledger = await server()
+  await watch([{ name: 'ledger', url: ledger.url, callable: ['echo', 'picture', 'wait'] }])
+  await listed('ledger')
+  const browser = await launchBrowser()
+  t.after(() => browser.close())
+  const page = await browser.newPage()
+  await page.goto(`${b.url}/services/ledger`)
+  await page.getByLabel('Token with the scope call').fill(support)
+  await page.keyboard.press('Enter')
+  const [values, tools] = [page.getByLabel('Arguments in JSON'), page.getByLabel('Tool', { exact: true })]
+  const call = () => page.getByRole('button', { name: 'Call', exact: true }).click()
+  assert.deepEqual(JSON.parse(await values.inputValue()), { text: '' })
+  assert.deepEqual(await tools.locator('option').allTextContents(), ['echo', 'picture', 'wait'])
+  await values.fill('{"text": 1}')
+  await call()
+  await page.getByRole('alert').filter({ hasText: 'invalid arguments' }).waitFor()
+  const text = `<h1>Paid</h1> ${'x'.repeat(300)}`
+  await values.fill(JSON.stringify({ text }))
+  await call()
+  assert.equal(await page.locator('.try pre').textContent(), text)
+  assert.deepEqual(await faultsOf(page), [])
+  await tools.selectOption('picture')
+  await call()
+  await eventually('the image', () => page.locator('.try img').evaluate((image) => image.naturalWidth === 1))
+  await tools.selectOption('wait')
+  await call()
+  await eventually('the call', () => ledger.waiting.size === 1)
+  await page.getByRole('button', { name: 'Cancel' }).click()
+  await eventually('the cancellation', () => ledger.canceled.length === 1)
+})
