@@ -15,7 +15,7 @@ const { argumentsBytesMax, durationMsMax } = CALL_LIMITS
 const HELD_BYTES_MAX = 128 * 1024 * 1024
 
 const CANCELED = fail('call_interrupted', 'the call was canceled, and may have run')
-const TOKEN_ENDED = fail('unauthenticated', 'the token was revoked or has expired; the call may have run')
+const TOKEN_ENDED = fail('call_interrupted', 'the token was revoked or has expired; the call may have run')
 const TOO_LONG = fail(
   'call_interrupted',
   `the call was canceled after ${durationMsMax / 60_000} minutes, and may have run`,

@@ -41,8 +41,10 @@ export interface Target {
   /** Instead of an address: the command of a local MCP server, which the watcher runs. */
   readonly command?: readonly string[] | undefined
   /** What the command gets beside the environment of the watcher, and where it runs. */
-  readonly env?: Readonly<Record<string, string>> | undefined
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined
   readonly cwd?: string | undefined
+  /** Texts that are taken out of all that the server says about itself. */
+  readonly secrets?: readonly string[] | undefined
   /** Who may call which of its tools through this watcher. */
   readonly callable?: Callable | undefined
   /** All callers use one session, or the one process that is also checked. */

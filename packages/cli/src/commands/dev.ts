@@ -29,7 +29,10 @@ export const dev = (command: Command) => {
       'list the servers of this file instead of the demo, as import reads it; repeatable',
       collect,
     )
-    .option('--start', 'with --import: start each local MCP server once to read its tools, without asking')
+    .option(
+      '--start',
+      'with --import: run its local MCP servers, make all tools callable, and print the entry for an editor',
+    )
     .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
     .option(
       '--agents <n>',
@@ -56,10 +59,11 @@ export const dev = (command: Command) => {
     const options = { instances: agents === 0 ? 0 : 3, ...given, agents, hasShop }
     checkOptions(options)
     if (given.start && given.import === undefined) throw new UsageError('--start needs --import.')
+    const devPorts = Array.from({ length: options.nodes }, (_, at) => options.httpPort + at)
     const imported =
       given.import === undefined
         ? undefined
-        : await (await import('../import/import.ts')).importForDev(context, given.import, given)
+        : await (await import('../import/import.ts')).importForDev(context, given.import, { ...given, devPorts })
     // Imported on demand: other commands start faster without the mesh.
     const { Cluster } = await import('../dev/cluster.ts')
     return new Cluster({ ...options, imported, data: context.path(options.data, '--data') }).run()

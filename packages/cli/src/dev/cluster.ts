@@ -6,7 +6,7 @@
  */
 
 import { spawn } from 'node:child_process'
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
@@ -16,6 +16,7 @@ import { Child } from './child.ts'
 import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
+import { DevTeam, editorLines, tokenFileOf } from './team.ts'
 import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './view.ts'
 
 export interface ClusterOptions {
@@ -31,6 +32,8 @@ export interface ClusterOptions {
   readonly meshPort: number
   readonly fast?: boolean
   readonly open: boolean
+  /** The imported servers run, and are callable. */
+  readonly start?: boolean
   /** File of a watcher, and the secrets that it refers to. */
   readonly imported?: { readonly text: string; readonly variables: Readonly<Record<string, string>> } | undefined
 }
@@ -39,7 +42,7 @@ const REDRAW_MS = 1_000
 const READY_MS = 60_000
 /** Time after the start in which nodes that have not converged are shown as joining. */
 const JOINING_MS = 30_000
-const STOP_AGENT_MS = 5_000
+const STOP_AGENT_MS = 12_000
 const STOP_NODE_MS = 15_000
 
 const failure = (code: string, message: string): CommandError => new CommandError({ code, exit: EXIT.failed, message })
@@ -79,8 +82,7 @@ export class Cluster {
       await this.#waitUntilReady()
       await this.#startAgents()
       await this.#startInstances()
-      this.#startWatcher()
-      this.#printSummary()
+      this.#printSummary(await this.#startWatcher())
       await this.#watch()
     } finally {
       await this.#stop()
@@ -103,7 +105,7 @@ export class Cluster {
     mkdirSync(join(this.#dataDir, 'logs'), { recursive: true })
     if (this.#options.fresh) {
       // Other files in the folder belong to the user.
-      removeMatches(this.#dataDir, /^(?:node-\d+|(?:cluster|watcher)\.key)$/)
+      removeMatches(this.#dataDir, /^(?:node-\d+|(?:cluster|watcher)\.key|(?:editor|watcher)\.token)$/)
       removeMatches(this.#dataDir, AGENT_FOLDER)
       for (const file of [OWNER_FILE, SECRET_FILE]) rmSync(join(this.#dataDir, file), { force: true })
       removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)
@@ -153,13 +155,22 @@ export class Cluster {
     return this.#plans.map(({ url }) => url)
   }
 
-  #startWatcher(): void {
-    const { imported } = this.#options
-    if (imported === undefined || this.#stopping.signal.aborted) return
+  /** Returns the token for the editor, if the servers are callable. */
+  async #startWatcher(): Promise<string | undefined> {
+    const { imported, start } = this.#options
+    if (imported === undefined || this.#stopping.signal.aborted) return undefined
+    const team = new DevTeam(this.#dataDir, this.#urls[0] ?? '')
+    // Only the team can change the entries of an earlier run with --start.
+    const hasTeam = start || existsSync(tokenFileOf(this.#dataDir, 'watcher'))
+    const token = hasTeam && { ROLLCALL_TOKEN: await team.tokenOf('watcher'), ROLLCALL_TOKEN_FILE: undefined }
     const file = join(this.#dataDir, 'imported.yaml')
     writeFileSync(file, imported.text)
     const args = ['run', '--file', file, '--watcher', 'dev', '--key', join(this.#dataDir, 'watcher.key')]
-    this.#agents.unshift(this.#start('watcher', [...args, ...this.#registryFlags(1)], undefined, imported.variables))
+    if (start) args.push('--start')
+    this.#agents.unshift(
+      this.#start('watcher', [...args, ...this.#registryFlags(1)], undefined, { ...imported.variables, ...token }),
+    )
+    return start ? team.tokenOf('editor') : undefined
   }
 
   /** Spreads the entities over the nodes. Each has the other nodes as fallbacks. */
@@ -186,6 +197,8 @@ export class Cluster {
         }
         // The nodes rejected it for good, for example because it was banned.
         if (child.ended === `exit code ${EXIT.rejected}`) return
+        // Only this process has the secrets that the watcher needs.
+        if (Object.keys(variables).length > 0) return this.#screen.print('To restart it, restart the cluster.')
         this.#screen.print(`To restart it: ${variable}npx rollcall ${args.map(shellQuote).join(' ')}`)
       },
     })
@@ -209,7 +222,7 @@ export class Cluster {
     }
   }
 
-  #printSummary(): void {
+  #printSummary(editorToken: string | undefined): void {
     const pids = new Map([...this.#nodes, ...this.#agents].map(({ name, pid }) => [name, pid]))
     for (const { name, url } of this.#plans) this.#screen.print(`${name}  ${url}  (pid ${pids.get(name)})`)
     for (const { name, pid } of this.#agents) this.#screen.print(`${name}  (pid ${pid})`)
@@ -226,6 +239,11 @@ export class Cluster {
       )
     const agent = hasShop ? 'helpdesk' : 'agent-1'
     if (agents > 0) this.#screen.print(`to remove or ban agents: npx rollcall ban ${agent} --data ${shellQuote(data)}`)
+    if (editorToken !== undefined) {
+      const variable = `ROLLCALL_TOKEN=$(cat ${shellQuote(tokenFileOf(data, 'editor'))})`
+      this.#screen.print(`to call a tool: ${variable} npx rollcall call NAME TOOL --registry ${first?.url}`)
+      this.#screen.print(editorLines(first?.url ?? '', editorToken))
+    }
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.\n`)
     if (this.#options.open && process.stdout.isTTY === true && first !== undefined) openBrowser(first.url, this.#screen)
   }

@@ -5,6 +5,7 @@ import { collect } from '../program/options.ts'
 
 export interface FleetOptions {
   readonly file?: string
+  readonly start?: boolean
   readonly docker?: boolean
   /** A namespace, or true for all. */
   readonly kubernetes?: string | true
@@ -17,6 +18,7 @@ export interface FleetOptions {
 export const withFleetOptions = (command: Command): Command =>
   command
     .option('--file <file>', 'check and list all services of this YAML file, and follow its changes')
+    .option('--start', 'with --file: run the commands of its services, which are MCP servers over stdio')
     .option('--docker', 'check and list all containers with rollcall labels at $DOCKER_HOST or the current context')
     .option(
       '--kubernetes [namespace]',
@@ -45,5 +47,5 @@ const places = (text: string, before: NonNullable<FleetOptions['team']> = {}): N
   return { ...before, [team]: [...((Object.hasOwn(before, team) && before[team]) || []), ...named] }
 }
 
-export const isFleet = ({ file, docker, kubernetes, watcher, team, callableIn }: FleetOptions): boolean =>
-  (file ?? docker ?? kubernetes ?? watcher ?? team ?? callableIn) !== undefined
+export const isFleet = ({ file, docker, kubernetes, watcher, team, callableIn, start }: FleetOptions): boolean =>
+  (file ?? docker ?? kubernetes ?? watcher ?? team ?? callableIn ?? start) !== undefined

@@ -32,6 +32,7 @@ interface Options extends FleetOptions {
 
 const OWN_OPTIONS: readonly string[] = [
   'file',
+  'start',
   'docker',
   'kubernetes',
   'watcher',
@@ -51,7 +52,8 @@ export const runFleet = async (context: Context, words: readonly string[], optio
   const { environment } = context
   const name = options.watcher === undefined ? undefined : watcherName(options.watcher, '--watcher')
   const sources: Source[] = []
-  if (options.file !== undefined) sources.push(new FileSource(context.path(options.file, '--file'), environment))
+  if (options.file !== undefined)
+    sources.push(new FileSource(context.path(options.file, '--file'), environment, options.start))
   const engine = options.docker ? new DockerEngine(environment) : undefined
   for (const detail of engine?.warnings ?? []) print(context, { kind: 'problem', detail })
   const identity = engine && (await identityOf(engine, name))
@@ -92,6 +94,7 @@ const checkOptions = (words: readonly string[], options: Options): void => {
     )
   if (options.callableIn !== undefined && (options.docker ?? options.kubernetes) === undefined)
     throw new UsageError('--callable-in needs --docker or --kubernetes. In a file, `callable: true` suffices.')
+  if (options.start && options.file === undefined) throw new UsageError('--start needs --file.')
   if (source === undefined) throw new UsageError('--watcher needs --file, --docker or --kubernetes.')
   if (words.length > 0) throw new UsageError(`--${source} runs no command.`)
   // `--no-detect` makes `detect` true by default.

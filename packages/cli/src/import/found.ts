@@ -8,8 +8,6 @@ export interface Program {
   readonly command: readonly string[]
   readonly environment: Environment
   readonly folder: string
-  /** Returns false for a tool that the editor hides. */
-  readonly offers: (tool: string) => boolean
 }
 
 /** One version of a server in an MCP registry. */
@@ -59,6 +57,9 @@ export class Draft implements Origin {
   /** Values of the variables that stand for secrets. */
   readonly secrets: Record<string, string> = {}
   program: Program | undefined
+  /** The editor shows only these tools, and none of the hidden ones. */
+  onlyTools: readonly string[] | undefined
+  hiddenTools: readonly string[] = []
   release: Release | undefined
   /** Tells servers of equal name and `url` apart. It may be secret, and is never written. */
   identity: string | undefined
@@ -80,6 +81,10 @@ export class Draft implements Origin {
     if (value !== undefined) this.secrets[name] = value
     this.notes.push(`left out ${what}; the watcher reads it from ${name}`)
     return `\${${name}}`
+  }
+
+  offers(tool: string): boolean {
+    return !this.hiddenTools.includes(tool) && this.onlyTools?.includes(tool) !== false
   }
 
   noteUnread(source: JsonObject, read: readonly string[]): void {

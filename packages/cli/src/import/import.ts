@@ -4,9 +4,10 @@ import { existsSync, realpathSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { replaceFileSync } from '@rollcall/identity/node'
 import type { JsonObject } from '@rollcall/protocol'
-import { parseService, readLargeText, ServiceError } from '@rollcall/watcher/file'
+import { parseFileService, readLargeText, ServiceError } from '@rollcall/watcher/file'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import { callableMembers, hidesTools, pointsAtRollcall } from './callable.ts'
 import { type Draft, Reading } from './found.ts'
 import { type Entry, Listed } from './listed.ts'
 import { readLocalTools } from './local-tools.ts'
@@ -18,6 +19,11 @@ import { keepLatest } from './versions.ts'
 export interface ImportOptions {
   readonly out: string
   readonly start?: boolean
+}
+
+interface Purpose extends Pick<ImportOptions, 'start'> {
+  /** Present for `rollcall dev`: the ports of its nodes. */
+  readonly devPorts?: readonly number[]
 }
 
 interface Imported {
@@ -64,11 +70,7 @@ export const importToFile = async (
 }
 
 /** The watcher of `rollcall dev` gets the secrets as variables. */
-export const importForDev = async (
-  context: Context,
-  files: readonly string[],
-  options: Pick<ImportOptions, 'start'>,
-): Promise<Imported> => {
+export const importForDev = async (context: Context, files: readonly string[], options: Purpose): Promise<Imported> => {
   const result = await imported(context, files, options, { text: '', file: '' })
   const given = Object.keys(result.variables)
   report(
@@ -86,7 +88,7 @@ const report = (context: Context, leftOut: Imported['leftOut']): void => {
 const imported = async (
   context: Context,
   files: readonly string[],
-  { start = false }: Pick<ImportOptions, 'start'>,
+  { start = false, devPorts }: Purpose,
   before: { readonly text: string; readonly file: string },
 ): Promise<Imported> => {
   const output = new Output(before.text, before.file)
@@ -103,6 +105,7 @@ const imported = async (
   const toolless = new Map<Draft, Entry>()
   const claimed = new Set<Entry>()
   for (const draft of drafts) {
+    if (devPorts !== undefined && pointsAtRollcall(draft, devPorts)) draft.skipped ??= 'it is rollcall itself'
     validate(draft)
     if (!isKept(draft)) continue
     const entry = listed.find(draft)
@@ -112,10 +115,19 @@ const imported = async (
       claimed.add(entry)
     } else draft.skipped = 'it is already listed; remove its entry to import it again'
   }
-  await readLocalTools(context, drafts.filter(isKept), start)
+  const isCallable = start && devPorts !== undefined
+  await readLocalTools(
+    context,
+    drafts.filter((draft) => isKept(draft) && (!isCallable || hidesTools(draft))),
+    start,
+  )
   drafts.forEach(validate)
   const added = drafts.filter((draft) => isKept(draft) && !toolless.has(draft))
-  for (const draft of added) output.add(entryOf(draft), draft.identity === undefined ? undefined : draft)
+  for (const draft of added)
+    output.add(
+      { ...entryOf(draft), ...(isCallable && callableMembers(draft)) },
+      draft.identity === undefined ? undefined : draft,
+    )
   const completed = [...toolless].filter(([draft]) => isKept(draft) && draft.members.tools !== undefined)
   for (const [draft, { key = '', written }] of completed) {
     const told = Object.entries(entryOf(draft)).filter(([member]) => TOLD.includes(member))
@@ -142,7 +154,7 @@ const lacksTools = ({ key, written }: Entry, output: Output): boolean =>
 
 const problemOf = (entry: JsonObject): string | undefined => {
   try {
-    parseService(entry, {})
+    parseFileService(entry, {}, { folder: '', environment: {}, mayStart: false })
     return undefined
   } catch (error) {
     if (!(error instanceof ServiceError)) throw error

@@ -1,7 +1,7 @@
 /** Reads the tools of local MCP servers, which only starting them reveals. */
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline/promises'
-import { detectedFields, detectStdio, Gate } from '@rollcall/watcher/file'
+import { detectedFields, detectStdio, Gate, likelySecrets, withoutSecrets } from '@rollcall/watcher/file'
 import { terminalLine } from '../output/terminal.ts'
 import type { Context } from '../program/context.ts'
 import type { Draft, Program } from './found.ts'
@@ -37,23 +37,18 @@ const isAllowed = async (context: Context, name: string, { command, environment 
 }
 
 const readTools = async (context: Context, draft: Draft, program: Program): Promise<void> => {
-  const { command, environment, folder, offers } = program
+  const { command, environment, folder } = program
   const env = { ...context.environment, ...environment }
   context.note(`starting ${draft.name} …`)
   const detection = await detectStdio(command, { env, cwd: folder, timeoutMs: START_MS })
   const { summary, version, tools } = detectedFields(detection)
-  // A server may repeat its arguments or variables, as in the default of a parameter.
-  const secrets = [...command.slice(1).map((word) => word.replace(/^--?[\w-]+=/, '')), ...Object.values(environment)]
-  const hidden = secrets.flatMap((text = '') => (text.length >= 12 && /\d/.test(text) ? [text] : []))
-  const clean = (_: string, value: unknown): unknown =>
-    typeof value === 'string' ? hidden.reduce((text, secret) => text.replaceAll(secret, '…'), value) : value
   const told = {
     summary: draft.members.summary ?? summary,
     version,
-    tools: tools?.filter(({ name }) => offers(name)),
+    tools: tools?.filter(({ name }) => draft.offers(name)),
     cause: detection.problem ?? detection.cause,
   }
-  const { cause, ...members } = JSON.parse(JSON.stringify(told, clean))
+  const { cause, ...members } = withoutSecrets(told, likelySecrets(command, environment))
   if (tools === undefined) draft.notes.push(`left out its tools: ${cause}`)
   else Object.assign(draft.members, members)
 }

@@ -17,7 +17,7 @@ export const openSession = async (
   signal: AbortSignal,
 ): Promise<Session> => {
   const channel = await (checked === undefined ? overHttp(target, signal) : overStdio(target, checked, signal))
-  return new Session(channel, target.timeoutMs ?? TIMEOUT_MS)
+  return new Session(channel, target.timeoutMs ?? TIMEOUT_MS, target.secrets)
 }
 
 const overStdio = async ({ isShared }: Target, checked: StdioServer, signal: AbortSignal): Promise<Channel> => {

@@ -21,6 +21,7 @@ import {
   type Tool,
 } from '@rollcall/protocol'
 import { LOST_ANSWER, listTools, PATIENT, TooMuch, untilAborted } from '../probes/mcp-client.ts'
+import { withoutSecrets } from '../probes/secrets.ts'
 import { pick } from '../probes/tools.ts'
 import { argumentsProblem } from './arguments.ts'
 import type { IncomingCall } from './tunnels.ts'
@@ -46,13 +47,15 @@ const ASKS_FOR_INPUT: readonly number[] = [
 export class Session {
   readonly #channel: Channel
   readonly #timeoutMs: number
+  readonly #secrets: readonly string[]
   readonly #waiting = new Set<AbortController>()
   #calls = 0
   /** Requests of the server, such as for a form or a sampling. */
   #refusals = 0
   #closed: Promise<void> | undefined
 
-  constructor(channel: Channel, timeoutMs: number) {
+  constructor(channel: Channel, timeoutMs: number, secrets: readonly string[] = []) {
+    this.#secrets = secrets
     this.#channel = channel
     this.#timeoutMs = timeoutMs
     channel.ended.addEventListener('abort', this.#abortAll)
@@ -78,7 +81,7 @@ export class Session {
 
   /** Never rejects, and never repeats the call. */
   async call({ request, signal, onProgress }: IncomingCall, live: Tool | undefined): Promise<Result<JsonObject>> {
-    if (live === undefined || meaningOfTool(live) !== request.definition) return CHANGED
+    if (live === undefined || meaningOfTool(withoutSecrets(live, this.#secrets)) !== request.definition) return CHANGED
     const { name, inputSchema = { type: 'object' } } = live
     const problem = argumentsProblem(inputSchema, request.arguments)
     if (problem !== undefined)

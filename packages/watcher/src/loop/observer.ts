@@ -113,7 +113,13 @@ export class Observer {
       },
     }
     if (command !== undefined)
-      return new StdioServer(command, { timeoutMs: this.#timeoutMs, listener, ownEnv: target.env, cwd: target.cwd })
+      return new StdioServer(command, {
+        timeoutMs: this.#timeoutMs,
+        listener,
+        ownEnv: target.env,
+        cwd: target.cwd,
+        secrets: target.secrets,
+      })
     if (address === undefined || (protocol === 'http' && check !== undefined)) return undefined
     return new UrlProbe(address, {
       kind: protocol,

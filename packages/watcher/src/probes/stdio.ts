@@ -4,19 +4,21 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Client } from '@modelcontextprotocol/client'
-import { EndpointFault, reasonOf } from '@rollcall/client'
+import { backoffCeilingMs, EndpointFault, reasonOf } from '@rollcall/client'
 import type { Environment } from '../input.ts'
 import { Descendants, RUN_VARIABLE } from '../process/descendants.ts'
 import { forgetReaping, reapLater } from '../process/reaper.ts'
 import { throttle } from '../process/throttle.ts'
 import { ANSWERS, failed, probe } from './requests.ts'
+import { withoutSecrets } from './secrets.ts'
 import type { CheckResult, Detection, Probe, ProbeListener, ProbeOptions } from './types.ts'
 
 export interface StdioOptions extends Pick<ProbeOptions, 'timeoutMs'> {
   /** Default: that of this process. The server gets none of rollcall's own variables, which hold secrets. */
   readonly env?: Environment | undefined
   /** Set by the owner, on top of `env`. */
-  readonly ownEnv?: Readonly<Record<string, string>> | undefined
+  readonly ownEnv?: Environment | undefined
+  readonly secrets?: readonly string[] | undefined
   readonly cwd?: string | undefined
   /** The server is known to need the handshake. Finding that out takes a second process. */
   readonly isLegacy?: boolean
@@ -25,6 +27,9 @@ export interface StdioOptions extends Pick<ProbeOptions, 'timeoutMs'> {
 
 /** `npx` and `uvx` may have to download the server first. */
 const START_MS = 60_000
+/** A server that exits sooner, and not for the first time, waits longer and longer for its next start. */
+const STABLE_MS = 60_000
+const RESTART = { baseMs: 2_000, capMs: 60_000 }
 
 interface Running {
   readonly client: Client
@@ -39,6 +44,8 @@ export class StdioServer implements Probe {
   readonly #program: string
   readonly #runId = randomUUID()
   #running: Running | undefined
+  #earlyExits = 0
+  #notBeforeMs = 0
 
   constructor(command: readonly string[], options: StdioOptions) {
     this.#command = command
@@ -64,7 +71,7 @@ export class StdioServer implements Probe {
       const { isPrivate: _, ...listed } = await listTools(client, signal)
       return { ...ANSWERS, ...describeServer(client), ...listed }
     })
-    return { kind: 'mcp', transport: 'stdio', ...result }
+    return { kind: 'mcp', transport: 'stdio', ...withoutSecrets(result, this.#options.secrets) }
   }
 
   async check(stop?: AbortSignal): Promise<CheckResult> {
@@ -114,19 +121,32 @@ export class StdioServer implements Probe {
 
   async #start(signal: AbortSignal): Promise<Client> {
     await this.close()
+    if (performance.now() < this.#notBeforeMs) throw new EndpointFault('keeps exiting soon after its start')
     const { StdioClientTransport } = await import('@modelcontextprotocol/client/stdio')
     const { LIST_BYTES_MAX, newClient, PATIENT, reportsChanges, subscribe, tooMuch, untilAborted } = await import(
       './mcp-client.ts'
     )
-    const { env: given = process.env, cwd = process.cwd(), listener, ownEnv, isLegacy } = this.#options
+    const {
+      env: given = process.env,
+      cwd = process.cwd(),
+      listener,
+      ownEnv = {},
+      isLegacy,
+      secrets = [],
+    } = this.#options
     if (!existsSync(cwd)) throw new EndpointFault('cannot be started: its cwd does not exist')
     const env: Record<string, string> = {}
-    for (const [name, value] of Object.entries(given))
-      if (value !== undefined && !name.startsWith('ROLLCALL_')) env[name] = value
-    Object.assign(env, ownEnv)
+    for (const [name, value] of Object.entries({ ...given, ...ownEnv }))
+      if (value !== undefined && (!name.startsWith('ROLLCALL_') || name in ownEnv)) env[name] = value
     env[RUN_VARIABLE] = [process.env[RUN_VARIABLE] ?? [], this.#runId].flat().join(',')
     const [command = '', ...args] = this.#command
-    const transport = new StdioClientTransport({ command, args, env, cwd, maxBufferSize: LIST_BYTES_MAX })
+    const stderr = secrets.length > 0 ? 'pipe' : 'inherit'
+    const transport = new StdioClientTransport({ command, args, env, cwd, stderr, maxBufferSize: LIST_BYTES_MAX })
+    transport.stderr?.on(
+      'data',
+      (bytes: Buffer) =>
+        process.stderr.writableNeedDrain || process.stderr.write(withoutSecrets(String(bytes), secrets)),
+    )
     const client = newClient(isLegacy === true ? 'legacy' : 'auto')
     const end = new AbortController()
     this.#running = { client, ended: end.signal, close: () => transport.close() }
@@ -137,13 +157,19 @@ export class StdioServer implements Probe {
       await start()
       // The library has no option for a limit on the output, and no event for the exit.
       const child: ChildProcess = Reflect.get(transport, '_process')
-      if (child.stdout !== null) throttle(child.stdout)
+      for (const output of [child.stdout, child.stderr]) if (output !== null) throttle(output)
       reapLater(this.#runId, child.pid)
       child.once('exit', () => this.#running?.client === client && reapLater(this.#runId))
     }
     await untilAborted(signal, client.connect(transport, PATIENT))
     if (listener === undefined) return client
-    client.onclose = () => this.#running?.client === client && listener.onLoss(false)
+    const startedMs = performance.now()
+    client.onclose = () => {
+      if (this.#running?.client !== client) return
+      this.#earlyExits = performance.now() - startedMs < STABLE_MS ? this.#earlyExits + 1 : 0
+      if (this.#earlyExits > 1) this.#notBeforeMs = performance.now() + backoffCeilingMs(this.#earlyExits - 2, RESTART)
+      listener.onLoss(false)
+    }
     // Without the subscription, the refresh still finds changes.
     if (reportsChanges(client))
       await Promise.allSettled([

@@ -17,11 +17,13 @@ export class FileSource implements Source {
   readonly name: string
   readonly #path: string
   readonly #environment: Environment
+  readonly #mayStart: boolean
   #stamp: string
   #services: readonly Target[]
 
   /** @throws UsageError if the file is missing or invalid. */
-  constructor(path: string, environment: Environment) {
+  constructor(path: string, environment: Environment, mayStart = false) {
+    this.#mayStart = mayStart
     this.name = resolve(path)
     this.#path = path
     this.#environment = environment
@@ -61,7 +63,10 @@ export class FileSource implements Source {
   #read(): { readonly services: readonly Target[]; readonly endsLine: boolean } {
     try {
       const text = readLargeText(this.#path)
-      return { services: parseServices(text, this.#path, this.#environment), endsLine: text.endsWith('\n') }
+      return {
+        services: parseServices(text, this.#path, this.#environment, this.#mayStart),
+        endsLine: text.endsWith('\n'),
+      }
     } catch (error) {
       if (error instanceof UsageError || !(error instanceof Error)) throw error
       throw new UsageError(`cannot read ${this.#path}: ${error.message}`)

@@ -4,15 +4,15 @@ import type { Target } from '../target.ts'
 
 /** Returns a reason for each such member. @param prefix goes before the names of members, as in labels. */
 export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, prefix: string): readonly string[] => {
-  const { address, protocol, check, isSecretUrl, headers } = target
-  const isRead = address !== undefined && protocol !== 'http'
+  const { address, protocol, check, isSecretUrl, headers, command } = target
+  const isRead = (address ?? command) !== undefined && protocol !== 'http'
   const isAsked = isRead || (check === undefined ? address !== undefined : check !== 'none')
   const sendsRequests = isRead || (isAsked && (typeof check !== 'object' || check.kind !== 'tcp'))
   const hasLogin = isSecretUrl === true || Object.keys(own.headers ?? headers).length > 0
   const word = String(own.check).trim().toLowerCase()
   const unread = address === undefined ? 'the service has no address' : 'nothing is read of plain HTTP'
   const reasons: Readonly<Record<string, string | false>> = {
-    headers: !sendsRequests && 'no HTTP request is sent',
+    headers: (!sendsRequests || command !== undefined) && 'no HTTP request is sent',
     timeout: !isAsked && 'nothing is checked or read',
     interval: check === 'none' && 'nothing is checked',
     start_period: check === 'none' && prefix === '' && 'nothing is checked',
@@ -23,10 +23,12 @@ export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, p
       ? (protocol === 'a2a' && 'only MCP has private tools') || (!hasLogin && 'the service has no login')
       : unread,
     check:
-      word !== 'none' &&
-      (check === 'none'
-        ? 'the service has no address'
-        : (word === 'mcp' || word === 'a2a') && word !== protocol && `the protocol is ${protocol}`),
+      command !== undefined
+        ? word !== 'mcp' && 'a server with a command is checked over stdio'
+        : word !== 'none' &&
+          (check === 'none'
+            ? 'the service has no address'
+            : (word === 'mcp' || word === 'a2a') && word !== protocol && `the protocol is ${protocol}`),
   }
   // A missing variable has a warning of its own.
   if (target.down !== undefined) return []

@@ -41,7 +41,7 @@ export interface Spelling {
   readonly variablePrefix?: string
 }
 
-const IN_FILE: Spelling = {
+export const IN_FILE: Spelling = {
   prefix: '',
   optionNames: { name: 'name', path: 'url', check: 'check', headers: 'headers', privateTools: 'private_tools: true' },
 }
@@ -76,12 +76,17 @@ const PERIOD_MS = { min: 100, max: 86_400_000 }
 /**
  * @param environment undefined to leave variables as they are.
  * @param own the members that the service sets itself. Defaults for many services are expected not to suit all.
+ * @param program the members of a server that the watcher runs.
  * @throws ServiceError
  */
 export const parseService = (
   written: JsonObject,
   environment: Environment | undefined,
-  { spelling = IN_FILE, own = written }: { readonly spelling?: Spelling; readonly own?: JsonObject } = {},
+  {
+    spelling = IN_FILE,
+    own = written,
+    program,
+  }: { readonly spelling?: Spelling; readonly own?: JsonObject; readonly program?: Partial<Target> } = {},
 ): Target => {
   const entry = new Entry(written, environment, spelling.variablePrefix ?? '')
   const unknown = Object.keys(written).find((member) => !MEMBERS.includes(member) && !member.startsWith('x-'))
@@ -99,7 +104,7 @@ export const parseService = (
   if ((url ?? entry.text('connect') ?? written.server_json ?? undefined) === undefined && !isLocal)
     throw new ServiceError('url', `${quoteText(name)} has no url`)
   const address = entry.url('connect') ?? url
-  const check = checkOf(entry, address)
+  const check = program === undefined ? checkOf(entry, address) : undefined
   const isMcp = (entry.text('transport') ?? written.server_json ?? undefined) !== undefined
   const checked = KINDS.find((kind) => kind !== 'http' && kind === entry.text('check')?.toLowerCase())
   const protocol = entry.choice('protocol', KINDS) ?? checked ?? (isMcp ? 'mcp' : undefined)
@@ -125,6 +130,7 @@ export const parseService = (
     refreshMs: entry.text('refresh')?.toLowerCase() === 'never' ? Number.POSITIVE_INFINITY : entry.period('refresh'),
     optionNames: spelling.optionNames,
     down: address === undefined && entry.text('connect') !== undefined ? 'its address is not set' : undefined,
+    ...program,
   }
   const unset = [...entry.unset].map((reason) => `${reason}; checks go without it`)
   const bare = [...entry.bare].map((name) => `$${name} is sent as it is; write \${${name}} for the variable`)

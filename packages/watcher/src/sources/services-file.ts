@@ -1,16 +1,18 @@
 /** Reads the YAML file of a watcher. */
 import { readFileSync, statSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { decodeText, encodingError, readTextFile } from '@rollcall/identity/node'
 import { isJsonObject, type JsonObject, quoteText } from '@rollcall/protocol'
 import { type Environment, UsageError } from '../input.ts'
 import { keyOf, type Target } from '../target.ts'
 import { BoundedYaml } from './bounded-yaml.ts'
 import { EXCESS, FILE_LIMITS, TextError } from './file-limits.ts'
-import { parseService, ServiceError } from './service.ts'
+import { parseFileService } from './local-server.ts'
+import { ServiceError } from './service.ts'
 import { isCollection, isMapping, membersOf } from './yaml-scalars.ts'
 
 /** Members whose defaults add to those of a service. */
-const JOINED = ['labels', 'headers']
+const JOINED = ['labels', 'headers', 'env']
 
 type Path = readonly (string | number)[]
 
@@ -34,15 +36,21 @@ export const readLargeText = (path: string): string => {
 }
 
 /** @throws UsageError with line and column. */
-export const parseServices = (text: string, file: string, environment: Environment): readonly Target[] => {
+export const parseServices = (
+  text: string,
+  file: string,
+  environment: Environment,
+  mayStart = false,
+): readonly Target[] => {
+  const place = { folder: dirname(resolve(file)), environment, mayStart }
   const { entries, errorAt } = parseServicesFile(text, file)
   const teams = new Map<string, string | undefined>()
   return entries.map(({ written, own, path }) => {
     try {
-      let service = parseService(written, environment, { own })
+      let service = parseFileService(written, own, place)
       // Two teams may each have a service of one name.
       if (service.id === '' && service.team && teams.has(keyOf(service)) && teams.get(keyOf(service)) !== service.team)
-        service = parseService({ ...written, id: service.team }, environment, { own })
+        service = parseFileService({ ...written, id: service.team }, own, place)
       if (teams.has(keyOf(service)))
         throw new ServiceError('name', `${quoteText(service.name)} is listed twice; give each instance its own id`)
       teams.set(keyOf(service), service.team)

@@ -40,7 +40,7 @@ export const company = async (settings = ['access.read=token']) => {
     /** Checks are rare, so that calls meet what no check has seen. */
     watch: async (services, options) => {
       const problems = []
-      let listener
+      let listener = null
       const want = (all) =>
         listener.want(all.map(({ place, ...one }) => ({ ...targetOf({ interval: '24h', ...one }), place })))
       const source = {

@@ -6,7 +6,7 @@ import { ProtocolError, Server } from '@modelcontextprotocol/server'
 import { StdioServerTransport } from '@modelcontextprotocol/server/stdio'
 
 export const PICTURE = {
-  content: [{ type: 'image', data: 'R0lGODlhAQABAAAAACw=', mimeType: 'image/gif' }],
+  content: [{ type: 'image', data: 'R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7', mimeType: 'image/gif' }],
   structuredContent: { width: 1 },
 }
 export const ECHO_SCHEMA = { type: 'object', properties: { text: { type: 'string' } }, required: ['text'] }

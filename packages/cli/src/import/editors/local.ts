@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import { isJsonObject, type JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../../local/home.ts'
-import { type Draft, objectIn, type Program, textIn, wordsIn } from '../found.ts'
+import { type Draft, objectIn, textIn, wordsIn } from '../found.ts'
 import { setHeaders, setUrl } from '../secrets.ts'
 import { type Variables, withHome } from '../variables.ts'
 import { type Bridge, bridgeIn } from './bridges.ts'
@@ -16,6 +16,8 @@ export interface Surroundings {
   /** Variables that the editor passes on, besides those of its environment. */
   readonly loaded: Environment
 }
+
+export const LEFT_OUT_PROGRAM = 'left out its command, arguments and environment'
 
 export const readLocal = (draft: Draft, server: JsonObject, { place, variables, loaded }: Surroundings): void => {
   // Older settings of Zed nest the command.
@@ -48,7 +50,7 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
     return
   }
   draft.members.transport = 'stdio'
-  draft.notes.push('left out its command, arguments and environment')
+  draft.notes.push(LEFT_OUT_PROGRAM)
   const command = words.map((word) =>
     variables.resolved(place.editor === 'vscode' ? withHome(word, place.environment) : word),
   )
@@ -59,7 +61,7 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
     draft.notes.push('left out its tools: the command needs a variable that is not set, or an input of the editor')
   else if (inFile === undefined) draft.notes.push('left out its tools: its envFile cannot be read')
   else if (!existsSync(folder)) draft.notes.push('left out its tools: its folder does not exist')
-  else draft.program = { command, environment: { ...loaded, ...own }, folder, offers: filterOf(server) }
+  else draft.program = { command, environment: { ...loaded, ...own }, folder }
 }
 
 /** OpenCode has one list. Cursor also accepts a whole command line. */
@@ -84,10 +86,3 @@ const readBridge = (draft: Draft, bridge: Bridge, variables: Variables, own: Env
 const dependsOnFolder = ([program = '', ...args]: readonly string[], folder: string): boolean =>
   !(isAbsolute(program) || /^(?:npx|bunx|uvx|pipx|docker|podman)$/.test(program)) ||
   args.some((word) => word !== '' && !isAbsolute(word) && existsSync(resolve(folder, word)))
-
-/** The members are those of Gemini CLI, Codex and Windsurf. */
-const filterOf = (server: JsonObject): Program['offers'] => {
-  const only = server.includeTools ?? server.enabled_tools
-  const hidden = wordsIn(server.excludeTools ?? server.disabled_tools ?? server.disabledTools)
-  return (tool) => !hidden.includes(tool) && (!Array.isArray(only) || only.includes(tool))
-}

@@ -1,6 +1,6 @@
 /** Reads the MCP servers of VS Code, Cursor, Claude Desktop, Claude Code, Gemini CLI, Windsurf, Zed, Codex and OpenCode. */
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import { type Draft, objectIn, type Reading, textIn } from '../found.ts'
+import { type Draft, objectIn, type Reading, textIn, wordsIn } from '../found.ts'
 import { setHeaders, setUrl } from '../secrets.ts'
 import { disabledIn } from './disabled.ts'
 import { type Editor, editorOf, loadedBy, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
@@ -69,6 +69,10 @@ const tablesIn = (top: JsonObject, file: string): readonly Table[] => {
 
 const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings): void => {
   Object.assign(draft.members, { protocol: 'mcp', summary: textIn(server.description) })
+  // The members are those of Gemini CLI, Codex and Windsurf.
+  const only = server.includeTools ?? server.enabled_tools
+  draft.onlyTools = Array.isArray(only) ? wordsIn(only) : undefined
+  draft.hiddenTools = wordsIn(server.excludeTools ?? server.disabled_tools ?? server.disabledTools)
   const url = URLS.map((member) => textIn(server[member])).find((text) => text !== undefined)
   if (url === undefined || (server.type === 'stdio' && server.command !== undefined)) {
     readLocal(draft, server, surroundings)

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { rowsOf } from '@rollcall/module'
+import { ManualClock, MemoryStore } from '@rollcall/testkit'
+import { CallLog } from '../src/log/call-log.ts'
+
+const CALL = { subject: 'token:1', note: '', address: '', team: '', service: 'ledger' }
+const toolsIn = async (log) => (await log.find({ sinceMs: 0, limit: 10 })).lines.map(({ tool }) => tool)
+
+const newHost = () => ({
+  clock: new ManualClock(),
+  rows: rowsOf(new MemoryStore(), 'calls'),
+  log: { warn: assert.fail },
+})
+
+test('a call that was running at a crash stays in the log, and later lines follow it', async () => {
+  const host = newHost()
+  const crashed = await CallLog.open(host)
+  crashed.begin({ ...CALL, tool: 'first' })
+  await host.clock.advance(200)
+  const log = await CallLog.open(host)
+  log.begin({ ...CALL, tool: 'second' })({ outcome: 'ok', durationMs: 1 })
+  const { lines } = await log.find({ sinceMs: 0, limit: 10 })
+  assert.deepEqual(
+    lines.map(({ tool, outcome }) => `${tool} ${outcome}`),
+    ['second ok', 'first undefined'],
+  )
+})
+
+test('R11: the log is bounded by size and by age', async () => {
+  const host = newHost()
+  const log = await CallLog.open(host, 2)
+  for (const tool of ['a', 'b', 'c']) log.begin({ ...CALL, tool })
+  await host.clock.advance(60_000)
+  assert.deepEqual(await toolsIn(log), ['c', 'b'])
+  host.clock.jumpWall(90 * 86_400_000)
+  log.begin({ ...CALL, tool: 'd' })
+  await host.clock.advance(60_000)
+  assert.deepEqual(await toolsIn(log), ['d'])
+})

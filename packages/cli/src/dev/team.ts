@@ -1,0 +1,65 @@
+/** The team that owns what `rollcall dev --import --start` lists, and its tokens. */
+import { execFile } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { pause, RollcallClient, systemClock } from '@rollcall/client'
+import { replaceFileSync } from '@rollcall/identity/node'
+import { CommandError, EXIT } from '../program/failure.ts'
+
+const TEAM = 'dev'
+const OWNER_ONLY = 0o600
+/** Nodes that have just started report their features a moment later. */
+const TRIES_MAX = 20
+const RETRY_MS = 500
+
+const SCOPES = { watcher: 'search,register', editor: 'search,call' }
+type Holder = keyof typeof SCOPES
+
+export const tokenFileOf = (dataDir: string, holder: Holder): string => join(dataDir, `${holder}.token`)
+
+export class DevTeam {
+  readonly #dataDir: string
+  readonly #url: string
+  #created: Promise<string> | undefined
+
+  constructor(dataDir: string, url: string) {
+    this.#dataDir = dataDir
+    this.#url = url
+  }
+
+  /** Keeps the token of an earlier run while it works, so that the entry in the editor stays valid. */
+  async tokenOf(holder: Holder): Promise<string> {
+    const file = tokenFileOf(this.#dataDir, holder)
+    const saved = existsSync(file) ? readFileSync(file, 'utf8').trim() : ''
+    const login = saved && (await new RollcallClient({ registries: [this.#url], token: saved }).read('/v1/login'))
+    if (login && login.caller !== undefined) return saved
+    this.#created ??= this.#run(['create', TEAM])
+    await this.#created
+    const token = await this.#run(['token', TEAM, '--note', holder, '--scope', SCOPES[holder]])
+    replaceFileSync(file, `${token}\n`, { mode: OWNER_ONLY })
+    return token
+  }
+
+  async #run(words: readonly string[]): Promise<string> {
+    const key = `mesh.cluster_key_file=${join(this.#dataDir, 'cluster.key')}`
+    const args = [...process.argv.slice(1, 2), 'team', ...words, '--quiet', '--registry', this.#url, '--set', key]
+    const env = { ...process.env, ROLLCALL_TOKEN: undefined, ROLLCALL_TOKEN_FILE: undefined }
+    for (let tries = 1; ; tries++) {
+      try {
+        return (await promisify(execFile)(process.execPath, args, { env })).stdout.trim()
+      } catch (cause) {
+        const message = `cannot set up the team ${TEAM}: ${Reflect.get(Object(cause), 'stderr') || cause}`.trim()
+        if (tries === TRIES_MAX || !message.includes('feature_unavailable'))
+          throw new CommandError({ code: 'start_failed', exit: EXIT.failed, message, cause })
+        await pause(systemClock, RETRY_MS)
+      }
+    }
+  }
+}
+
+export const editorLines = (url: string, token: string): string =>
+  [
+    '\nAdd this to the MCP servers of your editor. It reaches all tools, so keep its token out of git:\n',
+    `  "rollcall": ${JSON.stringify({ type: 'http', url: `${url}/mcp`, headers: { Authorization: `Bearer ${token}` } })}\n`,
+  ].join('\n')

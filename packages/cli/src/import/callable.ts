@@ -1,0 +1,46 @@
+/** What `rollcall dev --import --start` adds to the entries: the watcher runs local servers, and offers all tools. */
+import { CLUSTER_TOKEN_PREFIX, type JsonObject } from '@rollcall/protocol'
+import { LEFT_OUT_PROGRAM } from './editors/local.ts'
+import { type Draft, objectIn, objectsIn, type Program, textIn } from './found.ts'
+
+/** The entry that `dev` printed ends up in the file that it imports. @param ports those of the nodes of `dev`. */
+export const pointsAtRollcall = ({ name, members, secrets }: Draft, ports: readonly number[]): boolean => {
+  const [, host, port] = /^https?:\/\/([^/]+?)(?::(\d+))?\/mcp\/?$/.exec(textIn(members.url) ?? '') ?? []
+  if (host === undefined) return false
+  const isOwn = /^(?:127\.0\.0\.1|localhost|\[::1\])$/.test(host) && ports.includes(Number(port))
+  return (
+    isOwn || name === 'rollcall' || Object.values(secrets).some((text) => text.includes(` ${CLUSTER_TOKEN_PREFIX}`))
+  )
+}
+
+/** Only the list of all its tools tells which of them are left. */
+export const hidesTools = ({ onlyTools, hiddenTools }: Draft): boolean =>
+  onlyTools === undefined && hiddenTools.length > 0
+
+/** Returns the further members of an entry. */
+export const callableMembers = (draft: Draft): JsonObject => {
+  const { members, program, name } = draft
+  if (members.protocol !== 'mcp' || (program ?? members.url ?? members.connect) === undefined) return {}
+  const known = hidesTools(draft) ? objectsIn(members.tools).map((tool) => String(tool.name)) : draft.onlyTools
+  const tools = known?.filter((tool) => draft.offers(tool))
+  if (tools?.length === 0) draft.notes.push('is not callable: the editor hides tools of it, and no others are known')
+  const hasLogin = members.connect !== undefined || Object.keys(objectIn(members.headers)).length > 0
+  return {
+    // Two servers of one name in an editor are not replicas.
+    ...(members.id !== undefined && { name: `${name}-${members.id}` }),
+    ...(program && programMembers(draft, program)),
+    ...(hasLogin && { private_tools: true }),
+    callable: tools === undefined || (tools.length > 0 && tools),
+  }
+}
+
+/** Any word may be a secret, so a variable stands for each. */
+const programMembers = (draft: Draft, { command, environment, folder }: Program): JsonObject => {
+  draft.notes.splice(draft.notes.indexOf(LEFT_OUT_PROGRAM), 1)
+  const [program = '', ...args] = command.map((word) => draft.variableFor('a word of its command', 'WORD', word))
+  const env = Object.entries(environment).map(([name, value]) => [
+    name,
+    value === undefined ? null : draft.variableFor(`the value of ${name}`, name, value),
+  ])
+  return { command: program, args, env: Object.fromEntries(env), cwd: draft.variableFor('its folder', 'CWD', folder) }
+}

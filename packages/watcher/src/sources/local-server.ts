@@ -1,0 +1,66 @@
+/** Reads a service that the watcher runs itself. Only its own file can name a program: no label, record or caller. */
+import { resolve } from 'node:path'
+import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
+import type { Environment } from '../input.ts'
+import { likelySecrets } from '../probes/secrets.ts'
+import type { Target } from '../target.ts'
+import { IN_FILE, parseService, ServiceError } from './service.ts'
+
+export interface FilePlace {
+  /** Start of relative paths. */
+  readonly folder: string
+  readonly environment: Environment
+  /** The watcher has `--start`. */
+  readonly mayStart: boolean
+}
+
+const MEMBERS = ['command', 'args', 'env', 'cwd']
+const spelling = { ...IN_FILE, others: MEMBERS }
+const VARIABLE = /(\$?)\$\{(\w+)(?::-([^}]*))?\}/g
+
+/** Like `parseService`, with the members of a program. @throws ServiceError */
+export const parseFileService = (written: JsonObject, own: JsonObject, place: FilePlace): Target => {
+  const { command = null, args: _args, env: _env, cwd: _cwd, ...rest } = written
+  const { environment, mayStart } = place
+  if (command === null) {
+    const idle = MEMBERS.find((member) => own[member] !== undefined)
+    if (idle !== undefined) throw new ServiceError(idle, `${idle} needs a command`)
+    return parseService(rest, environment, { own, spelling })
+  }
+  const remote = ['url', 'connect'].find((member) => rest[member] !== undefined)
+  if (remote !== undefined) throw new ServiceError(remote, `a service has a command or a ${remote}, not both`)
+  const program = programOf(written, place)
+  const local = { ...rest, transport: 'stdio', protocol: 'mcp' }
+  if (mayStart) return parseService(local, environment, { own, spelling, program })
+  const target = parseService(local, environment, { own: {}, spelling })
+  return { ...target, callable: undefined, warnings: ['its command runs only if the watcher has --start'] }
+}
+
+const programOf = (written: JsonObject, { folder, environment }: FilePlace): Partial<Target> => {
+  const [args, env] = [written.args ?? [], written.env ?? {}]
+  if (!Array.isArray(args)) throw new ServiceError('args', 'args is not a list; write one item for each argument')
+  if (!isJsonObject(env)) throw new ServiceError('env', 'env is not a mapping; expected lines of the form NAME: VALUE')
+  const unset: string[] = []
+  // Unlike in a header, spaces and empty values count.
+  const expand = (member: string, value: Json | undefined): string => {
+    if (typeof value === 'object')
+      throw new ServiceError(member, `${member} has a list, a mapping or null; expected a text`)
+    return String(value).replace(VARIABLE, (all, doubled: string, name: string, fallback: string | undefined) => {
+      if (doubled !== '') return all.slice(1)
+      const known = fallback === undefined ? environment[name] : environment[name] || fallback
+      if (known === undefined) unset.push(name)
+      return known ?? ''
+    })
+  }
+  const command = [expand('command', written.command), ...args.map((word: Json) => expand('args', word))]
+  const variables = Object.fromEntries(
+    Object.entries(env).map(([name, value]) => [name, value === null ? undefined : expand('env', value)]),
+  )
+  return {
+    command,
+    env: variables,
+    cwd: resolve(folder, expand('cwd', written.cwd ?? '')),
+    secrets: likelySecrets(command, variables),
+    down: unset[0] && `it is not started, because the variable ${unset[0]} is not set`,
+  }
+}
