@@ -67,9 +67,6 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     '/v1/health/service/one?filter=(Service.ID == x': /expected \), got the end/,
     '/v1/catalog/service/one?filter=Service.ID == x': /unknown selector/,
     '/v1/health/state/fine': /passing, warning, critical/,
-    '/ard/agents?filter=color=red': /color/,
-    '/ard/agents?filter=type=a OR type=b': /joined by AND/,
-    '/ard/agents?filter=createdAfter>soon': /createdAfter/,
     '/v0.1/servers?updated_since=yesterday': /updated_since/,
   }
   for (const [path, cause] of Object.entries(refused)) {
@@ -89,6 +86,9 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     '/v1/catalog/services?ns=team&peer=other': /^ns was ignored, peer was ignored$/,
     '/v1/health/service/one?pasing': /"pasing" was ignored; did you mean "passing"/,
     '/ard/agents?orderBy=name': /"orderBy" was ignored/,
+    '/ard/agents?filter=color=red': /"color".*the filter was ignored$/,
+    '/ard/agents?filter=type=a OR type=b': /joined by AND/,
+    '/ard/agents?filter=createdAfter>soon': /createdAfter/,
     '/ard/agents?_=123': /"_" was ignored/,
     '/v0.1/servers?serach=x': /"serach" was ignored; did you mean "search"/,
   }

@@ -133,12 +133,15 @@ const readFederation = (given: Json | undefined, warn: Warn): string => {
 
 const CATALOG_PAGE = { pageSize: field.limit(10, 100), pageToken: PAGE_CURSOR }
 
+const LIST_FILTER = field.convert(
+  field.text(1_000, { description: "Such as type = 'a,b' AND updatedAfter > '2026-01-01'." }),
+  parseListFilter,
+)
+
+/** An invalid filter is a value here, because release 0.1 answered whatever the filter said. */
 export const CATALOG_LIST = {
   ...CATALOG_PAGE,
-  filter: field.convert(
-    field.text(1_000, { description: "Such as type = 'a,b' AND updatedAfter > '2026-01-01'." }),
-    parseListFilter,
-  ),
+  filter: { ...LIST_FILTER, read: (given: Json | undefined) => ok(LIST_FILTER.read(given, 'filter')) },
 }
 
 export const CATALOG_SEARCH = {

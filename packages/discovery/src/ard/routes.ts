@@ -13,6 +13,7 @@ import {
   mapResult,
   type RouteDocs,
   type Values,
+  warn,
   withoutEmpty,
 } from '@rollcall/http'
 import {
@@ -113,9 +114,11 @@ export const ardRoutes: readonly Route[] = [
     ...RULES,
     query: inOpenQuery(CATALOG_LIST),
     docs: docsOf('List the catalog (ARD)'),
-    handler: async ({ context, request, query }) => {
+    handler: async ({ context, request, reply, query }) => {
       const catalog = catalogOf(context)
-      const checks = query.filter.map((clause) => (typeof clause === 'function' ? clause : matches(clause, catalog)))
+      if (!query.filter.ok) warn(reply, [`${query.filter.message}; the filter was ignored`])
+      const clauses = query.filter.ok ? query.filter.value : []
+      const checks = clauses.map((clause) => (typeof clause === 'function' ? clause : matches(clause, catalog)))
       const accepts = (entity: EntityView): boolean => checks.every((check) => check(entity))
       const found = await find(context, request.callerAddress, { text: '', ...pageOf(query) }, accepts)
       return mapResult(found, ({ hits, total, next }) => ({
