@@ -154,6 +154,23 @@ test('one watcher serves the teams of its tokens, and an entry moves with its `t
   await stop(watcher)
 })
 
+test('an entry keeps its id when the namesake of another team comes or goes, and no adapted name joins a service', async () => {
+  const desk = newDesk()
+  const [first, second] = ['payments', 'support'].map((team) => ({ name: 'twin', team }))
+  const idOf = async (name) => (await shows(name, healthy(1))).instances[0].entity_id
+  desk.write([second, { name: 'kv', team: 'support' }, { name: 'support-kv', team: 'support' }])
+  const watcher = desk.watch('twins', `${payments},${support}`)
+  await watcher.printed(/kv is not listed: its service would be support-kv, like that of "support-kv"/)
+  const earlier = await idOf('support/twin')
+  desk.write([first, second])
+  const later = await idOf('payments/twin')
+  assert.equal(await idOf('support/twin'), earlier)
+  desk.write([first])
+  await shows('support/twin', ({ instances }) => instances.length === 0)
+  assert.equal(await idOf('payments/twin'), later)
+  await stop(watcher)
+})
+
 test('names that no service can have are adapted, and stay apart', () => {
   const names = ['Café.v2', '2fa', 'C++ API', 'C# API', '検索', 'Платежи', `${'a'.repeat(40)}1`, `${'a'.repeat(40)}2`]
   const adapted = names.map((name) => serviceNameOf('payments', name))

@@ -45,7 +45,7 @@ export interface WatchOptions {
 }
 
 /**
- * Resolves once the watcher runs, and waits for no registry.
+ * Resolves once the watcher runs, and waits for no registry, except up to 5 s with the tokens of several teams.
  * @throws UsageError for an invalid service, name or key file; RangeError for an invalid registry or token.
  */
 export const watch = async (options: WatchOptions): Promise<RunningWatcher> => {

@@ -1,10 +1,11 @@
 /** Starts a watcher of many targets under a name that outlives the host name. */
 import { hostname } from 'node:os'
+import { RollcallClient } from '@rollcall/client'
 import { FIELDS, type Signer } from '@rollcall/protocol'
 import type { RunningWatcher } from './event.ts'
 import { holdName } from './identity/saved-name.ts'
 import { UsageError } from './input.ts'
-import { checkPlaces } from './loop/teams.ts'
+import { checkPlaces, type TeamAccess } from './loop/teams.ts'
 import { Watcher, type WatcherInit } from './loop/watcher.ts'
 
 export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount'> {
@@ -24,6 +25,19 @@ export const watcherName = (name: string, option: string): string => {
   return name.trim()
 }
 
+const CHECK_MS = 5_000
+
+/** One of several teams owns the entity of the watcher, which the others need too. */
+const checkedTeams = async ({ registry, teams = [] }: FleetInit): Promise<readonly TeamAccess[]> => {
+  if (teams.length < 2 || registry.token !== undefined) return teams
+  const signal = AbortSignal.timeout(CHECK_MS)
+  const logins = await Promise.allSettled(
+    teams.map(({ token }) => new RollcallClient({ ...registry, token }).read('/v1/login', { signal })),
+  )
+  const rejected = logins.map((login) => login.status === 'fulfilled' && login.value.rejection !== undefined)
+  return teams.map((access, at) => ({ ...access, isRejected: rejected[at] === true }))
+}
+
 export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
   const { key, sources, developer, onEvent, onCount } = init
   checkPlaces(init)
@@ -39,6 +53,7 @@ export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
       : { name: init.name, release: async () => undefined }
   const watcher = new Watcher({
     ...init,
+    teams: await checkedTeams(init),
     identity: { seed: key.seed, name, developer },
     onCount: (source, count) => onCount?.(name, source, count),
   })

@@ -15,7 +15,8 @@ import { Verdict } from './verdict.ts'
 /** A server that is still starting has this long to tell its name before it is listed under its address. */
 const NAME_WAIT_MS = 10_000
 
-const LACKS_DEVELOPER = '--developer-key has no effect: an entry that was registered without it keeps no developer'
+const LACKS_DEVELOPER =
+  "a team's token or --developer-key has no effect: an entry that was registered without it gets no owner; deregister it first"
 
 /** Kinds of problems. The same text is reported again only after its kind had none. */
 type Topic = 'reading' | 'check' | 'gap' | 'registry'

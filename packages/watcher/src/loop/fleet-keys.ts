@@ -53,7 +53,11 @@ export class FleetKeys {
     this.#identity = identity
     this.name = identity.name
     this.mark = this.#markOf(JSON.stringify(sources.toSorted()) + (owner?.team.name ?? ''))
-    this.ownRules = { ...this.#registration(this.watcherOf(this.mark), owner?.team.signer), token: owner?.token }
+    this.ownRules = this.ownUnder(owner)
+  }
+
+  ownUnder(owner: TeamAccess | undefined): Omit<RecordRules, 'fieldsOf'> {
+    return { ...this.#registration(this.watcherOf(this.mark), owner?.team.signer), token: owner?.token }
   }
 
   watcherOf(mark: string): Signer {

@@ -9,7 +9,7 @@ import { isScoped, LocalNames } from './local-names.ts'
 import { OwnRecord } from './own-record.ts'
 import type { RecordRules } from './record-writer.ts'
 import { messageOf, type Shared } from './shared.ts'
-import { type TeamAccess, withOwnKeys } from './teams.ts'
+import { type TeamAccess, withDistinctServices, withOwnKeys } from './teams.ts'
 
 /** A node that was cut off may bring entries that an earlier sweep did not see. */
 const SWEEP_MS = 600_000
@@ -46,7 +46,10 @@ export class Fleet {
 
   want(all: readonly Target[], unreadable: readonly string[]): void {
     if (this.#end.signal.aborted) return
-    const targets = withOwnKeys(this.#withTeams(all), (key) => this.#entries.get(key)?.team)
+    const distinct = withDistinctServices(this.#withTeams(all), (detail) =>
+      this.#shared.emit({ kind: 'problem', detail }),
+    )
+    const targets = withOwnKeys(distinct, (key) => this.#entries.get(key)?.team)
     this.#unreadable = unreadable
     this.#waiting = !this.#wasSwept && targets.some(isScoped) ? targets : undefined
     if (this.#waiting === undefined) this.#apply(targets, new Set())

@@ -33,6 +33,7 @@ export class Presence {
       observed_by: keys.name,
       labels: { [ID_LABEL]: keys.mark },
     }
+    let owner = shared.teams.own
     this.publisher = new Publisher({ ...keys.ownRules, fieldsOf: async () => fields }, shared, {
       target: () => ({ name: keys.name, id: '', fields, headers: {}, warnings: [], optionNames: NO_OPTIONS }),
       described: () => NOT_DESCRIBED,
@@ -45,6 +46,12 @@ export class Presence {
       },
       // The entries report the same refusals.
       warn: () => undefined,
+      // The other teams need this entity after its own team, or that team's token, has ended.
+      onDenied: () => {
+        const next = shared.teams.after(owner)
+        owner = next ?? owner
+        return next && keys.ownUnder(next)
+      },
     })
     this.publisher.write()
   }

@@ -11,6 +11,7 @@ import {
 import type { Self, Target } from '../target.ts'
 import type { Described } from './description.ts'
 import { type RecordRules, RecordWriter, type Written } from './record-writer.ts'
+import type { Registration } from './registry.ts'
 import type { Member } from './sessions.ts'
 import { messageOf, type Shared } from './shared.ts'
 
@@ -27,6 +28,8 @@ export interface Publication {
   health(): JsonObject | undefined
   onWritten(written: Written): void
   warn(problem: string): void
+  /** Its token was refused. Returns the registration to try next. */
+  onDenied?(): Registration | undefined
 }
 
 /** Longest time for which an entry is left to another process with the same key. */
@@ -262,6 +265,8 @@ export class Publisher implements Member {
       this.#onEnd(known)
       return 0
     }
+    const next = known?.code === 'unauthenticated' || known?.code === 'forbidden' ? this.#of.onDenied?.() : undefined
+    if (next !== undefined) this.#writer.reset(next)
     const code = known === undefined || known.retryable ? '' : ` (${known.code})`
     const detail = `not written to the registry: ${messageOf(error)}${code}`
     // What may pass concerns all entries alike, and is reported once.

@@ -45,8 +45,8 @@ export class RecordWriter {
   }
 
   /** Makes the next write the first one again, which also undoes a deregistration. */
-  reset(): void {
-    this.record = this.#registry.recordOf(this.#rules)
+  reset(registration: Registration = this.#rules): void {
+    this.record = this.#registry.recordOf(registration)
   }
 
   /** @param described called when it is the turn of this entry, so that waiting entries hold no tools. @throws RollcallError */

@@ -17,6 +17,8 @@ import { keyOf, type Target } from '../target.ts'
 export interface TeamAccess {
   readonly team: Team
   readonly token: Token
+  /** A node has rejected the token at the start. */
+  readonly isRejected?: boolean
 }
 
 export interface TeamsInit {
@@ -38,7 +40,7 @@ export class Teams {
   constructor({ teams = [], places = {} }: TeamsInit, hasOtherToken: boolean) {
     this.#all = teams.toSorted((one, other) => compareText(one.team.name, other.team.name))
     this.#places = new Map(Object.entries(places))
-    this.own = hasOtherToken ? undefined : this.#all[0]
+    this.own = hasOtherToken ? undefined : (this.#all.find(({ isRejected }) => !isRejected) ?? this.#all[0])
   }
 
   get tokens(): readonly Token[] {
@@ -47,6 +49,12 @@ export class Teams {
 
   named(name: string | undefined): TeamAccess | undefined {
     return this.#all.find(({ team }) => team.name === name)
+  }
+
+  /** Returns the next team in turn, if there is another. */
+  after(access: TeamAccess | undefined): TeamAccess | undefined {
+    const next = this.#all[(this.#all.indexOf(access) + 1) % this.#all.length]
+    return next === access ? undefined : next
   }
 
   withId(id: string | undefined): TeamAccess | undefined {
@@ -88,7 +96,7 @@ export class Teams {
 
 const lacking = (teams: readonly TeamAccess[], name: string): string => {
   const held = teams.map(({ team }) => team.name).join(', ')
-  return `the watcher has no token of the team ${quoteText(name)}${held && `, only of ${held}`}`
+  return `the watcher has no token of the team ${quoteText(name)}${held && `, only of ${held}`} (a further team needs a restart, and a token with its key)`
 }
 
 /** @throws UsageError if places are allowed for a team without a token. */
@@ -113,9 +121,28 @@ export const serviceNameOf = (team: string, name: string): string => {
   return `${start}-${base16(sha256(utf8(foldText(name)))).slice(0, HASH_CHARS)}`
 }
 
+/** Leaves out a target whose adapted name would make it a replica of something else, and reports it. */
+export const withDistinctServices = (
+  targets: readonly Target[],
+  report: (problem: string) => void,
+): readonly Target[] => {
+  const services = targets.map(({ team, name }) => team && serviceNameOf(team, name))
+  const holders = new Map<string, string>()
+  for (const [at, { team, name }] of targets.entries()) {
+    const key = `${team}/${services[at]}`
+    if (!holders.has(key) || services[at] === foldText(name)) holders.set(key, name)
+  }
+  return targets.filter(({ team, name }, at) => {
+    const holder = holders.get(`${team}/${services[at]}`) ?? name
+    if (team === undefined || foldText(holder) === foldText(name)) return true
+    report(`${name} is not listed: its service would be ${services[at]}, like that of ${quoteText(holder)}; rename one`)
+    return false
+  })
+}
+
 /**
  * Labels choose name and id, so targets of two projects can have one key. Of one team, that which runs is listed. Of different
- * teams, each is: the one that does not hold the key gets its place into its id.
+ * teams, each is: the one that does not hold the key gets its place or team into its id, and keeps that.
  */
 export const withOwnKeys = (
   targets: readonly Target[],
@@ -125,9 +152,10 @@ export const withOwnKeys = (
     2 * Number(target.team !== teamAt(keyOf(target))) + Number(target.down !== undefined)
   const chosen = new Map<string, Target>()
   for (const target of targets.toSorted((one, other) => rank(one) - rank(other))) {
-    const holder = chosen.get(keyOf(target))
-    const own =
-      holder === undefined || holder.team === target.team ? target : withId(target, `${target.place}:${target.id}`)
+    const { team, place = team, name } = target
+    const id = [place, target.id].filter(Boolean).join(':')
+    const wasApart = team !== undefined && teamAt(keyOf({ name, id })) === team
+    const own = wasApart || (chosen.get(keyOf(target)) ?? target).team !== team ? withId(target, id) : target
     if (!chosen.has(keyOf(own))) chosen.set(keyOf(own), own)
   }
   return [...chosen.values()]

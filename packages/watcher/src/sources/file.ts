@@ -46,7 +46,10 @@ export class FileSource implements Source {
       try {
         const { services, endsLine } = this.#read()
         const keys = new Set(services.map(keyOf))
-        const seemsWhole = endsLine && this.#services.every((service) => keys.has(keyOf(service)))
+        const seemsWhole =
+          endsLine &&
+          services.length >= this.#services.length &&
+          this.#services.every((service) => keys.has(keyOf(service)))
         if (!(await staysFor(seemsWhole ? 0 : DOUBT_MS))) continue
         this.#services = services
         to.want(services)

@@ -36,16 +36,15 @@ export const readLargeText = (path: string): string => {
 /** @throws UsageError with line and column. */
 export const parseServices = (text: string, file: string, environment: Environment): readonly Target[] => {
   const { entries, errorAt } = parseServicesFile(text, file)
-  const teams = new Map<string, string | undefined>()
+  const teams = new Map<string, readonly (string | undefined)[]>()
   return entries.map(({ written, own, path }) => {
     try {
-      let service = parseService(written, environment, { own })
+      const service = parseService(written, environment, { own })
+      const before = teams.get(keyOf(service)) ?? []
       // Two teams may each have a service of one name.
-      if (service.id === '' && service.team && teams.has(keyOf(service)) && teams.get(keyOf(service)) !== service.team)
-        service = parseService({ ...written, id: service.team }, environment, { own })
-      if (teams.has(keyOf(service)))
+      if (before.some((team) => team === undefined || team === (service.team ?? team)))
         throw new ServiceError('name', `${quoteText(service.name)} is listed twice; give each instance its own id`)
-      teams.set(keyOf(service), service.team)
+      teams.set(keyOf(service), [...before, service.team])
       return service
     } catch (error) {
       throw error instanceof ServiceError ? errorAt([...path, error.member], error.message) : error
