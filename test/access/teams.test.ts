@@ -9,6 +9,7 @@ import { after, test } from 'node:test'
 import { DeveloperClient, nobleSigner, RollcallClient, Team } from '@rollcall/client'
 import { startInstance, Tunnel } from '@rollcall/client/node'
 import { KEY_PROOF_HEADER, OPERATOR_PROOF_HEADER, signKeyProof, signOperatorProof } from '@rollcall/protocol'
+import { watch } from '../../packages/watcher/src/index.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { runPython, withoutPython } from '../e2e/support/python-sources.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -74,7 +75,8 @@ test('the token of a team mutes and rotates for that team alone, and a rotation 
   assert.match((await say('alerts mute payments/checkout --for 2h --reason upgrade', own)).stdout, /is muted/)
   assert.match(await refused('alerts unmute payments/checkout', other), /not one of the team of payments\/checkout/)
   await say('alerts unmute payments/checkout', own)
-  const secret = (await say('service rotate checkout --overlap 0 -q', own)).stdout
+  const { stdout: secret, stderr } = await say('service rotate checkout --overlap 0 -q', own)
+  assert.doesNotMatch(stderr, /ignored/)
   assert.match(await refused('service rotate payments/checkout', other), /belongs to/)
   await start(own, 'checkout')
   const less = await payments('--no-key')
@@ -133,6 +135,8 @@ test('revoking a token lists the entries that it registered at any node, and rem
     const { instances } = await client.service('support/tickets')
     return instances.length === 1 && instances[0].entity_id === kept.id
   })
+  for (const name of ['support/tickets', 'support/drafts'])
+    assert.match((await say(`audit log --service ${name}`, staying)).stdout, new RegExp(`cluster key removed ${name},`))
   assert.match(await refused('service list', leaving), /was revoked/)
   assert.doesNotMatch((await say('token list --cluster')).stdout, /leaving/)
 })
@@ -214,6 +218,33 @@ test('O10: a rotation without an overlap holds against a later plain one that di
   await Promise.all([start(token, 'vault', { secret }), start(token, 'vault')])
 })
 
+test('O10: a short overlap is not lengthened by a plain rotation that did not know of it', async () => {
+  const token = await payments()
+  const options = { registries: [cluster.nodes[0].url], token, signer: Team.ofToken(token).signer }
+  const { service } = await new DeveloperClient(options).createService('safe')
+  const endIn = (rotated) => rotated.service.keys.find((key) => key.public_key === service.keys[0].public_key).until
+  const end = endIn(await new DeveloperClient(options).rotateService('safe', { overlapMs: 120_000 }))
+  const behind = (url, init) =>
+    init.method === 'GET' ? Response.json({ ...service, instances: [], instances_total: 0 }) : fetch(url, init)
+  assert.equal(endIn(await new DeveloperClient({ ...options, fetch: behind }).rotateService('safe')), end)
+})
+
+test('a watcher is listed despite the revoked token of one team, and a team mutes a watcher that serves only it', async () => {
+  const [revoked, live] = [await payments(), await support()]
+  await say(`token revoke ${revoked}`)
+  const { url, registry } = cluster.nodes[0]
+  const watcher = await watch({
+    ...{ registries: [url], name: 'south', key: join(cluster.folder, 'south.json'), onEvent: () => {} },
+    ...{ token: revoked, teamTokens: [live], services: [{ name: 'notes', team: 'support', transport: 'stdio' }] },
+  })
+  running.push(watcher)
+  await until(30_000, 'the watcher', async () => registry.catalog.watchers()[0]?.services === 1)
+  assert.match(await refused('alerts mute south --for 1h', await payments()), /not one of the team/)
+  await say('alerts mute south --for 1h', live)
+  await say('alerts unmute south', live)
+  await watcher.stop()
+})
+
 test('Python starts an instance and rotates with the token of a team', { skip: withoutPython }, async () => {
   const token = await payments('--note script')
   const program = `
@@ -240,7 +271,7 @@ test('the cluster key removes by name without a token, and says what the removal
   const { stdout, stderr } = await say('team remove support')
   assert.match(
     stderr,
-    /^removing support ends 4 services \(drafts, single, survey, tickets\) and 2 instances with their history, and revokes \d+ tokens/,
+    /^removing support ends 5 services \(drafts, notes, single, survey, tickets\) and 3 entries, and revokes \d+ tokens/,
   )
   assert.equal(stdout, 'removed the team support')
   await everywhere(
@@ -252,8 +283,36 @@ test('the cluster key removes by name without a token, and says what the removal
   await cluster.team('support')
   await assert.rejects(start(token, 'tickets'), /was revoked/)
   const legacy = JSON.parse((await say('team list --json')).stdout).teams[0].developer_id
-  assert.match((await say(`remove ${legacy}`)).stderr, /ends 1 service \(ledger\) and 2 instances with their history/)
+  assert.match((await say(`remove ${legacy}`)).stderr, /ends 1 service \(ledger\) and 2 entries/)
   assert.equal((await say('team remove legacy')).stdout, 'removed the team legacy', 'its tokens were left')
+})
+
+test('a watcher stays listed for its other team when the one that owned it is removed', async () => {
+  const [first, second] = [await (await cluster.team('alpha'))(), await payments()]
+  const { url, registry } = cluster.nodes[0]
+  const services = ['alpha', 'payments'].map((team) => ({ name: `of-${team}`, team, transport: 'stdio' }))
+  const key = join(cluster.folder, 'west.json')
+  running.push(
+    await watch({
+      registries: [url],
+      name: 'west',
+      key,
+      onEvent: () => {},
+      token: first,
+      teamTokens: [second],
+      services,
+    }),
+  )
+  const serves = (token, count) =>
+    until(60_000, `west with ${count} services`, async () => {
+      const west = registry.catalog.watchers().find(({ name }) => name === 'west')
+      return west?.isPresent && west.services === count && west.entity.record.developerId === Team.ofToken(token).id
+    })
+  await serves(first, 2)
+  assert.match(await refused('alerts mute west --for 1h', first), /not one of the team/)
+  await say('team remove alpha')
+  await serves(second, 1)
+  assert.match((await say('audit log --service alpha/of-alpha', admin)).stdout, /removed the team alpha/)
 })
 
 test('a proof of the cluster key counts for the request that it signs, and for no other', async () => {

@@ -59,7 +59,9 @@ test('T2: restoring an old backup reverts neither deregistrations nor updates', 
       await restored.kill('SIGTERM')
       const rejected = await desk.run(['restore', file, '--data', restored.dataDir])
       assert.deepEqual([rejected.code, /is not empty/.test(rejected.stderr)], [4, true])
-      await ok(desk, 'restore', file, '--data', restored.dataDir, '--force')
+      const forced = await desk.run(['restore', file, '--data', restored.dataDir, '--force'])
+      assert.equal(forced.code, 0, forced.stderr)
+      assert.match(forced.stderr, /secrets that ended since the backup work again/)
       const { nodeId } = restored
       await restored.start()
       assert.equal(restored.nodeId, nodeId, 'the key was in the backup')

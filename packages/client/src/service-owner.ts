@@ -111,6 +111,7 @@ export class ServiceOwner {
     const fields = {
       keys: [...earlier, ...(secrets.length < keys.length ? [{ public_key: ofTeam }] : [])],
       ...(overlapMs === 0 && { revoked_keys: leaked }),
+      ...(overlapMs > 0 && overlapMs < OVERLAP_MS && { key_ends: earlier }),
     }
     return this.#withNewSecret('update_service', name, fields, options)
   }

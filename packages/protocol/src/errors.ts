@@ -61,7 +61,7 @@ export const ERRORS = {
     exit: 3,
     retryable: false,
     meaning: 'No resource exists at this path.',
-    remedy: 'Check the path.',
+    remedy: 'Check the name, id or path.',
   },
   conflict_duplicate_name: {
     http: 409,

@@ -128,8 +128,9 @@ export const parseServiceRecord = (bytes: Uint8Array): Result<ServiceRecord> => 
   const latest = (field: string): Json | undefined =>
     operations.value.findLast(({ body }) => body[field] !== undefined)?.body[field]
   const seconds = latest('expire_seconds')
-  // These two are not among the fields, so that they merge as on nodes that do not know them (V1).
+  // These three are not among the fields, so that they merge as on nodes that do not know them (V1).
   const revokedKeys = textsIn(latest('revoked_keys'))
+  const ends = readServiceKeys(latest('key_ends'))
   const reserved = operations.value.findLast(({ body }) => body.mcp_name !== undefined)
   const mcpName = reserved?.body.mcp_name
   return ok({
@@ -141,13 +142,21 @@ export const parseServiceRecord = (bytes: Uint8Array): Result<ServiceRecord> => 
     developerId: developerIdOf(publicKey),
     registeredAtMs: creation.timeMs,
     updatedAtMs: operations.value.at(-1)?.timeMs ?? creation.timeMs,
-    keys: readServiceKeys(latest('keys')).filter((key) => !revokedKeys.includes(formatKey(key.publicKey))),
+    keys: readServiceKeys(latest('keys'))
+      .filter((key) => !revokedKeys.includes(formatKey(key.publicKey)))
+      .map((key) => endedBy(ends, key)),
     revokedKeys,
     ...(typeof creation.body.removed_at === 'number' && { removedAtMs: creation.body.removed_at }),
     expireMs: typeof seconds === 'number' ? 1_000 * seconds : undefined,
     ...(reserved && isServerName(mcpName) && { mcpName: { name: mcpName, claimMs: reserved.timeMs } }),
     bytes: new Uint8Array(bytes),
   })
+}
+
+/** A concurrent rotation cannot lengthen a short overlap (O10). */
+const endedBy = (ends: readonly ServiceKey[], key: ServiceKey): ServiceKey => {
+  const untilMs = ends.find(({ publicKey }) => equalBytes(publicKey, key.publicKey))?.untilMs
+  return untilMs === undefined ? key : { ...key, untilMs: Math.min(untilMs, key.untilMs ?? untilMs) }
 }
 
 const isInPlace = ({ operation: { kind, form, by } }: TimedOperation, at: number): boolean =>

@@ -200,3 +200,12 @@ test('A1a: an audit head without the signature of the audited node is ignored', 
     await cluster.until(hostile.stop())
   })
 })
+
+test('A2: a pruned chain does not claim to have all registrations of a token', async () => {
+  await withChain({ size: 1, auditLinksMax: 10 }, async (cluster, node) => {
+    const find = () => cluster.until(node.registry.audit.changes({ sinceMs: 0, limit: 10, registeredBy: 'token:1' }))
+    assert.equal((await find()).hasMore, false)
+    await cluster.pass(61_000)
+    assert.equal((await find()).hasMore, true)
+  })
+})

@@ -6,7 +6,7 @@ import { field, inBody, inPath, inQuery, invalidField, warn } from '@rollcall/ht
 import { fail, foldText, ok, parseDeveloperId, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { AlertsSchema, DeliverySchema, deliveryJson, MuteSchema, muteJson } from './json.ts'
-import { findMutable, type Mutable } from './mutable.ts'
+import { findMutable, type Mutable, ownerOf } from './mutable.ts'
 import { type Alerts, MUTE_MAX_MS, MUTE_REASON_CHARS_MAX } from './views.ts'
 
 const tag = 'node'
@@ -146,12 +146,10 @@ export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readon
             .mutes()
             .find(({ serviceId, name }) => serviceId === text || foldText(name) === foldText(text))
           const known = muted?.serviceId ?? parseServiceId(text)
-          const serviceId = known && parseServiceId(known)
-          const service = serviceId && registry.catalog.get(serviceId)
           const found =
             known === undefined
               ? await findMutable(registry, text)
-              : ok({ id: known, name: muted?.name ?? known, ...(service && { service }) })
+              : ok({ id: known, name: muted?.name ?? known, ...ownerOf(registry, known) })
           if (!found.ok) return found
           const { id } = found.value
           return onBehalf(call, found.value, { action: 'unmute' }, async () => ({

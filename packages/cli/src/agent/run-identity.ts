@@ -29,7 +29,7 @@ export const runIdentity = async (
   if (secret === undefined || (secret === '' && fields.name !== undefined)) {
     const team = (options.developerKey ?? options.index) === undefined ? teamInUse(context) : undefined
     if (team !== undefined && fields.name !== undefined)
-      return teamInstance(team, foldText(fields.name), fields, endpoint)
+      return teamInstance(team, foldText(fields.name).replace(new RegExp(`^${team.name}/`), ''), fields, endpoint)
     const { pair, developerProof, isNamed } =
       fields.name === undefined && endpoint !== undefined
         ? await endpointKey(context, options, endpoint)

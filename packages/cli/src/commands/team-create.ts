@@ -21,6 +21,8 @@ export const teamCreate = (command: Command) => {
       found(context, `/v1/developers/${id}`),
     ])
     const other = holder?.developer_id ?? teams.find((team) => team.name === name)?.developer_id ?? id
+    if (other !== id && teams.some((team) => team.developer_id === other))
+      throw conflict(`the team ${name} exists with another key`)
     if (other !== id)
       throw conflict(`the name ${name} belongs to ${other}; to make that developer a team, pass its key as --from-key`)
     const handle = developer?.dev_handle || teams.find((team) => team.developer_id === id)?.name || name

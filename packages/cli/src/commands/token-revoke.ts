@@ -68,7 +68,9 @@ const revokeOfCluster = async (context: Context, id: string, options: Options): 
   })
   warnOfUnanswered(context, last.unanswered)
   if (!complete)
-    context.warn(`the token may have registered further entries; to remove those too, repeat later: ${again}`)
+    context.warn(
+      `the token may have registered further entries; to remove those too, repeat later: ${again}. Those from before the oldest line of the audit log need \`rollcall remove\``,
+    )
   return complete || !options.removeEntries ? EXIT.ok : EXIT.unreachable
 }
 

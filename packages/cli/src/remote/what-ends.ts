@@ -14,10 +14,10 @@ export const whatEnds = async (context: Context, id: DeveloperId): Promise<strin
       client.read(`/v1/entities?developer_id=${id}&limit=1`),
     ])
     const names = [...services.map(({ name }) => name), ...(total > NAMED_MAX ? ['…'] : [])].join(', ')
-    return `${counted(total, 'service')}${names && ` (${names})`} and ${counted(Number(entities.total), 'instance')} with their history`
+    return `${counted(total, 'service')}${names && ` (${names})`} and ${counted(Number(entities.total), 'entry', 'entries')}`
   } catch (error) {
     // Nodes of earlier releases do not show them to the cluster key.
-    if (error instanceof RollcallError) return 'all its services and instances with their history'
+    if (error instanceof RollcallError) return 'all its services and instances'
     throw error
   }
 }

@@ -21,6 +21,11 @@ export class ClusterTokens {
     return this.#granted.get(sha256)
   }
 
+  /** Also knows it of a token that has ended. */
+  createdAtMs(id: string): number | undefined {
+    return [...this.#granted.values()].find((token) => token.id === id)?.createdAtMs
+  }
+
   isRevoked(id: string): boolean {
     return this.#revoked.has(id)
   }

@@ -110,7 +110,7 @@ export type RegistryInput =
   /** A complete sync with a peer has been applied. */
   | { readonly type: 'synced'; readonly peer: NodeId }
   /** A decision of the operator (C3). */
-  | { readonly type: 'decision'; readonly decision: SignedDecision; readonly change?: Change | undefined }
+  | { readonly type: 'decision'; readonly decision: SignedDecision; readonly changes?: readonly Change[] | undefined }
   /** A change outside of the state, such as a mute, for the audit chain. */
   | { readonly type: 'change'; readonly change: Change }
   /** Removes a dead node from the list of members. It is listed again if it returns. */

@@ -128,9 +128,9 @@ const changeMember = (context: StepContext, id: NodeId, change: () => void): voi
  * Stores a decision of the operator permanently (C3). The runtime applies its effect on nodes, the following ticks that
  * on entries.
  */
-const addDecision = (context: StepContext, { decision, change }: Input<'decision'>): void => {
+const addDecision = (context: StepContext, { decision, changes = [] }: Input<'decision'>): void => {
   if (!context.state.decisions.add(decision)) return
-  context.record(change, decision.issuedAtMs)
+  for (const change of changes) context.record(change, decision.issuedAtMs)
   context.store.push(putDecision(decision))
   if (decision.grant !== undefined) useFeature(context, 'tokens')
   if (decision.team !== undefined) useFeature(context, 'teams')

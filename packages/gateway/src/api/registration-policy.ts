@@ -63,7 +63,9 @@ const admit = (
   const { teams } = asRegistrant(principal)
   if (isBoundToTeams(principal) && !teams.some((team) => team === owner)) {
     const received =
-      owner === undefined ? 'has none; pass its key, in commands as --developer-key' : 'belongs to another one'
+      owner === undefined
+        ? 'has none; use the whole text of `rollcall team token`, or pass its key, in commands as --developer-key'
+        : 'belongs to another one'
     return fail('forbidden', `the token registers only for the team ${teams.join(' or ')}, and this ${received}`)
   }
   if (policy === 'developers' && !listed.some((developer) => developer === owner))

@@ -77,8 +77,21 @@ const BODIES: Readonly<Record<OperationKind, TProperties>> = {
     capability_tags: optional(Type.Array(text(LIMITS.tagCharsMax), { maxItems: LIMITS.boundTagsMax })),
   },
   release_name: { entity_id: EntityId, entity_name: Type.String() },
-  create_service: { ...serviceName, keys: serviceKeys, expire_seconds: expireSeconds },
-  update_service: { ...serviceName, keys: optional(serviceKeys), expire_seconds: expireSeconds },
+  create_service: {
+    ...serviceName,
+    keys: serviceKeys,
+    expire_seconds: expireSeconds,
+    mcp_name: optional(Type.String()),
+    removed_at: optional(Type.Integer()),
+  },
+  update_service: {
+    ...serviceName,
+    keys: optional(serviceKeys),
+    expire_seconds: expireSeconds,
+    mcp_name: optional(Type.String()),
+    revoked_keys: optional(Type.Array(Type.String())),
+    key_ends: optional(serviceKeys),
+  },
   remove_service: serviceName,
 }
 

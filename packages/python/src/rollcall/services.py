@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import os
@@ -25,6 +26,7 @@ Service = dict[str, Any]
 
 PAGE = 1000
 REVOKED_KEYS_MAX = 32
+OVERLAP_SECONDS = 600
 
 
 def instance(
@@ -116,9 +118,11 @@ class Services:
     """The services of a registry. Changes need the key of the developer who owns the service, or a team's token."""
 
     def __init__(self, registries: str | Iterable[str], key: Key | None = None, *, token: Token | None = None) -> None:
-        team = team_key(_text(token))
-        self._is_team = team is not None
-        self._client = Client(registries, key or team, token=token)
+        # A token that cannot be read yet is reported by the requests that need it.
+        with contextlib.suppress(OSError):
+            key = key or team_key(_text(token))
+        self._token = token
+        self._client = Client(registries, key, token=token)
 
     def get(self, service: str, **filters: Any) -> Service:
         """Returns a service, given as name, `handle/name` or id, with its `instances`.
@@ -142,10 +146,10 @@ class Services:
     def create(self, name: str, *, expire_seconds: float | None = None, admin_token: str | None = None) -> str:
         """Creates a service and returns its secret, which no node stores."""
         expiry = {} if expire_seconds is None else {"expire_seconds": expire_seconds}
-        keys = [self._team_key(name)] if self._is_team else []
+        keys = [self._team_key(name)] if team_key(_text(self._token)) else []
         return self._with_new_secret("create-service", name, {**expiry, "keys": keys}, admin_token)
 
-    def rotate(self, name: str, *, overlap_seconds: float = 600) -> str:
+    def rotate(self, name: str, *, overlap_seconds: float = OVERLAP_SECONDS) -> str:
         """Returns a new secret for a service of this key. Instances of earlier secrets end after the overlap."""
         now = time.time()
         service = self.get(self._id(name), limit=1)
@@ -163,6 +167,8 @@ class Services:
             # Other rotations leave this field alone, so one in another partition cannot bring a leaked secret back.
             leaked = [*(key["public_key"] for key in secrets), *service.get("revoked_keys", [])]
             fields["revoked_keys"] = leaked[:REVOKED_KEYS_MAX]
+        elif overlap_seconds < OVERLAP_SECONDS:
+            fields["key_ends"] = earlier
         return self._with_new_secret("update-service", name, fields)
 
     def set_expiry(self, name: str, seconds: float) -> Service:

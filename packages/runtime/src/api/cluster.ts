@@ -1,6 +1,7 @@
 /** Describes this node and the other members, and accepts decisions of the operator. */
 import {
   type Ban,
+  type Change,
   type Clock,
   type Cluster,
   type ClusterView,
@@ -32,7 +33,7 @@ import type { ClusterHealth } from '../replication/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Projection } from '../search/projection.ts'
 import { problemOfDecision } from './decision-problem.ts'
-import { asDecider, changeOf, deedOfDecision } from './deeds.ts'
+import { asDecider, changeOf, deedsOfDecision } from './deeds.ts'
 import { HomeCounts } from './home-counts.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
 import type { Views } from './views.ts'
@@ -129,8 +130,11 @@ export class ClusterService implements Cluster {
     const { peers, clock, state, random } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
-    const change = context && changeOf(deedOfDecision(state, decision.value), asDecider(context), random)
-    return peers.decisions.take(bytes, problemOfDecision(state, decision.value, clock.wallMs()), change)
+    const changes = (): readonly Change[] =>
+      deedsOfDecision(state, decision.value).flatMap(
+        (deed) => (context && changeOf(deed, asDecider(context), random)) ?? [],
+      )
+    return peers.decisions.take(bytes, problemOfDecision(state, decision.value, clock.wallMs()), changes)
   }
 
   developerOfKey(publicKey: Uint8Array): DeveloperId {

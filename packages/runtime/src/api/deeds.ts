@@ -39,19 +39,20 @@ export const deedOnEntity = ({ kind }: Operation, { id, developerId, name }: Ent
   name,
 })
 
-export const deedOfDecision = ({ decisions, entities }: RegistryState, decision: SignedDecision): Deed => {
+/** Returns one for each subject, so that each team finds the end of its own entries. */
+export const deedsOfDecision = ({ decisions, entities }: RegistryState, decision: SignedDecision): readonly Deed[] => {
   const { kind: action, id: subject, subjects, grant, team } = decision
-  if (team !== undefined) return { action, subject, team: team.id, name: team.name }
+  if (team !== undefined) return [{ action, subject, team: team.id, name: team.name }]
   const tokenId = grant === undefined ? decision.tokenId : tokenIdOf(grant.sha256)
   if (tokenId !== undefined) {
     const token = grant ?? decisions.tokens.list().find(({ id }) => id === tokenId)
-    return { action, subject, team: token?.teams[0], detail: `${tokenId} ${token?.note ?? ''}`.trim() }
+    return [{ action, subject, team: token?.teams[0], detail: `${tokenId} ${token?.note ?? ''}`.trim() }]
   }
-  const [first = ''] = subjects
-  if (subjects.length > 1) return { action, subject, name: `${first} and ${subjects.length - 1} more` }
-  const id = parseEntryId(first)
-  if (id !== undefined && isDeveloperId(id)) return { action, subject, team: id, name: id }
-  const entry = id && entities.get(id)?.entry
-  const named = recordIn(entry) ?? serviceIn(entry)
-  return { action, subject, team: named?.developerId, name: named?.name ?? first, detail: named && first }
+  return subjects.map((one) => {
+    const id = parseEntryId(one)
+    if (id !== undefined && isDeveloperId(id)) return { action, subject, team: id, name: id }
+    const entry = id && entities.get(id)?.entry
+    const named = recordIn(entry) ?? serviceIn(entry)
+    return { action, subject, team: named?.developerId, name: named?.name ?? one, detail: named && one }
+  })
 }

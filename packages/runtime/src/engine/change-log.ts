@@ -143,7 +143,9 @@ export class ChangeLog {
     const mark = utf8(filter.registeredBy ?? CHANGE_KIND)
     const rows: Uint8Array[] = []
     let [read, bytes] = [0, 0]
+    let oldest: Uint8Array | undefined
     for await (const [, row] of store.scan('audit', { reverse: true })) {
+      oldest = row
       const isSliceEnd = ++read % SLICE === 0
       if (isSliceEnd) await this.#pause(0)
       if (isSliceEnd && clock.monotonicMs() > endMs) return { rows, isCut: true }
@@ -157,12 +159,22 @@ export class ChangeLog {
       rows.push(row)
       bytes += row.length + 8
     }
-    return { rows, isCut: false }
+    return { rows, isCut: oldest !== undefined && this.#lacksRegistrations(oldest, filter) }
+  }
+
+  /** Returns true if the chain was pruned within the life of the token, whose entries may still run. */
+  #lacksRegistrations(oldest: Uint8Array, { registeredBy, sinceMs }: ChangeFilter): boolean {
+    const link = readLinkRow(oldest)
+    if (registeredBy === undefined || !link.ok || link.value.number === 1) return false
+    const createdAtMs = this.#init.state.decisions.tokens.createdAtMs(registeredBy.replace(/^token:/, ''))
+    return link.value.fact.atMs > Math.max(sinceMs, createdAtMs ?? 0)
   }
 
   #matches({ change, fact }: AuditLink, { team, name, registeredBy }: ChangeFilter): boolean {
     if (change === undefined || (team !== undefined && change.team !== team)) return false
-    if (name !== undefined && !isSameName(change.name ?? '', name)) return false
+    // The removal of a team ends each of its services.
+    const isOfWholeTeam = team !== undefined && change.name === team
+    if (name !== undefined && !isOfWholeTeam && !isSameName(change.name ?? '', name)) return false
     if (registeredBy === undefined) return true
     const id = change.action === 'register' && change.actor.subject === registeredBy && parseEntityId(change.subject)
     return Boolean(id && recordIn(this.#init.state.entities.get(id)?.entry)?.registeredAtMs === fact.changedAtMs)

@@ -69,8 +69,8 @@ export class DecisionExchange {
    *
    * @param problem rejects the decision. Only the holder of the cluster key learns of it.
    */
-  async take(bytes: Uint8Array, problem?: Failure, change?: Change): Promise<Result<SignedDecision>> {
-    const decision = await this.#submit(bytes, problem, change)
+  async take(bytes: Uint8Array, problem?: Failure, changes?: () => readonly Change[]): Promise<Result<SignedDecision>> {
+    const decision = await this.#submit(bytes, problem, changes)
     if (!decision.ok) return decision
     if (this.#init.isFailing()) return NOT_STORED
     await this.#init.settled('both')
@@ -82,7 +82,11 @@ export class DecisionExchange {
     return this.#revoked.has(tokenId) || this.#init.state.decisions.tokens.isRevoked(tokenId)
   }
 
-  async #submit(bytes: Uint8Array, problem?: Failure, change?: Change): Promise<Result<SignedDecision>> {
+  async #submit(
+    bytes: Uint8Array,
+    problem?: Failure,
+    changes?: () => readonly Change[],
+  ): Promise<Result<SignedDecision>> {
     const { state, clusterKey, signatures, submit, settled } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
@@ -97,7 +101,7 @@ export class DecisionExchange {
     // Comes first, because a failing store also fills the queue.
     if (tokenId !== undefined) this.#revoked.add(tokenId)
     if (this.#queued.has(id)) return decision
-    if (!submit({ type: 'decision', decision: decision.value, change })) {
+    if (!submit({ type: 'decision', decision: decision.value, changes: changes?.() })) {
       return fail('storage_unavailable', 'queue full; the decision was not applied, retry later')
     }
     this.#queued.add(id)
