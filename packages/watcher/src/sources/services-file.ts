@@ -44,16 +44,15 @@ export const parseServices = (
 ): readonly Target[] => {
   const place = { folder: dirname(resolve(file)), environment, mayStart }
   const { entries, errorAt } = parseServicesFile(text, file)
-  const teams = new Map<string, string | undefined>()
+  const teams = new Map<string, readonly (string | undefined)[]>()
   return entries.map(({ written, own, path }) => {
     try {
-      let service = parseFileService(written, own, place)
+      const service = parseFileService(written, own, place)
+      const before = teams.get(keyOf(service)) ?? []
       // Two teams may each have a service of one name.
-      if (service.id === '' && service.team && teams.has(keyOf(service)) && teams.get(keyOf(service)) !== service.team)
-        service = parseFileService({ ...written, id: service.team }, own, place)
-      if (teams.has(keyOf(service)))
+      if (before.some((team) => team === undefined || team === (service.team ?? team)))
         throw new ServiceError('name', `${quoteText(service.name)} is listed twice; give each instance its own id`)
-      teams.set(keyOf(service), service.team)
+      teams.set(keyOf(service), [...before, service.team])
       return service
     } catch (error) {
       throw error instanceof ServiceError ? errorAt([...path, error.member], error.message) : error
