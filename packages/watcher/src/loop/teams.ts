@@ -53,7 +53,7 @@ export class Teams {
 
   /** Returns the next team in turn, if there is another. */
   after(access: TeamAccess | undefined): TeamAccess | undefined {
-    const next = this.#all[(this.#all.indexOf(access) + 1) % this.#all.length]
+    const next = this.#all[access === undefined ? 0 : (this.#all.indexOf(access) + 1) % this.#all.length]
     return next === access ? undefined : next
   }
 
