@@ -51,6 +51,7 @@ const SLOW = [
   'packages/simulator/test/zero-resurrections',
   'packages/store-level/test/crash.test.ts',
   'packages/watcher/test/file-limits.test.ts',
+  'packages/watcher/test/local-servers.test.ts',
   'test/bootstrap.test.ts',
   'test/cluster.test.ts',
   'test/python-checks.test.ts',

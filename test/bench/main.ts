@@ -13,6 +13,7 @@ import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import { alerts } from './alerts.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
+import { calls } from './calls.ts'
 import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
 import { failover } from './failover.ts'
@@ -57,6 +58,7 @@ const BENCHES: readonly Bench[] = [
   crowd,
   failover,
   relay,
+  ...calls,
   alerts,
 ]
 

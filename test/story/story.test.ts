@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startWebhook } from '../../packages/alerts/test/nodes/receivers.ts'
+import { editor } from '../../packages/calls/test/nodes/support/servers.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
+import { SMALL_SERVER } from '../../packages/watcher/test/small-pool.ts'
 import { SingleNodeAgent } from '../e2e/support/beating.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
@@ -94,16 +96,17 @@ test('the story', async (t) => {
         id,
         url: `${origin}/mcp/`,
         interval: '500ms',
+        callable: true,
       })),
       { name: 'planner', team: 'support', url: `${others.url}/a2a/planner` },
       { name: 'shop', team: 'payments', url: `${others.url}/shop`, protocol: 'http' },
-      { name: 'files', team: 'support', transport: 'stdio' },
+      { name: 'files', team: 'support', command: SMALL_SERVER[0], args: SMALL_SERVER.slice(1), callable: true },
     ]
     writeFileSync(desk.path('next.yaml'), JSON.stringify({ services }))
     renameSync(desk.path('next.yaml'), desk.path('services.yaml'))
   }
   const watch = (key, host) =>
-    desk.start(['run', '--file', desk.path('services.yaml'), '--key', desk.path(key, 'key.json')], {
+    desk.start(['run', '--start', '--file', desk.path('services.yaml'), '--key', desk.path(key, 'key.json')], {
       ...onHost(host),
       ROLLCALL_TOKEN: `${tokens.watchers},${tokens.helpdesk}`,
     })
@@ -111,7 +114,7 @@ test('the story', async (t) => {
   const wanted = {
     planner: ['healthy', '1 of 1'],
     shop: ['healthy', '1 of 1'],
-    files: ['not_checked', '0 of 2'],
+    files: ['healthy', '2 of 2'],
     weather: ['healthy', '1 of 1'],
   }
   /** Waits until every node says this of the ledger, and the usual of the others. */
@@ -141,16 +144,23 @@ test('the story', async (t) => {
   /** The new program starts to answer only after the watchers have its address. */
   const replace = async (id, description) => {
     const [old, next] = [replicas[id], await serve(description)]
+    const answers = []
     next.failing.add('/mcp/')
     replicas[id] = next
     writeFile()
     await until(30_000, `${id} starts`, async () => {
+      answers.push(await model.call('ledger:tide_1'))
       const { instances } = await nodes[2].ask('/v1/services/ledger')
       const running = instances.filter(({ state }) => state !== 'stopped')
       return running.length === 2 && running.some((one) => one.container === id && one.state === 'starting')
     })
     old.stop()
     next.failing.clear()
+    answers.push(await model.call('ledger:tide_1'))
+    assert.deepEqual(
+      answers.filter(({ isError }) => isError),
+      [],
+    )
     await agree()
   }
 
@@ -186,7 +196,18 @@ test('the story', async (t) => {
     await hears()
   })
 
-  await t.test('3. a deployment alerts nobody, and one that changes a tool alerts once', async () => {
+  const model = await editor(`${cluster.node(2).url}/mcp`, tokens.helpdesk)
+  t.after(() => model.client.close())
+
+  await t.test('2. a model finds a tool and calls it, at another node than the watchers use', async () => {
+    const found = await model.use('find_tools', { query: 'times of high water' })
+    const { id } = JSON.parse(found.content[0].text).tools.find(({ callable }) => callable)
+    assert.match(id, /^payments\/ledger:tide_/)
+    assert.deepEqual(await model.call(id), { content: [] })
+    assert.ok((await model.call('support/files:about')).structuredContent.pid)
+  })
+
+  await t.test('3. a deployment alerts nobody and fails no call, and one that changes a tool alerts once', async () => {
     for (const id of Object.keys(replicas)) await replace(id)
     await hears()
     for (const id of Object.keys(replicas)) await replace(id, 'Returns the tides of next week')
@@ -215,6 +236,7 @@ test('the story', async (t) => {
     '5. a killed watcher is one alert, and the restart of the other changes nothing in routing',
     async () => {
       watchers.first.kill('SIGKILL')
+      wanted.files = ['healthy', '1 of 2']
       await hears(/^Watcher host-a is down: its connection was lost; nobody observes 1 of its 4 services now$/)
       await until(30_000, 'the other team of the watcher', async () => ofSupport.seen.events.length > 0)
       assert.deepEqual([...new Set(ofSupport.seen.events.map(({ type }) => type))], ['watcher.down'])
@@ -305,7 +327,12 @@ test('the story', async (t) => {
     )
   })
 
-  await t.test('8. the operator asks who changed the service, and gets names', async () => {
+  await t.test('8. the operator asks who changed the service and who called it, and gets names', async () => {
+    await until(30_000, 'a call after the restore', async () => !(await model.call('ledger:tide_2')).isError)
+    assert.match(
+      await operator('audit', 'log', '--calls', '--service', 'ledger'),
+      /helpdesk \(token \w+\) called payments\/ledger:tide_2, .* at node-2: ok/,
+    )
     const log = await operator('audit', 'log', '--service', 'payments/ledger', '--since', '1d')
     assert.match(log, /watchers \(token \w+\) created the service payments\/ledger, from 127\.0\.0\.1 at node-0/)
     assert.match(log, /on-call \(token \w+\) muted payments\/ledger for 10 min/)

@@ -11,7 +11,7 @@ import { newState, workshop } from './workshop.mjs'
 export const WORKSHOP = [process.execPath, fileURLToPath(new URL('./workshop.mjs', import.meta.url))]
 
 /** The workshop over HTTP, with sessions or in the revision without them. */
-export const httpWorkshop = async ({ hasSessions = true } = {}) => {
+export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
   const state = { ...newState(), sessions: new Map(), logins: new Set() }
   const inSession = async (request) => {
     const id = request.headers.get('mcp-session-id')
@@ -39,7 +39,7 @@ export const httpWorkshop = async ({ hasSessions = true } = {}) => {
     response.end()
   }
   const http = createServer((request, response) => pass(request, response).catch(() => response.destroy()))
-  await once(http.listen(0, '127.0.0.1'), 'listening')
+  await once(http.listen(port, '127.0.0.1'), 'listening')
   const url = `http://127.0.0.1:${http.address().port}/mcp`
   const release = () => {
     for (const resolve of state.waiting) resolve()

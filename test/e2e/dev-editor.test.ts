@@ -1,0 +1,62 @@
+/** The whole way from the file of an editor to a call, with one command. */
+import assert from 'node:assert/strict'
+import { mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { editor, httpWorkshop, isRunning } from '../../packages/calls/test/nodes/support/servers.ts'
+import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { SMALL_SERVER } from '../../packages/watcher/test/small-pool.ts'
+import { freePort } from './support/free-port.ts'
+import { until } from './support/wait.ts'
+
+test('dev --import --start prints an entry that calls all servers, keeps it valid, and writes no secret', (t) =>
+  atBuiltDesk(async (desk) => {
+    const remote = await httpWorkshop({ hasSessions: false })
+    t.after(remote.close)
+    const [command, script] = SMALL_SERVER
+    const servers = {
+      files: { command, args: [script, 'hush'], env: { KEY: 'hush-0123456789' }, disabledTools: ['erase'] },
+      ledger: { url: remote.url, headers: { Authorization: 'Bearer hush' } },
+    }
+    mkdirSync(desk.path('.vscode'))
+    const ports = ['--http-port', `${await freePort()}`, '--mesh-port', `${await freePort()}`]
+    for (const isFirst of [true, false]) {
+      writeFileSync(desk.path('.vscode/mcp.json'), JSON.stringify({ servers }))
+      const dev = desk.start([
+        'dev',
+        '--import',
+        desk.path('.vscode/mcp.json'),
+        '--start',
+        '--nodes',
+        '1',
+        '--data',
+        desk.path('dev'),
+        ...ports,
+      ])
+      let pid = 0
+      try {
+        await dev.printed(/Press Ctrl-C/, 120_000)
+        servers.all ??= JSON.parse(/"rollcall": (.*)/.exec(dev.stdout)[1])
+        assert.equal(/all: left out, because it is rollcall itself/.test(dev.stderr), !isFirst)
+        const { call, text, use, client } = await editor(servers.all.url, servers.all.headers.Authorization.slice(7))
+        await until(60_000, 'the remote server', async () => (await text('dev/ledger:echo', { text: 'hi' })) === 'hi')
+        const { value } = await until(
+          60_000,
+          'the local one',
+          async () => (await call('files:about')).structuredContent,
+        )
+        pid = value.pid
+        assert.deepEqual(value, { pid, args: ['hush'], key: 'hush-0123456789', cwd: realpathSync(desk.home) })
+        assert.match(await text('files:erase'), /does not offer/)
+        assert.equal((await use('describe_tool', { id: 'files:about' })).structuredContent.tool.description, 'Uses …')
+        await client.close()
+      } finally {
+        dev.kill('SIGTERM')
+        await dev.ended
+      }
+      assert.equal(isRunning(pid), false)
+      for (const file of readdirSync(desk.path('dev'), { recursive: true, withFileTypes: true }))
+        if (file.isFile()) assert.ok(!readFileSync(join(file.parentPath, file.name)).includes('hush'), file.name)
+    }
+    assert.deepEqual([...remote.logins], ['Bearer hush'])
+  }))
