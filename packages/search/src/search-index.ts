@@ -6,23 +6,16 @@ import { DIMENSIONS, EQUAL, WordVectors } from './meaning/word-vectors.ts'
 import { type Cursor, decodeCursor, encodeCursor, markOf } from './query/cursor.ts'
 import { Evaluator } from './query/evaluator.ts'
 import { type Filter, filterOf, type Plan } from './query/plan.ts'
+import { planOf } from './query/planner.ts'
 import type { SearchHit, SearchProblem, SearchQuery, SearchResult } from './query/query.ts'
-import { marksOf, type QueryTerms, queryTerms, weighted, weightsOf, wordsOf } from './query/query-terms.ts'
+import { marksOf, type QueryTerms, queryTerms, weightsOf, wordsOf } from './query/query-terms.ts'
 import { type QueryText, readQueryText } from './query/query-text.ts'
 import type { Candidate, NameDocument } from './ranking/candidate.ts'
-import { ALL_FIELDS, NAMING_FIELDS } from './ranking/fields.ts'
 import { type Best, fitsWell } from './ranking/fit.ts'
 import { FRONT_MAX, Front } from './ranking/front.ts'
 import { Ranking } from './ranking/ranking.ts'
-import {
-  distanceOf,
-  NO_YARDSTICK,
-  SIMILAR,
-  SIMILAR_BY_PARTS,
-  similarityScale,
-  type Yardstick,
-} from './ranking/relevance.ts'
-import { EXACT_SCORE, freshness, SAME_NAME_IMPACT, shownScore } from './ranking/score.ts'
+import { distanceOf, NO_YARDSTICK, similarityScale, type Yardstick } from './ranking/relevance.ts'
+import { EXACT_SCORE, freshness, shownScore } from './ranking/score.ts'
 import { ServiceGroups } from './ranking/services.ts'
 import { dayOf } from './ranking/standing.ts'
 import { Collection } from './storage/collection.ts'
@@ -33,9 +26,10 @@ import type { SavedDocuments, SavedPart, SavedTerms } from './storage/saved.ts'
 import type { Shard } from './storage/shard.ts'
 import type { OnTerm } from './storage/term-table.ts'
 import { type CharBudget, matchedWords, newCharBudget } from './text/highlight.ts'
-import { fqanTerm, nameTerm } from './text/terms.ts'
+import { fqanTerm } from './text/terms.ts'
 import type { MatchedTool } from './tools/reading.ts'
 import type { IndexedList } from './tools/tool-index.ts'
+import { searchTools, type ToolQuery, type ToolResult } from './tools/tool-search.ts'
 
 /** Maximum number of documents that are compared by meaning because of the distance in a cursor. Takes about a millisecond. */
 const COMPARED_MAX = 10_000
@@ -201,7 +195,12 @@ export class SearchIndex {
       front,
     })
     const weights = read?.weights ?? weightsOf(this.#collection, terms)
-    const plan = this.#plan(query, text, { terms, weights, day: read?.day ?? dayOf(query.nowMs) })
+    const plan = planOf(query, text, {
+      terms,
+      weights,
+      vectors: this.#wordVectors,
+      day: read?.day ?? dayOf(query.nowMs),
+    })
     if (exact !== undefined) this.#rankExact(exact, filterOf(query, true), ranking)
     const { yardstick, best } =
       exact === undefined
@@ -231,6 +230,11 @@ export class SearchIndex {
     return isWeak ? { weak: true, ...page } : page
   }
 
+  /** Returns the single tools of active documents that match the text. */
+  searchTools(query: ToolQuery): ToolResult {
+    return searchTools(this.#collection, this.#wordVectors, query)
+  }
+
   /** A first hit with all words fits, also if they have little weight in its long texts. */
   #fits(best: Best, ranking: Ranking, words: QueryTerms['variants'], weights: readonly number[]): boolean {
     const collection = this.#collection
@@ -241,29 +245,6 @@ export class SearchIndex {
       first !== undefined &&
       words.every((variants) => variants.some(({ term }) => collection.holds(first.document, term)))
     )
-  }
-
-  #plan(
-    query: SearchQuery,
-    text: QueryText,
-    { terms, weights, day }: { readonly terms: QueryTerms; readonly weights: readonly number[]; readonly day: number },
-  ): Plan {
-    const { words, skills } = weighted(terms, weights)
-    const sum = words.reduce((total, { weight }) => total + weight, 0)
-    const isKnown = text.kind === 'words' && text.words.some((word) => this.#wordVectors?.knows(word))
-    // The weights are those of the first page: its words count even if no document has them anymore.
-    const isFound = weights.slice(0, weights.length - terms.skills).some((weight) => weight > 0)
-    const isCompared = text.kind === 'words' && (isKnown || isFound)
-    return {
-      filter: filterOf(query, false),
-      words: text.kind === 'browse' ? undefined : words,
-      fields: text.kind === 'words' && text.hasOnlyStopWords ? NAMING_FIELDS : ALL_FIELDS,
-      meaning: isCompared ? this.#wordVectors?.embed([query.text]) : undefined,
-      similarEnough: isKnown ? SIMILAR : SIMILAR_BY_PARTS,
-      name: { term: nameTerm(query.text), weight: sum * SAME_NAME_IMPACT },
-      day,
-      skills,
-    }
   }
 
   /** Offers all matches to the ranking. Returns the yardstick of the cursor, or else that of the documents. */

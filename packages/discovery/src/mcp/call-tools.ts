@@ -1,12 +1,21 @@
 /** Tools with which a language model finds and calls the tools of others. Their list is fixed, because clients keep it. */
 import type { CallToolResult, McpServer, ServerContext } from '@modelcontextprotocol/server'
-import type { ToolCall, Tools } from '@rollcall/module'
-import { type CallProgress, fail, isJsonObject, type Json, parseJsonObject } from '@rollcall/protocol'
+import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type ToolCall, type Tools } from '@rollcall/module'
+import { type CallProgress, fail, isJsonObject, type Json, LIMITS, parseJsonObject } from '@rollcall/protocol'
 import { z } from 'zod'
 import { resultOf } from './result.ts'
 
 export type ToolCaller = Pick<ToolCall, 'caller' | 'address' | 'signal' | 'tag'>
 
+const FindInput = z.object({
+  query: z
+    .string()
+    .max(LIMITS.queryCharsMax)
+    .describe('One step of the task, in plain words. Empty lists the tools.')
+    .default(''),
+  limit: z.number().int().min(1).max(FOUND_TOOLS_MAX).default(FOUND_TOOLS_DEFAULT),
+  service: z.string().max(1_500).optional().describe('Returns only tools of this service, such as payments/ledger.'),
+})
 const Id = z.string().max(1_500).describe('An id from find_tools, such as payments/ledger:list_invoices.')
 const DescribeInput = z.object({ id: Id })
 /** Strict, because arguments that a model puts beside the id would otherwise be dropped in silence. */
@@ -28,6 +37,21 @@ export const addCallTools = (server: McpServer, tools: Tools, asker: ToolCaller)
       const result = await tools.call({ ...asker, id, arguments: values, onlyReads, onProgress: progressTo(context) })
       return result.ok ? (result.value as CallToolResult) : resultOf(result)
     }
+  server.registerTool(
+    'find_tools',
+    {
+      title: 'Find tools',
+      description:
+        'Finds tools for a task among all servers that run now, best first. Pass the id of a callable one to call_tool or read_tool. describe_tool has the arguments that a signature omits (…). weak: true means that no tool fits well.',
+      inputSchema: FindInput,
+      annotations: { readOnlyHint: true },
+    },
+    (query) => {
+      // Structured content would put the answer into the context of a model twice.
+      const { structuredContent: _, ...result } = resultOf(tools.find(query, asker.caller))
+      return result
+    },
+  )
   server.registerTool(
     'describe_tool',
     {

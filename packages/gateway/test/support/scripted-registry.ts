@@ -187,6 +187,7 @@ export class ScriptedRegistry implements Registry {
   }
 
   readonly search: Search = {
+    tools: () => ok({ matches: [], isWeak: false, isPartial: false }),
     filter: () => ok({ version: '1', bitCount: 8, hashCount: 1, bytes: new Uint8Array(1) }),
     query: async (request) => {
       this.searches.push(request)

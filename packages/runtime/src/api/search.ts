@@ -7,6 +7,8 @@ import type {
   Search,
   SearchAnswer,
   SearchAnswerHit,
+  ToolMatches,
+  ToolSearch,
 } from '@rollcall/core'
 import {
   fail,
@@ -85,6 +87,17 @@ export class SearchService implements Search {
       ...(statistics === undefined ? {} : { statistics: { isNamed: isLookup, ...statistics } }),
       asOfMs: Math.round(nowMs),
     })
+  }
+
+  tools(request: ToolSearch): Result<ToolMatches> {
+    const { clock, metrics, projection, readiness } = this.#init
+    const rejected = readiness.rejectsReads()
+    if (rejected !== undefined) return rejected
+    if (!projection.isBuilt) return fail('node_not_ready', INDEX_INCOMPLETE)
+    const startedMs = clock.monotonicMs()
+    const { matches, isWeak } = projection.index.searchTools(request)
+    metrics.observe('search_seconds', (clock.monotonicMs() - startedMs) / 1000)
+    return ok({ matches, isWeak, isPartial: projection.index.hasUnreadTools })
   }
 
   filter(known: readonly string[]): Result<FilterVersion> {

@@ -66,10 +66,17 @@ export const marksOf = (terms: QueryTerms, weights: readonly number[]): readonly
 ]
 
 /** The weight of each word by the number of documents that hold one of its variants; 0 if none does, or if too many are rarer. */
-export const weightsOf = (collection: Collection, { variants, skills }: QueryTerms): number[] => {
-  const total = collection.textCount
+export const weightsOf = (collection: Collection, terms: QueryTerms): number[] =>
+  weightsAmong(collection.textCount, (term) => collection.vocabulary.count(term), terms)
+
+/** The same among `total` texts, of which `countOf` hold a term. */
+export const weightsAmong = (
+  total: number,
+  countOf: (term: string) => number,
+  { variants, skills }: QueryTerms,
+): number[] => {
   const weights = variants.map((found) => {
-    const count = found.reduce((sum, { term }) => sum + collection.vocabulary.count(term), 0)
+    const count = found.reduce((sum, { term }) => sum + countOf(term), 0)
     return count === 0 ? 0 : wordWeight(Math.min(count, total), total)
   })
   const ofText = weights.slice(0, weights.length - skills).flatMap((weight, at) => (weight > 0 ? { weight, at } : []))

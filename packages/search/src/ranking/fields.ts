@@ -31,8 +31,10 @@ const labels = (values: readonly string[], max: number): readonly string[] => {
   return values.slice(0, max).map((value) => value.slice(0, LABEL_CHARS_MAX))
 }
 
+export const NAME_FIELD = 1
+
 export const FIELDS: readonly Field[] = [
-  { bit: 1, weight: 5, typicalWords: 3, values: (it) => [it.name] },
+  { bit: NAME_FIELD, weight: 5, typicalWords: 3, values: (it) => [it.name] },
   { bit: 2, weight: 3, typicalWords: 6, values: (it) => labels(it.tags, TAGS_MAX) },
   { bit: 4, weight: 2, typicalWords: 2, values: (it) => labels([it.category], 1) },
   { bit: 8, weight: 2, typicalWords: 12, values: (it) => it.capabilityWords },

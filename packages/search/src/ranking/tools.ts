@@ -3,13 +3,15 @@
  * nearer.
  */
 import { EQUAL } from '../meaning/word-vectors.ts'
-import { impactOf, type Weighting } from './fields.ts'
+import { IMPACT_MAX, impactOf, type Weighting } from './fields.ts'
 
 export const TOOL_NAME: Weighting = { weight: 2, typicalWords: 3 }
 /** Also the title. */
 export const TOOL_TAGS: Weighting = { weight: 2, typicalWords: 6 }
 /** Description and examples. */
 export const TOOL_TEXT: Weighting = { weight: 1, typicalWords: 20 }
+/** Impact that a word in the name of an entity has for each of its tools: a little more than in a description. */
+export const SERVICE_NAME_IMPACT: number = Math.round(0.6 * IMPACT_MAX)
 
 const TYPICAL_TOOLS = 5
 /** Losses for each factor of e in the number of tools. The best of many random scores grows about so. */

@@ -38,6 +38,16 @@ export class ToolColumns {
     return this.#parts.reduce((count, { terms }) => count + terms.size, 0)
   }
 
+  /** Count of the numbers in use. */
+  get size(): number {
+    return this.#end - this.#free.length
+  }
+
+  /** Returns how many of them have the term. */
+  count(term: string): number {
+    return this.#parts.reduce((count, { terms }) => count + (terms.postings(term)?.length ?? 0), 0)
+  }
+
   /** Returns an unused number. */
   add(vector?: Int8Array): number {
     const number = this.#free.pop() ?? this.#end++

@@ -130,7 +130,7 @@ export class ToolIndex {
       this.columns.score(plan.skills)
       for (const list of this.#lists.values()) list.skills = this.#wordsOf(list)
     }
-    this.#scoreTools(plan)
+    this.scoreTools(plan)
     for (const list of this.#lists.values()) {
       if (!hasSkills) list.skills = 0
       list.words = this.#wordsOf(list)
@@ -141,7 +141,7 @@ export class ToolIndex {
   /** Returns the tools that fit the text best, best first. Independent of their order in the list, as the hash is. */
   matched(list: IndexedList, plan: Plan): readonly MatchedTool[] {
     if (!list.isSearched || plan.words === undefined) return []
-    if (this.#scored !== plan) this.#scoreTools(plan)
+    if (this.#scored !== plan) this.scoreTools(plan)
     const by = { words: this.#bestSum(list), distance: 0, unlike: 0, alike: EQUAL }
     const scores = list.numbers.map((number) => {
       const sum = this.columns.sums[number] as number
@@ -167,7 +167,8 @@ export class ToolIndex {
     return (term) => listImpact(columns.impact(term, list.whole), columns.impact(term, best), list.numbers.length)
   }
 
-  #scoreTools(plan: Plan): void {
+  /** Sets the scores in the columns. */
+  scoreTools(plan: Plan): void {
     this.columns.score(termsOf(plan), plan.meaning)
     this.#scored = plan
   }

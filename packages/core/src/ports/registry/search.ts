@@ -4,8 +4,34 @@ import type { EntityView } from './entities.ts'
 
 export interface Search {
   query(request: SearchRequest): Promise<Result<SearchAnswer>>
+  /** Ranks the single tools of active entities. */
+  tools(request: ToolSearch): Result<ToolMatches>
   /** Returns the bloom filter of all entities (F2). `known`: versions that the caller has. */
   filter(known: readonly string[]): Result<FilterVersion>
+}
+
+export interface ToolSearch {
+  /** If it is empty, all tools match equally. */
+  readonly text: string
+  /** Default: all entities. */
+  readonly among?: ReadonlySet<EntityId> | undefined
+}
+
+export interface ToolMatches {
+  /** Best first. Reading few is cheaper than reading all. */
+  readonly matches: Iterable<ToolMatch>
+  /** No tool fits the text well. */
+  readonly isWeak: boolean
+  /** The node has not yet indexed all tools. */
+  readonly isPartial: boolean
+}
+
+export interface ToolMatch {
+  readonly name: string
+  /** Above 0, comparable within one search. */
+  readonly score: number
+  /** Entities of any service that have the tool with this score, in no order. Tools of one list share the array. */
+  readonly entityIds: readonly EntityId[]
 }
 
 /** The bytes are valid until the next call. */

@@ -1,0 +1,51 @@
+/** Finds the lists of tools that active documents offer. Replicas share an offer, so that their tools are ranked once. */
+import type { EntityId } from '@rollcall/protocol'
+import { NAME_FIELD } from '../ranking/fields.ts'
+import type { Collection } from '../storage/collection.ts'
+import { payloadOf, slotOf } from '../storage/posting-lists.ts'
+import type { Shard } from '../storage/shard.ts'
+import type { IndexedList } from './tool-index.ts'
+
+export interface Offer {
+  readonly list: IndexedList
+  /** Terms of the query that the names of the documents have. */
+  readonly named: readonly string[]
+  readonly ids: EntityId[]
+}
+
+const NONE: readonly string[] = []
+
+export const offersIn = (
+  { shards }: Collection,
+  terms: ReadonlySet<string>,
+  among: ReadonlySet<EntityId> | undefined,
+): readonly Offer[] => {
+  const offers = new Map<IndexedList | string, Offer>()
+  for (const shard of shards) {
+    if (shard.lists.size === 0) continue
+    const names = termsInNames(shard, terms)
+    shard.lists.forEach((list, slot) => {
+      const id = shard.document(slot)?.id
+      if (id === undefined || !list.isSearched || !shard.isActive(slot) || among?.has(id) === false) return
+      const named = names.get(slot) ?? NONE
+      const key = named === NONE ? list : `${list.whole} ${named}`
+      const offer = offers.get(key)
+      if (offer === undefined) offers.set(key, { list, named, ids: [id] })
+      else offer.ids.push(id)
+    })
+  }
+  return [...offers.values()]
+}
+
+/** By slot, for the documents with tools. */
+const termsInNames = (shard: Shard, terms: ReadonlySet<string>): ReadonlyMap<number, readonly string[]> => {
+  const names = new Map<number, readonly string[]>()
+  for (const term of terms) {
+    for (const posting of shard.terms.postings(term) ?? []) {
+      const slot = slotOf(posting)
+      if ((payloadOf(posting) & NAME_FIELD) !== 0 && shard.lists.has(slot))
+        names.set(slot, [...(names.get(slot) ?? NONE), term])
+    }
+  }
+  return names
+}
