@@ -27,7 +27,8 @@ test('the commands of the README work in a row beside the demo, and leave every 
     '/mcp': newServer('tides').route,
     '/editor': newServer('editor').route,
   })
-  const [dev = '', ...commands] = COMMANDS
+  // The second one replaces the first, and dev-editor.test.ts runs it.
+  const [dev = '', , ...commands] = COMMANDS
   const demo = machine.startShell(`exec ${dev} --http-port ${port} --mesh-port ${port + 3}`)
   t.after(async () => {
     demo.kill('SIGINT')
@@ -61,7 +62,7 @@ test('the commands of the README work in a row beside the demo, and leave every 
       await until(WAIT_MS, `one more service after ${line}`, async () => run.hasEnded || (await healthy()) > before)
       assert.ok(!run.hasEnded, `${line}: ${run.stderr}`)
     }
-    if (line.includes(' search ')) assert.match(printed, /^weather /m)
+    if (line.includes(' search ')) assert.match(printed, line.includes('--tools') ? /inventory:check_stock/ : /^weather /m)
   }
 
   assert.equal(printed, 'fine')

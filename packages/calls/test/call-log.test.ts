@@ -7,14 +7,14 @@ import { CallLog } from '../src/log/call-log.ts'
 const CALL = { subject: 'token:1', note: '', address: '', team: '', service: 'ledger' }
 const toolsIn = async (log) => (await log.find({ sinceMs: 0, limit: 10 })).lines.map(({ tool }) => tool)
 
-const newHost = () => ({
-  clock: new ManualClock(),
-  rows: rowsOf(new MemoryStore(), 'calls'),
-  log: { warn: assert.fail },
-})
+const newHost = async () => {
+  const store = new MemoryStore()
+  await store.open()
+  return { clock: new ManualClock(), rows: rowsOf(store, 'calls'), log: { warn: assert.fail } }
+}
 
 test('a call that was running at a crash stays in the log, and later lines follow it', async () => {
-  const host = newHost()
+  const host = await newHost()
   const crashed = await CallLog.open(host)
   crashed.begin({ ...CALL, tool: 'first' })
   await host.clock.advanceAsync(200)
@@ -28,7 +28,7 @@ test('a call that was running at a crash stays in the log, and later lines follo
 })
 
 test('R11: the log is bounded by size and by age', async () => {
-  const host = newHost()
+  const host = await newHost()
   const log = await CallLog.open(host, 2)
   for (const tool of ['a', 'b', 'c']) log.begin({ ...CALL, tool })
   await host.clock.advanceAsync(60_000)
