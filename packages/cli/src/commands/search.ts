@@ -10,6 +10,7 @@ import { EXIT } from '../program/failure.ts'
 import { collect, count, typeOption } from '../program/options.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll } from '../remote/ask-all.ts'
+import { searchTools } from './search-tools.ts'
 
 interface Options extends WatchOptions {
   readonly status?: Status | 'any'
@@ -21,6 +22,7 @@ interface Options extends WatchOptions {
   readonly service?: string
   readonly name?: string
   readonly tool?: string
+  readonly tools?: boolean
   readonly links?: boolean
   readonly federated?: boolean
   readonly instances?: boolean
@@ -34,6 +36,7 @@ interface Options extends WatchOptions {
 const LIMIT = 20
 const LISTED_MAX = 1_000
 const TOOL_CHARS_MAX = 64
+const TOOL_OPTIONS: readonly string[] = ['service', 'limit']
 const STATUSES: readonly string[] = ['active', 'inactive', 'any']
 
 /** `rollcall search`: finds entities by words and filters. Lists them if no words are given. */
@@ -62,6 +65,10 @@ export const search = (command: Command) => {
     .addOption(new Option('--group', 'show a service once also with --json and --quiet').conflicts('instances'))
     .option('--limit <n>', 'maximum number of results', count, LIMIT)
     .option('--all-nodes', 'query every node and compare the results')
+  const ofEntities = command.options.map((one) => one.attributeName()).filter((name) => !TOOL_OPTIONS.includes(name))
+  command.addOption(
+    new Option('--tools', 'find single tools of running services: 5, or up to 50 with --limit').conflicts(ofEntities),
+  )
   withWatchOption(command)
   return (context: Context, words: readonly string[], options: Options): Promise<number> => {
     const {
@@ -77,6 +84,10 @@ export const search = (command: Command) => {
       type,
       limit,
     } = options
+    if (options.tools === true) {
+      const asked = { words, service, limit: command.getOptionValueSource('limit') === 'default' ? undefined : limit }
+      return printAnswer(context, options, (signal) => searchTools(context, asked, signal))
+    }
     // Programs that read the output expect every entity.
     const isGrouped = options.group ?? !(options.instances === true || context.json || context.quiet)
     const query: SearchQuery = {

@@ -1,0 +1,41 @@
+/** `rollcall search --tools`: finds single tools instead of their servers. */
+import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import type { Answer } from '../remote/answer.ts'
+
+interface ToolSearch {
+  readonly words: readonly string[]
+  /** Default: that of the node. */
+  readonly limit: number | undefined
+  readonly service: string | undefined
+}
+
+export const searchTools = async (
+  context: Context,
+  { words, limit, service }: ToolSearch,
+  signal: AbortSignal,
+): Promise<Answer> => {
+  const query = new URLSearchParams({
+    q: words.join(' '),
+    ...(limit !== undefined && { limit: String(limit) }),
+    ...(service !== undefined && { service }),
+  })
+  const json = await context.progress('searching', context.client().read(`/v1/tools?${query}`, { signal }))
+  const tools = Array.isArray(json.tools) ? json.tools.filter(isJsonObject) : []
+  if (json.complete === false) context.warn('results may be incomplete; the node is still indexing tools')
+  return {
+    exit: EXIT.ok,
+    json,
+    quiet: tools.map(({ id }) => String(id)),
+    human: tools.length === 0 ? ['no results'] : tools.flatMap((tool) => linesOf(context, tool)),
+    notes: typeof json.note === 'string' ? [json.note] : [],
+  }
+}
+
+/** A table of these texts would be wider than a terminal. */
+const linesOf = ({ style }: Context, { id, signature, summary, callable, read_only }: JsonObject): string[] => [
+  `${style.bold(String(id))}  ${callable ? 'callable' : 'not callable'}${read_only ? ', read-only' : ''}`,
+  `  ${signature}`,
+  ...(summary ? [`  ${summary}`] : []),
+]
