@@ -2,6 +2,7 @@
 import { basename } from 'node:path'
 import { type Entity, type EntityFields, RollcallError } from '@rollcall/client'
 import { cutText, type EntityId, entityIdOf, isJsonObject, LIMITS } from '@rollcall/protocol'
+import { summaryOfInstructions } from '../probes/fields.ts'
 import type { Self, Target } from '../target.ts'
 import { type Described, withOwners } from './description.ts'
 import type { RecordRules } from './record-writer.ts'
@@ -63,7 +64,10 @@ export class OwnRecord implements RecordRules {
     const { name: _, summary, version, capability_summary: protocols, ...rest } = detected
     if (held === undefined) return rest
     const isOwners = (text: string | null | undefined): boolean => Boolean(text) && !this.#texts.includes(text ?? '')
-    const isFromInstructions = held.summary === cutText(held.instructions ?? '', LIMITS.summaryCharsMax)
+    const instructions = held.instructions ?? ''
+    // Earlier releases write the whole instructions as the summary.
+    const derived = [summaryOfInstructions(instructions), cutText(instructions, LIMITS.summaryCharsMax)]
+    const isFromInstructions = derived.includes(held.summary ?? '')
     const capabilities = held.capability_summary ?? {}
     return {
       ...rest,

@@ -1,13 +1,17 @@
 import type { EntityFields } from '@rollcall/client'
-import { cutText, FIELDS, LIMITS } from '@rollcall/protocol'
+import { cutText, FIELDS, firstSentence, LIMITS } from '@rollcall/protocol'
 import type { Detection } from './types.ts'
+
+const SENTENCE_CHARS_MAX = 200
+
+export const summaryOfInstructions = (instructions: string): string => firstSentence(instructions, SENTENCE_CHARS_MAX)
 
 /** Returns the fields of a record for what was detected. Omits what is unknown, so that the record keeps it. */
 export const detectedFields = (detection: Detection): EntityFields => {
   const { kind, transport, description, version, instructions, tools } = detection
   const name = cutText(detection.name?.replace(/[\s\p{Cc}]+/gu, ' ').trim() ?? '', LIMITS.nameCharsMax)
   // Most MCP servers describe themselves only in their instructions.
-  const summary = description ?? instructions
+  const summary = description ?? (instructions && summaryOfInstructions(instructions))
   return {
     ...(FIELDS.name.type.problem(name, 'name') === undefined && { name }),
     ...(summary !== undefined && { summary: cutText(summary, LIMITS.summaryCharsMax) }),
