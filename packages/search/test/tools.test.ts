@@ -189,3 +189,33 @@ test('X4: a name in camel case asks the links that have either form of it, and s
   // An index that was saved without the second form differs in its sample, and is built again.
   assert.match(JSON.stringify(new SearchIndex().sample()), /n:weather bot httpserver/)
 })
+
+const ISSUES = [{ name: 'create_issue' }, { name: 'close_issue' }, { name: 'fork' }]
+const singles = (index: SearchIndex, text: string, among?: Set<string>) =>
+  [...index.searchTools({ text, among }).matches].map(({ name, entityIds }) => [name, ...entityIds.toSorted()])
+
+test('single tools are ranked once for all active documents that have them', () => {
+  const index = indexOf([1, 2, 3].map((n) => withTools(n, ISSUES)))
+  index.setStatus(idOf(3), 'inactive', 0)
+  const ids = [idOf(1), idOf(2)].sort()
+  assert.deepEqual(singles(index, 'create issue'), [
+    ['create_issue', ...ids],
+    ['close_issue', ...ids],
+  ])
+  assert.deepEqual(singles(index, 'fork', new Set([idOf(2)])), [['fork', idOf(2)]])
+})
+
+test('the name of a document raises its single tools', () => {
+  const index = indexOf([withTools(1, ISSUES, { name: 'github' }), withTools(2, ISSUES, { name: 'jira' })])
+  assert.deepEqual(singles(index, 'github create issue')[0], ['create_issue', idOf(1)])
+  assert.deepEqual(singles(index, 'jira create issue')[0], ['create_issue', idOf(2)])
+})
+
+test('F1h: a search for single tools is weak if only a small part of the text is found', () => {
+  const index = indexOf([withTools(1, ISSUES)])
+  const texts = ['polish an antique silver dinner fork', 'violin', 'issue', '']
+  assert.deepEqual(
+    texts.map((text) => index.searchTools({ text }).isWeak),
+    [true, true, false, false],
+  )
+})

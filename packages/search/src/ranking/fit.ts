@@ -10,19 +10,25 @@ export interface Best {
   readonly similarity: number | undefined
 }
 
-const WORDS_SHARE = 0.5
-const FIT_MIN = 0.35
-/** The nearest of more documents is nearer by chance. The minimum rises by this for each factor of e, up to `DOCUMENTS_MAX`. */
-const CHANCE = 0.03
+/** Fitted as docs/search.md describes. A single tool has fewer words than an entity with all its tools. */
+const FIT_MIN = { entities: 0.33, tools: 0.27 } as const
+/** The nearest of more documents is nearer by chance. The minimum rises by this for each factor of e, within the fitted sizes. */
+const CHANCE = 0.07
+const DOCUMENTS_MIN = { entities: 12, tools: 44 } as const
 const DOCUMENTS_MAX = 10_000
 
 /** `weights`: of the words of the text. Those that no document has are 0, and count as the rarest. */
-export const fitsWell = ({ words, similarity }: Best, weights: readonly number[], documents: number): boolean => {
+export const fitsWell = (
+  { words, similarity }: Best,
+  weights: readonly number[],
+  documents: number,
+  of: keyof typeof FIT_MIN = 'entities',
+): boolean => {
   if (weights.length === 0 || documents === 0) return false
   const rarest = wordWeight(1, documents)
   // Less than the sum, because no document has all words of a long text.
   const asked = Math.sqrt(weights.reduce((sum, weight) => sum + (weight || rarest) ** 2, 0))
   const covered = words / IMPACT_MAX / asked
-  const fit = (similarity === undefined ? covered : similarity / EQUAL) + WORDS_SHARE * covered
-  return fit >= FIT_MIN + CHANCE * Math.log(Math.min(documents, DOCUMENTS_MAX))
+  const fit = (similarity === undefined ? covered : similarity / EQUAL) + covered
+  return fit >= FIT_MIN[of] + CHANCE * Math.log(Math.min(Math.max(documents, DOCUMENTS_MIN[of]), DOCUMENTS_MAX))
 }

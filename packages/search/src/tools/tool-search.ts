@@ -46,5 +46,5 @@ export const searchTools = (collection: Collection, vectors: WordVectors | undef
     .every((variants) =>
       variants.some(({ term }) => columns.has(term, first.number) || first.offer.named.includes(term)),
     )
-  return { matches, isWeak: !(fitsWell(matches.best, weights.slice(0, count), columns.size) || hasAllWords) }
+  return { matches, isWeak: !(fitsWell(matches.best, weights.slice(0, count), columns.size, 'tools') || hasAllWords) }
 }
