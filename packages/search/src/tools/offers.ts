@@ -1,5 +1,6 @@
 /** Finds the lists of tools that active documents offer. Replicas share an offer, so that their tools are ranked once. */
 import type { EntityId } from '@rollcall/protocol'
+import type { SearchDocument } from '../document.ts'
 import { NAME_FIELD } from '../ranking/fields.ts'
 import type { Collection } from '../storage/collection.ts'
 import { payloadOf, slotOf } from '../storage/posting-lists.ts'
@@ -10,7 +11,14 @@ export interface Offer {
   readonly list: IndexedList
   /** Terms of the query that the names of the documents have. */
   readonly named: readonly string[]
-  readonly ids: EntityId[]
+  readonly documents: SearchDocument[]
+  ids: readonly EntityId[] | undefined
+}
+
+/** Ids are read on demand, because few offers have one of the best tools. */
+export const idsOf = (offer: Offer): readonly EntityId[] => {
+  offer.ids ??= offer.documents.map(({ id }) => id)
+  return offer.ids
 }
 
 const NONE: readonly string[] = []
@@ -20,18 +28,18 @@ export const offersIn = (
   terms: ReadonlySet<string>,
   among: ReadonlySet<EntityId> | undefined,
 ): readonly Offer[] => {
-  const offers = new Map<IndexedList | string, Offer>()
+  const offers = new Map<number | string, Offer>()
   for (const shard of shards) {
     if (shard.lists.size === 0) continue
     const names = termsInNames(shard, terms)
     shard.lists.forEach((list, slot) => {
-      const id = shard.document(slot)?.id
-      if (id === undefined || !list.isSearched || !shard.isActive(slot) || among?.has(id) === false) return
+      const document = shard.document(slot) as SearchDocument
+      if (!list.isSearched || !shard.isActive(slot) || among?.has(document.id) === false) return
       const named = names.get(slot) ?? NONE
-      const key = named === NONE ? list : `${list.whole} ${named}`
+      const key = named === NONE ? list.whole : `${list.whole} ${named}`
       const offer = offers.get(key)
-      if (offer === undefined) offers.set(key, { list, named, ids: [id] })
-      else offer.ids.push(id)
+      if (offer === undefined) offers.set(key, { list, named, documents: [document], ids: undefined })
+      else offer.documents.push(document)
     })
   }
   return [...offers.values()]

@@ -38,7 +38,7 @@ export const searchTools = (collection: Collection, vectors: WordVectors | undef
   tools.scoreTools(plan)
   const matches = new ToolRanking(offers, columns, plan)
   if (text.kind !== 'words') return { matches, isWeak: text.kind === 'id' }
-  const [first] = matches
+  const first = matches.first()
   if (first === undefined) return { matches, isWeak: true }
   const count = text.words.length
   const hasAllWords = terms.variants
