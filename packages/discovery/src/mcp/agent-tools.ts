@@ -6,7 +6,15 @@
  */
 
 import type { McpServer } from '@modelcontextprotocol/server'
-import { type EntityView, healthIn, mergeObserved, routable, type ServiceHealth, titleOf } from '@rollcall/core'
+import {
+  type CatalogService,
+  type EntityView,
+  healthIn,
+  mergeObserved,
+  routable,
+  type ServiceHealth,
+  titleOf,
+} from '@rollcall/core'
 import {
   findAnywhere,
   type GatewayContext,
@@ -21,6 +29,7 @@ import { unknownNames, withoutEmpty } from '@rollcall/http'
 import {
   cutText,
   fail,
+  firstSentence,
   isSelected,
   isWellFormedJson,
   type JsonObject,
@@ -33,6 +42,7 @@ import {
   parseLabel,
   type Result,
   type Selector,
+  toolsIn,
 } from '@rollcall/protocol'
 import { z } from 'zod'
 import { find } from '../find.ts'
@@ -46,6 +56,8 @@ const LIMIT_MAX = 50
 /** A larger card would fill the context of a model. */
 const CARD_CHARS_MAX = 64 * 1024
 const INSTANCES_MAX = 20
+const TOOLS_MAX = 50
+const TOOL_SUMMARY_CHARS_MAX = 100
 const WEAK_NOTE = 'No agent fits this query well. Those listed are only the nearest, and may be unable to do the task.'
 
 const texts = (description: string) =>
@@ -113,7 +125,7 @@ export const addAgentTools = (server: McpServer, context: GatewayContext, caller
     'get_agent',
     {
       title: 'Get an agent',
-      description: 'Returns the address, status and agent card of one agent or service.',
+      description: 'Returns the address, status, tools and agent card of one agent or service.',
       inputSchema: GetInput,
       annotations: { readOnlyHint: true },
     },
@@ -205,6 +217,7 @@ const get = async (context: GatewayContext, text: string, caller: LinkCaller): P
   return ok({
     ...agentJson(entity, context.cards),
     ...(origin === undefined ? serviceJson(serviceOf(context, entity)) : originJson(origin)),
+    ...toolsJson(entity),
     // Strict readers reject the whole answer for half a character.
     card: card !== undefined && isWellFormedJson(card) ? card : null,
     ...(isTooLarge ? { note: `The card is too large to show. GET /v1/entities/${entity.id}/card returns it.` } : {}),
@@ -218,7 +231,8 @@ const entityNamed = async (context: GatewayContext, caller: LinkCaller, text: st
   const name = parseFqan(text)
   const bound = name && registry.names.resolve(name)
   if (bound !== undefined) return ok({ entity: bound })
-  const service = registry.catalog.find(text)
+  const named = registry.catalog.find(text)
+  const service = named.ok || named.code === 'ambiguous' ? named : ((await serviceOfInstance(context, text)) ?? named)
   if (!service.ok)
     return service.code === 'ambiguous' ? service : fail('entity_not_found', 'no agent has this id or name')
   const all = registry.catalog.entities(service.value.id)
@@ -230,6 +244,29 @@ const entityNamed = async (context: GatewayContext, caller: LinkCaller, text: st
   }
   const entity = routes[0] ?? mergeObserved(selected)[0]
   return entity === undefined ? fail('entity_not_found', 'the service has no such instance') : ok({ entity })
+}
+
+/** A search shows the name of an instance, which can differ from that of its service. */
+const serviceOfInstance = async (
+  { registry: { search, catalog } }: GatewayContext,
+  name: string,
+): Promise<Result<CatalogService> | undefined> => {
+  const found = await search.query({ text: '', name, status: 'any', group: 'service', limit: INSTANCES_MAX, offset: 0 })
+  const services = (found.ok ? found.value.hits : [])
+    .filter(({ entity: { record } }) => record.service !== undefined && record.name === name)
+    .flatMap(({ entity }) => catalog.of(entity.id) ?? [])
+  if (services.length <= 1) return services[0] && ok(services[0])
+  const titles = services.map((one) => (one.developerHandle === undefined ? one.id : titleOf(one))).sort()
+  return fail('ambiguous', `instances of several services have this name; use ${titles.join(' or ')}`)
+}
+
+const toolsJson = ({ record }: EntityView) => {
+  const all = toolsIn(record.profile.tools)
+  const tools = all.slice(0, TOOLS_MAX).map(({ name, description }) => ({
+    name: cutText(name, LIMITS.toolNameCharsMax),
+    summary: firstSentence(description ?? '', TOOL_SUMMARY_CHARS_MAX),
+  }))
+  return all.length === 0 ? {} : { tool_count: all.length, tools }
 }
 
 const serviceJson = (service: Shown | undefined) => {
