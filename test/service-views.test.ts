@@ -291,19 +291,3 @@ test('H7: the implied service of a team has its name below the handle in every v
   for (const path of ['resolve', 'services'])
     assert.match(JSON.stringify((await call(`${url}/v1/${path}/shop/agent-7`)).body.instances), /127.0.0.1:7/)
 })
-
-test('get_agent finds an instance by the name that a search showed, unless two services have it', async (t) => {
-  const { team, tool } = await start(t)
-  const shop = await team('shop')
-  await shop.create()
-  const { agent } = await shop.instance(1, { name: 'invoices' })
-  const [{ name }] = (await tool('search_agents', { query: 'invoices' })).structuredContent.agents
-  assert.deepEqual([name, (await tool('get_agent', { id: name })).structuredContent?.id], ['invoices', agent.id])
-  const other = await team('other')
-  await other.create()
-  await other.instance(2, { name })
-  assert.match(
-    (await tool('get_agent', { id: name })).content[0].text,
-    /^ambiguous: .*other\/checkout or shop\/checkout/,
-  )
-})

@@ -6,15 +6,7 @@
  */
 
 import type { McpServer } from '@modelcontextprotocol/server'
-import {
-  type CatalogService,
-  type EntityView,
-  healthIn,
-  mergeObserved,
-  routable,
-  type ServiceHealth,
-  titleOf,
-} from '@rollcall/core'
+import { type EntityView, healthIn, mergeObserved, routable, type ServiceHealth, titleOf } from '@rollcall/core'
 import {
   findAnywhere,
   type GatewayContext,
@@ -231,8 +223,7 @@ const entityNamed = async (context: GatewayContext, caller: LinkCaller, text: st
   const name = parseFqan(text)
   const bound = name && registry.names.resolve(name)
   if (bound !== undefined) return ok({ entity: bound })
-  const named = registry.catalog.find(text)
-  const service = named.ok || named.code === 'ambiguous' ? named : ((await serviceOfInstance(context, text)) ?? named)
+  const service = registry.catalog.find(text)
   if (!service.ok)
     return service.code === 'ambiguous' ? service : fail('entity_not_found', 'no agent has this id or name')
   const all = registry.catalog.entities(service.value.id)
@@ -244,20 +235,6 @@ const entityNamed = async (context: GatewayContext, caller: LinkCaller, text: st
   }
   const entity = routes[0] ?? mergeObserved(selected)[0]
   return entity === undefined ? fail('entity_not_found', 'the service has no such instance') : ok({ entity })
-}
-
-/** A search shows the name of an instance, which can differ from that of its service. */
-const serviceOfInstance = async (
-  { registry: { search, catalog } }: GatewayContext,
-  name: string,
-): Promise<Result<CatalogService> | undefined> => {
-  const found = await search.query({ text: '', name, status: 'any', group: 'service', limit: INSTANCES_MAX, offset: 0 })
-  const services = (found.ok ? found.value.hits : [])
-    .filter(({ entity: { record } }) => record.service !== undefined && record.name === name)
-    .flatMap(({ entity }) => catalog.of(entity.id) ?? [])
-  if (services.length <= 1) return services[0] && ok(services[0])
-  const titles = services.map((one) => (one.developerHandle === undefined ? one.id : titleOf(one))).sort()
-  return fail('ambiguous', `instances of several services have this name; use ${titles.join(' or ')}`)
 }
 
 const toolsJson = ({ record }: EntityView) => {
