@@ -38,7 +38,7 @@ export const searchTools = (collection: Collection, vectors: WordVectors | undef
   tools.scoreTools(plan)
   const matches = new ToolRanking(offers, columns, plan)
   if (text.kind !== 'words') return { matches, isWeak: text.kind === 'id' }
-  const [first] = matches
+  const first = matches.first()
   if (first === undefined) return { matches, isWeak: true }
   const count = text.words.length
   const hasAllWords = terms.variants
@@ -46,5 +46,5 @@ export const searchTools = (collection: Collection, vectors: WordVectors | undef
     .every((variants) =>
       variants.some(({ term }) => columns.has(term, first.number) || first.offer.named.includes(term)),
     )
-  return { matches, isWeak: !(fitsWell(matches.best, weights.slice(0, count), columns.size) || hasAllWords) }
+  return { matches, isWeak: !(fitsWell(matches.best, weights.slice(0, count), columns.size, 'tools') || hasAllWords) }
 }
