@@ -31,8 +31,12 @@ import { type Locate, locator } from './routing/locator.ts'
 import { Tunnels } from './tunnels/tunnels.ts'
 
 const SWEEP_MS = 250
-/** Time for agents to move and for calls to complete when the node stops. */
-const STOP_MS = 3_000
+/** Time in which a node that stops still takes calls, while its agents move. */
+const MOVE_MS = 3_000
+/** Time for running calls. It leaves 10 s of the 30 s after which Kubernetes kills a pod. */
+const DRAIN_MS = 20_000
+/** Time for other nodes to confirm what they were sent. */
+const FLUSH_MS = 500
 const STOP_POLL_MS = 20
 
 /** Connects the parts of the relay, and starts and stops them. */
@@ -135,17 +139,14 @@ export class Relay implements CallTunnels {
     return requestCard(this.#calls, { agent, node, path, signal, root: relayRootOf(address, agent) })
   }
 
-  /** Asks the agents to move, and waits a moment for them and for open calls. */
+  /** Asks the agents to move, and waits for them and for running calls. */
   async stop(): Promise<void> {
-    const { clock } = this.#init
     this.#isStopping = true
-    this.#cancelSweep()
     this.#listener?.close()
     this.#tunnels.move()
-    const untilMs = clock.monotonicMs() + STOP_MS
-    const canMove = (): boolean => this.#tunnels.times.size > 0 && this.#links.senders.size > 0
-    while ((this.#calls.size > 0 || canMove()) && clock.monotonicMs() < untilMs)
-      await new Promise<void>((resolve) => clock.schedule(STOP_POLL_MS, resolve))
+    if (this.#calls.size > 0 || this.#tunnels.times.size > 0) await this.#drain()
+    // Tunnels need their pings until here.
+    this.#cancelSweep()
     for (const end of this.#subscriptions) end()
     this.#calls.failAll()
     this.#tunnels.terminate()
@@ -154,6 +155,34 @@ export class Relay implements CallTunnels {
     // The answers about interrupted calls are written first.
     await new Promise(setImmediate)
     this.#listener?.closeAllConnections()
+  }
+
+  async #drain(): Promise<void> {
+    const startedMs = this.#init.clock.monotonicMs()
+    // A watcher may know no other node. If it does, calls of its tools wait for the next tunnel.
+    const canMove = (): boolean => this.#tunnels.hasAgents && this.#links.senders.size > 0
+    await this.#waitWhile(() => this.#calls.size > 0 || canMove(), startedMs + MOVE_MS)
+    for (const id of this.#tunnels.times.keys()) this.#peerServer.announce(id, 0)
+    await this.#flush()
+    this.#calls.close()
+    if (this.#calls.hasCallers)
+      this.#init.log.info(`waiting for running calls, at most ${DRAIN_MS / 1000} s`, { calls: this.#calls.size })
+    await this.#waitWhile(() => this.#calls.hasCallers, startedMs + DRAIN_MS)
+    await this.#flush()
+  }
+
+  /** The end of a session would discard what is still under way, such as the rest of an answer. */
+  #flush(): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.#init.clock.schedule(FLUSH_MS, resolve)
+      void this.#peerServer.flush().then(cancel).then(resolve)
+    })
+  }
+
+  async #waitWhile(isBusy: () => boolean, untilMs: number): Promise<void> {
+    const { clock } = this.#init
+    while (isBusy() && clock.monotonicMs() < untilMs)
+      await new Promise<void>((resolve) => clock.schedule(STOP_POLL_MS, resolve))
   }
 
   #sweep(): void {

@@ -40,6 +40,13 @@ export class Receiver {
     })
   }
 
+  /** Resolves when the other end has received what was sent so far, or the session has ended. */
+  async flush(): Promise<void> {
+    // The first ping overtakes data that is queued.
+    for (let pings = 0; pings < 2 && !this.#session.destroyed; pings++)
+      await new Promise((resolve) => this.#session.ping(resolve))
+  }
+
   /** Takes no more requests, and closes after the running ones. */
   close(): void {
     this.#session.close()

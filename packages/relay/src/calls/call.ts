@@ -3,7 +3,7 @@ import type { ClientHttp2Stream, IncomingHttpHeaders, OutgoingHttpHeaders } from
 import type { Readable, Writable } from 'node:stream'
 import type { Clock } from '@rollcall/core'
 import { type ErrorCode, type Failure, fail } from '@rollcall/protocol'
-import { failureIn, pump, type Sender } from '@rollcall/tunnel'
+import { CARD_READER, failureIn, HEADER, pump, type Sender } from '@rollcall/tunnel'
 import type { RelayInit } from '../init.ts'
 import type { Share } from './quota.ts'
 
@@ -53,6 +53,10 @@ export class Call {
     this.#settings = config.relay
     this.#clock = clock
     this.#activeMs = clock.monotonicMs()
+  }
+
+  get readsCard(): boolean {
+    return this.#init.headers[HEADER.caller] === CARD_READER
   }
 
   start(onDone: (result: CallResult) => void): void {

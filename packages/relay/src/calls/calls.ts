@@ -5,6 +5,8 @@ import type { RelayInit } from '../init.ts'
 import { Call, type CallInit, type CallResult, NOT_CONNECTED } from './call.ts'
 import { Quota } from './quota.ts'
 
+const STOPPING = fail('node_not_ready', 'the node is stopping; the request was not sent')
+
 /** Where calls go on. */
 export interface Senders {
   readonly self: NodeId
@@ -24,6 +26,7 @@ export class Calls {
   readonly #senders: Senders
   readonly #agents: Quota
   readonly #open = new Set<Call>()
+  #isClosed = false
 
   constructor(init: RelayInit, senders: Senders) {
     this.#init = init
@@ -35,9 +38,21 @@ export class Calls {
     return this.#open.size
   }
 
+  /** True while a call runs that is not a node's reading of a card. */
+  get hasCallers(): boolean {
+    return [...this.#open].some((call) => !call.readsCard)
+  }
+
+  /** Refuses further calls. */
+  close(): void {
+    this.#isClosed = true
+  }
+
   /** Starts a call. After a failure, nothing was sent and the downstream is untouched. */
   start({ agent, node, downstream, headers, shares }: Dispatch, onDone?: (result: CallResult) => void): Result<Call> {
     const isLocal = node === this.#senders.self
+    // After agent_offline, the entry node may try another instance.
+    if (this.#isClosed) return isLocal ? NOT_CONNECTED : STOPPING
     const sender = isLocal ? this.#senders.toAgent(agent) : this.#senders.toNode(node)
     if (sender === undefined) return NOT_CONNECTED
     const openCallsMax = this.#init.config.relay.openCalls

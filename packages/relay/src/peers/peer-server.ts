@@ -47,6 +47,10 @@ export class PeerServer {
     }
   }
 
+  async flush(): Promise<void> {
+    await Promise.all([...this.#receivers.values()].map((receiver) => receiver.flush()))
+  }
+
   stop(): void {
     for (const receiver of this.#receivers.values()) receiver.destroy()
   }

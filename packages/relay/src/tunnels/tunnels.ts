@@ -23,6 +23,7 @@ interface Tunnel {
   readonly socket: WebSocket
   readonly sender: Sender
   readonly openedMs: number
+  readonly isOfWatcher: boolean
 }
 
 interface Connection {
@@ -55,6 +56,11 @@ export class Tunnels {
     this.#onChange = onChange
     const options = { noServer: true, clientTracking: false, perMessageDeflate: false, closeTimeout: 1_000 }
     this.#server = new WebSocketServer({ ...options, maxPayload: MESSAGE_BYTES_MAX })
+  }
+
+  /** True while an exposed agent takes calls here. */
+  get hasAgents(): boolean {
+    return [...this.#byEntity.values()].some(([tunnel]) => tunnel?.isOfWatcher === false)
   }
 
   senderOf(id: EntityId): Sender | undefined {
@@ -146,7 +152,7 @@ export class Tunnels {
         this.#of(id).filter((one) => one !== tunnel),
       ),
     )
-    const tunnel: Tunnel = { socket, sender, openedMs: Math.round(clock.wallMs()) }
+    const tunnel: Tunnel = { socket, sender, openedMs: Math.round(clock.wallMs()), isOfWatcher: url === '' }
     for (const old of this.#of(id).slice(0, 1 - PER_ENTITY_MAX)) old.socket.terminate()
     this.#set(id, [...this.#of(id), tunnel])
   }
