@@ -10,6 +10,7 @@ import {
 import { CLOSE_CODES, type CloseReason, type EntityId, type Signer } from '@rollcall/protocol'
 import type { Detection, SelfListener, WatcherEvent } from '@rollcall/watcher/command'
 import type { Context } from '../program/context.ts'
+import { cardWarning, type Exposure } from './card-warning.ts'
 import { reportFirstHeartbeat } from './first-heartbeat.ts'
 
 interface Entity {
@@ -17,6 +18,8 @@ interface Entity {
   readonly signer: Signer
   /** A wrapped command uses the standard output. */
   readonly hasChild: boolean
+  /** Returns undefined without --expose. */
+  readonly exposure: () => Exposure | undefined
 }
 
 const SESSION_EVENTS = ['connected', 'acked', 'error', 'moved', 'closed', 'stopped'] as const
@@ -69,9 +72,11 @@ export class RunOutput implements SelfListener {
   readonly onRetry = (error: RollcallError, retryInMs: number): void =>
     this.#context.printError(`not registered yet: ${error.message}; next try in ${(retryInMs / 1000).toFixed(1)} s`)
 
-  readonly onFound = ({ kind, transport, tools = [] }: Detection): void => {
+  readonly onFound = ({ kind, transport, tools = [], cardUrls = [] }: Detection): void => {
     const [what, thing] = kind === 'mcp' ? [`an MCP server (${transport})`, 'tool'] : ['an A2A agent', 'skill']
     this.log(`found ${what} with ${tools.length} ${thing}${tools.length === 1 ? '' : 's'}`)
+    const exposure = this.#entity.exposure()
+    if (exposure) void cardWarning(cardUrls, exposure).then((warning) => warning && this.warn(warning))
   }
 
   readonly onSession = (session: HeartbeatSession): void => {

@@ -39,7 +39,8 @@ export const runOne = async (context: Context, words: readonly string[], options
   const { signer, fields, proof, isNamed } = await runIdentity(context, local, endpoint)
   const { type = 'agent', expose, allow } = options
   const id = entityIdOf(type, signer.publicKey)
-  const output = new RunOutput(context, { id, signer, hasChild })
+  const exposure = () => (tunnel && localUrl ? { localUrl, relayUrl: tunnel.url } : undefined)
+  const output: RunOutput = new RunOutput(context, { id, signer, hasChild, exposure })
   for (const detail of idleOptions(options, plan, hasChild, context.environment)) output.warn(detail)
   const client = context.clientOptions(urls)
   const tunnel =

@@ -37,12 +37,19 @@ export const findCard = async (request: EndpointRequest, isCard: (json: JsonObje
 
 const SKILL_MEMBERS = ['id', 'name', 'description', 'tags', 'examples', 'inputModes', 'outputModes']
 
+/** Returns the URLs at which a card tells clients to call. */
+export const urlsInCard = (card: JsonObject): readonly string[] => {
+  const interfaces = [card, card.supportedInterfaces, card.additionalInterfaces].flat()
+  return [...new Set(interfaces.flatMap((one) => (isJsonObject(one) && typeof one.url === 'string' ? one.url : [])))]
+}
+
 export const describeCard = (card: JsonObject): Detection => ({
   ...ANSWERS,
   kind: 'a2a',
   name: textIn(card.name),
   description: textIn(card.description),
   version: textIn(card.version),
+  cardUrls: urlsInCard(card),
   ...fittingTools(
     (Array.isArray(card.skills) ? card.skills : [])
       .filter(isJsonObject)

@@ -51,6 +51,8 @@ export interface Detection extends CheckResult {
   readonly description?: string | undefined
   readonly version?: string | undefined
   readonly instructions?: string | undefined
+  /** The URLs at which an A2A card tells clients to call. */
+  readonly cardUrls?: readonly string[] | undefined
   /** Tools or skills, sorted by name. Undefined if they could not be read: keep the last ones. */
   readonly tools?: readonly Tool[] | undefined
   /** The server says that it has tools, even if it lists none. */
