@@ -1,5 +1,5 @@
 /** Headers of a call inside a tunnel (R4). */
-import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, OutgoingMessage } from 'node:http'
 import {
   type CallerRights,
   cutText,
@@ -58,8 +58,14 @@ export const endToEnd = (headers: IncomingHttpHeaders, isDropped?: (name: string
     if (name.startsWith(':') || HOP_BY_HOP.has(name) || named?.includes(name) || isDropped?.(name)) continue
     kept[name] = headers[name]
   }
-  return kept
+  if (kept['content-disposition'] === undefined || kept['content-length'] === undefined) return kept
+  // Node.js decodes a Content-Disposition as UTF-8 if it follows the length, and then rejects or changes it.
+  const { 'content-length': length, ...others } = kept
+  return { ...others, 'content-length': length }
 }
+
+/** Sends the head of a message before its body. `flushHeaders` would encode each byte above 127 as UTF-8. */
+export const flushHead = (message: OutgoingMessage): void => void message.write(Buffer.alloc(0))
 
 /** Servers that follow CGI read `_` in a name as `-`. */
 export const isOwnHeader = (name: string): boolean => /^rollcall[^a-z0-9]/.test(name)

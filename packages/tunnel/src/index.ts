@@ -5,6 +5,7 @@
 export * from './headers.ts'
 export * from './pump.ts'
 export * from './receiver.ts'
+export * from './references.ts'
 export * from './sender.ts'
 export { ignoreError, READ_AHEAD_BYTES } from './session.ts'
 export * from './socket-stream.ts'

@@ -8,17 +8,22 @@ import {
   canRespond,
   cut,
   endToEnd,
+  flushHead,
   HEADER,
   ignoreError,
   isOwnHeader,
+  mapReferences,
   pump,
   refuse,
   rightsIn,
 } from '@rollcall/tunnel'
 import type { ExposedPort } from './exposed-port.ts'
+import { hasOwnOrigin, withoutLocalOrigin } from './local-addresses.ts'
 
 /** Shorter than servers keep an idle connection. A request on one that is closing would fail, and is never repeated. */
 const KEEP_ALIVE_MS = 1_000
+/** HTTP/1.1 ignores the length of these answers. HTTP/2 would compare it with the bytes that follow. */
+const WITHOUT_LENGTH = [101, 204]
 
 export class LocalServer {
   readonly #exposed: ExposedPort
@@ -45,11 +50,12 @@ export class LocalServer {
     if (isUpgrade) Object.assign(passed, { connection: 'Upgrade', upgrade: 'websocket' })
     // Node.js would send the body of a GET or DELETE without any framing, and the server would read it as a request.
     else if (hasBody && passed['content-length'] === undefined) passed['transfer-encoding'] = 'chunked'
+    if (hasOwnOrigin(headers)) passed.origin = this.#exposed.origin
     const { host, port } = this.#exposed
     const local = request({ host, port, method, path, headers: passed, agent: this.#agent })
     this.#follow(local, stream, isUpgrade)
     if (!hasBody) return void local.end()
-    if (passed['content-length'] === undefined) local.flushHeaders()
+    if (passed['content-length'] === undefined) flushHead(local)
     pump(stream, local, { onBroken: () => local.destroy() })
   }
 
@@ -90,11 +96,10 @@ export class LocalServer {
     stream.once('close', () => (answer?.complete && local.writableEnded ? answer.resume() : local.destroy()))
   }
 
-  #headersOf({ headers }: IncomingMessage): OutgoingHttpHeaders {
+  #headersOf({ headers, statusCode = 0 }: IncomingMessage): OutgoingHttpHeaders {
     const passed = endToEnd(headers, isOwnHeader)
-    // Servers build redirects from the Host header, which names the local port.
-    const path = /^https?:\/\/([^/]+)(\/(?!\/).*)$/i.exec(headers.location ?? '')
-    if (path !== null && `http://${path[1]}` === this.#exposed.origin) passed.location = path[2]
+    if (WITHOUT_LENGTH.includes(statusCode)) delete passed['content-length']
+    mapReferences(passed, (reference) => withoutLocalOrigin(reference, this.#exposed))
     return passed
   }
 }
