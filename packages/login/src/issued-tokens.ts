@@ -17,6 +17,7 @@ interface IssuedTokensInit {
   readonly grants: readonly Grant[]
   readonly holders: Holders
   readonly clock: Clock
+  readonly relayUrl?: () => string | undefined
 }
 
 type Checked = Result<Principal> | Promise<Result<Principal>>
@@ -57,7 +58,7 @@ export class IssuedTokens implements TokenSource {
   }
 
   async #verify(token: string, key: string): Promise<Result<Principal>> {
-    const verified = await verifyToken(token, this.#init.issuers, this.#init.clock.wallMs())
+    const verified = await verifyToken(token, this.#init.issuers, this.#init.clock.wallMs(), this.#init.relayUrl?.())
     if (!verified.ok) return verified
     const known: Known = { ...verified.value, chars: token.length }
     const result = await this.#resultOf(known)

@@ -3,8 +3,15 @@ import type { Host, Part } from '@rollcall/module'
 import { type Holders, remoteHolders } from './holders.ts'
 import { IssuedTokens } from './issued-tokens.ts'
 import { Issuer } from './issuer.ts'
-import { acceptedAudiences, loginParameters } from './resource.ts'
-import { loginRoutes, type Provider } from './routes.ts'
+import {
+  acceptedAudiences,
+  isRelayAudience,
+  loginParameters,
+  METADATA_PATH,
+  parametersFor,
+  withoutSlash,
+} from './resource.ts'
+import { loginRoutes, metadataJson, type Provider } from './routes.ts'
 import type { LOGIN_SETTINGS } from './settings.ts'
 
 /** Begins to load the keys of the issuers, and does not wait for them. */
@@ -18,11 +25,19 @@ export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
     fullNodeUrls === undefined
       ? { get: (handle) => registry.names.holderOf(handle)?.id }
       : remoteHolders({ ...host, fullNodeUrls })
-  const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders, clock })
+  const audiences = settings.issuers.flatMap((one) => acceptedAudiences(one.audiences))
+  const listed = (name: string): string | undefined => audiences.find((one) => withoutSlash(one) === withoutSlash(name))
+  // The relay is created after this part.
+  const relayUrl = (): string | undefined => host.ports.relay?.address.url
+  const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders, clock, relayUrl })
   const login: Login = {
     tokens,
     describeClaims: (principal) => tokens.describe(principal),
-    audiences: settings.issuers.flatMap(({ audiences }) => acceptedAudiences(audiences)),
+    isAudience: (name) => listed(name) !== undefined || isRelayAudience(name, audiences, relayUrl()),
+    relayResource: (origin) => ({
+      metadata: metadataJson({ settings, issuer }, listed(origin) ?? origin),
+      challengeParameters: parametersFor(settings, origin + METADATA_PATH),
+    }),
     challengeParameters: (dialed) => loginParameters(settings, dialed),
     tokenEndpointSource: () => tokenEndpointSource({ settings, issuer }),
   }

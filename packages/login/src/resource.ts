@@ -12,7 +12,7 @@ export const resourceOf = ({ issuers }: LoginSettings, dialed: Dialed): string =
   const { headers, nodeUrl, path } = dialed
   const { host = '' } = headers
   const isDialed = (url: string): boolean => URL.canParse(url) && new URL(url).host === host.toLowerCase()
-  const urls = (issuers[0]?.audiences ?? []).filter(isUrl)
+  const urls = (issuers[0]?.audiences ?? []).filter((name) => isUrl(name) && !isWildcard(name))
   const roots = urls.filter((url) => !isMcp(url))
   const fitting = path === '' ? roots : [...urls.filter(isMcp), ...roots.map(mcpBelow)]
   const listed = fitting.find(isDialed) ?? fitting[0]
@@ -25,9 +25,19 @@ export const resourceOf = ({ issuers }: LoginSettings, dialed: Dialed): string =
 /** Returns the listed audiences, and those that `resourceOf` makes of them for MCP clients. */
 export const acceptedAudiences = (listed: readonly string[]): readonly string[] => [
   ...listed,
-  ...listed.filter((name) => isUrl(name) && !isMcp(name)).map(mcpBelow),
+  ...listed.filter((name) => isUrl(name) && !isMcp(name) && !isWildcard(name)).map(mcpBelow),
 ]
 
+export const withoutSlash = (name: string): string => name.replace(/\/$/, '')
+
+/** Returns true for the origin of the relay, and for the origin of an agent if `https://*.DOMAIN` is listed. */
+export const isRelayAudience = (name: string, listed: readonly string[], relayUrl: string | undefined): boolean => {
+  const origin = withoutSlash(name)
+  const wildcard = origin.replace(/^(https?:\/\/)[0-9a-f]{32}\./, '$1*.')
+  return origin === relayUrl || (wildcard !== origin && listed.some((one) => withoutSlash(one) === wildcard))
+}
+
+const isWildcard = (name: string): boolean => name.includes('://*.')
 const isUrl = (name: string): boolean => /^https?:\/\//.test(name) && URL.canParse(name)
 const isMcp = (url: string): boolean => /\/mcp\/?$/.test(new URL(url).pathname)
 const mcpBelow = (url: string): string => `${url.replace(/\/$/, '')}/mcp`
@@ -43,6 +53,10 @@ export const resourceScopes = ({ loginScopes }: LoginSettings): readonly string[
 /** Returns the parameters for `WWW-Authenticate`. A proxy may serve only a prefix, so the metadata lies below it. */
 export const loginParameters = (settings: LoginSettings, dialed: Dialed): Readonly<Record<string, string>> => {
   const base = resourceOf(settings, dialed).replace(/(?<!\/)(?:\/mcp)?\/?$/, '')
+  return parametersFor(settings, base + METADATA_PATH + dialed.path)
+}
+
+export const parametersFor = (settings: LoginSettings, metadataUrl: string): Readonly<Record<string, string>> => {
   const scope = resourceScopes(settings).join(' ')
-  return { resource_metadata: base + METADATA_PATH + dialed.path, ...(scope !== '' && { scope }) }
+  return { resource_metadata: metadataUrl, ...(scope !== '' && { scope }) }
 }

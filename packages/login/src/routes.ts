@@ -114,7 +114,7 @@ const providerJson = ({ settings, issuer }: Provider) =>
         token: settings.dashboardToken,
       }
 
-const metadataJson = ({ settings, issuer }: Provider, resource: string) => {
+export const metadataJson = ({ settings, issuer }: Provider, resource: string) => {
   const scopes = resourceScopes(settings)
   return {
     resource,

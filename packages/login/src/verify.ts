@@ -1,9 +1,9 @@
 /** Verifies a JSON Web Token, and says why one is invalid. */
-import { type Failure, fail, ok, quoteText, type Result } from '@rollcall/protocol'
+import { type Failure, fail, ok, quoteText, type Result, textsIn } from '@rollcall/protocol'
 import type { JWTPayload, JWTVerifyGetKey } from 'jose'
 import type { Issuer } from './issuer.ts'
 import { ENTRA_AUDIENCE, isForManyTenants, isOfEntra, MANY_TENANTS } from './providers.ts'
-import { acceptedAudiences } from './resource.ts'
+import { acceptedAudiences, isRelayAudience } from './resource.ts'
 
 type Jose = typeof import('jose')
 
@@ -35,16 +35,19 @@ export const verifyToken = async (
   token: string,
   issuers: readonly Issuer[],
   nowMs: number,
+  relayUrl?: string,
 ): Promise<Result<Verified>> => {
   const jose = await import('jose')
   const issuer = issuerOf(jose, token, issuers)
   if (!issuer.ok) return issuer
+  // Clients of the relay are sent to the first issuer only.
+  const context = { nowMs, relayUrl: issuer.value === issuers[0] ? relayUrl : undefined }
   const known = issuer.value.keys
-  const first = await verifyWith(jose, token, issuer.value, nowMs)
+  const first = await verifyWith(jose, token, issuer.value, context)
   if (!('isKeyUnknown' in first)) return first
   // The issuer may have a new key.
   await issuer.value.refresh()
-  const second = issuer.value.keys === known ? first : await verifyWith(jose, token, issuer.value, nowMs)
+  const second = issuer.value.keys === known ? first : await verifyWith(jose, token, issuer.value, context)
   return 'isKeyUnknown' in second ? second.failure : second
 }
 
@@ -67,7 +70,12 @@ const issuerOf = (jose: Jose, token: string, issuers: readonly Issuer[]): Result
 
 type Attempt = Result<Verified> | { readonly isKeyUnknown: true; readonly failure: Failure }
 
-const verifyWith = async (jose: Jose, token: string, issuer: Issuer, nowMs: number): Promise<Attempt> => {
+const verifyWith = async (
+  jose: Jose,
+  token: string,
+  issuer: Issuer,
+  { nowMs, relayUrl }: { readonly nowMs: number; readonly relayUrl: string | undefined },
+): Promise<Attempt> => {
   const { keys, settings } = issuer
   if (keys === undefined) {
     const failure = fail('node_not_ready', 'cannot verify the token: this node has no keys of its issuer; see its log')
@@ -79,9 +87,10 @@ const verifyWith = async (jose: Jose, token: string, issuer: Issuer, nowMs: numb
     return origin === undefined ? name : [origin, `${origin}/`]
   })
   try {
+    const named = textsIn([jose.decodeJwt(token).aud ?? []].flat())
     const { payload: claims } = await jose.jwtVerify(token, keys, {
       issuer: settings.issuer,
-      audience,
+      audience: [...audience, ...named.filter((name) => isRelayAudience(name, settings.audiences, relayUrl))],
       algorithms: ALGORITHMS,
       requiredClaims: ['exp', 'sub'],
       clockTolerance: SKEW_SECONDS,

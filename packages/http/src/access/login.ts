@@ -5,14 +5,22 @@ import type { TokenSource } from './authenticator.ts'
 
 export interface Login {
   readonly tokens: TokenSource
-  /** Audiences of the JSON Web Tokens that are meant for nodes. */
-  readonly audiences: readonly string[]
+  /** Returns true if a JSON Web Token with this audience is meant for nodes. */
+  isAudience(name: string): boolean
+  /** Returns what a client needs to log in at this origin of the relay. */
+  relayResource(origin: string): RelayResource
   /** Returns the claims of the caller's token in words, or undefined if this node has verified no login for it. */
   describeClaims(principal: Principal): string | undefined
   /** Returns the parameters of `WWW-Authenticate` that tell a client where to log in. */
   challengeParameters(dialed: Dialed): Readonly<Record<string, string>>
   /** Returns the source for `connect-src` with which the dashboard can exchange its code for a token. */
   tokenEndpointSource(): string | undefined
+}
+
+export interface RelayResource {
+  /** The document of RFC 9728. */
+  readonly metadata: object
+  readonly challengeParameters: Readonly<Record<string, string>>
 }
 
 export interface Dialed {

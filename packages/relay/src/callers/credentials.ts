@@ -1,6 +1,7 @@
 /** Tells the caller's token for the node from credentials that are meant for the agent (R4). */
 import type { IncomingHttpHeaders } from 'node:http'
 import { ANONYMOUS, type Principal } from '@rollcall/core'
+import type { Login } from '@rollcall/http'
 import { fail, parseJsonObject, textsIn } from '@rollcall/protocol'
 import type { RelayInit } from '../init.ts'
 
@@ -19,7 +20,7 @@ export const credentialsOf = async (
 ): Promise<Credentials> => {
   const { authorization = '', 'rollcall-authorization': own } = headers
   // Validity does not decide: a token that this node rejects may be valid at another.
-  const isForNode = ISSUED_BY_NODES.test(authorization) || hasAudience(authorization, ports.login?.audiences ?? [])
+  const isForNode = ISSUED_BY_NODES.test(authorization) || hasAudience(authorization, ports.login)
   if (own === undefined && !isForNode) return { principal: ANONYMOUS, passesAuthorization: true }
   const token = /^Bearer +(\S+)$/i.exec(String(own ?? authorization))?.[1]
   const principal = token === undefined ? { ...ANONYMOUS, rejection: NO_BEARER } : await authenticator.holderOf(token)
@@ -27,9 +28,8 @@ export const credentialsOf = async (
 }
 
 /** An agent may use the same issuer as the nodes, with an audience of its own. */
-const hasAudience = (header: string, audiences: readonly string[]): boolean => {
-  if (audiences.length === 0) return false
+const hasAudience = (header: string, login: Login | undefined): boolean => {
+  if (login === undefined) return false
   const { aud = [] } = parseJsonObject(Buffer.from(header.split('.')[1] ?? '', 'base64url').toString()) ?? {}
-  const bare = (name: string): string => name.replace(/\/$/, '')
-  return textsIn([aud].flat()).some((name) => audiences.some((known) => bare(known) === bare(name)))
+  return textsIn([aud].flat()).some((name) => login.isAudience(name))
 }

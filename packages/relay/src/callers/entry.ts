@@ -12,7 +12,8 @@ import { type Locate, withLastHeartbeat } from '../routing/locator.ts'
 import { credentialsOf } from './credentials.ts'
 import type { Exchange } from './exchange.ts'
 import { type Passage, pinnedIn, requestHeaders, responseHeaders } from './headers.ts'
-import { addressedBy } from './target.ts'
+import { refuseCaller, serveMetadata } from './refusals.ts'
+import { addressedBy, requestedBy } from './target.ts'
 
 const TOKEN_ENDED = fail('unauthenticated', 'the token was revoked or has expired; the request may have run')
 
@@ -47,8 +48,8 @@ export class Entry {
     }
     try {
       const started = await this.#start(exchange, facts)
-      if (started.ok) return
-      exchange.fail(started)
+      if (started.ok || serveMetadata(this.#init, exchange, started)) return
+      refuseCaller(this.#init, exchange, started, facts.principal)
       this.#log.record(facts, { outcome: started.code, sentBytes: 0, receivedBytes: 0 }, false)
     } catch (error) {
       log.error('relayed call failed', { requestId, error })
@@ -60,7 +61,8 @@ export class Entry {
   async #start(exchange: Exchange, facts: Writable<CallFacts>): Promise<Result<Call | undefined>> {
     const { config, address: own, authenticator, mayRead } = this.#init
     const { request, requestId, isUpgrade } = exchange
-    const addressed = addressedBy(request.url ?? '', request.headers.host ?? '', own.domain)
+    const requested = requestedBy(request, own)
+    const addressed = requested.ok ? addressedBy(requested.value, own.domain) : requested
     if (!addressed.ok) return addressed
     const unfit = framingProblem(exchange, config.relay.callBytes)
     if (unfit !== undefined) return unfit
@@ -98,7 +100,7 @@ export class Entry {
       {
         agent: destination.id,
         node: destination.node,
-        downstream: downstreamOf(exchange, passage),
+        downstream: downstreamOf(this.#init, exchange, passage),
         headers: requestHeaders(request, passage),
         shares: [share.value],
       },
@@ -106,6 +108,7 @@ export class Entry {
     )
     if (!call.ok) return withLastHeartbeat(call, destination)
     exchange.onClose(authenticator.watch(principal, () => call.value.fail(TOKEN_ENDED)))
+    exchange.admit()
     return call
   }
 }
@@ -128,12 +131,12 @@ const framingProblem = (
   return undefined
 }
 
-const downstreamOf = (exchange: Exchange, passage: Passage): Downstream => ({
+const downstreamOf = (init: RelayInit, exchange: Exchange, passage: Passage): Downstream => ({
   body: exchange.body,
   respond: (status, head) =>
     exchange.isUpgrade && head[HEADER.upgrade] !== undefined
       ? exchange.switchProtocols(responseHeaders(head, passage))
       : exchange.respond(status, responseHeaders(head, passage)),
-  fail: (failure) => exchange.fail(withLastHeartbeat(failure, passage.destination)),
+  fail: (failure) => refuseCaller(init, exchange, withLastHeartbeat(failure, passage.destination), passage.principal),
   onClose: (listener) => exchange.onClose(listener),
 })

@@ -2,7 +2,7 @@ import { type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse, va
 import type { Readable, Writable } from 'node:stream'
 import { errorBody, retryAfterSeconds } from '@rollcall/http'
 import { ERRORS, type Failure } from '@rollcall/protocol'
-import { HEADER } from '@rollcall/tunnel'
+import { flushHead, HEADER } from '@rollcall/tunnel'
 
 /** Time in which the rest of an unwanted upload is discarded. Closing at once would lose the answer in a reset. */
 const LINGER_MS = 1_000
@@ -14,14 +14,20 @@ export class Exchange {
   readonly isUpgrade: boolean
   readonly #response: ServerResponse
   readonly #listeners: (() => void)[] = []
+  readonly #expectsContinue: boolean
   #isSwitched = false
   #isClosed = false
 
-  constructor(request: IncomingMessage, response: ServerResponse, of: { requestId: string; isUpgrade: boolean }) {
+  constructor(
+    request: IncomingMessage,
+    response: ServerResponse,
+    of: { requestId: string; isUpgrade: boolean; expectsContinue?: boolean },
+  ) {
     this.request = request
     this.requestId = of.requestId
     this.isUpgrade = of.isUpgrade
     this.#response = response
+    this.#expectsContinue = of.expectsContinue === true
     const { socket } = request
     const onClose = (): void => {
       if (this.#isClosed) return
@@ -53,11 +59,16 @@ export class Exchange {
     this.#listeners.push(listener)
   }
 
+  /** Asks for the body, if the caller waits for that (RFC 9110 §10.1.1). */
+  admit(): void {
+    if (this.#expectsContinue && !this.#response.headersSent) this.#response.writeContinue()
+  }
+
   respond(status: number, headers: OutgoingHttpHeaders): Writable {
     if (status < 200 || status > 599) throw Object.assign(new Error('invalid status'), { code: `status ${status}` })
     this.#response.writeHead(status, headers)
     // The first event of a stream may take long.
-    if (headers['content-length'] === undefined) this.#response.flushHeaders()
+    if (headers['content-length'] === undefined) flushHead(this.#response)
     return this.#response
   }
 
@@ -77,7 +88,8 @@ export class Exchange {
     return socket
   }
 
-  fail(failure: Failure): void {
+  /** `challenge` is the value of WWW-Authenticate at a node with an issuer. */
+  fail(failure: Failure, challenge?: string): void {
     if (this.#isSwitched || this.#response.headersSent) return this.#cut()
     const body = JSON.stringify(errorBody(failure, this.requestId))
     const retryAfter = retryAfterSeconds(failure)
@@ -89,6 +101,7 @@ export class Exchange {
       'x-request-id': this.requestId,
       [HEADER.error]: failure.code,
       ...(status === 401 && { 'www-authenticate': 'Bearer scope="call"' }),
+      ...(challenge !== undefined && { 'www-authenticate': challenge }),
       ...(retryAfter !== undefined && { 'retry-after': String(retryAfter) }),
     })
     this.#response.end(body)

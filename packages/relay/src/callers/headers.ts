@@ -1,7 +1,7 @@
 /** What the entry node changes in the headers of a request and of its answer (R4). */
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { allows } from '@rollcall/core'
-import { endToEnd, HEADER, isOwnHeader } from '@rollcall/tunnel'
+import { endToEnd, HEADER, isOwnHeader, mapReferences } from '@rollcall/tunnel'
 import type { Destination } from '../routing/locator.ts'
 import { type Credentials, ISSUED_BY_NODES } from './credentials.ts'
 import type { Addressed } from './target.ts'
@@ -51,11 +51,16 @@ export const requestHeaders = (request: IncomingMessage, passage: Passage): Outg
   if (passage.isUpgrade) Object.assign(headers, { [HEADER.upgrade]: 'websocket', 'content-length': undefined })
   if (passage.prefix !== '') headers['x-forwarded-prefix'] = passage.prefix
   headers['x-forwarded-for'] = passage.address
-  headers['x-forwarded-host'] = request.headers.host
+  headers['x-forwarded-host'] = passage.host
   headers['x-forwarded-proto'] = passage.scheme
+  headers.via = via(headers, request.httpVersion)
   headers['x-request-id'] = passage.requestId
   return headers
 }
+
+/** RFC 9110 §7.6.3. The nodes and the tunnel count as one gateway, under a pseudonym. */
+const via = (headers: OutgoingHttpHeaders, version: string): string =>
+  [headers.via ?? [], `${version} rollcall`].flat().join(', ')
 
 const percentEncoded = (text: string): string => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&')
 
@@ -66,10 +71,21 @@ export const responseHeaders = (head: IncomingHttpHeaders, { destination, prefix
     headers[MCP_SESSION] = `${destination.id.slice(-32)}.${head[MCP_SESSION]}`
   const cookies = head['set-cookie']?.filter((cookie) => !OWN_COOKIE.test(cookie))
   if (cookies !== undefined) headers['set-cookie'] = cookies.map((cookie) => confined(cookie, prefix))
+  headers.via = via(headers, '1.1')
   if (prefix === '') return headers
-  if (/^\/(?!\/)/.test(head.location ?? '')) headers.location = prefix + head.location
+  mapReferences(headers, (reference) => (/^\/(?!\/)/.test(reference) ? below(prefix, reference) : reference))
   headers['content-security-policy'] = [head['content-security-policy'] ?? [], SANDBOX].flat().join(', ')
   return headers
+}
+
+/** A server that follows X-Forwarded-Prefix has already written the prefix, perhaps with its colons encoded. */
+const below = (prefix: string, path: string): string => {
+  const start = path
+    .replace(/[?#].*/, '')
+    .split('/', prefix.split('/').length)
+    .join('/')
+  const hasPrefix = start.replace(/%(?:25)?3a/gi, ':') === prefix.replace(/%3a/gi, ':')
+  return prefix + (hasPrefix ? path.slice(start.length) : path)
 }
 
 /** Headers with which one agent would act on the addresses of all. */
@@ -87,5 +103,5 @@ const confined = (cookie: string, prefix: string): string => {
   const path = /;\s*path\s*=\s*(\/[^;]*)/i.exec(cookie)?.[1]?.trim() ?? '/'
   const bare = cookie.replace(/;\s*domain\s*=[^;]*/gi, '')
   if (prefix === '') return bare
-  return `${bare.replace(/;\s*path\s*(?:=[^;]*)?(?=;|$)/gi, '')}; Path=${prefix}${path === '/' ? '' : path}`
+  return `${bare.replace(/;\s*path\s*(?:=[^;]*)?(?=;|$)/gi, '')}; Path=${path === '/' ? prefix : below(prefix, path)}`
 }

@@ -45,6 +45,15 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
       : createTlsServer({ ...options, ...tls.credentials, handshakeTimeout: HEADERS_MS }, onRequest)
   server.maxConnections = CONNECTIONS_PER_CALL * config.relay.openCalls
   if (!config.http.trustProxy) limitPerAddress(server, server.maxConnections / 2)
+  server.on('checkContinue', (request, response) =>
+    onExchange(
+      new Exchange(request, response, {
+        requestId: requestIdOf(request, random),
+        isUpgrade: false,
+        expectsContinue: true,
+      }),
+    ),
+  )
   server.on('upgrade', (request, socket: Socket, head) => {
     socket.on('error', ignoreError)
     // An earlier answer on this connection is still running.

@@ -1,10 +1,27 @@
 /** Reads from the host and path of a request whom it calls (R1). */
-import { fail, ok, parseEntityId, parseServiceId, type Result } from '@rollcall/protocol'
+import type { IncomingMessage } from 'node:http'
+import {
+  fail,
+  isLoopback,
+  ok,
+  parseEntityId,
+  parseIp,
+  parseServiceId,
+  type RelayAddress,
+  type Result,
+} from '@rollcall/protocol'
 
 /** `id` is the id of an entity or a service, or only its hexadecimal digits. */
 export type Target = { readonly id: string } | { readonly handle: string; readonly name: string }
 
+/** What a request names, in origin form. */
+export interface Requested {
+  readonly host: string
+  readonly url: string
+}
+
 export interface Addressed {
+  readonly host: string
   readonly target: Target
   /** Part of the path that names the target; empty if the host names it. */
   readonly prefix: string
@@ -17,15 +34,34 @@ const NO_TARGET = fail('not_found', 'expected an address of the form /ID/… or 
 const DOT_SEGMENT = /(?:\/|\\|%(?:25)*(?:2f|5c))(?:\.|%(?:25)*2e){1,2}(?:$|[/\\;#]|%(?:25)*(?:2f|5c|3b|00))/i
 const NAME = /^[a-z0-9][\w.-]{0,127}$/i
 
-export const addressedBy = (url: string, host: string, domain: string): Result<Addressed> => {
-  if (!url.startsWith('/')) return fail('malformed', 'the target of the request is not a path; the relay is no proxy')
+const NO_PROXY = fail(
+  'malformed',
+  'the target of the request is neither a path nor a URL of this relay; the relay is no proxy',
+)
+
+/** The host of a target in absolute form replaces the header Host (RFC 9112 §3.2.2). */
+export const requestedBy = ({ url = '', headers, socket }: IncomingMessage, own: RelayAddress): Result<Requested> => {
+  if (url.startsWith('/')) return ok({ host: headers.host ?? '', url })
+  const [, origin = '', rest = ''] = /^(https?:\/\/[\w.:[\]-]+)([/?].*)?$/i.exec(url) ?? []
+  if (!URL.canParse(origin)) return NO_PROXY
+  const { host, hostname, port } = new URL(origin)
+  const name = hostname.replace(/^\[|\]$/g, '')
+  const isListener =
+    Number(port) === socket.localPort && (isLoopback(name) || name === parseIp(socket.localAddress ?? '')?.address)
+  if (!isListener && host !== new URL(own.url).host && digitsIn(host, own.domain) === undefined) return NO_PROXY
+  return ok({ host, url: rest.startsWith('/') ? rest : `/${rest}` })
+}
+
+const digitsIn = (host: string, domain: string): string | undefined => {
+  const [, digits, parent] = /^([0-9a-f]{32})\.(.+?)\.?(?::\d+)?$/.exec(host.toLowerCase()) ?? []
+  return parent === domain ? digits : undefined
+}
+
+export const addressedBy = ({ url, host }: Requested, domain: string): Result<Addressed> => {
   const [pathname = ''] = url.split('?', 1)
   if (DOT_SEGMENT.test(pathname)) return fail('malformed', 'the path has a segment . or ..')
-  const hostname = host.toLowerCase().replace(/\.?(?::\d+)?$/, '')
-  if (domain !== '' && hostname.endsWith(`.${domain}`)) {
-    const label = hostname.slice(0, -domain.length - 1)
-    if (/^[0-9a-f]{32}$/.test(label)) return ok({ target: { id: label }, prefix: '', path: url })
-  }
+  const digits = digitsIn(host, domain)
+  if (digits !== undefined) return ok({ host, target: { id: digits }, prefix: '', path: url })
   const [, first = '', second = ''] = pathname.split('/', 3)
   const id = first.replace(/%3a/gi, ':')
   const isId = (parseEntityId(id) ?? parseServiceId(id)) !== undefined
@@ -33,5 +69,5 @@ export const addressedBy = (url: string, host: string, domain: string): Result<A
   const prefix = isId ? `/${first}` : `/${first}/${second}`
   const rest = url.slice(prefix.length)
   const target = isId ? { id } : { handle: first.toLowerCase(), name: second.toLowerCase() }
-  return ok({ target, prefix, path: rest.startsWith('/') ? rest : `/${rest}` })
+  return ok({ host, target, prefix, path: rest.startsWith('/') ? rest : `/${rest}` })
 }
