@@ -21,7 +21,8 @@ export const cardWarning = async (urls: readonly string[], exposure: Exposure): 
     return host === new URL(localUrl).host || isLoopback(hostname.replace(/^\[|\]$/g, ''))
   }
   if (!urls.some(isLocal)) return undefined
-  const local = ((await relayedUrls(exposure).catch(() => undefined)) ?? urls).filter(isLocal)
+  // Without a second reading, the first one counts.
+  const local = ((await relayedUrls(exposure).catch(() => urls)) ?? urls).filter(isLocal)
   if (local.length === 0) return undefined
   const shown = local.slice(0, SHOWN_MAX).map((url) => quoteText(url))
   return `the agent card names ${shown.join(', ')}, which callers on other machines cannot reach; name ${relayUrl}, from ROLLCALL_RELAY_URL or the X-Forwarded- headers`

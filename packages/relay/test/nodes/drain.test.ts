@@ -37,7 +37,7 @@ test('R3: a tunnel of a watcher that cannot move stays open at a drained node, a
   const startedMs = performance.now()
   const stopped = cluster.stop(node)
   // The API closes right after the relay. The later steps depend on the disk.
-  await eventually('a closed API', async () => !(await fetch(`${node.url}/v1/login`).catch(() => undefined))?.ok)
+  await eventually('a closed API', async () => !(await fetch(`${node.url}/v1/login`).catch(Response.error)).ok)
   assert.ok(performance.now() - startedMs < 3_000, 'the node waited for the tunnel')
   await stopped
   assert.equal(events.filter((event) => event === 'open').length, 1)
