@@ -18,6 +18,7 @@ import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
 import { failover } from './failover.ts'
 import { files } from './files.ts'
+import { findQuality, findTools } from './find-tools.ts'
 import { fleet } from './fleet.ts'
 import { healing } from './heal.ts'
 import { links } from './links.ts'
@@ -59,6 +60,8 @@ const BENCHES: readonly Bench[] = [
   failover,
   relay,
   ...calls,
+  findTools,
+  findQuality,
   alerts,
 ]
 

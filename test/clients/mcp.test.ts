@@ -51,7 +51,14 @@ for (const { spec, client, transport } of GENERATIONS) {
     await mcp.connect(new StreamableHTTPClientTransport(new URL(`${node.url}/mcp`)))
     t.after(() => mcp.close())
     const { tools } = await mcp.listTools()
-    assert.deepEqual(tools.map(({ name }) => name).sort(), ['get_agent', 'search_agents'])
+    assert.deepEqual(tools.map(({ name }) => name).sort(), [
+      'call_tool',
+      'describe_tool',
+      'find_tools',
+      'get_agent',
+      'read_tool',
+      'search_agents',
+    ])
     const found = await mcp.callTool({ name: 'search_agents', arguments: { query: 'translation to french' } })
     const { agents } = found.structuredContent as { agents: readonly { id: string; status: string }[] }
     assert.deepEqual(

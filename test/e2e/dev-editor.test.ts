@@ -38,6 +38,10 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         await dev.printed(/Press Ctrl-C/, 120_000)
         servers.all ??= JSON.parse(/"rollcall": (.*)/.exec(dev.stdout)[1])
         assert.equal(/all: left out, because it is rollcall itself/.test(dev.stderr), !isFirst)
+        const ofPage = await fetch(new URL('/v1/tools', servers.all.url), {
+          headers: { origin: 'https://page.invalid' },
+        })
+        assert.equal(ofPage.headers.get('access-control-allow-origin'), null)
         const { call, text, use, client } = await editor(servers.all.url, servers.all.headers.Authorization.slice(7))
         await until(60_000, 'the remote server', async () => (await text('dev/ledger:echo', { text: 'hi' })) === 'hi')
         const { value } = await until(

@@ -15,7 +15,7 @@ const { argumentsBytesMax, durationMsMax } = CALL_LIMITS
 const HELD_BYTES_MAX = 128 * 1024 * 1024
 
 const CANCELED = fail('call_interrupted', 'the call was canceled, and may have run')
-const TOKEN_ENDED = fail('call_interrupted', 'the token was revoked or has expired; the call may have run')
+const TOKEN_ENDED = fail('call_interrupted', 'the token was revoked; the call may have run')
 const TOO_LONG = fail(
   'call_interrupted',
   `the call was canceled after ${durationMsMax / 60_000} minutes, and may have run`,
@@ -83,7 +83,7 @@ export class Calls {
     const endWith = (failure: Failure) => (): void => ending.abort(failure)
     call.signal.addEventListener('abort', endWith(CANCELED))
     const stopTimer = clock.schedule(durationMsMax, endWith(TOO_LONG))
-    const stopWatching = authenticator.watch(call.caller, endWith(TOKEN_ENDED))
+    const stopWatching = authenticator.watchRevocation(call.caller, endWith(TOKEN_ENDED))
     this.#heldBytes += bytes
     metrics.gauge('tool_calls_open', this.#open.set(call, ending).size)
     try {

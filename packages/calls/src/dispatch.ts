@@ -85,7 +85,7 @@ export class Dispatcher {
     }
     const answer = await this.#tunnels.send(tunnelOf(entity), request, call.signal)
     const result = answer.ok ? await readCallAnswer(this.#textOf(answer.value), call.onProgress) : answer
-    if (result.ok || result.code !== 'validation_failed') return result
+    if (result.ok || !['validation_failed', 'agent_error'].includes(result.code)) return result
     return fail(result.code, result.message, { input_schema: tool.inputSchema ?? {} })
   }
 

@@ -234,3 +234,19 @@ test('HEAD requests and responses without a body are passed on', async (t) => {
   const unchanged = await fetch(`${url}/v1/search`, { headers: { 'if-none-match': '"1"' } })
   assert.deepEqual([unchanged.status, await unchanged.text()], [304, ''])
 })
+
+test('R10: a call goes to another node only after the refusal of a node, and not of its proxy', async (t) => {
+  const ofNode = (error, status) => (request, response) =>
+    answer(JSON.stringify({ error }), status)(
+      request,
+      response.setHeader('x-request-id', request.headers['x-request-id']),
+    )
+  const call = async (first) => {
+    const { url, received } = await startEdge(t, first, answer('{}'))
+    const { error } = await (await postJson(`${url}/v1/calls`, { id: 'a:b' })).json()
+    return [error, received.length]
+  }
+  assert.deepEqual(await call(answer('{}', 503)), ['call_interrupted', 1])
+  assert.deepEqual(await call(ofNode('overloaded', 503)), [undefined, 2])
+  assert.deepEqual(await call(ofNode('its own', 502)), ['its own', 1])
+})

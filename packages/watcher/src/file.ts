@@ -1,7 +1,7 @@
 /** For `rollcall import`, which writes the file of a watcher. */
 export { Gate } from './loop/gate.ts'
 export { detectedFields } from './probes/fields.ts'
-export { likelySecrets, withoutSecrets } from './probes/secrets.ts'
+export { isSecretName, likelySecrets, withoutSecrets } from './probes/secrets.ts'
 export { detectStdio } from './probes/stdio.ts'
 export { EXCESS, FILE_LIMITS, TextError } from './sources/file-limits.ts'
 export { parseFileService } from './sources/local-server.ts'

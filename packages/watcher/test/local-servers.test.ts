@@ -1,9 +1,12 @@
 /** Servers over stdio: how a file names them, and when their processes start and end. */
 import assert from 'node:assert/strict'
+import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { until } from '../../../test/e2e/support/wait.ts'
 import { isRunning } from '../../calls/test/nodes/support/servers.ts'
+import { namedSecrets, withoutSecrets } from '../src/probes/secrets.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
+import { throttle } from '../src/process/throttle.ts'
 import { targetOfKeys } from '../src/sources/keys.ts'
 import { targetOf } from '../src/sources/program.ts'
 import { parseServices } from '../src/sources/services-file.ts'
@@ -64,4 +67,26 @@ test('a server that exits is started again at once, and the next time after a pa
   assert.match((await server.read()).cause, /keeps exiting/)
   performance.now.mock.mockImplementation(() => 2_001)
   assert.equal((await server.read()).cause, 'ok')
+})
+
+test('a short password is a secret by its name or place, and a tool keeps its name', () => {
+  const secrets = namedSecrets(['db', '--token', 'sesame', '--url=pg://me:postgres@db'], {
+    PASSWORD: 'hunter',
+    MODE: 'fast',
+  })
+  const tool = { name: 'postgres_query', inputSchema: {}, description: 'sesame postgres hunter fast' }
+  assert.deepEqual(withoutSecrets(tool, secrets), { ...tool, description: '… … … fast' })
+})
+
+test('the output of a server is paused when reading it takes much time', (t) => {
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => nowMs)
+  const output = new PassThrough().on('data', (costMs) => {
+    nowMs += costMs
+  })
+  throttle(output)
+  output.emit('data', 15)
+  assert.equal(output.isPaused(), false)
+  output.emit('data', 15)
+  assert.equal(output.isPaused(), true)
 })

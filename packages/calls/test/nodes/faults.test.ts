@@ -159,3 +159,15 @@ test('--callable names what it lacks', async () => {
   assert.match(await refusal(`--url ${url} --callable --allow anyone`), /cannot allow anyone/)
   assert.match(await refusal('--callable'), /needs an MCP server/)
 })
+
+test('an error of a server may have run and shows no part of its login, and a canceled call leaves no socket', async () => {
+  const [own, login] = [await server(), 'hush'.repeat(200)]
+  await watch([{ name: 'errors', url: own.url, callable: true, headers: { Authorization: `Bearer ${login}` } }])
+  await answers('errors')
+  const error = await model.text('errors:crash', { code: -32602, text: login })
+  assert.match(error, /^agent_error: the call may have run.*"type":"object"/s)
+  assert.doesNotMatch(error, /hush/)
+  const left = new AbortController()
+  await assert.rejects(model.call('errors:wait', {}, { signal: left.signal, onprogress: () => left.abort() }))
+  await eventually('the end of the request', () => own.openPosts.size === 0)
+})

@@ -1,5 +1,5 @@
 /** `rollcall run --callable`: lets callers reach the tools of an MCP server through every node. */
-import { offerOf, type Target } from '@rollcall/watcher/command'
+import { likelySecrets, offerOf, type Target } from '@rollcall/watcher/command'
 import { teamInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -12,7 +12,7 @@ export const offerIn = (
   context: Context,
   { callable, allow, shared }: ExposeFlags,
   { target, self }: EndpointPlan,
-): Pick<Target, 'callable' | 'isShared'> => {
+): Pick<Target, 'callable' | 'isShared' | 'secrets'> => {
   if (callable === undefined && shared) throw new UsageError('--shared needs --callable.')
   if (callable === undefined) return {}
   if ((target.address ?? target.command) === undefined || !self.publishes || (target.protocol ?? 'mcp') !== 'mcp')
@@ -20,9 +20,9 @@ export const offerIn = (
   const hasSecret = Boolean(context.environment.ROLLCALL_SERVICE?.trim() && context.token)
   if (teamInUse(context) === undefined && !hasSecret)
     throw new UsageError(
-      '--callable needs the token of a team in ROLLCALL_TOKEN; `rollcall team token NAME` prints one.',
+      '--callable needs the token of a team in ROLLCALL_TOKEN, and no --key; `rollcall team token NAME` prints one.',
     )
   const offer = offerOf(callable === true ? undefined : words(callable), allow?.flatMap(words))
   if (typeof offer === 'string') throw new UsageError(`${offer}.`)
-  return { callable: offer, isShared: shared }
+  return { callable: offer, isShared: shared, secrets: likelySecrets(target.command ?? [], {}) }
 }

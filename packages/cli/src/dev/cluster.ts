@@ -115,10 +115,13 @@ export class Cluster {
 
   #startNode(plan: NodePlan, relayPort: number): Child {
     const peers = this.#plans.filter((other) => other !== plan)
+    // The records then show what the logins of the user can do, which no other web page may read.
+    const origins = this.#options.start ? this.#urls.flatMap((url) => [url, url.replace('127.0.0.1', 'localhost')]) : []
     return this.#start(plan.name, [
       ...['node', 'start', '--name', plan.name, '--data', plan.dir],
       ...['--set', `mesh.cluster_key_file=${join(this.#dataDir, 'cluster.key')}`],
       ...['--set', `relay.listen=127.0.0.1:${relayPort}`],
+      ...(origins.length > 0 ? ['--set', `security.cors_origins=${origins}`] : []),
       ...['--http', `127.0.0.1:${plan.http}`, '--mesh', `/ip4/127.0.0.1/tcp/${plan.mesh}/ws`],
       ...peers.flatMap(({ mesh }) => ['--join', `/ip4/127.0.0.1/tcp/${mesh}/ws`]),
       // The demo agents listen on the loopback address. The fast profile allows it, too.

@@ -1,13 +1,9 @@
 /** Keeps secrets out of what `import` writes. In doubt a value is secret: a variable then stands for it. */
 import { unescape as unescaped } from 'node:querystring'
 import type { Json, JsonObject } from '@rollcall/protocol'
+import { isSecretName } from '@rollcall/watcher/file'
 import type { Draft } from './found.ts'
 import { Variables } from './variables.ts'
-
-export const isSecretName = (name: string): boolean =>
-  /secret|passw|passphrase|credential|api_?key|(?:^|[^a-z])(?:\w*token|key|pat|pwd|pass|auth|authorization|bearer|cookie|sig|signature|dsn|jwt)$/i.test(
-    name.replace(/([a-z])([A-Z])/g, '$1_$2'),
-  )
 
 /** Tokens that name their issuer. */
 export const KNOWN_TOKEN =

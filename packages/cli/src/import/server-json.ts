@@ -1,7 +1,8 @@
 /** Reads `server.json` of the MCP registry, and pages of its API. */
 import { cutText, isJsonObject, type Json, type JsonObject, LIMITS } from '@rollcall/protocol'
+import { isSecretName } from '@rollcall/watcher/file'
 import { type Draft, objectIn, objectsIn, type Reading, textIn } from './found.ts'
-import { isSecretName, KNOWN_TOKEN, mayBeSecret, setUrl } from './secrets.ts'
+import { KNOWN_TOKEN, mayBeSecret, setUrl } from './secrets.ts'
 
 const isServerJson = (value: JsonObject): boolean =>
   typeof value.name === 'string' &&

@@ -5,6 +5,7 @@ import { ClosingStack } from '../../../node/src/closing-stack.ts'
 import { SETTINGS } from '../../../node/src/config/settings.ts'
 import { MODULES } from '../../../node/src/modules.ts'
 import { configOf } from '../../../settings/src/index.ts'
+import { MemoryStore } from '../../../testkit/src/index.ts'
 import { createGateway } from '../../src/index.ts'
 import { TUNING } from '../../src/settings.ts'
 
@@ -26,8 +27,9 @@ export const startWithModules = async ({ routes = [], ...given }, settings = {})
     config: configWith(pick(false)),
     ...given,
   }
+  const mesh = { connectedPeers: () => [], streams: { accept: async () => undefined } }
   const atStop = stack.push.bind(stack)
-  const plugged = await parts.create({ ...init, atStop })
+  const plugged = await parts.create({ store: new MemoryStore(), mesh, ...init, atStop })
   const gateway = createGateway({ ...init, ...plugged, routes: [...plugged.routes, ...routes], tuning: pick(true) })
   stack.push('API', () => gateway.stop())
   const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })

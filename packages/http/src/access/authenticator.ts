@@ -74,6 +74,12 @@ export class Authenticator {
     }
   }
 
+  /** For work that ends by itself. A login may expire every few minutes, and its client then has a new token. */
+  watchRevocation(principal: Principal, onEnd: () => void): () => void {
+    const { expiresAtMs = Number.POSITIVE_INFINITY } = principal
+    return this.watch(principal, () => expiresAtMs > this.#clock.wallMs() && onEnd())
+  }
+
   #principal(token: string, checked: Result<Principal>): Principal {
     if (!checked.ok) return { ...ANONYMOUS, rejection: checked }
     this.#tokens.set(checked.value, token)

@@ -10,6 +10,8 @@ export interface ForwardedRequest {
   readonly body: string
   /** True if the request may run more than once. */
   readonly isRepeatable: boolean
+  /** A call of a tool, for which a second run may do any harm. */
+  readonly isCall?: boolean
   /** Time without any data after which the request is aborted. */
   readonly idleMs: number
 }
@@ -25,8 +27,12 @@ export type Outcome =
 
 /** Every 503 of a node means that the request was not executed. */
 const REJECTED = 503
-/** Status of a proxy that could not reach its node, or lost the connection. Nodes do not use it. */
+/** Status of a proxy that could not reach its node, or lost the connection. Nodes use it only for calls. */
 const BAD_GATEWAY = 502
+
+/** Some proxies answer 503 when their node dies in the middle of a request. */
+const isOfNode = ({ headers }: Answer, asked: IncomingHttpHeaders): boolean =>
+  headers['x-request-id'] === asked['x-request-id'] && headers['content-type']?.startsWith('application/json') === true
 
 export class Connections {
   readonly #pool = new ConnectionPool()
@@ -34,7 +40,7 @@ export class Connections {
   /** Sends a request to the node at `url`. Never rejects because of that node. */
   async send(
     url: string,
-    { path, isRepeatable, ...forwarded }: ForwardedRequest,
+    { path, isRepeatable, isCall, ...forwarded }: ForwardedRequest,
     signal: AbortSignal,
   ): Promise<Outcome> {
     // Members choose their URLs.
@@ -51,8 +57,8 @@ export class Connections {
         signal,
       })
       const { status } = response
-      if (status !== BAD_GATEWAY && status < 600)
-        return { kind: status === REJECTED ? 'rejected' : 'answered', response }
+      const isLost = isCall ? status >= BAD_GATEWAY && !isOfNode(response, forwarded.headers) : status === BAD_GATEWAY
+      if (!isLost && status < 600) return { kind: status === REJECTED ? 'rejected' : 'answered', response }
       response.body.destroy()
       const error = new Error(`status ${status}: the node is down behind its proxy, or the URL leads to another server`)
       return { kind: 'failed', mayHaveRun: true, error }

@@ -8,7 +8,6 @@
 
 import { CALL_BROKE, type Failure, fail, ok, type Result, type Signer } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { endWithToken } from '../access/answers.ts'
 import { ownAddress } from '../access/caller.ts'
 import { statementWriter } from '../access/forwarded-caller.ts'
 import { readDenial } from '../access/gate.ts'
@@ -25,7 +24,7 @@ const SLOW_MS = 300
 const IDLE_MS = 15_000
 /** Streams and blocking queries can be silent for up to ten minutes. */
 const ENDLESS_IDLE_MS = 660_000
-const AS_CALL = { isRepeatable: false, idleMs: ENDLESS_IDLE_MS }
+const AS_CALL = { isCall: true, isRepeatable: false, idleMs: ENDLESS_IDLE_MS }
 const WRITE_UNANSWERED = fail('timeout', 'no answer in time; read the entity to see if the request was applied')
 const RUNNING_MAX = 2_048
 /** Keeps a client with many streams from excluding the others. */
@@ -66,7 +65,11 @@ export class Forwarder {
       request.declared?.cost === 'write',
     )
     const isCall = request.declared?.isCall?.(bodyText(request)) === true
-    if (isCall) endWithToken(this.#init, reply)
+    if (isCall)
+      reply.raw.once(
+        'close',
+        this.#init.authenticator.watchRevocation(request.principal, () => reply.raw.destroy()),
+      )
     const relay = new Relay({
       connections: this.#connections,
       urls: this.#urls(),
@@ -75,7 +78,7 @@ export class Forwarder {
       log: this.#init.log,
     })
     this.#running.add(request.callerAddress, 1)
-    if (isCall || isEndless(request)) this.#streams.add(relay)
+    if (!isCall && isEndless(request)) this.#streams.add(relay)
     reply.raw.once('close', () => {
       this.#running.add(request.callerAddress, -1)
       this.#streams.delete(relay)

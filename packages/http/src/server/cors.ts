@@ -3,7 +3,7 @@ import { type Failure, fail, quoteText } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 
 const EXPOSED =
-  'Age, Date, ETag, Retry-After, WWW-Authenticate, X-Card-Signature, X-Card-Stale, X-Consul-Index, X-Request-Id, X-Warning'
+  'Age, Date, ETag, Mcp-Session-Id, Retry-After, WWW-Authenticate, X-Card-Signature, X-Card-Stale, X-Consul-Index, X-Request-Id, X-Warning'
 const ALLOWED =
   'Content-Type, Authorization, X-Request-Id, Last-Event-ID, MCP-Protocol-Version, Mcp-Method, Mcp-Name, A2A-Version'
 const PREFLIGHT = {

@@ -30,6 +30,7 @@ export class EntryCalls {
   readonly #entry: CalledEntry
   readonly #open = new Set<Promise<unknown>>()
   #pool: SessionPool | undefined
+  #poolPath: string | undefined
   #retired: Promise<void> = Promise.resolve()
   #withdraw: (() => void) | undefined
 
@@ -72,7 +73,10 @@ export class EntryCalls {
     if (trouble !== undefined) return fail('agent_offline', trouble)
     if (this.#open.size >= OPEN_CALLS_MAX)
       return fail('rate_limited', `the instance has ${OPEN_CALLS_MAX} open calls; this one was not sent`)
-    this.#pool ??= new SessionPool(withPath(target, this.#entry.path()), this.#shared, observer.localServer)
+    const path = this.#entry.path()
+    if (this.#pool !== undefined && path !== this.#poolPath) void this.retire()
+    this.#poolPath = path
+    this.#pool ??= new SessionPool(withPath(target, path), this.#shared, observer.localServer)
     const running = this.#pool.call(call)
     this.#open.add(running)
     const result = await running.finally(() => this.#open.delete(running))

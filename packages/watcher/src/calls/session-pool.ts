@@ -4,7 +4,7 @@ import { type Failure, fail, type JsonObject, type Result, type Tool } from '@ro
 import { withoutAddress } from '../loop/advice.ts'
 import type { Shared } from '../loop/shared.ts'
 import { publishable } from '../probes/requests.ts'
-import { withoutSecrets } from '../probes/secrets.ts'
+import { namedSecrets, withoutSecrets } from '../probes/secrets.ts'
 import type { StdioServer } from '../probes/stdio.ts'
 import type { Target } from '../target.ts'
 import type { Session } from './session.ts'
@@ -46,7 +46,11 @@ export class SessionPool {
     if (hadSession && !result.ok && result.code === 'agent_offline' && !call.signal.aborted)
       result = await this.#callAs(caller, call)
     if (result.ok) return result
-    const message = withoutAddress(withoutSecrets(result.message, this.#target.secrets), this.#target)
+    const { secrets = [], command, env } = this.#target
+    const message = withoutAddress(
+      withoutSecrets(result.message, [...secrets, ...namedSecrets(command, env)]),
+      this.#target,
+    )
     return { ...result, message: publishable(message, this.#target) }
   }
 

@@ -8,7 +8,6 @@ import {
 } from '@modelcontextprotocol/client'
 import { reasonOf } from '@rollcall/client'
 import {
-  cutText,
   type Failure,
   fail,
   isJsonObject,
@@ -151,11 +150,10 @@ const ownPartOf = (result: JsonObject): JsonObject => {
 
 const failureOf = (error: unknown): Failure => {
   if (error instanceof TooMuch) return RESULT_TOO_LARGE
-  const reason = cutText(reasonOf(error), 300)
+  const reason = reasonOf(error)
   if (!(error instanceof ProtocolError) || error.message.endsWith(LOST_ANSWER))
     return fail('call_interrupted', `the call may have run, but its server gave no result: ${reason}`)
   if (ASKS_FOR_INPUT.includes(error.code)) return WANTS_INPUT
-  if (error.code === ProtocolErrorCode.InvalidParams)
-    return fail('validation_failed', `the server refused the arguments: ${reason}`)
-  return fail('agent_error', `the server answered with the error ${error.code}: ${reason}`)
+  // Even the code for invalid arguments can come from a tool that has begun its work.
+  return fail('agent_error', `the call may have run, and its server answered with the error ${error.code}: ${reason}`)
 }

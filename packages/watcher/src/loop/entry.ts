@@ -105,13 +105,13 @@ export class Entry {
     this.#isStale ||=
       JSON.stringify([target.fields, target.tools, target.callable]) !==
       JSON.stringify([before.fields, before.tools, before.callable])
-    if (this.#calls !== undefined && sessionPart(target) !== sessionPart(before)) void this.#calls.retire()
+    const retired = sessionPart(target) === sessionPart(before) ? undefined : this.#calls?.retire()
     if (observedPart(target) === observedPart(before)) this.#observer.change(target)
     else {
       this.#description = new Description()
       this.#isReady = false
       this.#isStale = true
-      this.#observer = this.#observe(this.#observer.stop())
+      this.#observer = this.#observe(this.#observer.stop(retired))
     }
     this.#publish()
   }
@@ -119,9 +119,7 @@ export class Entry {
   /** Resolves when no request is under way. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    // Running calls may use the process of the observer.
-    const observed = this.#calls?.stop().then(() => this.#observer.stop()) ?? this.#observer.stop()
-    await Promise.all([observed, this.publisher.stop()])
+    await Promise.all([this.#observer.stop(this.#calls?.stop()), this.publisher.stop()])
   }
 
   #observe(after?: Promise<void>): Observer {

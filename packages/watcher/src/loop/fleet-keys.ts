@@ -79,7 +79,7 @@ export class FleetKeys {
       ...(access && service && { register: access.team.join(service, signer.publicKey), token: access.token }),
       // What only the server knows is left out while it does not tell, so that the registry keeps it.
       fieldsOf: async (target, { fields, isWhole, path }) => {
-        const isSilent = target.protocol === 'http' || (target.address === undefined && target.down === undefined)
+        const isSilent = target.protocol === 'http' || (target.address ?? target.command ?? target.down) === undefined
         const blank = isSilent || isWhole ? { ...BLANK, tools: target.tools ?? null } : {}
         const labels = { ...target.fields.labels, ...renamed, [WATCH_LABEL]: mark }
         const own = {

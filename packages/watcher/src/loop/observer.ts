@@ -51,6 +51,7 @@ export class Observer {
   readonly #times: ReadingTimes
   readonly #probe: Probe | undefined
   readonly #stop = new AbortController()
+  #calls: Promise<void> | undefined
   readonly #running: Promise<void>
   #target: Target
   #wake = new AbortController()
@@ -91,8 +92,9 @@ export class Observer {
     this.#wake.abort()
   }
 
-  /** Resolves when no session and no local server is left. */
-  stop(): Promise<void> {
+  /** Resolves when no session and no local server is left. @param calls may still use the local server. */
+  stop(calls?: Promise<void>): Promise<void> {
+    this.#calls ??= calls
     this.#stop.abort()
     this.#wake.abort()
     return this.#running
@@ -147,7 +149,7 @@ export class Observer {
       const gapMs = startMs + Math.min(delayMs, GAP_MS) - clock.monotonicMs()
       if (this.#wake.signal.aborted && this.#target.down === undefined && gapMs > 0) await pause(clock, gapMs, signal)
     }
-    await this.#reading
+    await Promise.all([this.#reading, this.#calls])
     await this.#probe?.close()
   }
 

@@ -82,19 +82,28 @@ export class Connection {
     if (transport === undefined) return
     const send = transport.send.bind(transport)
     const { onmessage } = transport
-    const waiting = new Set<unknown>()
+    const waiting = new Map<unknown, AbortController>()
     transport.onmessage = (message, extra) => {
       if (!('method' in message)) waiting.delete(message.id)
       onmessage?.(message, extra)
     }
     transport.send = (message, options) => {
+      if ('method' in message && message.method === 'notifications/cancelled') {
+        // Servers do not answer a canceled request, so its socket would stay open.
+        const canceled = waiting.get(message.params?.requestId)
+        waiting.delete(message.params?.requestId)
+        return send(message, options).finally(() => canceled?.abort())
+      }
       if (!('method' in message && 'id' in message)) return send(message, options)
       const { id } = message
-      waiting.add(id)
+      const ending = new AbortController()
+      waiting.set(id, ending)
+      const requestSignal = options?.requestSignal ?? ending.signal
+      requestSignal.addEventListener('abort', () => waiting.delete(id))
       const fail = (): void => {
         if (waiting.delete(id)) onmessage?.({ jsonrpc: '2.0', id, error: { code: -32603, message: LOST_ANSWER } })
       }
-      return send(message, { ...options, onRequestStreamEnd: () => void setImmediate(fail) })
+      return send(message, { ...options, requestSignal, onRequestStreamEnd: () => void setImmediate(fail) })
     }
   }
 

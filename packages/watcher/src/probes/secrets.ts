@@ -6,9 +6,27 @@ export const likelySecrets = (command: readonly string[], variables: Environment
     (text = '') => (text.length >= 12 && /\d/.test(text) ? [text] : []),
   )
 
-/** Replaces the secrets in all texts of a JSON value. */
+export const isSecretName = (name: string): boolean =>
+  /secret|passw|passphrase|credential|api_?key|(?:^|[^a-z])(?:\w*token|key|pat|pwd|pass|auth|authorization|bearer|cookie|sig|signature|dsn|jwt)$/i.test(
+    name.replace(/([a-z])([A-Z])/g, '$1_$2'),
+  )
+
+/** For logs and errors. A password may be a plain word such as `postgres`, which a description has to keep. */
+export const namedSecrets = (command: readonly string[] = [], variables: Environment = {}): readonly string[] => {
+  const options = command.map((word, at) => /^(-[\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [command[at - 1], word])
+  return [...options, ...Object.entries(variables)]
+    .flatMap(([name = '', text = '']) => [
+      isSecretName(name) ? text : '',
+      /\/\/[^/\s:]*:([^/\s]*)@/.exec(text)?.[1] ?? '',
+    ])
+    .filter(({ length }) => length >= 4)
+}
+
+/** Replaces the secrets in all texts of a JSON value. A tool keeps its name, which may well be an argument. */
 export const withoutSecrets = <T>(value: T, secrets: readonly string[] = []): T => {
-  const clean = (_: string, member: unknown): unknown =>
-    typeof member === 'string' ? secrets.reduce((text, secret) => text.replaceAll(secret, '…'), member) : member
+  function clean(this: object, key: string, member: unknown): unknown {
+    if (typeof member !== 'string' || (key === 'name' && 'inputSchema' in this)) return member
+    return secrets.reduce((text, secret) => text.replaceAll(secret, '…'), member)
+  }
   return secrets.length === 0 ? value : JSON.parse(JSON.stringify(value, clean))
 }

@@ -10,7 +10,7 @@ import { Descendants, RUN_VARIABLE } from '../process/descendants.ts'
 import { forgetReaping, reapLater } from '../process/reaper.ts'
 import { throttle } from '../process/throttle.ts'
 import { ANSWERS, failed, probe } from './requests.ts'
-import { withoutSecrets } from './secrets.ts'
+import { namedSecrets, withoutSecrets } from './secrets.ts'
 import type { CheckResult, Detection, Probe, ProbeListener, ProbeOptions } from './types.ts'
 
 export interface StdioOptions extends Pick<ProbeOptions, 'timeoutMs'> {
@@ -132,12 +132,14 @@ export class StdioServer implements Probe {
       listener,
       ownEnv = {},
       isLegacy,
-      secrets = [],
+      secrets: likely,
     } = this.#options
+    const secrets = likely === undefined ? [] : [...likely, ...namedSecrets(this.#command, ownEnv)]
     if (!existsSync(cwd)) throw new EndpointFault('cannot be started: its cwd does not exist')
     const env: Record<string, string> = {}
+    // The library adds HOME and some others unless they are named, and the process gets no undefined one.
     for (const [name, value] of Object.entries({ ...given, ...ownEnv }))
-      if (value !== undefined && (!name.startsWith('ROLLCALL_') || name in ownEnv)) env[name] = value
+      if (name in ownEnv || (value !== undefined && !name.startsWith('ROLLCALL_'))) env[name] = value as string
     env[RUN_VARIABLE] = [process.env[RUN_VARIABLE] ?? [], this.#runId].flat().join(',')
     const [command = '', ...args] = this.#command
     const stderr = secrets.length > 0 ? 'pipe' : 'inherit'

@@ -37,6 +37,8 @@ const OWN_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUS
 const ECHO_MS = 300
 /** The drain starts after this time even if the node has not acknowledged the goodbye. */
 const GOODBYE_WAIT_MS = 1_000
+/** Running calls of tools need the child. */
+const CALLS_WAIT_MS = 5_000
 
 export class Wrapper {
   readonly #init: WrapperInit
@@ -132,7 +134,8 @@ export class Wrapper {
 
   async #goodbyeAndDrain(reason: GoodbyeReason): Promise<void> {
     const { signal } = this.#endDrain
-    await Promise.race([this.#watcher?.stop(reason), pause(systemClock, GOODBYE_WAIT_MS, signal)])
+    const waitMs = this.#init.target.callable === undefined ? GOODBYE_WAIT_MS : CALLS_WAIT_MS
+    await Promise.race([this.#watcher?.stop(reason), pause(systemClock, waitMs, signal)])
     // No proxy knows an entity that was never active.
     if (this.#wasConnected) await pause(systemClock, this.#init.drainMs, signal)
     this.#endDrain.abort()

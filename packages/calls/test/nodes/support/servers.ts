@@ -12,7 +12,7 @@ export const WORKSHOP = [process.execPath, fileURLToPath(new URL('./workshop.mjs
 
 /** The workshop over HTTP, with sessions or in the revision without them. */
 export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
-  const state = { ...newState(), sessions: new Map(), logins: new Set() }
+  const state = { ...newState(), sessions: new Map(), logins: new Set(), openPosts: new Set() }
   const inSession = async (request) => {
     const id = request.headers.get('mcp-session-id')
     const unknown = { jsonrpc: '2.0', id: null, error: { code: -32001, message: 'Session not found' } }
@@ -30,6 +30,7 @@ export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
     const { method, headers } = request
     const left = new AbortController()
     response.once('close', () => response.writableFinished || left.abort())
+    if (method === 'POST') state.openPosts.add(response.once('close', () => state.openPosts.delete(response)))
     state.logins.add(headers.authorization)
     const reply = await answer(
       new Request(url, { method, headers, body: (await text(request)) || null, signal: left.signal }),

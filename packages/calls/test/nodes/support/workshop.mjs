@@ -22,7 +22,7 @@ export const workshop = (state) => {
     session: () => text(`${process.pid} ${session}`),
     picture: () => PICTURE,
     fail: () => ({ ...text('out of stock'), isError: true }),
-    crash: () => Promise.reject(new ProtocolError(-32603, 'the database is away')),
+    crash: ({ code = -32603, text = 'the database is away' }) => Promise.reject(new ProtocolError(code, text)),
     large: ({ megabytes }) => text('x'.repeat(megabytes * 2 ** 20)),
     match: () => text('matched'),
     ask: async (_, { mcpReq }) => text(await mcpReq.send({ method: 'elicitation/create', params: FORM })),
