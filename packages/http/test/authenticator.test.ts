@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { fail, ok } from '../../protocol/src/index.ts'
 import { ManualClock } from '../../testkit/src/index.ts'
 import { Authenticator } from '../src/index.ts'
@@ -14,6 +13,6 @@ test('a running call ends when its token is revoked, and outlives one that expir
   }
   source.check = () => fail('unauthenticated', 'ended')
   clock.advance(60_000)
-  await setImmediate()
+  await new Promise(setImmediate)
   assert.deepEqual(ended, ['revoked'])
 })

@@ -65,6 +65,9 @@ describe('every error has a description', () => {
       agent_offline: 503,
       storage_unavailable: 503,
       timeout: 504,
+      tool_not_found: 404,
+      tool_changed: 409,
+      agent_error: 424,
     })
   })
 

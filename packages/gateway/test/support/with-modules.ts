@@ -16,10 +16,16 @@ export const configWith = (values = {}) => {
   return configOf(SETTINGS, new Map(Object.entries(values)))
 }
 
+/** A module that needs streams to peers has its routes, and does not start. */
+const withoutMesh = (module) =>
+  module.streamProtocol === undefined
+    ? module
+    : { ...module, create: async (host) => ({ ...(await module.create(host)), start: undefined, drain: undefined }) }
+
 /** Listens on a free port. `settings` has keys of settings and members of `Tuning`. */
 export const startWithModules = async ({ routes = [], ...given }, settings = {}) => {
   const pick = (isTuning) => Object.fromEntries(Object.entries(settings).filter(([key]) => key in TUNING === isTuning))
-  const [parts, stack] = [new Parts(MODULES), new ClosingStack(given.log)]
+  const [parts, stack] = [new Parts(MODULES.map(withoutMesh)), new ClosingStack(given.log)]
   const check = (token) => parts.ports.login?.tokens.check(token)
   const init = {
     info: { name: 'node', version: 'test', url: '' },
@@ -27,9 +33,10 @@ export const startWithModules = async ({ routes = [], ...given }, settings = {})
     config: configWith(pick(false)),
     ...given,
   }
-  const mesh = { connectedPeers: () => [], streams: { accept: async () => undefined } }
+  const store = new MemoryStore()
+  await store.open()
   const atStop = stack.push.bind(stack)
-  const plugged = await parts.create({ store: new MemoryStore(), mesh, ...init, atStop })
+  const plugged = await parts.create({ store, ...init, atStop })
   const gateway = createGateway({ ...init, ...plugged, routes: [...plugged.routes, ...routes], tuning: pick(true) })
   stack.push('API', () => gateway.stop())
   const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })
