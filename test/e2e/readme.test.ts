@@ -62,7 +62,8 @@ test('the commands of the README work in a row beside the demo, and leave every 
       await until(WAIT_MS, `one more service after ${line}`, async () => run.hasEnded || (await healthy()) > before)
       assert.ok(!run.hasEnded, `${line}: ${run.stderr}`)
     }
-    if (line.includes(' search ')) assert.match(printed, line.includes('--tools') ? /inventory:check_stock/ : /^weather /m)
+    if (line.includes(' search '))
+      assert.match(printed, line.includes('--tools') ? /inventory:check_stock/ : /^weather /m)
   }
 
   assert.equal(printed, 'fine')
