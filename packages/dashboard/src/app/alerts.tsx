@@ -53,7 +53,9 @@ export const Alerts = () => {
 
 const headline = ({ receivers, deliveries }: Overview): string => {
   if (receivers.length === 0) return 'This node sends no alerts.'
-  const failing = receivers.filter(({ name }) => deliveries.find((one) => one.receiver === name)?.error !== undefined)
+  // An event that waits for its first attempt says nothing about its receiver.
+  const tried = deliveries.filter(({ state, error }) => state === 'delivered' || error !== undefined)
+  const failing = receivers.filter(({ name }) => tried.find((one) => one.receiver === name)?.error !== undefined)
   if (failing.length === 0) return `Alerts go to ${plural(receivers.length, 'receiver')}.`
   return `Alerts do not reach ${failing.map(({ name }) => name).join(', ')}.`
 }
