@@ -1,5 +1,4 @@
 /** Keeps a tunnel open, at whichever node takes it. */
-import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { DeveloperId, EntityId, Signer } from '@rollcall/protocol'
 import { backoffMs } from '../backoff.ts'
 import { pause, systemClock } from '../clock.ts'
@@ -15,7 +14,8 @@ export interface KeptTunnelInit {
   readonly token: Token | undefined
   /** Makes it the tunnel for calls of the tools of this team. */
   readonly team?: DeveloperId
-  readonly onRequest: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void
+  /** Gets a stream and the headers of `node:http2`. The declarations of this package need no types of Node.js. */
+  onRequest(stream: object, headers: object): void
   /** `url` stands for the exposed port at the relay of that node. */
   readonly onOpen?: (url: string, registry: string) => void
   readonly onProblem: (problem: string) => void

@@ -6,6 +6,7 @@
  * await client.ensure({ name: 'weather', ...tunnel.fields })
  * tunnel.start()
  */
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import { type EntityId, type EntityType, entityIdOf, relayRootOf, type Signer } from '@rollcall/protocol'
 import type { EntityFields } from '../answers.ts'
 import { backoffMs } from '../backoff.ts'
@@ -88,7 +89,7 @@ export class Tunnel {
       id: this.#id,
       signer,
       token,
-      onRequest: (stream, headers) => this.#local.serve(stream, headers),
+      onRequest: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => this.#local.serve(stream, headers),
       onProblem: (problem) => log?.(`[relay] ${problem}`),
       onOpen: (url, registry) => {
         log?.(`[relay] calls to ${url}/ go to ${this.#exposed.origin}`)

@@ -73,7 +73,7 @@ export class CallTunnels {
       registries: registries(),
       token: owner.token ?? token,
       onProblem: (problem) => warn(`calls of tools have ${problem}`),
-      onRequest: (stream) =>
+      onRequest: (stream: ServerHttp2Stream) =>
         onBody(stream, (text) => this.#serve(team, stream, text).catch((error: Error) => stream.destroy(error))),
     })
   }
