@@ -145,7 +145,8 @@ test('a service that was removed is created again by the start of a program, and
   const token = await support()
   const instance = await start(token, 'survey')
   await say('service remove survey', token)
-  assert.equal((await instance.ended).code, 'secret_revoked')
+  // The program learns it from its session, or from its next registration.
+  assert.match((await instance.ended).code, /^(?:secret_revoked|service_not_found)$/)
   await refused('service info support/survey', token)
   await start(token, 'survey')
   await everywhere('the new service', async (client) => (await client.service('support/survey')).counts.healthy === 1)
