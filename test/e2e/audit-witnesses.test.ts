@@ -28,13 +28,21 @@ before(async () => {
   b = await cluster.start('b', PRIVATE)
   outerUrl = `http://127.0.0.1:${await freePort()}`
   c = await cluster.start('c', [...PRIVATE, `http.public_url=${innerUrl}`], new URL(outerUrl).host)
-  await until(30_000, 'known features', async () => a.registry.cluster.view().healthy)
+  // A node is also healthy before it has heard of the last one.
+  await until(30_000, 'all three nodes, and their features', async () => {
+    const { healthy, nodes } = a.registry.cluster.view()
+    return healthy && nodes.length === 3
+  })
 })
 after(() => Promise.all([cluster.clear(), deadEnd.close()]))
 
 test('A1: a chain without links is ok if the peers remember none', async () => {
-  const { result, length, witnesses } = await a.registry.audit.verify()
-  assert.deepEqual([result, length, witnesses.length], ['ok', 0, 2])
+  // A node can know a peer by gossip before it is connected to it.
+  const { value } = await until(30_000, 'both witnesses', async () => {
+    const report = await a.registry.audit.verify()
+    return report.witnesses.length === 2 && report
+  })
+  assert.deepEqual([value.result, value.length], ['ok', 0])
 })
 
 test('A1: without a witness, the command names each node that it could not ask, and the remedy', async () => {
