@@ -21,7 +21,11 @@ export const inOrderFor = (
   const denials = providers.map(({ entity }) => callDenial(registry, caller, entity, name))
   const [denial] = denials
   if (denial !== undefined && !denials.includes(undefined))
-    return fail(denial.code, `${titleOf(service)}:${name} cannot be called: ${denial.message}`, denial.details)
+    return fail(
+      denial.code,
+      `${titleOf(service)}:${name} cannot be called through a node: ${denial.message}`,
+      denial.details,
+    )
   const allowed = providers.filter((_, at) => denials[at] === undefined)
   const ranked = allowed.map((provider) => ({ provider, rank: rankOf(caller, provider.entity) }))
   return ok(ranked.sort((one, other) => compareText(one.rank, other.rank)).map(({ provider }) => provider))

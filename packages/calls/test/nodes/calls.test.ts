@@ -109,6 +109,16 @@ test('the command takes the same way', async () => {
   assert.match((await run('call ledger echo')).stderr, /The schema: .*"required"/)
 })
 
+test('the command takes the id of a tool, as a search prints it', async () => {
+  const run = (line) => cluster.command(line, { ROLLCALL_TOKEN: support, ROLLCALL_REGISTRY_URL: b.url })
+  for (const service of ['ledger', 'payments/ledger', b.registry.catalog.find('ledger').value.id])
+    assert.equal((await run(`call ${service}:echo -d {"text":"hi"}`)).stdout, 'hi', service)
+  assert.match((await run('call ledger:ecko')).stderr, /did you mean "echo"/)
+  const unknown = await run('call nothing:echo --json')
+  assert.equal(unknown.code, 3)
+  assert.match(unknown.stderr, /entity_not_found/)
+})
+
 test('R11: the log shows a call to its caller, its team and admins, without its arguments', async () => {
   const guest = await mint.support('--note guest')
   await (await editor(guest)).text('ledger:echo', { text: 'confidential' })

@@ -127,6 +127,7 @@ test('over stdio, each caller has a process, which harms no other and does not o
   const other = await editor(payments)
   const pids = [await pidAt(model, 'files'), await pidAt(other, 'files')]
   assert.notEqual(...pids)
+  assert.match((await cluster.command('call files')).stderr, /only its tools .*rollcall call files TOOL/)
   assert.match(await model.text('files:large', { megabytes: 100 }), /^payload_too_large: .*8 MiB/)
   pids.push(await pidAt(model, 'files'))
   const flooded = model.text('files:flood')

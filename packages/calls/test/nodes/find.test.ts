@@ -50,6 +50,10 @@ test('the command shows what find_tools returns, and refuses the filters of enti
     const run = (...words) => desk.call(['search', '--tools', ...words, '--registry', b.url, '--token', support])
     assert.match((await run('echo')).stdout, /^payments\/invoices:echo +callable, read-only\n +echo\(text: string\)/)
     assert.deepEqual(JSON.parse((await run('--service', 'closed', '--json')).stdout), await find({ service: 'closed' }))
+    assert.match(
+      (await run('closed', 'echo')).stderr,
+      /closed:echo .*has not made it callable. Its own address is http/,
+    )
     assert.match((await run('sharpen cheap ice skates')).stderr, /No tool/)
     assert.match((await run('--tag', 'eu')).stderr, /cannot be used with/)
   }))

@@ -1,6 +1,6 @@
 /** Chooses the instance that a call goes to, and the way to it. */
 import type { Entity, ServiceDetail } from '@rollcall/client'
-import { compareText, parseEntityId } from '@rollcall/protocol'
+import { compareText, isJsonObject, parseEntityId } from '@rollcall/protocol'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { ago } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
@@ -33,7 +33,10 @@ export const findTarget = async (context: Context, named: Named, text: string): 
   const address = String(entity.relay_url ?? (entity.entity_url || entity.service_endpoint))
   if (!/^https?:\/\//i.test(address) || !URL.canParse(address)) {
     const why = entity.transport === 'stdio' ? 'is a local MCP server' : 'has no HTTP address'
-    throw new CommandError({ code: 'no_address', exit: EXIT.failed, message: `${name} ${why}, so it cannot be called` })
+    const so = isJsonObject(entity.callable)
+      ? `only its tools can be called, by the name of the service: rollcall call ${name} TOOL`
+      : 'it cannot be called'
+    throw new CommandError({ code: 'no_address', exit: EXIT.failed, message: `${name} ${why}, so ${so}` })
   }
   const { origin, pathname, search } = new URL(address)
   // A relay serves each agent below its id, unless each has a host name.

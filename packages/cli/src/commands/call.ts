@@ -6,6 +6,7 @@ import { durationMs } from '../agent/duration-option.ts'
 import { parseHeaders } from '../agent/headers.ts'
 import { argumentsIn, readData } from '../call/data.ts'
 import { findTarget, isPath, urlOf } from '../call/target.ts'
+import { divideToolId } from '../call/tool-id.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
@@ -24,7 +25,7 @@ interface Options {
 export const call = (command: Command) => {
   command
     .description('send one request to an agent, or call a tool of an MCP server, and print the output')
-    .argument('<entity>', 'service such as shop/checkout, or name or id of an entity')
+    .argument('<entity>', 'service such as shop/checkout, name or id of an entity, or SERVICE:TOOL')
     .argument('[path-or-tool]', '/path on its server, ./path below its URL, or the name of a tool (default: its URL)')
     .option('-d, --data <data>', 'body, or the arguments of a tool in JSON: a text, @FILE, or - for standard input')
     .option('-X, --method <method>', 'HTTP method (default: GET, or POST with --data)', method)
@@ -35,7 +36,8 @@ export const call = (command: Command) => {
     )
     .option('--timeout <time>', 'time after which the call is canceled (default: none)', durationMs)
     .option('--skip-check', 'call a tool that is not registered, or whose definition has changed')
-  return async (context: Context, text: string, what: string | undefined, options: Options): Promise<undefined> => {
+  return async (context: Context, first: string, second: string | undefined, options: Options): Promise<undefined> => {
+    const { service: text, tool: what } = await wordsOf(context, first, second)
     const tool = what === undefined || isPath(what) ? undefined : what
     if (tool !== undefined && options.method !== undefined)
       throw new UsageError('--method needs a path, which begins with /')
@@ -65,6 +67,20 @@ export const call = (command: Command) => {
         data,
       )
     })
+  }
+}
+
+/** A whole name or id wins over its reading as `SERVICE:TOOL`. */
+const wordsOf = async (
+  context: Context,
+  first: string,
+  second: string | undefined,
+): Promise<{ readonly service: string; readonly tool: string | undefined }> => {
+  try {
+    if (second === undefined && first.includes(':')) await findNamed(context, first)
+    return { service: first, tool: second }
+  } catch (failure) {
+    return divideToolId(context, first, failure)
   }
 }
 

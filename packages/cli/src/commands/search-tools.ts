@@ -1,5 +1,7 @@
 /** `rollcall search --tools`: finds single tools instead of their servers. */
+import { RollcallError } from '@rollcall/client'
 import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { describeTool } from '../call/tool-id.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import type { Answer } from '../remote/answer.ts'
@@ -29,7 +31,21 @@ export const searchTools = async (
     json,
     quiet: tools.map(({ id }) => String(id)),
     human: tools.length === 0 ? ['no results'] : tools.flatMap((tool) => linesOf(context, tool)),
-    notes: typeof json.note === 'string' ? [json.note] : [],
+    notes: [...(typeof json.note === 'string' ? [json.note] : []), ...(await refusalAmong(context, tools))],
+  }
+}
+
+/** Says why the best tool that is not callable is not. The others mostly have the same reason. */
+const refusalAmong = async (context: Context, tools: readonly JsonObject[]): Promise<readonly string[]> => {
+  const refused = tools.find(({ callable }) => callable === false)
+  if (refused === undefined) return []
+  try {
+    const { reason, url } = await describeTool(context, String(refused.id))
+    return typeof reason === 'string' ? [typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason] : []
+  } catch (error) {
+    // The service may have gone since the search, whose results still hold.
+    if (error instanceof RollcallError) return []
+    throw error
   }
 }
 

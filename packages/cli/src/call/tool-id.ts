@@ -1,0 +1,28 @@
+/** Reads the id of a tool, `SERVICE:TOOL`, as `rollcall search --tools` prints it. */
+import { RollcallError } from '@rollcall/client'
+import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import type { Context } from '../program/context.ts'
+import { CommandError } from '../program/failure.ts'
+
+export const describeTool = (context: Context, id: string): Promise<JsonObject> =>
+  context.client().read(`/v1/tools/definition?${new URLSearchParams({ id })}`)
+
+/** The service exists, so the node's error says more than that nothing has this name. */
+const ABOUT_THE_TOOL = ['tool_not_found', 'agent_offline', 'ambiguous']
+
+/**
+ * Divides a text that names no service or entity. Both names can have colons, so the node decides where.
+ * @throws `failure`, that of the look-up of the whole text, if the text is no id of a tool either.
+ */
+export const divideToolId = async (
+  context: Context,
+  text: string,
+  failure: unknown,
+): Promise<{ readonly service: string; readonly tool: string }> => {
+  if (!(failure instanceof CommandError && failure.code === 'entity_not_found')) throw failure
+  const { id, tool } = await describeTool(context, text).catch((error: unknown) => {
+    throw error instanceof RollcallError && ABOUT_THE_TOOL.includes(error.code) ? error : failure
+  })
+  if (typeof id !== 'string' || !isJsonObject(tool) || typeof tool.name !== 'string') throw failure
+  return { service: id.slice(0, -`:${tool.name}`.length), tool: tool.name }
+}
