@@ -15,7 +15,12 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
     t.after(remote.close)
     const [command, script] = SMALL_SERVER
     const servers = {
-      files: { command, args: [script, 'hush'], env: { KEY: 'hush-0123456789' }, disabledTools: ['erase'] },
+      files: {
+        command,
+        args: [script, 'hush'],
+        env: { KEY: 'hush-0123456789', ASKED: `\${input:asked}` },
+        disabledTools: ['erase'],
+      },
       ledger: { url: remote.url, headers: { Authorization: 'Bearer hush' } },
     }
     mkdirSync(desk.path('.vscode'))
@@ -38,6 +43,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         await dev.printed(/Press Ctrl-C/, 120_000)
         servers.all ??= JSON.parse(/"rollcall": (.*)/.exec(dev.stdout)[1])
         assert.equal(/all: left out, because it is rollcall itself/.test(dev.stderr), !isFirst)
+        assert.deepEqual(dev.stderr.match(/\w+: starts without \w+/g), ['files: starts without ASKED'])
         const ofPage = await fetch(new URL('/v1/tools', servers.all.url), {
           headers: { origin: 'https://page.invalid' },
         })

@@ -8,6 +8,8 @@ export interface Program {
   readonly command: readonly string[]
   readonly environment: Environment
   readonly folder: string
+  /** Variables whose value only the editor knows, such as an input, and that the shell does not set either. */
+  readonly unset: readonly string[]
 }
 
 /** One version of a server in an MCP registry. */

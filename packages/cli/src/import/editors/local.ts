@@ -61,7 +61,13 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
     draft.notes.push('left out its tools: the command needs a variable that is not set, or an input of the editor')
   else if (inFile === undefined) draft.notes.push('left out its tools: its envFile cannot be read')
   else if (!existsSync(folder)) draft.notes.push('left out its tools: its folder does not exist')
-  else draft.program = { command, environment: { ...loaded, ...own }, folder }
+  else {
+    const environment = { ...loaded, ...own }
+    const unset = given.flatMap(([name]) =>
+      (environment[name] ?? place.environment[name]) === undefined ? [name] : [],
+    )
+    draft.program = { command, environment, folder, unset }
+  }
 }
 
 /** OpenCode has one list. Cursor also accepts a whole command line. */
