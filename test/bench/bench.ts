@@ -3,6 +3,8 @@
 export interface BenchOptions {
   /** Runs a fifth of the work, to test the benchmark itself. */
   readonly quick: boolean
+  /** The word after the name, for a benchmark that takes one. */
+  readonly argument?: string | undefined
   /** Reports progress. */
   readonly say: (text: string) => void
 }
@@ -15,6 +17,8 @@ export interface Figure {
   readonly goal?: Goal
   /** Result of rollcall relative to this one of a rival. Above 1, rollcall is better. */
   readonly ratio?: number
+  /** Range of the ratio over several rounds, and what it shows. */
+  readonly spread?: { readonly least: number; readonly most: number; readonly verdict: string }
 }
 
 export interface Goal {
@@ -24,6 +28,8 @@ export interface Goal {
 
 export interface Bench {
   readonly name: string
+  /** Placeholder of the word that must follow the name. */
+  readonly argument?: string
   /** Description of the measurement in one line. */
   readonly what: string
   readonly run: (options: BenchOptions) => Promise<readonly Figure[]>

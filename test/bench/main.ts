@@ -11,6 +11,7 @@
  */
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
+import { against } from './against.ts'
 import { alerts } from './alerts.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
 import { calls } from './calls.ts'
@@ -45,6 +46,7 @@ const BENCHES: readonly Bench[] = [
   propagation,
   renewals,
   rivals,
+  against,
   scale,
   search,
   links,
@@ -80,7 +82,9 @@ const numberText = (value: number): string => {
 }
 
 const goalText = (figure: Figure): string => {
-  const { goal, ratio } = figure
+  const { goal, ratio, spread } = figure
+  if (ratio !== undefined && spread !== undefined)
+    return `${ratio.toFixed(2)} (${spread.least.toFixed(2)} to ${spread.most.toFixed(2)}): ${spread.verdict}`
   if (ratio !== undefined) return `rollcall / rival ${numberText(ratio)}`
   if (goal === undefined) return ''
   return `goal ${goal.is} ${numberText(goal.value)}: ${isReached(figure) ? 'reached' : 'not reached'}`
@@ -97,7 +101,19 @@ const table = (figures: readonly Figure[]): string => {
 }
 
 const list = (): void => {
-  for (const { name, what } of BENCHES) process.stdout.write(`${name.padEnd(14)} ${what}\n`)
+  for (const { name, argument = '', what } of BENCHES)
+    process.stdout.write(`${`${name} ${argument}`.padEnd(16)} ${what}\n`)
+}
+
+/** Returns the benchmarks that the words name, each with its argument, or what is wrong. */
+const chosenBy = ([name, ...rest]: readonly string[]): { bench: Bench; argument?: string | undefined }[] | string => {
+  if (name === undefined) return []
+  const bench = BENCHES.find((one) => one.name === name)
+  if (bench === undefined) return `unknown benchmark: ${name}`
+  const argument = bench.argument && rest.shift()
+  if (bench.argument !== undefined && argument === undefined) return `${name} needs ${bench.argument}`
+  const others = chosenBy(rest)
+  return typeof others === 'string' ? others : [{ bench, argument }, ...others]
 }
 
 const main = async (args: readonly string[]): Promise<number> => {
@@ -110,24 +126,18 @@ const main = async (args: readonly string[]): Promise<number> => {
     list()
     return 0
   }
-  const chosen = positionals.map((name) => BENCHES.find((bench) => bench.name === name) ?? name)
-  const unknown = chosen.filter((one) => typeof one === 'string')
-  if (chosen.length === 0 || unknown.length > 0) {
-    process.stderr.write(
-      unknown.length > 0
-        ? `unknown benchmark: ${unknown.join(', ')}; available:\n`
-        : 'missing benchmark name; available:\n',
-    )
+  const chosen = positionals.length === 0 ? 'missing benchmark name' : chosenBy(positionals)
+  if (typeof chosen === 'string') {
+    process.stderr.write(`${chosen}; available:\n`)
     list()
     return 2
   }
   const say = (text: string): void => void process.stderr.write(`${text}\n`)
   const results: object[] = []
-  for (const bench of chosen) {
-    if (typeof bench === 'string') continue
+  for (const { bench, argument } of chosen) {
     say(`${bench.name}: ${bench.what}`)
     const before = machine()
-    const figures = await bench.run({ quick: values.quick ?? false, say: (text) => say(`  … ${text}`) })
+    const figures = await bench.run({ quick: values.quick ?? false, argument, say: (text) => say(`  … ${text}`) })
     results.push({ bench: bench.name, quick: values.quick ?? false, machine: before, figures })
     if (values.json) continue
     const { cores, processor, node, date, load_average } = before

@@ -7,6 +7,7 @@ import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { CommandProcess } from './load/command-process.ts'
 import { isDoneOnce, type LoadTarget, WORKS, type Work } from './load/rivals/lane.ts'
 import type { LoadCommand, LoadDone, LoadPrepared, ServerName } from './load/rivals.ts'
+import { ratioOf } from './ratios.ts'
 import { PROGRAMS, type Program } from './rivals/programs.ts'
 import { Server } from './rivals/server.ts'
 
@@ -16,7 +17,7 @@ const ONCE_SECONDS_MAX = 600
 const LOAD = new URL('./load/rivals.ts', import.meta.url)
 
 /** Values that are better if they are higher have the unit /s. */
-interface Row {
+export interface Row {
   readonly what: string
   readonly value: number
   readonly unit: '/s' | 'µs' | 'MiB' | 's' | ''
@@ -92,29 +93,34 @@ const figuresOf = (results: ReadonlyMap<ServerName, readonly Row[]>): Figure[] =
       const figure = { what: `${what}: ${name}`, value: row.value, unit: row.unit }
       const own = ours.get(what)
       if (name === 'rollcall' || own === undefined) return [figure]
-      return [{ ...figure, ratio: row.unit === '/s' ? own / row.value : row.value / own }]
+      return [{ ...figure, ratio: ratioOf(own, row) }]
     }),
   )
 }
 
+/** Runs all work on a new server. Returns undefined if it is not installed. */
+export const measureProgram = async (program: Program, options: BenchOptions): Promise<Row[] | undefined> => {
+  const server = await Server.of(program)
+  if (server === undefined) return undefined
+  try {
+    const target = { port: server.place.ports[0], agents: options.quick ? 1_000 : 10_000, connections: CONNECTIONS }
+    return await measureAll({ ...options, name: program.name, server, target }, program)
+  } finally {
+    await server.remove()
+  }
+}
+
 const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
-  const agents = options.quick ? 1_000 : 10_000
   const results = new Map<ServerName, readonly Row[]>()
   for (const program of PROGRAMS) {
     const { name } = program
-    const server = await Server.of(program)
-    if (server === undefined) {
-      options.say(`${name}: skipped, not installed`)
-      continue
-    }
     try {
-      const target = { port: server.place.ports[0], agents, connections: CONNECTIONS }
-      results.set(name, await measureAll({ ...options, name, server, target }, program))
+      const rows = await measureProgram(program, options)
+      if (rows === undefined) options.say(`${name}: skipped, not installed`)
+      else results.set(name, rows)
     } catch (error) {
       // The results of the others are still useful.
       options.say(`${name}: failed: ${String(error)}`)
-    } finally {
-      await server.remove()
     }
   }
   return figuresOf(results)

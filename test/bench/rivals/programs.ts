@@ -53,7 +53,7 @@ const rival = (name: string, args: readonly string[]): Command | undefined => {
 }
 
 const AGENTDNS_SCRIPT = fileURLToPath(new URL('./agentdns.sh', import.meta.url))
-const ROLLCALL = fileURLToPath(new URL('../../../packages/cli/bin/rollcall.js', import.meta.url))
+export const ROLLCALL = fileURLToPath(new URL('../../../packages/cli/bin/rollcall.js', import.meta.url))
 
 const ask = async (port: number, path: string, body?: string) => {
   const init = body === undefined ? {} : { method: 'POST', body }
@@ -68,19 +68,25 @@ const NO_LIMITS = [
   'limits.frames_per_second_per_socket=100000',
 ].flatMap((setting) => ['--set', setting])
 
-const rollcall: Program = {
+/** @param first words before `node start`. */
+export const rollcallAt = (program: string, ...first: readonly string[]): Program => ({
   name: 'rollcall',
   command: ({ folder, ports: [http, mesh] }) => {
     const addresses = ['--http', `127.0.0.1:${http}`, '--mesh', `/ip4/127.0.0.1/tcp/${mesh}/ws`]
-    const args = ['node', 'start', '--name', 'bench', '--data', folder, ...addresses, ...NO_LIMITS]
-    const program = installed('rollcall')
-    return program === undefined ? { program: process.execPath, args: [ROLLCALL, ...args] } : { program, args }
+    return {
+      program,
+      args: [...first, 'node', 'start', '--name', 'bench', '--data', folder, ...addresses, ...NO_LIMITS],
+    }
   },
   isReady: async (port) => (await ask(port, 'ready')).isOk,
   finds: async (port, agent) =>
     (await ask(port, 'ready')).isOk &&
     (await ask(port, `v1/entities/${new ZyndAgent(`${KEY_PREFIX}-${agent}`).id}`)).isOk,
-}
+})
+
+const installedRollcall = installed('rollcall')
+const rollcall =
+  installedRollcall === undefined ? rollcallAt(process.execPath, ROLLCALL) : rollcallAt(installedRollcall)
 
 const etcd: Program = {
   name: 'etcd',

@@ -1,0 +1,49 @@
+/**
+ * Runs the work of `rivals` on a release and on the checkout in turns. The speed of a machine drifts, so each round gives one
+ * ratio, and their range tells a change from noise.
+ */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buildRelease } from '../releases/build-release.ts'
+import { RELEASES } from '../releases/releases.ts'
+import type { Bench, BenchOptions, Figure } from './bench.ts'
+import { compared } from './ratios.ts'
+import { ROLLCALL, rollcallAt } from './rivals/programs.ts'
+import { measureProgram, type Row } from './rivals.ts'
+
+const ROUNDS = 3
+
+/** Takes the version of a release, or any commit. Of the two 0.1.0, the version means the later one. */
+const commitOf = (text: string): string => RELEASES.findLast(({ version }) => version === text)?.commit ?? text
+
+const rowsOf = async (name: string, command: string, options: BenchOptions): Promise<readonly Row[]> => {
+  options.say(name)
+  return (await measureProgram(rollcallAt(process.execPath, command), options)) ?? []
+}
+
+const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
+  const { argument: version = '', say } = options
+  const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-release-'))
+  try {
+    say(`building ${version} with its own dependencies`)
+    const released = await buildRelease(commitOf(version), folder, 'locked')
+    const rounds = []
+    for (let round = 0; round < ROUNDS; round++) {
+      // Neither always runs first.
+      const first = round % 2 === 0 ? await rowsOf(version, released, options) : undefined
+      const ours = await rowsOf('checkout', ROLLCALL, options)
+      rounds.push({ ours, theirs: first ?? (await rowsOf(version, released, options)) })
+    }
+    return compared(rounds)
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+export const against: Bench = {
+  name: 'against',
+  argument: 'VERSION',
+  what: 'the checkout compared with a release or commit, in turns; above 1, the checkout is better',
+  run,
+}
