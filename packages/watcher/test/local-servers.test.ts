@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { until } from '../../../test/e2e/support/wait.ts'
 import { isRunning } from '../../calls/test/nodes/support/servers.ts'
-import { likelySecrets, namedSecrets, withoutSecrets } from '../src/probes/secrets.ts'
+import { namedSecrets, withoutSecrets } from '../src/probes/secrets.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
 import { throttle } from '../src/process/throttle.ts'
 import { targetOfKeys } from '../src/sources/keys.ts'
@@ -76,15 +76,6 @@ test('a short password is a secret by its name or place, and a tool keeps its na
   })
   const tool = { name: 'postgres_query', inputSchema: {}, description: 'sesame postgres hunter fast' }
   assert.deepEqual(withoutSecrets(tool, secrets), { ...tool, description: '… … … fast' })
-})
-
-test('an enum keeps a plain choice that is also a variable of the server, and no key', () => {
-  const variables = { REGION: 'eu-central-1', ACCOUNT: 'sk-9f8a7b6c5d4e' }
-  const schema = { enum: ['us-east-1', ...Object.values(variables)], default: variables.REGION }
-  assert.deepEqual(withoutSecrets(schema, likelySecrets([], variables)), {
-    enum: ['us-east-1', 'eu-central-1', '…'],
-    default: '…',
-  })
 })
 
 test('the output of a server is paused when reading it takes much time', (t) => {

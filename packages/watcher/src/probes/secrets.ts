@@ -22,19 +22,10 @@ export const namedSecrets = (command: readonly string[] = [], variables: Environ
     .filter(({ length }) => length >= 4)
 }
 
-/** Such as `eu-central-1` or `gpt-4.1-mini`. */
-const PLAIN_WORDS = /^[a-z]{1,16}\d?(?:[-_.](?:[a-z]{1,16}\d?|\d{1,4}[a-z]?))+$/
-
-/**
- * Replaces the secrets in all texts of a JSON value. A tool keeps its name, which may well be an argument, and an `enum` its
- * plain choices, without which no caller could make them.
- */
+/** Replaces the secrets in all texts of a JSON value. A tool keeps its name, which may well be an argument. */
 export const withoutSecrets = <T>(value: T, secrets: readonly string[] = []): T => {
-  const choices = new Set<object>()
   function clean(this: object, key: string, member: unknown): unknown {
-    if (key === 'enum' && Array.isArray(member) && member.length > 1) choices.add(member)
     if (typeof member !== 'string' || (key === 'name' && 'inputSchema' in this)) return member
-    if (choices.has(this) && PLAIN_WORDS.test(member)) return member
     return secrets.reduce((text, secret) => text.replaceAll(secret, '…'), member)
   }
   return secrets.length === 0 ? value : JSON.parse(JSON.stringify(value, clean))
