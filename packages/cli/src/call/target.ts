@@ -34,7 +34,7 @@ export const findTarget = async (context: Context, named: Named, text: string): 
   if (!/^https?:\/\//i.test(address) || !URL.canParse(address)) {
     const why = entity.transport === 'stdio' ? 'is a local MCP server' : 'has no HTTP address'
     const so = isJsonObject(entity.callable)
-      ? `only its tools can be called, by the name of the service: rollcall call ${name} TOOL`
+      ? `only its tools can be called, by the name of the service: rollcall call ${named.service ? text : 'SERVICE'} TOOL`
       : 'it cannot be called'
     throw new CommandError({ code: 'no_address', exit: EXIT.failed, message: `${name} ${why}, so ${so}` })
   }

@@ -4,8 +4,8 @@ import { isJsonObject, type JsonObject } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
 
-export const describeTool = (context: Context, id: string): Promise<JsonObject> =>
-  context.client().read(`/v1/tools/definition?${new URLSearchParams({ id })}`)
+export const describeTool = (context: Context, id: string, signal?: AbortSignal): Promise<JsonObject> =>
+  context.client().read(`/v1/tools/definition?${new URLSearchParams({ id })}`, { ...(signal && { signal }) })
 
 /** The service exists, so the node's error says more than that nothing has this name. */
 const ABOUT_THE_TOOL = ['tool_not_found', 'agent_offline', 'ambiguous']

@@ -4,6 +4,7 @@ import { isJsonObject } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { parseHeaders } from '../agent/headers.ts'
+import type { ToolCall } from '../call/call-tool.ts'
 import { argumentsIn, readData } from '../call/data.ts'
 import { findTarget, isPath, urlOf } from '../call/target.ts'
 import { divideToolId } from '../call/tool-id.ts'
@@ -11,7 +12,7 @@ import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
-import { findNamed, routesOf } from '../remote/find-service.ts'
+import { findNamed, type Named, routesOf } from '../remote/find-service.ts'
 
 interface Options {
   readonly data?: string
@@ -36,18 +37,16 @@ export const call = (command: Command) => {
     )
     .option('--timeout <time>', 'time after which the call is canceled (default: none)', durationMs)
     .option('--skip-check', 'call a tool that is not registered, or whose definition has changed')
-  return async (context: Context, first: string, second: string | undefined, options: Options): Promise<undefined> => {
-    const { service: text, tool: what } = await wordsOf(context, first, second)
-    const tool = what === undefined || isPath(what) ? undefined : what
-    if (tool !== undefined && options.method !== undefined)
-      throw new UsageError('--method needs a path, which begins with /')
+  return async (context: Context, first: string, what: string | undefined, options: Options): Promise<undefined> => {
     const headers = parseHeaders(options.header ?? [], context.environment)
     const data = options.data === undefined ? undefined : await readData(context, options.data)
-    const toolCall =
-      tool === undefined
-        ? undefined
-        : { name: tool, arguments: argumentsIn(data), skipsCheck: options.skipCheck === true }
-    const named = await findNamed(context, text)
+    const toolCallOf = (name: string): ToolCall => {
+      if (options.method !== undefined) throw new UsageError('--method needs a path, which begins with /')
+      return { name, arguments: argumentsIn(data), skipsCheck: options.skipCheck === true }
+    }
+    const given = what === undefined || isPath(what) ? undefined : toolCallOf(what)
+    const { named, text, tool } = await calleeOf(context, first, what)
+    const toolCall = tool === undefined ? given : toolCallOf(tool)
     const { service } = named
     if (toolCall !== undefined && service !== undefined && isCallable(service)) {
       if (options.header !== undefined || options.skipCheck)
@@ -71,16 +70,17 @@ export const call = (command: Command) => {
 }
 
 /** A whole name or id wins over its reading as `SERVICE:TOOL`. */
-const wordsOf = async (
+const calleeOf = async (
   context: Context,
   first: string,
-  second: string | undefined,
-): Promise<{ readonly service: string; readonly tool: string | undefined }> => {
+  what: string | undefined,
+): Promise<{ readonly named: Named; readonly text: string; readonly tool?: string }> => {
   try {
-    if (second === undefined && first.includes(':')) await findNamed(context, first)
-    return { service: first, tool: second }
+    return { named: await findNamed(context, first), text: first }
   } catch (failure) {
-    return divideToolId(context, first, failure)
+    if (what !== undefined || !first.includes(':')) throw failure
+    const { service, tool } = await divideToolId(context, first, failure)
+    return { named: await findNamed(context, service), text: service, tool }
   }
 }
 

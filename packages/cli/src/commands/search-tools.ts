@@ -31,16 +31,20 @@ export const searchTools = async (
     json,
     quiet: tools.map(({ id }) => String(id)),
     human: tools.length === 0 ? ['no results'] : tools.flatMap((tool) => linesOf(context, tool)),
-    notes: [...(typeof json.note === 'string' ? [json.note] : []), ...(await refusalAmong(context, tools))],
+    notes: [...(typeof json.note === 'string' ? [json.note] : []), ...(await refusalAmong(context, tools, signal))],
   }
 }
 
 /** Says why the best tool that is not callable is not. The others mostly have the same reason. */
-const refusalAmong = async (context: Context, tools: readonly JsonObject[]): Promise<readonly string[]> => {
+const refusalAmong = async (
+  context: Context,
+  tools: readonly JsonObject[],
+  signal: AbortSignal,
+): Promise<readonly string[]> => {
   const refused = tools.find(({ callable }) => callable === false)
   if (refused === undefined) return []
   try {
-    const { reason, url } = await describeTool(context, String(refused.id))
+    const { reason, url } = await describeTool(context, String(refused.id), signal)
     return typeof reason === 'string' ? [typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason] : []
   } catch (error) {
     // The service may have gone since the search, whose results still hold.
