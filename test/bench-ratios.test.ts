@@ -19,6 +19,7 @@ test('more per second is better, and more memory is worse', () => {
 
 test('rounds that disagree are equal if they are close, and otherwise too noisy to tell', () => {
   assert.deepEqual(judged('/s', [98, 100, 103]), [100, 1, 'equal'])
+  assert.deepEqual(judged('/s', [101, 101, 101]), [101, 1.01, 'equal'])
   assert.deepEqual(judged('/s', [80, 90, 103]), [90, 0.9, 'too noisy to tell'])
 })
 

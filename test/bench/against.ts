@@ -1,6 +1,6 @@
 /**
  * Runs the work of `rivals` on a release and on the checkout in turns. The speed of a machine drifts, so each round gives one
- * ratio, and their range tells a change from noise.
+ * ratio, and their range shows the noise.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,8 @@ import { compared } from './ratios.ts'
 import { ROLLCALL, rollcallAt } from './rivals/programs.ts'
 import { measureProgram, type Row } from './rivals.ts'
 
-const ROUNDS = 3
+/** With equal programs, all rounds favor the same one in a sixteenth of the rows. */
+const ROUNDS = 5
 
 /** Takes the version of a release, or any commit. Of the two 0.1.0, the version means the later one. */
 const commitOf = (text: string): string => RELEASES.findLast(({ version }) => version === text)?.commit ?? text
@@ -29,7 +30,7 @@ const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
     say(`building ${version} with its own dependencies`)
     const released = await buildRelease(commitOf(version), folder, 'locked')
     const rounds = []
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < (options.quick ? 1 : ROUNDS); round++) {
       // Neither always runs first.
       const first = round % 2 === 0 ? await rowsOf(version, released, options) : undefined
       const ours = await rowsOf('checkout', ROLLCALL, options)

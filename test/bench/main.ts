@@ -138,11 +138,13 @@ const main = async (args: readonly string[]): Promise<number> => {
     say(`${bench.name}: ${bench.what}`)
     const before = machine()
     const figures = await bench.run({ quick: values.quick ?? false, argument, say: (text) => say(`  … ${text}`) })
-    results.push({ bench: bench.name, quick: values.quick ?? false, machine: before, figures })
+    results.push({ bench: bench.name, argument, quick: values.quick ?? false, machine: before, figures })
     if (values.json) continue
     const { cores, processor, node, date, load_average } = before
     const load = `load average ${load_average.toFixed(1)} before`
-    process.stdout.write(`${bench.name}, ${date.slice(0, 16)}Z, ${cores} × ${processor}, Node ${node}, ${load}\n`)
+    process.stdout.write(
+      `${[bench.name, argument ?? []].flat().join(' ')}, ${date.slice(0, 16)}Z, ${cores} × ${processor}, Node ${node}, ${load}\n`,
+    )
     process.stdout.write(`${table(figures)}\n`)
   }
   if (values.json) process.stdout.write(`${JSON.stringify(results, null, 2)}\n`)

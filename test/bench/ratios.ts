@@ -10,6 +10,9 @@ export interface Round {
 /** A range around 1 that is wider could hide a loss of a tenth. */
 const SPREAD_MAX = 0.1
 
+/** Smaller differences count as none. */
+const MARGIN = 0.02
+
 /** Above 1, `own` is better. */
 export const ratioOf = (own: number, { value, unit }: Row): number => (unit === '/s' ? own / value : value / own)
 
@@ -17,8 +20,8 @@ const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN
 
 const verdictOf = (least: number, most: number): string => {
-  if (least > 1) return 'better'
-  if (most < 1) return 'worse'
+  if (least > 1 + MARGIN) return 'better'
+  if (most < 1 - MARGIN) return 'worse'
   return most - least > SPREAD_MAX ? 'too noisy to tell' : 'equal'
 }
 
@@ -26,7 +29,7 @@ const verdictOf = (least: number, most: number): string => {
 export const compared = (rounds: readonly Round[]): Figure[] => {
   const isFailure = ({ unit }: Row): boolean => unit === ''
   const figures = (rounds[0]?.ours ?? [])
-    .filter((row) => !isFailure(row))
+    .filter((row) => !isFailure(row) && rounds.some(({ theirs }) => theirs.some(({ what }) => what === row.what)))
     .map(({ what, unit }) => {
       const pairs = rounds.flatMap(({ ours, theirs }) => {
         const [own, other] = [ours, theirs].map((rows) => rows.find((row) => row.what === what))
