@@ -15,6 +15,7 @@ import { onStopSignal } from '../program/signals.ts'
 import { Child } from './child.ts'
 import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
+import { failureFinder } from './failures.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
 import { DevTeam, editorLines, tokenFileOf } from './team.ts'
 import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './view.ts'
@@ -257,12 +258,14 @@ export class Cluster {
     const { agents, instances, hasShop } = this.#options
     let announced = agents === 0
     let isJoining = true
+    const newFailures = this.#options.imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'))
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
       const areAgentsActive = areActiveEverywhere(reports, agents + instances, (hasShop ? agents : 0) + instances)
       isJoining &&= Date.now() < joiningUntil && !(areAgentsActive && haveConverged(reports))
       this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining }))
+      for (const line of newFailures?.(reports) ?? []) this.#screen.print(line)
       if (!announced && areAgentsActive) {
         announced = true
         this.#screen.print(`all ${agents} agents are active on all ${names.length} nodes`)

@@ -9,7 +9,7 @@ const DEFAULT_ROWS = 40
 /** Status of each entity by id, as reported by one node, and the node's view of convergence. */
 export type NodeReport = {
   /** At most 100. */
-  entities: ReadonlyMap<string, { name: string; status: string; hasTools?: boolean }>
+  entities: ReadonlyMap<string, { name: string; status: string; hasTools?: boolean; failure?: string }>
   counts: Counts
   converged: boolean
   reasons: readonly string[]
@@ -48,9 +48,14 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
   const results = Array.isArray(search.results) ? search.results.filter(isObject) : []
   const reasons = Array.isArray(cluster.reasons) ? cluster.reasons.map(String) : []
   const entities = new Map(
-    results.map(({ entity_id, name, status, suspect, tools_count: tools }) => [
+    results.map(({ entity_id, name, status, suspect, tools_count: tools, state, cause }) => [
       String(entity_id),
-      { name: String(name), status: suspect === true ? 'suspect' : String(status), hasTools: Number(tools) > 0 },
+      {
+        name: String(name),
+        status: suspect === true ? 'suspect' : String(status),
+        hasTools: Number(tools) > 0,
+        ...((state === 'failed' || state === 'starting') && typeof cause === 'string' && { failure: cause }),
+      },
     ]),
   )
   const nodes = Array.isArray(cluster.nodes) ? cluster.nodes.filter(isObject) : []
