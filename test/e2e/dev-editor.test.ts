@@ -21,6 +21,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         env: { KEY: 'hush-0123456789', ASKED: `\${input:asked}` },
         disabledTools: ['erase'],
       },
+      missing: { command: desk.path('not-installed') },
       ledger: { url: remote.url, headers: { Authorization: 'Bearer hush' } },
     }
     mkdirSync(desk.path('.vscode'))
@@ -60,9 +61,16 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         assert.match(await text('files:erase'), /does not offer/)
         assert.equal((await use('describe_tool', { id: 'files:about' })).structuredContent.tool.description, 'Uses …')
         await client.close()
+        await dev.printed(/missing does not work: .*no such program.*watcher\.log/, 60_000)
       } finally {
-        dev.kill('SIGTERM')
+        dev.kill(isFirst ? 'SIGTERM' : 'SIGKILL')
         await dev.ended
+      }
+      if (!isFirst) {
+        const pids = [pid, ...[...dev.stdout.matchAll(/\(pid (\d+)\)/g)].map(([, one]) => Number(one))]
+        t.after(() => pids.filter(isRunning).map((one) => process.kill(one, 'SIGKILL')))
+        assert.equal(pids.length, 3)
+        await until(60_000, 'the end of the server, the node and the watcher', async () => !pids.some(isRunning))
       }
       assert.equal(isRunning(pid), false)
       for (const file of readdirSync(desk.path('dev'), { recursive: true, withFileTypes: true }))

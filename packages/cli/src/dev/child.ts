@@ -32,6 +32,7 @@ export class Child {
     // A separate process group keeps Ctrl-C from reaching the child directly: a node exits immediately on a second signal.
     this.#process = spawn(process.execPath, init.args, { detached: true, env: init.env, stdio: ['ignore', log, log] })
     closeSync(log)
+    endWithThisProcess(this.#process)
     this.#end = new Promise((done) => {
       const end = (reason: string): void => {
         if (this.ended !== undefined) return
@@ -76,4 +77,20 @@ export class Child {
     this.#stopping = true
     if (this.ended === undefined) this.#process.kill('SIGKILL')
   }
+}
+
+/**
+ * Stops a child if this process is killed, which no handler can see. A shell waits on a pipe: a line says that the child has
+ * ended, and the end of the pipe without one that this process has.
+ */
+const endWithThisProcess = (child: ChildProcess): void => {
+  if (process.platform === 'win32' || child.pid === undefined) return
+  const guard = spawn('/bin/sh', ['-c', 'read -r line || kill "$1"', 'rollcall-guard', String(child.pid)], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+  })
+  // Without a shell, as in some images, the end of the container ends the child.
+  for (const one of [guard, guard.stdin]) one?.on('error', () => undefined)
+  guard.unref()
+  child.once('exit', () => guard.stdin?.end('\n'))
 }
