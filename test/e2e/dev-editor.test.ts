@@ -63,6 +63,9 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         await client.close()
         await dev.printed(/missing does not work: .*no such program.*watcher\.log/, 60_000)
       } finally {
+        // The node is paused, as for a try of the failure detection.
+        const node = /node-1 .*\(pid (\d+)\)/.exec(dev.stdout)
+        if (!isFirst && node) process.kill(Number(node[1]), 'SIGSTOP')
         dev.kill(isFirst ? 'SIGTERM' : 'SIGKILL')
         await dev.ended
       }
@@ -70,6 +73,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         const pids = [pid, ...[...dev.stdout.matchAll(/\(pid (\d+)\)/g)].map(([, one]) => Number(one))]
         t.after(() => pids.filter(isRunning).map((one) => process.kill(one, 'SIGKILL')))
         assert.equal(pids.length, 3)
+        assert.match(dev.stdout, /node-1 .*\(pid \d+\)/)
         await until(60_000, 'the end of the server, the node and the watcher', async () => !pids.some(isRunning))
       }
       assert.equal(isRunning(pid), false)

@@ -79,13 +79,20 @@ export class Child {
   }
 }
 
+/** A paused child must continue to see the signal. One that hangs is killed after 15 s. */
+const GUARD = `read -r line && exit
+kill "$1" && kill -CONT "$1" || exit
+left=15
+while [ $left -gt 0 ]; do sleep 1; kill -0 "$1" || exit; left=$((left - 1)); done
+kill -9 "$1"`
+
 /**
  * Stops a child if this process is killed, which no handler can see. A shell waits on a pipe: a line says that the child has
  * ended, and the end of the pipe without one that this process has.
  */
 const endWithThisProcess = (child: ChildProcess): void => {
   if (process.platform === 'win32' || child.pid === undefined) return
-  const guard = spawn('/bin/sh', ['-c', 'read -r line || kill "$1"', 'rollcall-guard', String(child.pid)], {
+  const guard = spawn('/bin/sh', ['-c', GUARD, 'rollcall-guard', String(child.pid)], {
     stdio: ['pipe', 'ignore', 'ignore'],
     detached: true,
   })
