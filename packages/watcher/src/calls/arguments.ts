@@ -10,13 +10,29 @@ const script = new Script('validate()')
 const context = createContext({})
 const validators = new CfWorkerJsonSchemaValidator()
 
+/** The validator names each enclosing property before the cause, and calls a value an instance. */
+const inPlainWords = (problems: string): string =>
+  problems
+    .split(/(?<=\.); (?=#)/)
+    .filter((problem) => !/^[^ ]* Property ".*" does not match (?:additional properties )?schema\.$/.test(problem))
+    .map((problem) =>
+      problem
+        .replace(/^#: /, '')
+        .replace(/^#\//, '')
+        .replace('False boolean schema', 'not allowed')
+        .replace('Instance does not have required property', 'missing')
+        .replace(/(^|: )Instance /, '$1the value ')
+        .replace(/\.$/, ''),
+    )
+    .join('; ')
+
 /** Returns undefined also for a schema that cannot be applied, or not in time. The server then decides. */
 export const argumentsProblem = (schema: Json, values: JsonObject): string | undefined => {
   context.validate = () => validators.getValidator(schema as never)(values).errorMessage
   try {
     const mayBeSlow = MAY_BE_SLOW.test(JSON.stringify(schema))
     const problem: string | undefined = script.runInContext(context, mayBeSlow ? { timeout: LIMIT_MS } : {})
-    return problem?.replace(/#: /g, '')
+    return problem && inPlainWords(problem)
   } catch {
     return undefined
   } finally {
