@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { buildRelease } from '../releases/build-release.ts'
 import { RELEASES } from '../releases/releases.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
-import { compared } from './ratios.ts'
+import { compared, type Row } from './ratios.ts'
 import { ROLLCALL, rollcallAt } from './rivals/programs.ts'
-import { measureProgram, type Row } from './rivals.ts'
+import { measureProgram } from './rivals.ts'
 
 /** With equal programs, all rounds favor the same one in a sixteenth of the rows. */
 const ROUNDS = 5
@@ -18,9 +18,9 @@ const ROUNDS = 5
 /** Takes the version of a release, or any commit. Of the two 0.1.0, the version means the later one. */
 const commitOf = (text: string): string => RELEASES.findLast(({ version }) => version === text)?.commit ?? text
 
-const rowsOf = async (name: string, command: string, options: BenchOptions): Promise<readonly Row[]> => {
+const rowsOf = (name: string, command: string, options: BenchOptions): Promise<readonly Row[]> => {
   options.say(name)
-  return (await measureProgram(rollcallAt(process.execPath, command), options)) ?? []
+  return measureProgram(rollcallAt(process.execPath, command), options)
 }
 
 const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
@@ -36,7 +36,7 @@ const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
       const ours = await rowsOf('checkout', ROLLCALL, options)
       rounds.push({ ours, theirs: first ?? (await rowsOf(version, released, options)) })
     }
-    return compared(rounds)
+    return compared(rounds.filter(({ ours, theirs }) => ours.length > 0 && theirs.length > 0))
   } finally {
     await rm(folder, { recursive: true, force: true })
   }

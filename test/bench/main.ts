@@ -85,7 +85,6 @@ const goalText = (figure: Figure): string => {
   const { goal, ratio, spread } = figure
   if (ratio !== undefined && spread !== undefined)
     return `${ratio.toFixed(2)} (${spread.least.toFixed(2)} to ${spread.most.toFixed(2)}): ${spread.verdict}`
-  if (ratio !== undefined) return `rollcall / rival ${numberText(ratio)}`
   if (goal === undefined) return ''
   return `goal ${goal.is} ${numberText(goal.value)}: ${isReached(figure) ? 'reached' : 'not reached'}`
 }

@@ -1,6 +1,12 @@
-/** Compares the rows of two servers over several rounds. */
+/** Compares the rows of servers over several rounds. */
 import type { Figure } from './bench.ts'
-import type { Row } from './rivals.ts'
+
+/** Rates are better if they are higher, and all else if it is lower. Failed requests have no unit. */
+export interface Row {
+  readonly what: string
+  readonly value: number
+  readonly unit: '/s' | 'MiB/s' | 'µs' | 'MiB' | 's' | ''
+}
 
 export interface Round {
   readonly ours: readonly Row[]
@@ -10,11 +16,14 @@ export interface Round {
 /** A range around 1 that is wider could hide a loss of a tenth. */
 const SPREAD_MAX = 0.1
 
+/** Fewer rounds say nothing about the noise. */
+const ROUNDS_MIN = 3
+
 /** Smaller differences count as none. */
 const MARGIN = 0.02
 
 /** Above 1, `own` is better. */
-export const ratioOf = (own: number, { value, unit }: Row): number => (unit === '/s' ? own / value : value / own)
+const ratioOf = (own: number, { value, unit }: Row): number => (unit.endsWith('/s') ? own / value : value / own)
 
 const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN
@@ -37,7 +46,11 @@ export const compared = (rounds: readonly Round[]): Figure[] => {
       })
       const ratios = pairs.map(({ ratio }) => ratio)
       const [least, most] = [Math.min(...ratios), Math.max(...ratios)]
-      const spread = { least, most, verdict: verdictOf(least, most) }
+      const spread = {
+        least,
+        most,
+        verdict: ratios.length < ROUNDS_MIN ? 'too few rounds to tell' : verdictOf(least, most),
+      }
       return { what, unit, value: median(pairs.map(({ value }) => value)), ratio: median(ratios), spread }
     })
   const failures = rounds.flatMap(({ ours, theirs }) => [
@@ -45,4 +58,25 @@ export const compared = (rounds: readonly Round[]): Figure[] => {
     ...theirs.filter(isFailure).map((row) => ({ ...row, what: `${row.what}, by the other` })),
   ])
   return [...figures, ...failures]
+}
+
+/** Returns the median of each server, row by row, and for a rival its ratios. A round has the rows of each server by name. */
+export const besideRivals = (rounds: readonly ReadonlyMap<string, readonly Row[]>[]): Figure[] => {
+  const names = new Set(rounds.flatMap((round) => [...round.keys()]))
+  const whats = new Set(rounds.flatMap((round) => [...round.values()].flat().map(({ what }) => what)))
+  return [...whats].flatMap((what) => {
+    const rowsOf = (name: string): Row[][] =>
+      rounds.map((round) => (round.get(name) ?? []).filter((row) => row.what === what))
+    const own = rowsOf('rollcall')
+    return [...names].flatMap((name) => {
+      const rows = rowsOf(name)
+      const [first] = rows.flat()
+      if (first === undefined) return []
+      const pairs = name === 'rollcall' ? [] : rows.map((theirs, at) => ({ ours: own[at] ?? [], theirs }))
+      const [ratios] = compared(pairs.filter(({ ours, theirs }) => ours.length > 0 && theirs.length > 0))
+      return [
+        { ...ratios, what: `${what}: ${name}`, unit: first.unit, value: median(rows.flat().map(({ value }) => value)) },
+      ]
+    })
+  })
 }

@@ -1,21 +1,16 @@
 /** Calls through two nodes and `rollcall run --expose`, beside a direct call and two chained nginx proxies. */
 import { dirname, join } from 'node:path'
 import { pause, systemClock } from '@rollcall/client'
-import { configIn, newFolder, removeFolders } from '../../packages/node/test/node-kit.ts'
+import { removeFolders } from '../../packages/node/test/node-kit.ts'
 import { callWithCuts } from '../../packages/relay/test/nodes/support/cuts.ts'
-import { bearer, RELAY, reachable } from '../../packages/relay/test/nodes/support/exposed.ts'
-import { tokensAt } from '../../packages/relay/test/nodes/support/tokens.ts'
+import { RELAY } from '../../packages/relay/test/nodes/support/exposed.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
-import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
+import { callTokenAt, exposedRoot, UNLIMITED } from './relay/exposed.ts'
 import { Caller, cpuMs, MIB, peaksDuring, quantile, residentMib, startBeating } from './relay/measure.ts'
 import { hasNginx, Programs } from './relay/programs.ts'
 
 const STREAMS = 1_000
-const UNLIMITED = [
-  ...['caller', 'agent'].flatMap((who) => [`relay.${who}_calls_per_minute=0`, `relay.${who}_bytes_per_minute=0`]),
-  'limits.registrations_per_address_per_minute=0',
-]
 const atMost = (value: number) => ({ goal: { is: 'at most', value } }) as const
 
 interface Stage extends BenchOptions {
@@ -113,27 +108,16 @@ const onProcesses = async (options: BenchOptions): Promise<Figure[]> => {
   const programs = new Programs(folder)
   let caller: Caller | undefined
   try {
-    const config = configIn(newFolder(), `mesh.cluster_key_file=${join(folder, 'cluster.key')}`)
-    const token = await tokensAt(home.url, config).mint(['call'])
+    const token = await callTokenAt(home.url, join(folder, 'cluster.key'))
     caller = new Caller(token)
     const port = Number((await programs.helper('server')).lines[0])
     const agent = programs.expose(port, home.url)
-    const rootAt = async ({ url }: { readonly url: string }): Promise<string> => {
-      const found = await until(
-        30_000,
-        'the agent',
-        async () => (await (await fetch(`${url}/v1/search?q=bench`)).json()).results[0],
-      )
-      const root = found.value.relay_url.slice(0, -1)
-      await reachable(root, bearer(token))
-      return root
-    }
-    const relayed = await rootAt(entry)
+    const relayed = await exposedRoot(entry.url, token)
     const ways: [string, string][] = [['direct', `http://127.0.0.1:${port}`]]
     if (hasNginx())
       ways.push(['through two nginx', `http://127.0.0.1:${await programs.nginx(await programs.nginx(port))}`])
     else options.say('nginx is not installed')
-    ways.push(['through one node', await rootAt(home)], ['through two nodes', relayed])
+    ways.push(['through one node', await exposedRoot(home.url, token)], ['through two nodes', relayed])
     const figures: Figure[] = []
     for (const part of [latency, transfers, heartbeats]) {
       options.say(part.name)

@@ -2,26 +2,24 @@
  * Compares one rollcall node with other registries: the same agents, texts, connections and concurrency. CPU time per operation
  * is the steadiest figure, because the load generator and other programs share the cores with the server.
  */
+import { setTimeout as pause } from 'node:timers/promises'
 import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { CommandProcess } from './load/command-process.ts'
-import { isDoneOnce, type LoadTarget, WORKS, type Work } from './load/rivals/lane.ts'
-import type { LoadCommand, LoadDone, LoadPrepared, ServerName } from './load/rivals.ts'
-import { ratioOf } from './ratios.ts'
+import { isDoneOnce, type LoadDone, type LoadTarget, WORKS, type Work } from './load/rivals/lane.ts'
+import type { LoadCommand, LoadPrepared, ServerName } from './load/rivals.ts'
+import { besideRivals, type Row } from './ratios.ts'
 import { PROGRAMS, type Program } from './rivals/programs.ts'
 import { Server } from './rivals/server.ts'
+import { measureTunnels } from './rivals/tunnels.ts'
 
+const ROUNDS = 3
 const CONNECTIONS = 64
 /** Time for work that all agents must do. */
 const ONCE_SECONDS_MAX = 600
+const START_POLL_MS = 20
+const START_MS_MAX = 60_000
 const LOAD = new URL('./load/rivals.ts', import.meta.url)
-
-/** Values that are better if they are higher have the unit /s. */
-export interface Row {
-  readonly what: string
-  readonly value: number
-  readonly unit: '/s' | 'µs' | 'MiB' | 's' | ''
-}
 
 interface Run extends BenchOptions {
   readonly name: ServerName
@@ -66,8 +64,20 @@ const measure = async ({ name, server, target, quick, say }: Run, work: Work): P
 
 const memory = ({ server }: Run, what: string): Row => ({ what, value: server.residentBytes() / 2 ** 20, unit: 'MiB' })
 
+/** Returns the seconds until the server finds an agent. `until` would ask too rarely for that. */
+const timeStart = async ({ name, server, target }: Run, finds: NonNullable<Program['finds']>): Promise<number> => {
+  const startedMs = performance.now()
+  server.start()
+  while (!(await finds(server.port, target.agents - 1).catch(() => false))) {
+    if (performance.now() - startedMs > START_MS_MAX)
+      throw new Error(`${name} does not find its agents after a restart`)
+    await pause(START_POLL_MS)
+  }
+  return (performance.now() - startedMs) / 1_000
+}
+
 const measureAll = async (run: Run, { isReady, finds }: Program): Promise<Row[]> => {
-  const { server, target } = run
+  const { server } = run
   const rows: Row[] = []
   server.start()
   await until(30_000, `${run.name} ready`, () => isReady(server.port))
@@ -75,59 +85,48 @@ const measureAll = async (run: Run, { isReady, finds }: Program): Promise<Row[]>
   rows.push(memory(run, 'memory'))
   if (finds === undefined) return rows
   await server.stop()
-  server.start()
-  const { tookMs } = await until(60_000, `${run.name} ready again`, () => finds(server.port, target.agents - 1))
-  rows.push({ what: 'start', value: tookMs / 1_000, unit: 's' })
+  rows.push({ what: 'start', value: await timeStart(run, finds), unit: 's' })
   rows.push({ what: 'start, CPU time', value: server.cpuSeconds(), unit: 's' })
   return [...rows, memory(run, 'memory after the start')]
 }
 
-/** Returns the figures of all servers, row by row. */
-const figuresOf = (results: ReadonlyMap<ServerName, readonly Row[]>): Figure[] => {
-  const whats = new Set([...results.values()].flat().map(({ what }) => what))
-  const ours = new Map(results.get('rollcall')?.map((row) => [row.what, row.value]))
-  return [...whats].flatMap((what) =>
-    [...results].flatMap(([name, rows]) => {
-      const row = rows.find((one) => one.what === what)
-      if (row === undefined) return []
-      const figure = { what: `${what}: ${name}`, value: row.value, unit: row.unit }
-      const own = ours.get(what)
-      if (name === 'rollcall' || own === undefined) return [figure]
-      return [{ ...figure, ratio: ratioOf(own, row) }]
-    }),
-  )
-}
-
-/** Runs all work on a new server. Returns undefined if it is not installed. */
-export const measureProgram = async (program: Program, options: BenchOptions): Promise<Row[] | undefined> => {
+/** Runs all work on a new server. Returns no rows if it is not installed or fails: other results are still useful. */
+export const measureProgram = async (program: Program, options: BenchOptions): Promise<Row[]> => {
   const server = await Server.of(program)
-  if (server === undefined) return undefined
+  if (server === undefined) {
+    options.say(`${program.name}: skipped, not installed`)
+    return []
+  }
   try {
     const target = { port: server.place.ports[0], agents: options.quick ? 1_000 : 10_000, connections: CONNECTIONS }
     return await measureAll({ ...options, name: program.name, server, target }, program)
+  } catch (error) {
+    options.say(`${program.name}: failed: ${String(error)}`)
+    return []
   } finally {
     await server.remove()
   }
 }
 
-const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
-  const results = new Map<ServerName, readonly Row[]>()
-  for (const program of PROGRAMS) {
-    const { name } = program
-    try {
-      const rows = await measureProgram(program, options)
-      if (rows === undefined) options.say(`${name}: skipped, not installed`)
-      else results.set(name, rows)
-    } catch (error) {
-      // The results of the others are still useful.
-      options.say(`${name}: failed: ${String(error)}`)
-    }
+const measureRound = async (options: BenchOptions): Promise<ReadonlyMap<string, readonly Row[]>> => {
+  const results = new Map<string, readonly Row[]>()
+  for (const program of PROGRAMS) results.set(program.name, await measureProgram(program, options))
+  try {
+    for (const [name, rows] of await measureTunnels(options)) results.set(name, [...(results.get(name) ?? []), ...rows])
+  } catch (error) {
+    options.say(`tunnels: failed: ${String(error)}`)
   }
-  return figuresOf(results)
+  return results
+}
+
+const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
+  const rounds = []
+  while (rounds.length < (options.quick ? 1 : ROUNDS)) rounds.push(await measureRound(options))
+  return besideRivals(rounds)
 }
 
 export const rivals: Bench = {
   name: 'rivals',
-  what: 'one rollcall node compared with other registries, with 10 000 agents',
+  what: 'one rollcall node compared with other registries and a tunnel; above 1, rollcall is better',
   run,
 }

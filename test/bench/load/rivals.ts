@@ -3,7 +3,7 @@ import { agentdns } from './rivals/agentdns.ts'
 import { consul } from './rivals/consul.ts'
 import { etcd } from './rivals/etcd.ts'
 import { eureka } from './rivals/eureka.ts'
-import type { Lane, LoadClient, LoadTarget, Work } from './rivals/lane.ts'
+import { type Lane, type LoadClient, type LoadDone, type LoadTarget, runLanes, type Work } from './rivals/lane.ts'
 import { rollcall } from './rivals/rollcall.ts'
 
 const CLIENTS = { rollcall, etcd, consul, agentdns, eureka } satisfies Record<string, LoadClient>
@@ -20,32 +20,10 @@ export interface LoadPrepared {
   readonly isPossible: boolean
 }
 
-export interface LoadDone {
-  readonly answered: number
-  readonly failed: number
-  readonly seconds: number
-}
-
 let lanes: readonly Lane[] | undefined
 
-const run = async (seconds: number, messagesMax = Number.POSITIVE_INFINITY): Promise<LoadDone> => {
-  const startedMs = performance.now()
-  const endMs = startedMs + seconds * 1_000
-  let [sentCount, answered, failed] = [0, 0, 0]
-  const follow = async (lane: Lane): Promise<void> => {
-    while (performance.now() < endMs && sentCount++ < messagesMax) {
-      const sent = lane()
-      if (sent === undefined) return
-      if (await sent) answered++
-      else failed++
-    }
-  }
-  await Promise.all((lanes ?? []).map(follow))
-  return { answered, failed, seconds: (performance.now() - startedMs) / 1_000 }
-}
-
 const execute = async (command: LoadCommand): Promise<LoadPrepared | LoadDone> => {
-  if (command.type === 'run') return run(command.seconds, command.messagesMax)
+  if (command.type === 'run') return runLanes(lanes ?? [], command.seconds, command.messagesMax)
   lanes = await CLIENTS[command.server].lanes(command.work, command.target)
   return { isPossible: lanes !== undefined }
 }

@@ -12,6 +12,13 @@ import { newSigner } from '../../../packages/relay/test/nodes/support/exposed.ts
 
 export const MIB = 1024 * 1024
 
+export const SMALL_CALL = JSON.stringify({
+  jsonrpc: '2.0',
+  id: 1,
+  method: 'tools/call',
+  params: { name: 'x'.repeat(200) },
+})
+
 export const quantile = (values: readonly number[], share: number): number =>
   values.toSorted((a, b) => a - b)[Math.floor(share * (values.length - 1))] ?? Number.NaN
 
@@ -36,12 +43,11 @@ export class Caller {
   /** Returns the milliseconds of each call, by root. The roots take turns, so that noise hits all alike. */
   async latencies(roots: readonly string[], calls: number): Promise<number[][]> {
     const times = roots.map((): number[] => [])
-    const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'x'.repeat(200) } })
     for (let call = 0; call < calls; call += 50) {
       for (const [at, root] of roots.entries()) {
         for (let turn = 0; turn < 50; turn++) {
           const startedMs = performance.now()
-          await text(await this.send(`${root}/upload`, body))
+          await text(await this.send(`${root}/upload`, SMALL_CALL))
           times[at]?.push(performance.now() - startedMs)
         }
       }

@@ -59,12 +59,17 @@ export class Programs {
     return port
   }
 
+  /** Starts a program whose output is of no interest. */
+  silent(command: string, args: readonly string[]): void {
+    this.#start(command, args, 'ignore').stdout.resume()
+  }
+
   stop(): void {
     for (const child of this.#children) child.kill('SIGKILL')
   }
 
-  #start(command: string, args: readonly string[]) {
-    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+  #start(command: string, args: readonly string[], errors: 'inherit' | 'ignore' = 'inherit') {
+    const child = spawn(command, args, { stdio: ['ignore', 'pipe', errors] })
     killWithThisProcess(child)
     this.#children.push(child)
     return child

@@ -10,14 +10,16 @@ export interface HttpMessage {
   readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
   readonly body?: string
+  readonly token?: string
 }
 
 const HEAD_END = '\r\n\r\n'
 /** Ends a chunked body. JSON never contains these bytes. */
 const LAST_CHUNK = '0\r\n\r\n'
 
-const bytesOf = ({ method, path, body }: HttpMessage): Buffer => {
+const bytesOf = ({ method, path, body, token }: HttpMessage): Buffer => {
   const head = [`${method} ${path} HTTP/1.1`, 'host: 127.0.0.1', 'accept: application/json']
+  if (token !== undefined) head.push(`authorization: Bearer ${token}`)
   if (body !== undefined) head.push('content-type: application/json', `content-length: ${Buffer.byteLength(body)}`)
   return Buffer.from(`${head.join('\r\n')}${HEAD_END}${body ?? ''}`)
 }
@@ -84,7 +86,7 @@ const reportOnce = (response: string): void => {
 /** Returns lanes that send each message once if `isOnce`, or else again and again. */
 export const httpLanes = (
   messages: readonly HttpMessage[],
-  { port, connections }: LoadTarget,
+  { port, connections }: Pick<LoadTarget, 'port' | 'connections'>,
   isOnce: boolean,
 ): Promise<Lane[]> =>
   Promise.all(

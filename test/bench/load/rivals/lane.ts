@@ -1,4 +1,4 @@
-/** Types of the load that `rivals` sends to each server. */
+/** The load that `rivals` sends to each server. */
 
 /**
  * Kinds of work, in the order in which they are measured. `activate` is the first heartbeat of each agent, where it differs
@@ -33,3 +33,30 @@ export const KEY_PREFIX = 'rivals'
 /** Divides items among lanes: lane 0 gets items 0, `lanes`, 2 × `lanes` and so on. */
 export const dealt = <T>(items: readonly T[], lanes: number): T[][] =>
   Array.from({ length: lanes }, (_, lane) => items.filter((_item, at) => at % lanes === lane))
+
+export interface LoadDone {
+  readonly answered: number
+  readonly failed: number
+  readonly seconds: number
+}
+
+/** Sends until the time is over, `messagesMax` were sent or no message is left. */
+export const runLanes = async (
+  lanes: readonly Lane[],
+  seconds: number,
+  messagesMax = Number.POSITIVE_INFINITY,
+): Promise<LoadDone> => {
+  const startedMs = performance.now()
+  const endMs = startedMs + seconds * 1_000
+  let [sentCount, answered, failed] = [0, 0, 0]
+  const follow = async (lane: Lane): Promise<void> => {
+    while (performance.now() < endMs && sentCount++ < messagesMax) {
+      const sent = lane()
+      if (sent === undefined) return
+      if (await sent) answered++
+      else failed++
+    }
+  }
+  await Promise.all(lanes.map(follow))
+  return { answered, failed, seconds: (performance.now() - startedMs) / 1_000 }
+}
