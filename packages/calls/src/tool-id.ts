@@ -1,5 +1,5 @@
 /** The id of a tool, `TEAM/SERVICE:TOOL`, and the instances that have that tool. */
-import { type CatalogService, type EntityView, type Registry, titleOf } from '@rollcall/core'
+import { type CatalogService, type EntityView, healthIn, type Registry, titleOf } from '@rollcall/core'
 import { fail, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { offline } from './refusals.ts'
@@ -72,7 +72,7 @@ export const providersOf = (
     return tool === undefined ? [] : [{ entity, tool }]
   })
   if (first !== undefined) return ok([first, ...others])
-  if (active.length === 0) return offline(service, all[0], 'no instance runs')
+  if (active.length === 0) return offline(service, all[0], (all[0] && healthIn(all[0]).cause) ?? 'no instance runs')
   const meant = entities[0] && nearestName(name, [...toolsOf(entities[0]).keys()])
   const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
   return fail('tool_not_found', `${titleOf(service)} has no tool ${quoteText(name)}${hint}`)

@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { until } from '../../../test/e2e/support/wait.ts'
 import { isRunning } from '../../calls/test/nodes/support/servers.ts'
-import { namedSecrets, withoutSecrets } from '../src/probes/secrets.ts'
+import { likelySecrets, namedSecrets, withoutSecrets } from '../src/probes/secrets.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
 import { throttle } from '../src/process/throttle.ts'
 import { targetOfKeys } from '../src/sources/keys.ts'
@@ -67,6 +67,22 @@ test('a server that exits is started again at once, and the next time after a pa
   assert.match((await server.read()).cause, /keeps exiting/)
   performance.now.mock.mockImplementation(() => 2_001)
   assert.equal((await server.read()).cause, 'ok')
+})
+
+test('the cause of a server that exits at its start has the exit code', async (t) => {
+  const server = new StdioServer([process.execPath, '-e', 'process.exit(3)'], { isLegacy: true })
+  t.after(() => server.close())
+  assert.match((await server.read()).cause, /^node has exited with code 3$/)
+})
+
+test('the name of a region or a model is a secret only under the name of one', () => {
+  const variables = {
+    REGION: 'eu-central-1',
+    MODEL: 'gpt-4o-mini-2024-07-18',
+    ID: 'sk-9f8e7d6c5b',
+    PASSWORD: 'blue-horse-42',
+  }
+  assert.deepEqual(likelySecrets(['serve', '--zone=us-central1-a'], variables), ['sk-9f8e7d6c5b', 'blue-horse-42'])
 })
 
 test('a short password is a secret by its name or place, and a tool keeps its name', () => {

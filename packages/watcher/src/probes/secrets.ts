@@ -1,10 +1,16 @@
 /** A local server may repeat its arguments or variables, as in the default of a parameter. Records reach every reader. */
 import type { Environment } from '../input.ts'
 
-export const likelySecrets = (command: readonly string[], variables: Environment): readonly string[] =>
-  [...command.slice(1).map((word) => word.replace(/^--?[\w-]+=/, '')), ...Object.values(variables)].flatMap(
-    (text = '') => (text.length >= 12 && /\d/.test(text) ? [text] : []),
+/** Such as `eu-central-1` and `gpt-4o-mini`, which a schema may offer as a choice. */
+const isPlainName = (text: string): boolean =>
+  text.includes('-') && text.split(/[-.]/).every((word) => /^(?:[a-z]+\d?|\d{1,4}|[a-z\d]{1,3})$/.test(word))
+
+export const likelySecrets = (command: readonly string[], variables: Environment): readonly string[] => {
+  const named = namedSecrets(command, variables)
+  return [...command.slice(1).map((word) => word.replace(/^--?[\w-]+=/, '')), ...Object.values(variables)].flatMap(
+    (text = '') => (text.length >= 12 && /\d/.test(text) && (named.includes(text) || !isPlainName(text)) ? [text] : []),
   )
+}
 
 export const isSecretName = (name: string): boolean =>
   /secret|passw|passphrase|credential|api_?key|(?:^|[^a-z])(?:\w*token|key|pat|pwd|pass|auth|authorization|bearer|cookie|sig|signature|dsn|jwt)$/i.test(

@@ -44,6 +44,8 @@ export class StdioServer implements Probe {
   readonly #program: string
   readonly #runId = randomUUID()
   #running: Running | undefined
+  /** How the latest process has ended. */
+  #exit: string | undefined
   #earlyExits = 0
   #notBeforeMs = 0
 
@@ -76,7 +78,7 @@ export class StdioServer implements Probe {
 
   async check(stop?: AbortSignal): Promise<CheckResult> {
     const client = this.#running?.client
-    if (client?.transport === undefined) return failed('not_mcp', this.#program, 'has exited')
+    if (client?.transport === undefined) return failed('not_mcp', this.#program, this.#exit ?? 'has exited')
     return this.#ask({ timeoutMs: this.#options.timeoutMs, signal: stop }, async (signal) => {
       const { ProtocolError } = await import('@modelcontextprotocol/client')
       const options = { ...(await import('./mcp-client.ts')).PATIENT, signal }
@@ -111,10 +113,8 @@ export class StdioServer implements Probe {
     return probe(this.#program, options, ({ signal }) =>
       work(signal).catch((error: unknown) => {
         if (error instanceof EndpointFault) throw error
-        const isMissing = /\bENOENT\b/.test(String(error))
-        throw new EndpointFault(
-          isMissing ? 'cannot be started: no such program' : `does not answer as an MCP server: ${reasonOf(error)}`,
-        )
+        if (/\bENOENT\b/.test(String(error))) throw new EndpointFault('cannot be started: no such program')
+        throw new EndpointFault(this.#exit ?? `does not answer as an MCP server: ${reasonOf(error)}`)
       }),
     )
   }
@@ -151,6 +151,7 @@ export class StdioServer implements Probe {
     )
     const client = newClient(isLegacy === true ? 'legacy' : 'auto')
     const end = new AbortController()
+    this.#exit = undefined
     this.#running = { client, ended: end.signal, close: () => transport.close() }
     client.onerror = ({ message }) => message.includes('exceeded maximum size') && end.abort(tooMuch())
     reapLater(this.#runId)
@@ -161,7 +162,12 @@ export class StdioServer implements Probe {
       const child: ChildProcess = Reflect.get(transport, '_process')
       for (const output of [child.stdout, child.stderr]) if (output !== null) throttle(output)
       reapLater(this.#runId, child.pid)
-      child.once('exit', () => this.#running?.client === client && reapLater(this.#runId))
+      child.once('exit', (code, signal) => {
+        if (this.#running?.client !== client) return
+        // What it printed is not published, because it may contain anything.
+        this.#exit = signal === null ? `has exited with code ${code}` : `was ended by ${signal}`
+        reapLater(this.#runId)
+      })
     }
     await untilAborted(signal, client.connect(transport, PATIENT))
     if (listener === undefined) return client
