@@ -22,6 +22,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         disabledTools: ['erase'],
       },
       missing: { command: desk.path('not-installed') },
+      broken: { command, args: ['-e', 'process.exit(3)'] },
       ledger: { url: remote.url, headers: { Authorization: 'Bearer hush' } },
     }
     mkdirSync(desk.path('.vscode'))
@@ -60,7 +61,11 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         assert.deepEqual(value, { pid, args: ['hush'], key: 'hush-0123456789', cwd: realpathSync(desk.home) })
         assert.match(await text('files:erase'), /does not offer/)
         assert.equal((await use('describe_tool', { id: 'files:about' })).structuredContent.tool.description, 'Uses …')
+        await dev.printed(/broken does not work: node has exited with code 3.*watcher\.log/, 60_000)
+        assert.match(await text('broken:any'), /is offline: node has exited with code 3/)
         await client.close()
+        const found = await desk.call(['search', '--tools', 'echo', '--registry', new URL(servers.all.url).origin])
+        assert.match(found.stderr, /set ROLLCALL_TOKEN/)
         await dev.printed(/missing does not work: .*no such program.*watcher\.log/, 60_000)
       } finally {
         // The node is paused, as for a try of the failure detection.

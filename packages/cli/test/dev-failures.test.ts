@@ -6,12 +6,22 @@ import { failureFinder } from '../src/dev/failures.ts'
 const reportOf = (name, failure) => [{ entities: new Map([[name, { name, status: 'inactive', failure }]]) }]
 
 test('dev does not name a server that only waits for its first heartbeat', () => {
-  const find = failureFinder(() => 'watcher.log')
+  const find = failureFinder('watcher.log', () => undefined)
   assert.deepEqual(find(reportOf('files', because('starting', 'no_heartbeat').cause)), [])
 })
 
 test('dev names a failure once, with the log of the process that it belongs to', () => {
-  const find = failureFinder((name) => `${name}.log`)
+  const find = failureFinder('watcher.log', (name) => `${name}.log`)
   assert.deepEqual(find(reportOf('agent-1', 'it exited')), ['agent-1 does not work: it exited; see agent-1.log'])
   assert.deepEqual(find(reportOf('agent-1', 'it exited')), [])
+})
+
+test('dev names an imported server that stays without tools, once', () => {
+  const find = failureFinder('watcher.log', (name) => (name === 'agent-1' ? 'agent-1.log' : undefined))
+  const healthy = (name, hasTools) => [name, { name, status: 'active', isHealthy: true, hasTools }]
+  const entities = new Map([healthy('ledger', false), healthy('files', true), healthy('agent-1', false)])
+  assert.deepEqual(find([{ entities }]), [])
+  assert.deepEqual(Array.from({ length: 30 }, () => find([{ entities }])).flat(), [
+    'ledger lists no tools, so it may have refused its login; see watcher.log',
+  ])
 })

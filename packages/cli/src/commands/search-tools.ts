@@ -45,7 +45,9 @@ const refusalAmong = async (
   if (refused === undefined) return []
   try {
     const { reason, url } = await describeTool(context, String(refused.id), signal)
-    return typeof reason === 'string' ? [typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason] : []
+    if (typeof reason !== 'string') return []
+    const note = typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason
+    return context.token === undefined ? [note, 'calls need a token; set ROLLCALL_TOKEN or pass --token'] : [note]
   } catch (error) {
     // The service may have gone since the search, whose results still hold.
     if (error instanceof RollcallError) return []

@@ -258,9 +258,8 @@ export class Cluster {
     const { agents, instances, hasShop } = this.#options
     let announced = agents === 0
     let isJoining = true
-    const logOf = (name: string): string =>
-      this.#agents.find((child) => child.name === name)?.logFile ?? join(this.#dataDir, 'logs', 'watcher.log')
-    const newFailures = this.#options.imported && failureFinder(logOf)
+    const logOf = (name: string): string | undefined => this.#agents.find((child) => child.name === name)?.logFile
+    const newFailures = this.#options.imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf)
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return

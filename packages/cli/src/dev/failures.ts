@@ -1,23 +1,35 @@
-/** Finds the imported servers that do not work. The table shows them only as inactive. */
+/** Finds the imported servers that do not work. The table shows them only as inactive, or even as active. */
 import { causeOf } from '@rollcall/protocol'
 import { terminalLine } from '../output/terminal.ts'
 import type { NodeReport } from './view.ts'
 
-/** Returns a function that gives one line for each new cause. A server that was active in between is named again. */
+/** A server that refuses its login counts as healthy. The tools of any other one arrive within these reports. */
+const REPORTS_WITHOUT_TOOLS = 10
+
+/**
+ * Returns a function that gives one line for each new cause. A server that was active in between is named again.
+ * @param ownLogOf the log of an entity that is not imported.
+ */
 export const failureFinder = (
-  logOf: (name: string) => string,
+  watcherLog: string,
+  ownLogOf: (name: string) => string | undefined,
 ): ((reports: readonly (NodeReport | undefined)[]) => string[]) => {
   const told = new Map<string, Set<string>>()
+  const withoutTools = new Map<string, number>()
   return (reports) => {
     const lines: string[] = []
-    for (const [id, { name, status, failure }] of reports.find(Boolean)?.entities ?? []) {
+    for (const [id, { name, status, failure, isHealthy, hasTools }] of reports.find(Boolean)?.entities ?? []) {
+      const ownLog = ownLogOf(name)
+      withoutTools.set(id, isHealthy && !hasTools && ownLog === undefined ? (withoutTools.get(id) ?? 0) + 1 : 0)
+      if (withoutTools.get(id) === REPORTS_WITHOUT_TOOLS)
+        lines.push(`${name} lists no tools, so it may have refused its login; see ${watcherLog}`)
       if (status === 'active') told.delete(id)
       const causes = told.get(id) ?? new Set()
       // Every server is registered a moment before its first heartbeat.
       if (failure === undefined || failure === causeOf('no_heartbeat') || causes.has(failure)) continue
       told.set(id, causes.add(failure))
-      lines.push(terminalLine(`${name} does not work: ${failure}; see ${logOf(name)}`))
+      lines.push(`${name} does not work: ${failure}; see ${ownLog ?? watcherLog}`)
     }
-    return lines
+    return lines.map(terminalLine)
   }
 }

@@ -9,7 +9,10 @@ const DEFAULT_ROWS = 40
 /** Status of each entity by id, as reported by one node, and the node's view of convergence. */
 export type NodeReport = {
   /** At most 100. */
-  entities: ReadonlyMap<string, { name: string; status: string; hasTools?: boolean; failure?: string }>
+  entities: ReadonlyMap<
+    string,
+    { name: string; status: string; hasTools?: boolean; isHealthy?: boolean; failure?: string }
+  >
   counts: Counts
   converged: boolean
   reasons: readonly string[]
@@ -54,6 +57,7 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
         name: String(name),
         status: suspect === true ? 'suspect' : String(status),
         hasTools: Number(tools) > 0,
+        isHealthy: state === 'healthy',
         ...((state === 'failed' || state === 'starting') && typeof cause === 'string' && { failure: cause }),
       },
     ]),
