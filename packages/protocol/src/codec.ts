@@ -9,14 +9,12 @@
  * and unknown fields allow several encodings. Decoding a whole message first costs too much memory: 8 MiB of empty
  * arrays take 500 MiB.
  */
-import { encode as cborEncode } from 'cborg'
+import { FOLLOWING_BYTES, MAJOR, NULL } from './encode.ts'
 import { type NodeId, parseNodeId } from './ids.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
 import { fromUtf8 } from './text.ts'
 
-export type Encodable = null | number | string | Uint8Array | readonly Encodable[]
-
-export const encode = (value: Encodable): Uint8Array => cborEncode(value)
+export { type Encodable, encode } from './encode.ts'
 
 class DecodeError extends Error {}
 
@@ -40,10 +38,6 @@ interface Source {
   readonly bytes: Uint8Array
   at: number
 }
-
-/** Major types of RFC 8949 §3.1 written by `encode`. Maps, tags, floats and negative integers are rejected. */
-const MAJOR = { uint: 0, bytes: 2, text: 3, array: 4 } as const
-const NULL = 0xf6
 
 /** Maximum UTF-8 bytes per UTF-16 unit. */
 const UNIT_BYTES_MAX = 3
@@ -218,8 +212,6 @@ export class Reader {
   }
 }
 
-/** From this value on, the low bits of a head give the number of bytes that follow (RFC 8949 §3). */
-const FOLLOWING_BYTES = 24
 const SIZES = [1, 2, 4, 8] as const
 /** Smallest value that needs the given number of bytes. */
 const LEAST: Readonly<Record<number, number>> = { 1: FOLLOWING_BYTES, 2: 2 ** 8, 4: 2 ** 16, 8: 2 ** 32 }

@@ -13,7 +13,19 @@ declare const TextDecoder: new (
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-export const utf8 = (text: string): Uint8Array => encoder.encode(text)
+/** Engines allocate longer arrays outside of their heap, as the encoder does for all. That takes longer than a loop. */
+const IN_HEAP_BYTES_MAX = 64
+
+export const utf8 = (text: string): Uint8Array => {
+  if (text.length > IN_HEAP_BYTES_MAX) return encoder.encode(text)
+  const bytes = new Uint8Array(text.length)
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    if (code > 0x7f) return encoder.encode(text)
+    bytes[at] = code
+  }
+  return bytes
+}
 
 /** Decodes UTF-8. Returns undefined if the bytes are not valid UTF-8. */
 export const fromUtf8 = (bytes: Uint8Array): string | undefined => {

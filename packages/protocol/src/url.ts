@@ -101,6 +101,7 @@ export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<Htt
 
 /** Returns what keeps some clients from using a URL, or undefined. */
 export const urlWarning = (text: string, field: string): string | undefined => {
+  if (parseHttpUrl(text).ok) return undefined
   // The parser stops at the first problem, so it also gets the URL without its credentials, its path and its port.
   const shown = withoutCredentials(text)
   const origin = /^[^/]*\/\/[^/?#]*/.exec(shown)?.[0] ?? shown

@@ -262,7 +262,7 @@ export class StepContext {
   #persist(entity: EntityState, change: EntryChange): void {
     const { entry } = entity
     const { before } = change
-    if (entry !== before) this.store.push(putEntry(deltaOf(entity)))
+    if (entry !== before) this.store.push(putEntry(deltaOf(entity), entity.item))
     if (before !== undefined && !sameRegistration(before, entry)) this.store.push(delBeat(entry.id))
   }
 

@@ -55,10 +55,14 @@ export interface StoredEntry {
  * A version that computes the head or the hash of a record in another way must convert the rows of earlier versions. Otherwise
  * its nodes would differ from each other after a restart.
  */
-export const putEntry = (delta: EntryDelta): StoreOp => {
+export const putEntry = (delta: EntryDelta, item?: Item): StoreOp => {
   const { id, entry } = delta
   const head = entry.kind === 'record' ? encodeRecordHead(entry) : undefined
-  return put('entry', id, head === undefined ? encodeDelta(delta) : encodeParsed(delta, head))
+  return put(
+    'entry',
+    id,
+    head === undefined ? encodeDelta(delta) : encodeParsed(delta, head, item?.hash ?? itemHash(entry)),
+  )
 }
 
 export const readEntryRow = (value: Uint8Array): Result<StoredEntry> => {
@@ -80,8 +84,8 @@ const CHECKSUM_BYTES = 4
 const records = new Slabs(2 ** 20, SharedArrayBuffer)
 
 /** Encodes an entry with its head. The checksum behind it replaces the validation of the entry. */
-const encodeParsed = ({ entry, beat }: EntryDelta, head: Encodable): Uint8Array => {
-  const fields = encode([head, itemHash(entry), entryBytes(entry), beat === undefined ? null : encodeBeat(beat)])
+const encodeParsed = ({ entry, beat }: EntryDelta, head: Encodable, hash: Uint8Array): Uint8Array => {
+  const fields = encode([head, hash, entryBytes(entry), beat === undefined ? null : encodeBeat(beat)])
   const row = new Uint8Array(fields.length + CHECKSUM_BYTES)
   row.set(fields)
   new DataView(row.buffer).setUint32(fields.length, crc32(fields))
