@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { repoRoot } from '../repo.ts'
 
 /** Pages of 64 KiB: for the columns and the query of one shard, `MEMORY_END` in its layout. */
-const SHARD_PAGES = 175
+const SHARD_PAGES = 176
 
 /** Returns the compiled program as base64. Its data is in memory that starts at 0. */
 const compile = (source: string, pages: number, options: readonly string[]): string => {

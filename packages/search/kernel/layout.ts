@@ -35,4 +35,6 @@ export const QUERY_VECTOR: u32 = SIMILARITIES + SLOTS * 4
 export const ADDENDS: u32 = QUERY_VECTOR + DIMENSIONS
 /** Their sum for each slot, as one bitmap for each of its eight binary digits. */
 export const DIGITS: u32 = ADDENDS + DIMENSIONS * 4
-export const MEMORY_END: u32 = DIGITS + 8 * BITMAP_BYTES
+/** 255 for slots with a term of the current clause of the filter; 0 between clauses. */
+export const MARKS: u32 = DIGITS + 8 * BITMAP_BYTES
+export const MEMORY_END: u32 = MARKS + SLOTS

@@ -9,6 +9,7 @@ import {
   DISTANCES,
   FLAGS,
   FOUND,
+  MARKS,
   PASSES,
   POSTINGS,
   QUERY_VECTOR,
@@ -36,6 +37,19 @@ export function filter(end: u32, mask: u32, wanted: u32): void {
   for (let slot: u32 = 0; slot < end; slot += 16) {
     const flags = v128.load(FLAGS + slot)
     v128.store(PASSES + slot, i8x16.eq(v128.and(flags, masks), wanteds))
+  }
+}
+
+/** Marks the slots of the first `count` postings. */
+export function mark(count: u32): void {
+  for (let i: u32 = 0; i < count; i += 1) store<u8>(MARKS + (load<u32>(POSTINGS + i * 4) >>> 16), 255)
+}
+
+/** Lets only marked slots pass the filter, and removes the marks. */
+export function keepMarked(end: u32): void {
+  for (let slot: u32 = 0; slot < end; slot += 16) {
+    v128.store(PASSES + slot, v128.and(v128.load(PASSES + slot), v128.load(MARKS + slot)))
+    v128.store(MARKS + slot, i8x16.splat(0))
   }
 }
 
@@ -203,20 +217,23 @@ export function continueBehind(sum: u32, registeredMs: f64): void {
 
 /**
  * Counts in `matched` the slots from `start` to `end` that pass the filter. Writes those with at least this sum, and with this sum at
- * least this registration time, to `FOUND` and returns their number. Leaves out those that were shown before.
+ * least this registration time, to `FOUND` and returns their number. Leaves out those that were shown before. `start` is a multiple of 16.
  */
 export function findNewest(start: u32, end: u32, leastSum: u32, leastMs: f64): u32 {
   let count: u32 = 0
   matched = 0
-  for (let slot: u32 = start; slot < end; slot += 1) {
-    if (load<u8>(PASSES + slot) === 0) continue
-    matched += 1
-    const sum = load<u32>(SUMS + slot * 4)
-    if (sum < leastSum || sum > shownSum) continue
-    const registeredMs = load<f64>(REGISTERED_AT + slot * 8)
-    if ((sum === leastSum && registeredMs < leastMs) || (sum === shownSum && registeredMs > shownMs)) continue
-    store<u32>(FOUND + count * 4, slot)
-    count += 1
+  for (let first: u32 = start; first < end; first += 16) {
+    let bits = i8x16.bitmask(v128.load(PASSES + first))
+    matched += popcnt(bits)
+    for (; bits !== 0; bits &= bits - 1) {
+      const slot = first + ctz(bits)
+      const sum = load<u32>(SUMS + slot * 4)
+      if (sum < leastSum || sum > shownSum) continue
+      const registeredMs = load<f64>(REGISTERED_AT + slot * 8)
+      if ((sum === leastSum && registeredMs < leastMs) || (sum === shownSum && registeredMs > shownMs)) continue
+      store<u32>(FOUND + count * 4, slot)
+      count += 1
+    }
   }
   return count
 }

@@ -189,7 +189,7 @@ export class SearchIndex {
     const front = hasFront ? new Front(idOf) : undefined
     const ranking = new Ranking({
       // One more hit than needed shows that there is a next page. Hits of the front are removed later.
-      capacity: query.offset + query.limit + 1 + FRONT_MAX,
+      capacity: query.offset + query.limit + 1 + (text.kind === 'words' ? FRONT_MAX : 0),
       after: read?.after,
       idOf,
       front,
@@ -317,7 +317,7 @@ export class SearchIndex {
     const newestMs = this.#collection.newestMs()
     const terms = new Set(plan.words?.map(({ term }) => term))
     // Read now: documents may change before a caller asks for a cursor.
-    const places = all.slice(0, end).map((candidate) => ({ id: idOf(candidate), ...candidate }))
+    const places = all.slice(0, end).map((one) => ({ id: idOf(one), score: one.score, second: one.second }))
     const cursorAfter = (count: number): string =>
       encode({
         ...cursor,
@@ -325,20 +325,16 @@ export class SearchIndex {
         shown: [...shown, ...places.slice(0, Math.min(count, front.length)).map(({ id }) => markOf(id))],
       })
     const page = { groups, newestMs, terms, plan, tools: new Map(), budget: newCharBudget(), comparison }
-    // With the spread first, V8 would create a hidden class for each hit (decision 014).
-    const hits = places.slice(offset).map(({ document, score }, i) => ({
-      cursor: () => cursorAfter(offset + i + 1),
-      ...this.#hit(document, score, page),
-    }))
+    const hits = all.slice(offset, end).map((one, i) => this.#hit(one, page, () => cursorAfter(offset + i + 1)))
     if (all.length <= end || hits.length === 0) return { hits, totalFound: ranking.found }
     return { hits, totalFound: ranking.found, nextCursor: cursorAfter(end) }
   }
 
   #hit(
-    number: number,
-    score: number,
+    { document: number, score }: Candidate,
     { groups, newestMs, terms, plan, tools, budget, comparison }: Shown,
-  ): Omit<SearchHit, 'cursor'> {
+    cursor: SearchHit['cursor'],
+  ): SearchHit {
     const { shard, slot } = this.#collection.location(number)
     const document = this.#collection.document(number)
     const shown = shownScore(score)
@@ -347,6 +343,7 @@ export class SearchIndex {
     const similarity =
       meaning === undefined ? 0 : Math.max(0, shard.vectors.similarity(slot, meaning), list?.similarity ?? 0)
     return {
+      cursor,
       id: document.id,
       instances: document.serviceId && groups?.instancesOf(document.serviceId),
       matched: () => (terms.size === 0 ? [] : matchedWords(document, terms, budget)),

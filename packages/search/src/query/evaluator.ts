@@ -24,6 +24,8 @@ import type { Filter, Plan, WeightedTerm } from './plan.ts'
 
 /** Slots after which the ranking's floor is read again. It spares most later matches the ranking. */
 const BLOCK_SLOTS = 4096
+/** A search without words starts with this many slots, all of whose matches are offered. */
+const FIRST_BLOCK_SLOTS = 256
 const U32_MAX = 2 ** 32 - 1
 /** Part by which the kernel's numbers of 32 bits may be too small. */
 const ROUNDING = 1e-6
@@ -49,7 +51,8 @@ export class Evaluator {
     if (meaning !== undefined) vectors.measure(meaning, slotsEnd)
     for (const { term, weight } of words ?? []) this.#addWord(terms.postings(term), weight, fields)
     if (words !== undefined) this.#raiseSameName(name)
-    if (words !== undefined || skills.length > 0) this.#addTools(words !== undefined)
+    if (words === undefined && skills.length === 0) return 0
+    this.#addTools(words !== undefined)
     for (const skill of skills) this.#raiseSkill(skill, words !== undefined)
     return kernel.run.greatestSum(slotsEnd)
   }
@@ -164,8 +167,9 @@ export class Evaluator {
     if (shownScore < 0) run.continueBehind(0, -1)
     else run.continueBehind(Math.min(shownScore, U32_MAX), shownMs)
     // Backwards: late slots hold new registrations as a rule, which raise the floor for the others.
-    for (let end = slotsEnd; end > 0; end = Math.floor((end - 1) / BLOCK_SLOTS) * BLOCK_SLOTS) {
-      const start = Math.floor((end - 1) / BLOCK_SLOTS) * BLOCK_SLOTS
+    for (let start = slotsEnd, size = FIRST_BLOCK_SLOTS; start > 0; size = Math.min(2 * size, BLOCK_SLOTS)) {
+      const end = start
+      start = Math.floor((end - 1) / size) * size
       const { worst } = to
       const { score, second } = worst === undefined || worst.score < 0 ? { score: 0, second: 0 } : worst
       const count = run.findNewest(start, end, score, second)
@@ -184,14 +188,16 @@ export class Evaluator {
 
   /** Excludes the documents that fail a clause of the filter. */
   #excludeOutside({ clauses }: Filter): void {
-    if (clauses.length === 0) return
     const { kernel, slotsEnd, terms } = this.#shard
-    /** Number of leading clauses that a slot satisfies. */
-    const satisfied = new Uint8Array(slotsEnd)
-    clauses.forEach((clause, number) => {
-      for (const term of clause) satisfy(satisfied, terms.postings(term), number)
-    })
-    for (let slot = 0; slot < slotsEnd; slot += 1) if (satisfied[slot] !== clauses.length) kernel.passes[slot] = 0
+    for (const clause of clauses) {
+      for (const term of clause) {
+        const postings = terms.postings(term)
+        if (postings === undefined) continue
+        kernel.postings.set(postings)
+        kernel.run.mark(postings.length)
+      }
+      kernel.run.keepMarked(slotsEnd)
+    }
   }
 
   #excludeWithoutTool(terms: readonly string[]): void {
@@ -235,15 +241,5 @@ export class Evaluator {
       if ((onlyMatched && sum === 0) || (posting & SKILL_FIELDS) === 0) continue
       sums[slotOf(posting)] = sum + weight * impactOfPayload(payloadOf(posting))
     }
-  }
-}
-
-/** Marks the slots of the postings that satisfy `number` clauses as satisfying one more. */
-const satisfy = (satisfied: Uint8Array, postings: Uint32Array | undefined, number: number): void => {
-  if (postings === undefined) return
-  const { length } = postings
-  for (let i = 0; i < length; i += 1) {
-    const slot = slotOf(postings[i] as number)
-    if (satisfied[slot] === number) satisfied[slot] = number + 1
   }
 }

@@ -26,6 +26,8 @@ interface Space {
 
 interface Functions {
   filter(end: number, mask: number, wanted: number): void
+  mark(count: number): void
+  keepMarked(end: number): void
   indexSigns(start: number, end: number): void
   measure(end: number): void
   countWithin(end: number, distance: number): number
