@@ -7,7 +7,7 @@ import type { GatewayContext } from './context.ts'
 import { EventFeeds } from './feeds/event-feeds.ts'
 import { HourlyCount } from './hourly-count.ts'
 import type { Gateway, GatewayInit } from './init.ts'
-import { describeRoutes } from './pages/openapi.ts'
+import type { Route } from './route.ts'
 import { gatewayRoutes } from './routes.ts'
 import { TUNING } from './settings.ts'
 import { NativeSocket } from './sockets/native-socket.ts'
@@ -33,8 +33,9 @@ export const createGateway = (init: GatewayInit): Gateway => {
   const table = new SocketTable(metrics, settings.limits.socketsPerAddress)
   const sweeper = new Sweeper(clock, table, settings)
   const feeds = new EventFeeds(shared)
-  const routes = [...gatewayRoutes({ init, shared, feeds, unread: transport.unread }), ...init.routes]
-  server.serve(shared, routes, (scope) => describeRoutes(scope, shared))
+  const own = gatewayRoutes({ init, shared, feeds, unread: transport.unread, allRoutes: () => routes })
+  const routes: readonly Route[] = [...own, ...init.routes]
+  server.serve(shared, routes)
   const upgrades = new UpgradeHandler({ ...transport, ...shared, routes, feeds, table, sweeper }, app.server)
 
   const connections: LongConnections = {

@@ -41,9 +41,11 @@ export interface RoutesInit {
   readonly shared: GatewayContext
   readonly feeds: EventFeeds
   readonly unread: UnreadBytes
+  /** Includes those of the modules. */
+  readonly allRoutes: () => readonly Route[]
 }
 
-export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): readonly Route[] => [
+export const gatewayRoutes = ({ init, shared, feeds, unread, allRoutes }: RoutesInit): readonly Route[] => [
   ...healthRoutes(init),
   ...entitiesRoutes(shared),
   ...entityRoutes,
@@ -71,6 +73,6 @@ export const gatewayRoutes = ({ init, shared, feeds, unread }: RoutesInit): read
   ...drainRoutes(init),
   ...adminRoutes(init),
   ...socketRoutes,
-  ...openapiRoutes(),
+  ...openapiRoutes(allRoutes),
   ...dashboardRoutes(init.login),
 ]

@@ -129,7 +129,7 @@ const LATER_FILTERS = ['tool', 'all_tags', 'version', 'label', 'labels', 'servic
 /** Returns a warning by name for each later filter that is invalid. A search ignores those. */
 const invalidFilters = (fields: JsonObject): ReadonlyMap<string, string> =>
   new Map(
-    LATER_FILTERS.flatMap((name) => {
+    LATER_FILTERS.filter((name) => fields[name] !== undefined).flatMap((name) => {
       const value = FILTERS[name === 'labels' ? 'label' : name].read(fields[name] ?? undefined, name)
       return value.ok ? [] : [[name, `${value.message}; it was ignored`] as const]
     }),

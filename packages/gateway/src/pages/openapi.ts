@@ -3,10 +3,9 @@
  * paths `/swagger/` and `/swagger/doc.json`.
  */
 
-import swagger from '@fastify/swagger'
-import { SECURITY_SCHEMES } from '@rollcall/http'
+import { pathOfRoute, SECURITY_SCHEMES } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
-import type { FastifyInstance } from 'fastify'
+import Fastify from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
 import { BindingSchema, DeveloperSchema } from '../views/naming-schemas.ts'
@@ -14,14 +13,15 @@ import { EntitySchema, ErrorSchema, EventSchema } from '../views/schemas.ts'
 import { assetRoute } from './asset.ts'
 import { describeRoute } from './describe-route.ts'
 
-/** Registers the OpenAPI generator. Routes registered earlier are missing from the document. */
-export const describeRoutes = async (app: FastifyInstance, context: GatewayContext): Promise<void> => {
+/** The generator reads the routes of an application. It gets one of its own, because most nodes never need to load it. */
+const describeRoutes = async (routes: readonly Route[], context: GatewayContext): Promise<unknown> => {
+  const app = Fastify()
   app.addSchema(EntitySchema)
   app.addSchema(ErrorSchema)
   app.addSchema(EventSchema)
   app.addSchema(DeveloperSchema)
   app.addSchema(BindingSchema)
-  await app.register(swagger, {
+  await app.register(import('@fastify/swagger'), {
     openapi: {
       openapi: '3.1.0',
       info: {
@@ -47,22 +47,34 @@ export const describeRoutes = async (app: FastifyInstance, context: GatewayConte
         typeof json.$id === 'string' ? json.$id : `schema-${index}`,
     },
   })
+  for (const declared of routes) {
+    const [method = ''] = declared.endpoint.split(' ')
+    app.route({ method, url: pathOfRoute(declared), exposeHeadRoute: false, config: { declared }, handler: () => '' })
+  }
+  await app.ready()
+  return app.swagger()
 }
 
-export const openapiRoutes = (): readonly Route[] => [
-  ...(['GET /openapi.json', 'GET /swagger/doc.json'] as const).map((endpoint) =>
-    route({
-      id: `description ${endpoint}`,
-      endpoint,
-      access: 'public',
-      cost: 'read',
-      served: 'local',
-      docs: 'unlisted',
-      handler: ({ request }) => ok(request.server.swagger()),
-    }),
-  ),
-  assetRoute('/docs', 'docs.html'),
-  assetRoute('/swagger', 'docs.html'),
-  assetRoute('/pages/docs.js', 'docs.js'),
-  assetRoute('/pages/page.css', 'page.css'),
-]
+export const openapiRoutes = (allRoutes: () => readonly Route[]): readonly Route[] => {
+  let document: Promise<unknown> | undefined
+  return [
+    ...(['GET /openapi.json', 'GET /swagger/doc.json'] as const).map((endpoint) =>
+      route({
+        id: `description ${endpoint}`,
+        endpoint,
+        access: 'public',
+        cost: 'read',
+        served: 'local',
+        docs: 'unlisted',
+        handler: async ({ context }) => {
+          document ??= describeRoutes(allRoutes(), context)
+          return ok(await document)
+        },
+      }),
+    ),
+    assetRoute('/docs', 'docs.html'),
+    assetRoute('/swagger', 'docs.html'),
+    assetRoute('/pages/docs.js', 'docs.js'),
+    assetRoute('/pages/page.css', 'page.css'),
+  ]
+}

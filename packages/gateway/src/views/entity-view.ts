@@ -23,6 +23,7 @@ import {
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { stampOf } from './deprecated.ts'
+import { isoTime } from './iso-time.ts'
 import { safeUrl } from './safe-url.ts'
 import type { EntityJson } from './schemas.ts'
 
@@ -182,5 +183,4 @@ const registryIds = new LruMap<NodeId, string>(1_024)
 export const registryId = (node: NodeId): string =>
   registryIds.getOrCompute(node, () => registryIdOf(nodePublicKey(node)))
 
-/** Formats milliseconds since the Unix epoch as RFC 3339 with milliseconds. */
-export const isoTime = (ms: number): string => new Date(ms).toISOString()
+export { isoTime }

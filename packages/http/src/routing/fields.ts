@@ -59,13 +59,15 @@ const limit = (standard: number, maximum: number): Field<number> =>
 
 const flag = (options: SchemaOptions = {}): Field<boolean> => ({
   schema: Type.Optional(Type.Boolean(options)),
-  read: (value) => ok(/^\s*(?:true|yes|on|1)\s*$/i.test(typeof value === 'object' ? '' : String(value))),
+  read: (value) =>
+    ok(value !== undefined && /^\s*(?:true|yes|on|1)\s*$/i.test(typeof value === 'object' ? '' : String(value))),
 })
 
 /** Words in a list, in a text with commas, or both. */
 const words = (options: SchemaOptions = {}): Field<readonly string[]> => ({
   schema: Type.Optional(Type.Array(Type.String(), options)),
-  read: (value = [], name) => {
+  read: (value, name) => {
+    if (value === undefined) return ok([])
     const parts: readonly Json[] = Array.isArray(value) ? value : [value]
     if (!parts.every((part) => typeof part === 'string')) return invalidField(name, 'a list of strings')
     const found = parts.flatMap(commaSeparated)
@@ -84,8 +86,8 @@ const labels = (options: SchemaOptions = {}): Field<readonly string[]> => {
     ...parts,
     read: (value, name) => {
       const read = parts.read(value, name)
-      if (!read.ok) return read
-      const wholes = textsIn([value ?? ''].flat()).filter((one) => one.includes(',') && /[^\s,]/.test(one))
+      if (!read.ok || value === undefined) return read
+      const wholes = textsIn([value].flat()).filter((one) => one.includes(',') && /[^\s,]/.test(one))
       return ok([...read.value, ...wholes])
     },
   }
@@ -102,8 +104,7 @@ const choice = <const T>(choices: Readonly<Record<string, T>>, options: SchemaOp
   schema: Type.Optional(Type.String(options)),
   read: (value = '', name) => {
     const wanted = typeof value === 'string' ? foldText(value) : undefined
-    const chosen = Object.entries(choices).find(([word]) => word === wanted)
-    if (chosen !== undefined) return ok(chosen[1])
+    if (wanted !== undefined && Object.hasOwn(choices, wanted)) return ok(choices[wanted] as T)
     const allowed = Object.keys(choices).filter((word) => word !== '')
     return invalidField(name, `one of ${allowed.join(', ')}, got ${cutText(JSON.stringify(value), 80)}`)
   },
@@ -164,7 +165,11 @@ export const schemaOfFields = (fields: Fields): TObject => {
 type Present<T> = { [Name in keyof T]?: Exclude<T[Name], undefined> }
 
 /** Leaves out the values that are not set: undefined, empty texts and empty lists. */
-export const withoutEmpty = <T extends object>(values: T): Present<T> =>
-  Object.fromEntries(
-    Object.entries(values).filter(([, value]) => value !== undefined && value !== '' && value.length !== 0),
-  ) as Present<T>
+export const withoutEmpty = <T extends object>(values: T): Present<T> => {
+  const present: Record<string, unknown> = {}
+  for (const name in values) {
+    const value = values[name] as { readonly length?: number } | undefined
+    if (value !== undefined && value.length !== 0) present[name] = value
+  }
+  return present as Present<T>
+}

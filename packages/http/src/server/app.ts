@@ -23,6 +23,12 @@ import type { Transport } from './transport.ts'
 
 const MIN_CHECK_MS = 25
 
+const noCompiler = (): never => {
+  throw new Error('a route has a schema of Fastify; declare its inputs with route()')
+}
+/** Routes read their own inputs. Fastify would otherwise load two compilers of schemas at each start. */
+const NO_COMPILERS = { buildValidator: noCompiler, buildSerializer: noCompiler }
+
 export const makeApp = (context: Transport): FastifyInstance => {
   const { settings, log } = context
   // By default, Node allows 60 s for the headers and checks for timeouts only every 30 s.
@@ -40,6 +46,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     http,
     ...(credentials && { serverFactory: httpsFactory(credentials, http) }),
     return503OnClosing: false,
+    schemaController: { compilersFactory: NO_COMPILERS },
     routerOptions: { ignoreDuplicateSlashes: true, ignoreTrailingSlash: true, maxParamLength: 512 },
     clientErrorHandler: handleClientError(context),
     // Invalid URLs do not reach the hooks.
@@ -64,7 +71,8 @@ export const makeApp = (context: Transport): FastifyInstance => {
   app.addHook('onRequest', async (request, reply) => {
     const { socket } = request.raw
     request.declared = request.routeOptions.config.declared
-    await context.order.enter(socket, reply.raw)
+    const earlier = context.order.enter(socket, reply.raw)
+    if (earlier !== undefined) await earlier
     if (socket.destroyed) return reply.hijack()
     request.arrivedMs = context.clock.monotonicMs()
     request.callerAddress = addressOf(request.raw, settings.http.trustProxy)
@@ -73,10 +81,9 @@ export const makeApp = (context: Transport): FastifyInstance => {
     const rejection = await admit(context, request)
     return rejection === undefined ? undefined : sendFailure(reply, rejection)
   })
-  app.addHook('preHandler', async (request, reply) => {
-    if (request.declared?.cost === 'probe') return
-    await context.queue.turn()
-    if (request.raw.socket.destroyed) return reply.hijack()
+  app.addHook('preHandler', (request, reply, done) => {
+    if (request.declared?.cost === 'probe') return done()
+    void context.queue.turn().then(() => (request.raw.socket.destroyed ? void reply.hijack() : done()))
   })
   takeRawBodies(app)
   app.addHook('onSend', (request, reply, payload, done) => {

@@ -56,18 +56,8 @@ export class HttpServer {
     this.app = makeApp(this.transport)
   }
 
-  /** @param describe registers the generator of OpenAPI, which lists only routes that come after it. */
-  serve<Context extends HttpContext>(
-    context: Context,
-    routes: readonly DeclaredRoute<Context>[],
-    describe: (app: FastifyInstance) => Promise<void>,
-  ): void {
-    this.app.register(async (scope) => {
-      await describe(scope)
-      scope.register(async (described) => {
-        for (const declared of routes) mountRoute(described, declared, { shared: context, forwarder: this.#forwarder })
-      })
-    })
+  serve<Context extends HttpContext>(context: Context, routes: readonly DeclaredRoute<Context>[]): void {
+    for (const declared of routes) mountRoute(this.app, declared, { shared: context, forwarder: this.#forwarder })
   }
 
   /** Resolves with the bound address. Port 0 selects a free port. Rejects if the address is unavailable. */

@@ -33,13 +33,13 @@ export class RequestQueue {
   }
 
   /** Resolves when the request may run. */
-  async turn(): Promise<void> {
+  turn(): Promise<void> {
     if (!this.#isTurnTaken) {
       this.#isTurnTaken = true
       setImmediate(this.#runSome)
-      return
+      return Promise.resolve()
     }
-    await new Promise<void>((run) => this.#waiting.push({ run, sinceMs: this.#clock.monotonicMs() }))
+    return new Promise<void>((run) => this.#waiting.push({ run, sinceMs: this.#clock.monotonicMs() }))
   }
 
   /** Returns true if a new request of this kind must be rejected. Writes are rejected only when no read is left. */

@@ -15,14 +15,12 @@ interface Entry {
 export class ResponseOrder {
   readonly #latest = new WeakMap<Duplex, Entry>()
 
-  /** Resolves once all previous responses are complete or the connection is closed. */
-  async enter(socket: Duplex, response: ServerResponse): Promise<void> {
+  /** Resolves once all previous responses are complete or the connection is closed. Returns undefined if they are. */
+  enter(socket: Duplex, response: ServerResponse): Promise<void> | undefined {
     const earlier = this.complete(socket)
     this.#latest.set(socket, { response, earlier })
-    if (earlier === undefined) return
-    await earlier
     // Yields to other connections.
-    await new Promise((resolve) => setImmediate(resolve))
+    return earlier?.then(() => new Promise((resolve) => setImmediate(resolve)))
   }
 
   /**
