@@ -11,6 +11,8 @@ interface Waiting extends Check {
 
 /** Checks in one message. The thread answers a message as a whole, so longer ones would delay the first checks. */
 const BATCH_MAX = 32
+/** Each message wakes a thread twice. While it has this many to answer, later checks gather for the next one. */
+const SENT_MAX = 2
 const MEGABYTES = 16
 
 /**
@@ -42,7 +44,9 @@ export class ThreadVerifier implements Verifier {
       this.#thread.once('exit', () => resolve())
     })
     this.#thread.on('message', (answer: 'ready' | readonly boolean[]) => {
-      if (answer !== 'ready') this.#sent.shift()?.forEach(({ resolve }, at) => void resolve(answer[at] === true))
+      if (answer === 'ready') return
+      this.#sent.shift()?.forEach(({ resolve }, at) => void resolve(answer[at] === true))
+      this.#send()
     })
     this.#thread.on('error', (error) => {
       log.warn('signatures are verified with OpenSSL, which takes twice the CPU time: libsodium does not work', {
@@ -66,7 +70,7 @@ export class ThreadVerifier implements Verifier {
   }
 
   #send(): void {
-    if (!this.#isReady) return
+    if (!this.#isReady || this.#sent.length >= SENT_MAX) return
     const queue = this.#queue
     this.#queue = []
     for (let at = 0; at < queue.length; at += BATCH_MAX) {
