@@ -142,16 +142,21 @@ test('the page of an agent stays open while the node rejects requests', { skip }
 
 test('a request without an answer ends with an error, and can be repeated', { skip }, async () => {
   const page = await openPage('/')
+  // Only the click may load the list again: no event, no full half minute, and no watch for a silent stream.
+  await page.route('**/v1/events?*', () => {})
   await page.addInitScript(() => {
-    const timeout = AbortSignal.timeout.bind(AbortSignal)
-    AbortSignal.timeout = (ms) => timeout(ms / 10)
+    const [timeout, later, nowMs] = [AbortSignal.timeout.bind(AbortSignal), setTimeout, Date.now()]
+    Date.now = () => nowMs
+    globalThis.setTimeout = (work, ms) => (ms >= 10_000 ? 0 : later(work, ms))
+    AbortSignal.timeout = (ms) => timeout(globalThis.isPatient ? ms : ms / 10)
   })
   await page.route('**/v1/services?*', () => {})
-  // Events would load the list again before the click.
-  await page.route('**/v1/events?*', () => {})
   await page.goto(`${cluster.node(0).url}/agents`)
   await headline(page, 'No answer yet.')
   await page.unroute('**/v1/services?*')
+  await page.evaluate(() => {
+    globalThis.isPatient = true
+  })
   await page.getByRole('button', { name: 'Try again' }).click()
   await headline(page, '4 services are healthy.')
   await page.context().close()
