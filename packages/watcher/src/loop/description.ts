@@ -19,6 +19,12 @@ export const NOT_DESCRIBED: Described = { fields: {}, isWhole: false }
 export class Description {
   /** The tools of a thousand servers would take hundreds of megabytes as objects. Buffers would each hold 16 KiB. */
   #packed: string | undefined
+  #path: string | undefined
+
+  /** Each call of a tool needs it, so it is kept unpacked too. */
+  get path(): string | undefined {
+    return this.#path
+  }
 
   get value(): Described {
     if (this.#packed === undefined) return NOT_DESCRIBED
@@ -38,6 +44,7 @@ export class Description {
     const packed = deflateRawSync(JSON.stringify(described), { level: 1 }).toString('latin1')
     const hasChanged = packed !== this.#packed
     this.#packed = packed
+    this.#path = described.path
     return hasChanged
   }
 }

@@ -217,7 +217,7 @@ export class Entry {
       id,
       owner: { id: watcher ? entityIdOf('agent', watcher.publicKey) : id, signer: watcher ?? signer, token },
       target: () => this.#target,
-      path: () => this.#description.value.path,
+      path: () => this.#description.path,
       observer: () => this.#observer,
       trouble: () => (this.#isUp === false ? this.#cause : undefined),
     })
