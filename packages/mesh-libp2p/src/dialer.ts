@@ -38,7 +38,6 @@ export class Dialer {
   readonly #targets = new Map<string, Target>()
   /** Configured addresses with the id of this node. Each is dialed once, because another process may be there. */
   readonly #namesakes = new Set<string>()
-  #connected: ReadonlySet<NodeId> = new Set()
   #learnedCount = 0
   #dialsUnderWay = 0
   #stopped = false
@@ -114,10 +113,10 @@ export class Dialer {
    * Names each configured or remembered address without a connection, also before its first dial. Leaves out those of
    * this node, and those of a node that is connected otherwise.
    */
-  get problems(): readonly AddressProblem[] {
+  problems(connected: ReadonlySet<NodeId>): readonly AddressProblem[] {
     const missing = [...this.#targets.values()].filter((target) => {
       const owner = ownerOf(target)
-      if (target.redundant || (owner !== undefined && this.#connected.has(owner))) return false
+      if (target.redundant || (owner !== undefined && connected.has(owner))) return false
       return target.configured || target.remembered
     })
     const configured = new Set(missing.flatMap(({ configuredAddresses }) => configuredAddresses))
@@ -165,7 +164,6 @@ export class Dialer {
   /** Dials all due peers that are neither connected nor being dialed. */
   tick(connected: ReadonlySet<NodeId>): void {
     const nowMs = this.#init.clock.monotonicMs()
-    this.#connected = connected
     for (const address of this.#namesakes) void this.#init.dial([address], undefined)
     this.#namesakes.clear()
     const busy = new Set([...this.#targets.values()].flatMap(({ dialing, peer }) => (dialing && peer ? [peer] : [])))

@@ -108,7 +108,7 @@ export class LibP2pMesh implements Mesh {
   }
 
   get problems(): readonly AddressProblem[] {
-    return this.#parts.dialer.problems
+    return this.#parts.dialer.problems(connectedPeersOf(this.#parts.node))
   }
 
   disconnect(peer: NodeId): void {

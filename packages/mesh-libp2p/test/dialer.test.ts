@@ -153,7 +153,7 @@ describe('dial loop (G5)', () => {
     const byName = bench.dials.filter(({ addresses }) => addresses[0]?.startsWith('/dns4'))
     assert.equal(bench.dials.length - byName.length, 2, 'each of the others once')
     assert.ok(byName.length >= 10 && byName.length <= 21, `${byName.length} in ten minutes`)
-    assert.deepEqual(bench.dialer.problems, [])
+    assert.deepEqual(bench.dialer.problems(bench.connected), [])
   })
 
   it('removes known own addresses before it dials them', async () => {
@@ -252,31 +252,33 @@ describe('dial loop (G5)', () => {
     const dials = bench.dials.filter(({ peer }) => peer === undefined).length
     assert.deepEqual(bench.warnings, Array(Math.floor(Math.log2(dials)) + 1).fill('dial failed; retrying'))
     const text = `cannot reach ${addressOf(2)}: unreachable`
-    assert.deepEqual(bench.dialer.problems, [{ peer: undefined, text }])
+    assert.deepEqual(bench.dialer.problems(bench.connected), [{ peer: undefined, text }])
     bench.answer = () => ({ kind: 'connected', peer: idOf(2) })
     await bench.pass(60_000)
-    assert.deepEqual(bench.dialer.problems, [])
+    assert.deepEqual(bench.dialer.problems(bench.connected), [])
   })
 
   it('reports no problem with an address whose node connected by itself', async () => {
     const bench = new Bench(idOf(1), [addressOf(2)])
     await bench.pass(1_000)
-    assert.equal(bench.dialer.problems.length, 1)
+    assert.equal(bench.dialer.problems(bench.connected).length, 1)
     bench.dialer.answered(addressOf(2), idOf(2))
     bench.connected.add(idOf(2))
     await bench.pass(1_000)
-    assert.deepEqual(bench.dialer.problems, [])
+    assert.deepEqual(bench.dialer.problems(bench.connected), [])
   })
 
   it('names configured and remembered addresses before the first dial, but no stale ones of a connected node', async () => {
     const remembered = [2, 3].map((n) => ({ id: idOf(n), addresses: [addressOf(n)] }))
     const bench = new Bench(idOf(1), [addressOf(2), addressOf(4)], {}, remembered)
     const problem = (n: number, peer?: NodeId) => ({ peer, text: `cannot reach ${addressOf(n)}: not connected yet` })
-    assert.deepEqual(bench.dialer.problems, [problem(2, idOf(2)), problem(4), problem(3, idOf(3))])
+    assert.deepEqual(bench.dialer.problems(bench.connected), [problem(2, idOf(2)), problem(4), problem(3, idOf(3))])
     bench.connected.add(idOf(2)).add(idOf(3))
     bench.dialer.learn(idOf(2), [addressOf(22)])
     await bench.pass(1_000)
-    assert.deepEqual(bench.dialer.problems, [{ peer: undefined, text: `cannot reach ${addressOf(4)}: unreachable` }])
+    assert.deepEqual(bench.dialer.problems(bench.connected), [
+      { peer: undefined, text: `cannot reach ${addressOf(4)}: unreachable` },
+    ])
     assert.ok(
       bench.dials.some(({ addresses }) => addresses[0] === addressOf(2)),
       'another node may be there now',

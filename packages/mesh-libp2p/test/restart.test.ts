@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, describe, it } from 'node:test'
 import { TOPICS } from '@rollcall/core'
+import { ManualClock } from '@rollcall/testkit'
 import { BROADCAST_GRACE_MS } from '../src/settings.ts'
 import { Child } from './child.ts'
 import { FreezingProxy } from './freezing-proxy.ts'
@@ -57,6 +58,17 @@ describe('a peer that restarts (G5)', () => {
       await until('the disconnection is reported', () => node.connected.size === 0)
     }
     assert.equal(new Set(node.connections).size, 1, 'the id is unchanged')
+  })
+
+  it('is no problem from the moment it is connected, also between two sweeps of the dialer', async () => {
+    const earlier = await nodes.start({ privateKeySeed: seed(2) })
+    const remembered = [{ id: earlier.mesh.nodeId, addresses: earlier.mesh.addresses() }]
+    await earlier.mesh.stop()
+    const { mesh } = await nodes.start({ privateKeySeed: seed(1), remembered, clock: new ManualClock() })
+    assert.equal(mesh.problems.length, 1)
+    await nodes.start({ privateKeySeed: seed(2), join: mesh.addresses() })
+    await until('the peer is connected', () => mesh.connectedPeers().length === 1)
+    assert.deepEqual(mesh.problems, [])
   })
 
   it('reconnects while its old connection still looks alive, and gossip works in both directions', async () => {
