@@ -216,14 +216,18 @@ export function continueBehind(sum: u32, registeredMs: f64): void {
 }
 
 /**
- * Counts in `matched` the slots from `start` to `end` that pass the filter. Writes those with at least this sum, and with this sum at
- * least this registration time, to `FOUND` and returns their number. Leaves out those that were shown before. `start` is a multiple of 16.
+ * Counts in `matched` the slots from `start` to `end` that pass the filter and have the `wanted` of the flags in `mask`. Writes those
+ * with at least this sum, and with this sum at least this registration time, to `FOUND` and returns their number. Leaves out those that
+ * were shown before. `start` is a multiple of 16.
  */
-export function findNewest(start: u32, end: u32, leastSum: u32, leastMs: f64): u32 {
+export function findNewest(start: u32, end: u32, mask: u32, wanted: u32, leastSum: u32, leastMs: f64): u32 {
+  const masks = i8x16.splat(<i8>mask)
+  const wanteds = i8x16.splat(<i8>wanted)
   let count: u32 = 0
   matched = 0
   for (let first: u32 = start; first < end; first += 16) {
-    let bits = i8x16.bitmask(v128.load(PASSES + first))
+    const isWanted = i8x16.eq(v128.and(v128.load(FLAGS + first), masks), wanteds)
+    let bits = i8x16.bitmask(v128.and(v128.load(PASSES + first), isWanted))
     matched += popcnt(bits)
     for (; bits !== 0; bits &= bits - 1) {
       const slot = first + ctz(bits)

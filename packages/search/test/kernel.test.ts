@@ -185,11 +185,15 @@ test('finds the newest documents, and those with a greater sum', () => {
   })
   kernel.sums[2] = 5
   kernel.run.filter(registered.length, 1, 1)
-  const count = kernel.run.findNewest(0, registered.length, 0, 60)
+  const count = kernel.run.findNewest(0, registered.length, 0, 0, 0, 60)
   assert.deepEqual([...kernel.found.subarray(0, count)], [1, 2, 3])
   assert.equal(kernel.run.matched.value, 5)
+  kernel.flags[3] = 3
+  const flagged = kernel.run.findNewest(0, registered.length, 2, 2, 0, 0)
+  assert.deepEqual([...kernel.found.subarray(0, flagged)], [3])
+  assert.equal(kernel.run.matched.value, 1)
   // The next page begins behind the document of slot 3.
   kernel.run.continueBehind(0, 70)
-  const behind = kernel.run.findNewest(0, registered.length, 0, 20)
+  const behind = kernel.run.findNewest(0, registered.length, 0, 0, 0, 20)
   assert.deepEqual([...kernel.found.subarray(0, behind)], [0, 3, 4])
 })

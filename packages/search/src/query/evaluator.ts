@@ -10,13 +10,13 @@
  */
 import type { ServiceId } from '@rollcall/protocol'
 import { SKILL_FIELDS } from '../ranking/fields.ts'
-import type { Ranking } from '../ranking/ranking.ts'
+import type { Place, Ranking } from '../ranking/ranking.ts'
 import { leastWords, relevance, type Yardstick } from '../ranking/relevance.ts'
 import { placed } from '../ranking/score.ts'
 import type { ServiceGroups } from '../ranking/services.ts'
 import { STANDING_MAX, seniority } from '../ranking/standing.ts'
 import { wordsWithTools } from '../ranking/tools.ts'
-import { INSTANCE } from '../storage/flags.ts'
+import { INSTANCE, SUSPECT } from '../storage/flags.ts'
 import { payloadOf, slotOf } from '../storage/posting-lists.ts'
 import type { Shard } from '../storage/shard.ts'
 import { impactOfPayload } from '../text/terms.ts'
@@ -29,6 +29,20 @@ const FIRST_BLOCK_SLOTS = 256
 const U32_MAX = 2 ** 32 - 1
 /** Part by which the kernel's numbers of 32 bits may be too small. */
 const ROUNDING = 1e-6
+
+/** A place in the order of the kernel: a sum and a time of registration. */
+type Bound = readonly [sum: number, timeMs: number]
+
+const BEFORE_ALL: Bound = [U32_MAX, Number.POSITIVE_INFINITY]
+const BEHIND_ALL: Bound = [0, -1]
+
+/** Returns the bound at a place, for documents whose score is `base` plus their sum. Cursors can be forged, so any score may occur. */
+const boundAt = (place: Pick<Place, 'score' | 'second'> | undefined, base: number, without: Bound): Bound => {
+  if (place === undefined) return without
+  const sum = place.score - base
+  if (sum < 0) return BEHIND_ALL
+  return sum > U32_MAX ? BEFORE_ALL : [sum, place.second]
+}
 
 export class Evaluator {
   readonly #shard: Shard
@@ -94,8 +108,8 @@ export class Evaluator {
   rank(first: number, plan: Plan, by: Yardstick, to: Ranking, groups: ServiceGroups | undefined): void {
     const { kernel, slotsEnd } = this.#shard
     if (groups !== undefined) this.#group(first, plan, by, groups)
-    if (plan.words === undefined) this.#browse(first, to)
-    else this.#match(first, plan, by, to)
+    if (plan.words !== undefined) this.#match(first, plan, by, to)
+    else for (const isSuspect of [false, true]) this.#browse(first, to, isSuspect)
     if (plan.words !== undefined || plan.skills.length > 0) kernel.run.clearSums(slotsEnd)
     this.#near = 0
   }
@@ -156,33 +170,25 @@ export class Evaluator {
     }
   }
 
-  #browse(first: number, to: Ranking): void {
-    const { kernel, idOrder, slotsEnd, suspects } = this.#shard
-    const { run, passes, sums, found, registeredAtMs } = kernel
-    // The kernel knows only the order of the others.
-    const late = [...suspects].filter((slot) => passes[slot] !== 0)
-    for (const slot of late) passes[slot] = 0
-    const { score: shownScore = U32_MAX, second: shownMs = Number.POSITIVE_INFINITY } = to.after ?? {}
-    // Pages deep in the list would otherwise offer all earlier documents again. Cursors can be forged, so the sum may be too large.
-    if (shownScore < 0) run.continueBehind(0, -1)
-    else run.continueBehind(Math.min(shownScore, U32_MAX), shownMs)
+  /** Offers the suspects, or all others. The kernel orders each of these groups by its sums. */
+  #browse(first: number, to: Ranking, isSuspect: boolean): void {
+    const { kernel, idOrder, slotsEnd } = this.#shard
+    const { run, sums, found, registeredAtMs } = kernel
+    const base = placed(0, isSuspect)
+    // Pages deep in the list would otherwise offer all earlier documents again.
+    run.continueBehind(...boundAt(to.after, base, BEFORE_ALL))
     // Backwards: late slots hold new registrations as a rule, which raise the floor for the others.
     for (let start = slotsEnd, size = FIRST_BLOCK_SLOTS; start > 0; size = Math.min(2 * size, BLOCK_SLOTS)) {
       const end = start
       start = Math.floor((end - 1) / size) * size
-      const { worst } = to
-      const { score, second } = worst === undefined || worst.score < 0 ? { score: 0, second: 0 } : worst
-      const count = run.findNewest(start, end, score, second)
+      const [sum, timeMs] = boundAt(to.worst, base, BEHIND_ALL)
+      const count = run.findNewest(start, end, SUSPECT, isSuspect ? SUSPECT : 0, sum, timeMs)
       to.found += run.matched.value
       for (let i = count - 1; i >= 0; i -= 1) {
         const slot = found[i] as number
-        to.offer(sums[slot] as number, registeredAtMs[slot] as number, idOrder[slot] as number, first + slot, 0)
+        const score = base + (sums[slot] as number)
+        to.offer(score, registeredAtMs[slot] as number, idOrder[slot] as number, first + slot, 0)
       }
-    }
-    to.found += late.length
-    for (const slot of late.reverse()) {
-      const score = placed(sums[slot] as number, true)
-      to.offer(score, registeredAtMs[slot] as number, idOrder[slot] as number, first + slot, 0)
     }
   }
 

@@ -37,7 +37,7 @@ interface Functions {
   greatestSum(end: number): number
   findMatches(start: number, end: number, distance: number, least: number, leastSum: number): number
   continueBehind(sum: number, registeredMs: number): void
-  findNewest(start: number, end: number, leastSum: number, leastMs: number): number
+  findNewest(start: number, end: number, mask: number, wanted: number, leastSum: number, leastMs: number): number
   clearSums(end: number): void
   readonly matched: { readonly value: number }
 }

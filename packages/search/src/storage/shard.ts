@@ -38,8 +38,6 @@ export class Shard {
   readonly lastActiveMs = new Float64Array(SHARD_SLOTS)
   readonly idOrder = new Float64Array(SHARD_SLOTS)
   readonly providers = new Float64Array(SHARD_SLOTS)
-  /** Slots of the suspects. */
-  readonly suspects = new Set<number>()
   /** Slots of the instances, by service. */
   readonly services = new Map<ServiceId, Set<number>>()
   /** Tools by slot. */
@@ -130,8 +128,6 @@ export class Shard {
   setStatus(slot: number, status: SearchStatus, lastActiveMs: number, isSuspect: boolean): void {
     const others = (this.flags[slot] ?? 0) & ~(ACTIVE | SUSPECT)
     this.flags[slot] = status === 'active' ? others | ACTIVE | (isSuspect ? SUSPECT : 0) : others
-    if (this.isSuspect(slot)) this.suspects.add(slot)
-    else this.suspects.delete(slot)
     this.lastActiveMs[slot] = lastActiveMs
   }
 
@@ -141,7 +137,6 @@ export class Shard {
     this.#deleteTerms(slot, documentTerms(document), new Set())
     this.#leaveService(slot)
     this.#setTools(slot, undefined)
-    this.suspects.delete(slot)
     this.#documents[slot] = undefined
     this.flags[slot] = 0
   }
