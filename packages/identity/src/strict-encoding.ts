@@ -41,12 +41,13 @@ const hasY = (point: Uint8Array, y: Uint8Array): boolean => {
   return ((point[31] ?? 0) & 0x7f) === y[31]
 }
 
+/** Reads the first 32 bytes. A view of them would make the engine move a signature out of its heap, which is slow. */
 const isStrictPoint = (point: Uint8Array): boolean => isReduced(point) && !SMALL_ORDER_Y.some((y) => hasY(point, y))
 
 /** Returns true if S is less than L. Otherwise S and S − L would be two valid signatures of the same message. */
-const isReducedScalar = (scalar: Uint8Array): boolean => {
+const hasReducedScalar = (signature: Uint8Array): boolean => {
   for (let i = POINT_BYTES - 1; i >= 0; i--) {
-    const difference = (scalar[i] ?? 0) - (ORDER[i] ?? 0)
+    const difference = (signature[POINT_BYTES + i] ?? 0) - (ORDER[i] ?? 0)
     if (difference !== 0) return difference < 0
   }
   return false
@@ -60,5 +61,5 @@ export const strictEncoding = (publicKey: Uint8Array, signature: Uint8Array): bo
   publicKey.length === PUBLIC_KEY_BYTES &&
   signature.length === SIGNATURE_BYTES &&
   isStrictPoint(publicKey) &&
-  isStrictPoint(signature.subarray(0, POINT_BYTES)) &&
-  isReducedScalar(signature.subarray(POINT_BYTES))
+  isStrictPoint(signature) &&
+  hasReducedScalar(signature)

@@ -178,6 +178,16 @@ test('base64 of any length is that of other programs, and can be decoded', () =>
   )
 })
 
+test('base64 is decoded only if encoding its bytes gives the same text', () => {
+  fc.assert(
+    fc.property(fc.string({ unit: fc.constantFrom(...'AAQgw/+9==-é '), maxLength: 8 }), (text) => {
+      const bytes = Buffer.from(text, 'base64')
+      assert.deepEqual(fromBase64(text), bytes.toString('base64') === text ? new Uint8Array(bytes) : undefined)
+    }),
+    cases(5_000),
+  )
+})
+
 test('base64 and UTF-8 are decoded strictly', () => {
   for (const text of ['A', 'AA', 'AAA', 'AA=', 'AB==', 'AAAA\n', ' AAAA', 'AA-_', '=AAA']) {
     assert.equal(fromBase64(text), undefined)
