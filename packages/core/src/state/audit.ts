@@ -79,8 +79,8 @@ export const changeLink = (
   times: Pick<AuditFact, 'atMs' | 'changedAtMs'>,
 ): AuditLink => {
   const { subject, action: to } = change
-  const fact = { ...times, kind: CHANGE_KIND, subject, from: '', to, reason: hashOfChange(change), homeNode: '' }
-  return { ...nextLink(head, fact), change }
+  const fact = { kind: CHANGE_KIND, subject, from: '', to, reason: hashOfChange(change), homeNode: '', ...times }
+  return { change, ...nextLink(head, fact) }
 }
 
 /** Encodes the number as big-endian, so that the store orders keys by link number. */
@@ -137,7 +137,7 @@ const readLink = (value: Uint8Array, readTime: (fact: Reader) => FactTime): Resu
 const withChange = (reader: Reader, link: AuditLink): AuditLink => {
   const { kind, to: action, subject } = link.fact
   if (kind !== CHANGE_KIND) return link
-  return { ...link, change: reader.nested('change', (change) => readChange(change, { action, subject })) }
+  return { change: reader.nested('change', (change) => readChange(change, { action, subject })), ...link }
 }
 
 /** Returns the reason why `link` is not a valid successor of `head`, or undefined if it is. */

@@ -64,7 +64,8 @@ export const readChange = (reader: Reader, link: Pick<Deed, 'action' | 'subject'
   // The reader counts UTF-16 units, and `cutText` code points.
   const text = (name: string, charsMax = TEXT_CHARS_MAX): string => reader.text(name, 2 * charsMax)
   return {
-    ...link,
+    action: link.action,
+    subject: link.subject,
     salt: reader.bytesExactly('salt', SALT_BYTES),
     team: parseDeveloperId(text('team')),
     name: text('name'),

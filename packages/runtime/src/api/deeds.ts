@@ -23,9 +23,9 @@ import {
 /** Returns undefined for a write that no request caused. */
 export const changeOf = (deed: Deed, { caller, address }: RequestContext, random: Random): Change | undefined =>
   caller && {
-    ...deed,
     actor: { subject: caller.subject, note: caller.note ?? '', address },
     salt: random.bytes(SALT_BYTES),
+    ...deed,
   }
 
 /** The signature of a decision proves the cluster key, so its sender is not anonymous. */

@@ -65,7 +65,8 @@ export class Observer {
     if (reason !== undefined) metrics.count('suspicions_total', { reason })
     log.info(reason === undefined ? 'entity recovered' : 'entity is suspect', { entityName: name, id, reason })
     feed.publish({
-      ...(reason === undefined ? { type: 'recovered' } : { type: 'suspect', reason }),
+      type: reason === undefined ? 'recovered' : 'suspect',
+      ...(reason === undefined ? {} : { reason }),
       atMs: Math.round(atMs),
       entityId: id,
       name,
