@@ -35,12 +35,7 @@ export async function stageTestProgram(folder: string): Promise<string> {
     plugins: [required],
     logLevel: 'error',
   })
-  // A single other character would double the memory of the text. They occur only in comments and patterns.
-  const text = (outputFiles[0]?.text ?? '').replace(
-    /[\u0080-\uffff]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
-  writeFileSync(join(folder, 'dist/script.js'), `(function (testHost) {'use strict';${text}})`)
+  writeFileSync(join(folder, 'dist/script.js'), `(function (testHost) {'use strict';${outputFiles[0]?.text}})`)
   const command = join(folder, 'bin/rollcall.js')
   renameSync(command, join(folder, 'bin/installed.js'))
   copyFileSync(join(repoRoot, 'scripts/test-bin.mjs'), command)

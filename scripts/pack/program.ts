@@ -36,9 +36,13 @@ const dashboard: Plugin = {
   },
 }
 
+/** One character outside of ASCII doubles the memory of a file's text. esbuild escapes those in strings, but not those in patterns. */
+const asAscii = (code: string): string =>
+  code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
 /** Writes the package into the empty folder `target`. */
 export const stageProgram = async (target: string): Promise<void> => {
-  const { metafile } = await build({
+  const { metafile, outputFiles } = await build({
     absWorkingDir: repoRoot,
     // The thread is started by the URL of its file, so it needs an entry point.
     entryPoints: {
@@ -56,9 +60,15 @@ export const stageProgram = async (target: string): Promise<void> => {
     banner: { js: REQUIRE },
     define: { __dirname: 'import.meta.dirname' },
     plugins: [dashboard],
+    // V8 keeps the text of all files in memory. Names and short lines keep stack traces readable.
+    minifyWhitespace: true,
+    lineLimit: 200,
+    write: false,
     metafile: true,
     logLevel: 'warning',
   })
+  mkdirSync(join(target, 'dist'))
+  for (const { path, text } of outputFiles) writeFileSync(path, asAscii(text))
   const client = copyLibrary(target, ['watcher/index.d.ts'])
   const manifest = publishedManifest('packages/cli', {
     name: 'rollcall',
