@@ -23,7 +23,7 @@ import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { ClosingStack } from './closing-stack.ts'
 import { clusterTokens } from './cluster-tokens.ts'
 import type { Config } from './config/index.ts'
-import { markLargeHeapInBackground } from './garbage-collection.ts'
+import { paceGarbageCollection } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
 import { AddressBook } from './membership/address-book.ts'
 import { listsMembers } from './membership/founding.ts'
@@ -117,7 +117,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const metrics = new PromMetrics()
   const common = { clock, random: new SystemRandom(), verifier: openVerifier(log, stack), log, metrics }
   stack.push('event loop monitor', measureEventLoopLag({ clock, metrics }))
-  stack.push('heap monitor', markLargeHeapInBackground())
+  stack.push('heap monitor', paceGarbageCollection())
 
   at('data directory')
   const { name, dataDir } = config.node
