@@ -1,8 +1,8 @@
 import { type JsonObject, parseJsonObject } from './canonical-json.ts'
 import { LIMITS } from './limits.ts'
 
-/** Covers the requests that a busy node processes at a time. */
-const TEXTS_MAX = 64
+/** Covers the requests that a busy node processes at a time. Each has two texts: its body and the payload in it. */
+const TEXTS_MAX = 256
 const recent = new Map<string, JsonObject>()
 /** The latest long text, which the next one replaces. */
 let large: { readonly text: string; readonly value: JsonObject } | undefined

@@ -38,13 +38,22 @@ export interface UrlOptions {
 
 type Part = 'origin' | 'hostname' | 'port' | 'pathname' | 'search' | 'hash' | 'username' | 'password'
 // Available in browsers and Node.js, as the declarations in text.ts are.
-declare const URL: { new (text: string): Record<Part, string>; canParse(text: string): boolean }
+declare const URL: new (text: string) => Record<Part, string>
 
 const SCHEME = /^([a-z][a-z0-9+.-]*):\/\//i
 const AUTHORITY = /^[^/?#]*/
 const HOST_PORT = /^(\[[^\]]*\]|[^:]*)(?::(.*))?$/
 /** Longer hosts do not reach the URL parser, which takes 0.3 ms to reject one. */
 const HOST_CHARS_MAX = 512
+
+/** Asking `URL.canParse` first would parse each valid URL twice. */
+const partsOf = (text: string): Record<Part, string> | undefined => {
+  try {
+    return new URL(text)
+  } catch {
+    return undefined
+  }
+}
 
 /** Parses an http or https URL that a client can connect to. No message contains a password. */
 export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<HttpUrl> => {
@@ -76,8 +85,7 @@ export const parseHttpUrl = (text: string, options: UrlOptions = {}): Result<Htt
   if (host === '') return invalid('has no host')
   if (port !== undefined && !(/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535))
     return invalid(`has the port${shown(port)}, which is not a number from 1 to 65535${variableHint(port)}`)
-  const whole = `${scheme}://${rest}`
-  const url = host.length <= HOST_CHARS_MAX && URL.canParse(whole) ? new URL(whole) : undefined
+  const url = host.length <= HOST_CHARS_MAX ? partsOf(`${scheme}://${rest}`) : undefined
   // URL parsers disagree about short forms of IPv4, such as 127.1 and 5000.
   const isShortIp = url !== undefined && /^[\d.]+$/.test(url.hostname) && url.hostname !== host
   // A port without a host, as in http://5000, reads as an address in 0.0.0.0/8, which leads nowhere.
