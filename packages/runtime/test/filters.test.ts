@@ -46,12 +46,15 @@ test('F2: a rebuild forgets old terms, and keeps those that are added meanwhile'
   )
 })
 
-test('F2a: a filter is rebuilt as soon as it has more terms than its capacity', async () => {
+test('F2a: a filter with more terms than its capacity is rebuilt once it is read', async () => {
   const terms: string[] = []
   const { clock, filters, rebuild } = filtersOf(terms)
   await rebuild()
   terms.push(...numbered('term', 2 * (filters.own?.capacity ?? 0)))
   for (const term of terms) filters.add(term)
+  await clock.advanceAsync(10)
+  assert.ok((filters.own?.capacity ?? 0) < terms.length)
+  filters.read([])
   await clock.advanceAsync(10)
   assert.ok((filters.own?.capacity ?? 0) > terms.length)
 })

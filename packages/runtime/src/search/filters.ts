@@ -50,16 +50,16 @@ export class Filters {
     if (own === undefined) return
     const { size } = own
     own.add(term)
-    if (own.size === size) return
-    this.#hasChanged = true
-    // Beyond its capacity, a filter has more false positives than configured. The index is in the middle of a change now.
-    if (size % own.capacity === 0 && size > 0) this.#init.clock.schedule(0, () => void this.rebuild())
+    if (own.size > size) this.#hasChanged = true
   }
 
   /** Returns the current version, with its changes since one of `known`. Undefined until the first rebuild. */
   read(known: readonly string[]): FilterVersion | undefined {
-    if (this.#hasChanged && this.#own !== undefined) this.#versions.update(this.#own.bits)
+    const own = this.#own
+    if (this.#hasChanged && own !== undefined) this.#versions.update(own.bits)
     this.#hasChanged = false
+    // Beyond its capacity, a filter has more false positives than configured. That matters only if someone reads it (F2a).
+    if (own !== undefined && own.size > own.capacity) this.#init.clock.schedule(0, () => void this.rebuild())
     return this.#versions.read(known)
   }
 
@@ -79,7 +79,6 @@ export class Filters {
       this.#hasChanged = true
       metrics.observe('bloom_rebuild_seconds', (clock.monotonicMs() - startedMs) / 1000)
       metrics.gauge('bloom_fill_ratio', next.fillRatio)
-      if (next.size > next.capacity) clock.schedule(0, () => void this.rebuild())
     } catch (error) {
       log.error('filter rebuild failed; keeping the old filter', { error })
     } finally {

@@ -30,13 +30,16 @@ export class BloomFilter {
 
   add(term: string): void {
     // `has` and `add` of the library would each hash the term, which takes most of a rebuild.
-    const { _size: bitCount, _nbHashes: hashCount, _filter: bits } = this.#filter
-    let isNew = false
+    const { bitCount, hashCount, bytes } = this.bits
+    // Without a branch in the loop, the processor fetches all bytes at once.
+    let unset = 0
     for (const position of hashing.getIndexes(term, bitCount, hashCount)) {
-      isNew ||= !bits.has(position)
-      bits.add(position)
+      const before = bytes[position >>> 3] as number
+      const bit = 1 << (position & 7)
+      unset |= bit & ~before
+      bytes[position >>> 3] = before | bit
     }
-    if (isNew) this.#size += 1
+    if (unset !== 0) this.#size += 1
   }
 
   /** Returns false if the term was not added. True may be a false positive. */

@@ -2,9 +2,6 @@
 // must not see. `imports` in package.json gives this file to the compiler and the package to the runtime.
 
 declare class Hashing {
-  /** Documented extension point: hashes `element`. Called twice for each element, with two seeds. */
-  serialize(element: string, seed?: number): number
-  doubleHashing(n: number, first: number, second: number, bitCount: number): number
   /** Returns the positions of the bits of `element`. */
   getIndexes(element: string, bitCount: number, hashCount: number, seed?: number): number[]
 }
@@ -17,7 +14,7 @@ declare class BloomFilter {
   _nbHashes: number
   _hashing: Hashing
   /** Eight bits per byte, lowest first. */
-  _filter: { array: Uint8Array; has(position: number): boolean; add(position: number): void }
+  _filter: { array: Uint8Array }
   add(element: string): void
   has(element: string): boolean
 }

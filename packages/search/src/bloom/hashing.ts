@@ -1,22 +1,30 @@
 /**
  * Hashes words for bloom-filters with xxhash-wasm. The JavaScript hash of bloom-filters takes seconds for half a million words.
  *
- * `Hashing` is the documented extension point for another hash. bloom-filters calls `serialize` with two seeds for each word and
- * derives positions by enhanced double hashing (Dillinger, Manolios 2004). The default seed has more than 32 bits and is cut here.
+ * `Hashing` is the documented extension point for another hash. The positions are those of the library (X1): two hashes with
+ * seeds that follow its default one, and enhanced double hashing (Dillinger, Manolios 2004).
  */
 import xxhash from 'xxhash-wasm'
 import library from '#bloom-filters'
 
 const { h32 } = await xxhash()
 
-class XxHashing extends library.Hashing {
-  override serialize(word: string, seed = 0): number {
-    return h32(word, seed >>> 0)
-  }
+const [FIRST_SEED, SECOND_SEED] = [0x34567891, 0x34567892]
 
-  /** The formula of the library, without its slow `Math.pow`. */
-  override doubleHashing(n: number, first: number, second: number, bitCount: number): number {
-    return (first + n * second + (n * n * n - n) / 6) % bitCount
+class XxHashing extends library.Hashing {
+  /** Adds up the steps between the positions, because the library's remainders of numbers above 32 bits are slow. */
+  override getIndexes(word: string, bitCount: number, hashCount: number): number[] {
+    let position = (h32(word, FIRST_SEED) >>> 0) % (bitCount >>> 0)
+    let step = (h32(word, SECOND_SEED) >>> 0) % (bitCount >>> 0)
+    const positions = new Array<number>(hashCount)
+    for (let i = 0; i < hashCount; i += 1) {
+      positions[i] = position
+      step += i
+      if (step >= bitCount) step %= bitCount
+      position += step
+      if (position >= bitCount) position -= bitCount
+    }
+    return positions
   }
 }
 
