@@ -88,13 +88,14 @@ export class Entry {
     if (destination.node === undefined) return withLastHeartbeat(NOT_CONNECTED, destination)
     const scheme = own.url.startsWith('https:') ? 'https' : 'http'
     const passage = {
-      ...credentials,
-      ...addressed.value,
       destination,
       address: facts.address,
       requestId,
       scheme,
       isUpgrade,
+      principal,
+      passesAuthorization: credentials.passesAuthorization,
+      ...addressed.value,
     }
     const call = this.#calls.start(
       {

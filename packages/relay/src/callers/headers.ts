@@ -1,5 +1,5 @@
 /** What the entry node changes in the headers of a request and of its answer (R4). */
-import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeader, OutgoingHttpHeaders } from 'node:http'
 import { allows } from '@rollcall/core'
 import { endToEnd, HEADER, isOwnHeader, mapReferences } from '@rollcall/tunnel'
 import type { Destination } from '../routing/locator.ts'
@@ -59,8 +59,10 @@ export const requestHeaders = (request: IncomingMessage, passage: Passage): Outg
 }
 
 /** RFC 9110 §7.6.3. The nodes and the tunnel count as one gateway, under a pseudonym. */
-const via = (headers: OutgoingHttpHeaders, version: string): string =>
-  [headers.via ?? [], `${version} rollcall`].flat().join(', ')
+const via = (headers: OutgoingHttpHeaders, version: string): string => withValue(headers.via, `${version} rollcall`)
+
+const withValue = (before: OutgoingHttpHeader | undefined, value: string): string =>
+  before === undefined ? value : [before, value].flat().join(', ')
 
 const percentEncoded = (text: string): string => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&')
 
@@ -74,7 +76,7 @@ export const responseHeaders = (head: IncomingHttpHeaders, { destination, prefix
   headers.via = via(headers, '1.1')
   if (prefix === '') return headers
   mapReferences(headers, (reference) => (/^\/(?!\/)/.test(reference) ? below(prefix, reference) : reference))
-  headers['content-security-policy'] = [head['content-security-policy'] ?? [], SANDBOX].flat().join(', ')
+  headers['content-security-policy'] = withValue(head['content-security-policy'], SANDBOX)
   return headers
 }
 

@@ -29,7 +29,8 @@ export class CallLog {
     const { metrics, clock, log, record } = this.#init
     const { principal, address, requestId, method, destination } = facts
     const { outcome, sentBytes, receivedBytes } = result
-    metrics.count('relay_calls_total', { ...this.#pairOf(facts), outcome })
+    const { team, agent } = this.#pairOf(facts)
+    metrics.count('relay_calls_total', { team, agent, outcome })
     metrics.count('relay_bytes_total', { direction: 'to_agent' }, sentBytes)
     metrics.count('relay_bytes_total', { direction: 'to_caller' }, receivedBytes)
     const durationMs = Math.round(clock.monotonicMs() - facts.startedMs)
