@@ -9,10 +9,12 @@ import { loadDashboard } from '@rollcall/dashboard'
 import { build, type Metafile, type Plugin } from 'esbuild'
 import { repoRoot } from '../repo.ts'
 import { copyLibrary } from './library.ts'
-import { publishedManifest, rangesOf } from './manifest.ts'
+import { publishedManifest, rangesOf, readManifest } from './manifest.ts'
 
 /** Contain binaries that they load from their own folders, so npm must install them. The client needs undici anyway. */
 const EXTERNAL = ['@cdktn/hcl2json', 'level', 'sodium-native', 'undici']
+/** With it, `ws` masks bytes in native code. Without it, in JavaScript. */
+const OPTIONAL = 'bufferutil'
 
 const BIN = `#!/usr/bin/env node
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
@@ -56,7 +58,7 @@ export const stageProgram = async (target: string): Promise<void> => {
     format: 'esm',
     platform: 'node',
     target: 'node20.19',
-    external: EXTERNAL,
+    external: [...EXTERNAL, OPTIONAL],
     banner: { js: REQUIRE },
     define: { __dirname: 'import.meta.dirname' },
     plugins: [dashboard],
@@ -82,6 +84,7 @@ export const stageProgram = async (target: string): Promise<void> => {
       ...client.dependencies,
       ...rangesOf(EXTERNAL, ['packages/store-level', 'packages/node', 'packages/cli']),
     },
+    optionalDependencies: readManifest('.').optionalDependencies,
   })
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   writeFileSync(join(target, 'THIRD-PARTY-LICENSES.txt'), licensesOf(metafile))

@@ -31,6 +31,7 @@ test('an installation from a git URL has the command, the client and the manual'
   )
   // The package.json of the repository repeats these fields of the tarball.
   assert.deepEqual(manifest.dependencies, JSON.parse(JSON.stringify(packed.dependencies).replaceAll('^', '')))
+  assert.deepEqual(manifest.optionalDependencies, packed.optionalDependencies)
   assert.deepEqual(
     manifest.exports,
     JSON.parse(JSON.stringify(packed.exports).replaceAll('./dist', './dist/package/dist')),
