@@ -17,10 +17,12 @@ import { type Bench, type Figure, isReached } from './bench.ts'
 import { calls } from './calls.ts'
 import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
+import { day } from './day.ts'
 import { failover } from './failover.ts'
 import { files } from './files.ts'
 import { findQuality, findTools } from './find-tools.ts'
 import { fleet } from './fleet.ts'
+import { growth } from './growth.ts'
 import { healing } from './heal.ts'
 import { links } from './links.ts'
 import { lists } from './lists.ts'
@@ -47,6 +49,7 @@ const BENCHES: readonly Bench[] = [
   renewals,
   rivals,
   against,
+  growth,
   scale,
   search,
   links,
@@ -55,6 +58,7 @@ const BENCHES: readonly Bench[] = [
   lookup,
   tokens,
   soak,
+  day,
   churn,
   fleet,
   files,
