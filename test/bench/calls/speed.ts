@@ -1,6 +1,7 @@
 /** The time of a call beside a direct one, and beside servers that misbehave. */
 import assert from 'node:assert/strict'
 import { editor, WORKSHOP } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { until } from '../../e2e/support/wait.ts'
 import { answers, onStage, quantile } from './stage.ts'
 
 const timed = async (call) => {
@@ -9,9 +10,30 @@ const timed = async (call) => {
   return performance.now() - startedMs
 }
 
+/** Returns the seconds from the start of `run` with nothing but a URL until the last node finds a tool of that server. */
+const untilListed = async ({ desk, urls, env }, url) => {
+  await until(30_000, 'the server', () => fetch(url))
+  const startedMs = performance.now()
+  const run = desk.start(['run', '--url', url, '--key', desk.path('bare.key')], {
+    ...env,
+    ROLLCALL_REGISTRY_URL: urls[0],
+  })
+  const headers = { authorization: `Bearer ${env.ROLLCALL_TOKEN}` }
+  await until(
+    60_000,
+    'the tool',
+    async () => (await (await fetch(`${urls.at(-1)}/v1/search?tool=echo`, { headers })).json()).total_found > 0,
+  )
+  const seconds = (performance.now() - startedMs) / 1_000
+  run.kill('SIGTERM')
+  await run.ended
+  return seconds
+}
+
 export const speed = ({ quick }) =>
-  onStage(2, ['heartbeat.interval_seconds=1'], async ({ urls, mint, server, watch, caller }) => {
+  onStage(2, ['heartbeat.interval_seconds=1'], async ({ desk, urls, env, mint, server, watch, caller }) => {
     const [good, bad, token] = [await server(), await server(), await mint()]
+    const listedSeconds = await untilListed({ desk, urls, env }, bad.url)
     const [command, ...args] = WORKSHOP
     watch('one', [
       { name: 'good', url: good.url },
@@ -48,6 +70,12 @@ export const speed = ({ quick }) =>
     }
     await troubled
     return [
+      {
+        what: '`run` with a bare URL, until the other node finds its tools',
+        value: listedSeconds,
+        unit: 's',
+        goal: { is: 'at most', value: 5 },
+      },
       { what: 'direct call, p50', value: directMs, unit: 'ms' },
       { what: 'through two nodes and the watcher, p50', value: throughMs, unit: 'ms' },
       { what: '… added', value: throughMs - directMs, unit: 'ms', goal: { is: 'at most', value: 10 } },
