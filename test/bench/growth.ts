@@ -9,12 +9,14 @@ import { Server } from './rivals/server.ts'
 
 const ROUNDS = 8
 const SECONDS_MAX = 900
+/** A socket carries at most 256 agents. */
+const SOCKETS = 400
 
 /** All messages are signed minutes before the last is sent, and no agent may fall silent meanwhile. */
 const PATIENT = [
   'heartbeat.interval_seconds=1200',
   'heartbeat.max_clock_skew_seconds=900',
-  'heartbeat.inactive_threshold_seconds=3600',
+  'heartbeat.inactive_threshold_seconds=6000',
   'limits.socket_idle_seconds=7200',
 ].flatMap((setting) => ['--set', setting])
 
@@ -33,7 +35,7 @@ const measure = async (subjects: readonly Subject[], work: Work, count: number, 
   }
   try {
     for (const [at, { server, agents }] of subjects.entries()) {
-      const target = { port: server.port, agents, connections: 64 }
+      const target = { port: server.port, agents, connections: work === 'heartbeat' ? SOCKETS : 64 }
       await clients[at].do({ type: 'prepare', server: 'rollcall', work, target })
       await send(at, before(agents))
     }
@@ -57,7 +59,8 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
   const patient = (place) => ({ ...command(place), args: [...command(place).args, ...PATIENT] })
   const subjects: Subject[] = []
   try {
-    for (const agents of [small, large]) {
+    // The small one comes last, or its connections would be idle for minutes.
+    for (const agents of [large, small]) {
       const server = await Server.of({ ...program, command: patient })
       subjects.push({ server, agents })
       server.start()
@@ -70,7 +73,7 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
       ['look-up', 'look-up', 10 * small, () => 2 * small],
     ] as const) {
       say(`${name}s`)
-      const [few, many] = await measure(subjects, work, count, before)
+      const [many, few] = await measure(subjects, work, count, before)
       figures.push(
         { what: `CPU time of a ${name} with ${small} agents`, value: few, unit: 'µs' },
         { what: `… with ${large}`, value: many, unit: 'µs' },
