@@ -110,6 +110,35 @@ test('a file is followed through renames and links, and a broken or half-written
     assert.deepEqual(seen, ['a', 'ab', 'abc', ':1:12: ', 'ENOENT', 'c'])
   }))
 
+test('a file that changes all the time is followed, and a service leaves only when it rests', () =>
+  inFolder(async (at) => {
+    const path = at('services.json')
+    const write = (...services: JsonObject[]): void => writeFileSync(path, JSON.stringify({ services }))
+    const of = (team: string, host: string): JsonObject => ({ name: 'namesake', team, url: `http://${host}` })
+    write(of('one', 'host-0'), of('other', 'b'))
+    const end = new AbortController()
+    const seen: string[] = []
+    let [nowMs, version] = [0, 0]
+    await new FileSource(path, {}).follow(
+      {
+        want: (services) => seen.push(services.map(({ fields }) => fields.entity_url).join()),
+        warn: assert.fail,
+      },
+      end.signal,
+      async (ms) => {
+        nowMs += ms
+        if (version < 3 && nowMs > 2_500 * version) write(of('one', `host-${++version}`))
+        if (nowMs > 20_000) end.abort()
+      },
+    )
+    assert.deepEqual(seen, [
+      'http://host-0,http://b',
+      'http://host-1,http://b',
+      'http://host-2,http://b',
+      'http://host-3',
+    ])
+  }))
+
 test('tasks that hang delay no others', async () => {
   const gate = new Gate(1, 1)
   void gate.pass(() => new Promise(() => undefined))

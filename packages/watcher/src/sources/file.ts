@@ -13,6 +13,19 @@ const POLL_MS = 500
 /** The first half of a file is often valid. A version that looks like one must stay this long. */
 const DOUBT_MS = 3_000
 
+interface Version {
+  readonly text: string
+  readonly services: readonly Target[]
+}
+
+const continues = (text: string, start: string): boolean => text.length > start.length && text.startsWith(start)
+
+const byKey = (services: readonly Target[]): ReadonlyMap<string, readonly Target[]> => {
+  const groups = new Map<string, Target[]>()
+  for (const service of services) groups.set(keyOf(service), [...(groups.get(keyOf(service)) ?? []), service])
+  return groups
+}
+
 export class FileSource implements Source {
   readonly name: string
   readonly #path: string
@@ -36,40 +49,55 @@ export class FileSource implements Source {
     signal: AbortSignal,
     wait: (ms: number) => Promise<void> = (ms) => pause(systemClock, ms, signal),
   ): Promise<void> {
-    to.want(this.#services)
+    const want = (services: readonly Target[]): void => {
+      this.#services = services
+      to.want(services)
+    }
+    want(this.#services)
+    /** The last version, if it did not stay long enough. */
+    let doubted: Version | undefined
     while (!signal.aborted) {
       await wait(POLL_MS)
       const stamp = stampOf(this.#path)
       const staysFor = async (ms: number): Promise<boolean> => {
-        await wait(ms)
-        return !signal.aborted && stampOf(this.#path) === stamp
+        for (let leftMs = ms; ; leftMs -= POLL_MS) {
+          await wait(Math.min(leftMs, POLL_MS))
+          if (signal.aborted || stampOf(this.#path) !== stamp) return false
+          if (leftMs <= POLL_MS) return true
+        }
       }
       if (stamp === this.#stamp || !(await staysFor(POLL_MS))) continue
       try {
-        const { services, endsLine } = this.#read()
-        const keys = new Set(services.map(keyOf))
-        const seemsWhole =
-          endsLine &&
-          services.length >= this.#services.length &&
-          this.#services.every((service) => keys.has(keyOf(service)))
+        const version = this.#read()
+        // A file that never rests would otherwise never apply. A half one is the start of the next version.
+        if (doubted !== undefined && !continues(version.text, doubted.text))
+          want([...doubted.services, ...this.#missingIn(doubted)])
+        doubted = version
+        const seemsWhole = version.text.endsWith('\n') && this.#missingIn(version).length === 0
         if (!(await staysFor(seemsWhole ? 0 : DOUBT_MS))) continue
-        this.#services = services
-        to.want(services)
+        want(version.services)
       } catch (error) {
         if (!(error instanceof UsageError)) throw error
         to.warn(`${error.message}; nothing was changed`)
       }
+      doubted = undefined
       this.#stamp = stamp
     }
   }
 
-  #read(): { readonly services: readonly Target[]; readonly endsLine: boolean } {
+  #missingIn({ services }: Version): readonly Target[] {
+    const [before, after] = [byKey(this.#services), byKey(services)]
+    return this.#services.filter((service) => {
+      const [old = [], next = []] = [before.get(keyOf(service)), after.get(keyOf(service))]
+      // Two teams may each have a service of one name, and a service may move to another team.
+      return next.length < old.length && !next.some(({ team }) => team === service.team)
+    })
+  }
+
+  #read(): Version {
     try {
       const text = readLargeText(this.#path)
-      return {
-        services: parseServices(text, this.#path, this.#environment, this.#mayStart),
-        endsLine: text.endsWith('\n'),
-      }
+      return { text, services: parseServices(text, this.#path, this.#environment, this.#mayStart) }
     } catch (error) {
       if (error instanceof UsageError || !(error instanceof Error)) throw error
       throw new UsageError(`cannot read ${this.#path}: ${error.message}`)
