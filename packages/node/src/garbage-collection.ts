@@ -23,3 +23,9 @@ export const paceGarbageCollection = (): (() => void) => {
   }, CHECK_MS)
   return () => clearInterval(timer)
 }
+
+/**
+ * Stops V8 from allocating in the old generation wherever earlier objects lived long. That speeds up the load of a store, but
+ * writes and reads share such places: after a burst of writes, each read would stay in the heap until a full collection.
+ */
+export const allocateYoung = (): void => setFlagsFromString('--no-allocation-site-pretenuring')

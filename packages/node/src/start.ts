@@ -23,7 +23,7 @@ import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { ClosingStack } from './closing-stack.ts'
 import { clusterTokens } from './cluster-tokens.ts'
 import type { Config } from './config/index.ts'
-import { paceGarbageCollection } from './garbage-collection.ts'
+import { allocateYoung, paceGarbageCollection } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
 import { AddressBook } from './membership/address-book.ts'
 import { listsMembers } from './membership/founding.ts'
@@ -183,6 +183,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const indexed = once(() => runtime.buildIndex())
   await parts.start(atStop, indexed)
   await indexed()
+  allocateYoung()
 
   const about = { version: VERSION, node_id: key.nodeId }
   metrics.gauge('build_info', 1, { ...about, nodejs_version: process.version, node: name, mode: config.node.mode })
