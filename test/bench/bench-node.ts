@@ -93,6 +93,10 @@ export class BenchNode {
     await this.#do({ type: 'cut', ports })
   }
 
+  async sendPings(areSent: boolean): Promise<void> {
+    await this.#do({ type: 'pings', areSent })
+  }
+
   metrics(): Promise<ReadonlyMap<string, number>> {
     return metricsOf(this.url)
   }

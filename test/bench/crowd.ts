@@ -35,6 +35,18 @@ const cpuShare = async (node: BenchNode, ms: number): Promise<number> => {
   return (100 * (await node.look()).cpuMs) / ms
 }
 
+/** Returns the share of a core that pings add, in percent. Shared sockets are no baseline: their heartbeats arrive in batches. */
+const pingShare = async (node: BenchNode, rounds: number): Promise<number> => {
+  let sum = 0
+  for (let round = 0; round < rounds; round++) {
+    await node.sendPings(false)
+    sum -= await cpuShare(node, INTERVAL_MS)
+    await node.sendPings(true)
+    sum += await cpuShare(node, INTERVAL_MS)
+  }
+  return sum / rounds
+}
+
 /** Keeps each core busy three times over. Returns the least number of services for which a node had a route. */
 const routesWhileBusy = async (nodes: readonly BenchNode[], ms: number): Promise<number> => {
   const spinners = Array.from({ length: 3 * availableParallelism() }, () => new Worker('for (;;);', { eval: true }))
@@ -107,10 +119,11 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
     }
     say(`${count} instances registered; ${SHARED} on each socket, which needs no pings`)
     await connect(SHARED)
-    const withoutPings = await cpuShare(home, 2 * INTERVAL_MS)
+    const shared = await cpuShare(home, 2 * INTERVAL_MS)
     say(`one socket each, for ${quietMs / 60_000} min`)
     await connect(1)
-    const withPings = await cpuShare(home, quietMs)
+    const alone = await cpuShare(home, quietMs)
+    const pings = await pingShare(home, quick ? 2 : 4)
     const quiet = await suspicions(nodes)
     say('busy machine')
     const routes = await routesWhileBusy(nodes, 2 * INTERVAL_MS)
@@ -123,13 +136,9 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
     say('killing the node')
     return [
       { what: 'quiet machine: suspicions at all nodes', value: quiet, unit: '', goal: { is: 'at most', value: 0 } },
-      { what: '… CPU time of the node', value: withPings, unit: '% of a core' },
-      {
-        what: '… more than with shared sockets, without pings',
-        value: withPings - withoutPings,
-        unit: '% of a core',
-        goal: { is: 'at most', value: 5 },
-      },
+      { what: '… CPU time of the node', value: alone, unit: '% of a core' },
+      { what: '… for pings', value: pings, unit: '% of a core', goal: { is: 'at most', value: 5 } },
+      { what: `… with ${SHARED} instances on each socket`, value: shared, unit: '% of a core' },
       { what: 'busy machine: suspicions at all nodes', value: busy, unit: '' },
       { what: '… services without a route', value: services - routes, unit: '', goal: { is: 'at most', value: 0 } },
       ...(await killNode(nodes, count)),

@@ -4,12 +4,15 @@
 import diagnostics from 'node:diagnostics_channel'
 import { Socket } from 'node:net'
 import { loadConfig, type NodeOptions, type RunningNode, startNode } from '@rollcall/node'
+import { WebSocket } from 'ws'
 import { StallMonitor, type Stalls } from './stalls.ts'
 
 export type NodeCommand =
   | { readonly type: 'start'; readonly options: NodeOptions }
   /** Closes the links to these ports and prevents new ones. An empty list restores all links. */
   | { readonly type: 'cut'; readonly ports: readonly number[] }
+  /** Without them, each ping counts as answered and never reaches the socket. */
+  | { readonly type: 'pings'; readonly areSent: boolean }
   | { readonly type: 'state' }
   | { readonly type: 'look' }
   /** Starts to record when each entity becomes active and can be found by its name. */
@@ -133,12 +136,21 @@ const noteActivations = (): void => {
   })
 }
 
+const { ping } = WebSocket.prototype
+
+function answerPing(this: WebSocket): void {
+  setImmediate(() => this.emit('pong'))
+}
+
 const execute = async (command: NodeCommand): Promise<object> => {
   switch (command.type) {
     case 'start':
       return start(command.options)
     case 'cut':
       links.cut(command.ports)
+      return {}
+    case 'pings':
+      WebSocket.prototype.ping = command.areSent ? ping : answerPing
       return {}
     case 'note-activations':
       noteActivations()
