@@ -32,8 +32,10 @@ export class RemovedServers {
 
   add(server: RemovedServer): void {
     const number = this.#next++
-    this.#servers.set(number, server)
-    this.#rows.set(keyOf(number), utf8(JSON.stringify(server)))
+    const text = JSON.stringify(server)
+    // The parsed copy takes a fraction of the memory: it shares its hidden class, and keeps no larger text alive.
+    this.#servers.set(number, JSON.parse(text) as RemovedServer)
+    this.#rows.set(keyOf(number), utf8(text))
     if (this.#servers.delete(number - SERVERS_MAX)) this.#rows.set(keyOf(number - SERVERS_MAX), undefined)
   }
 }
