@@ -10,8 +10,8 @@ import { inSlices } from '../engine/slices.ts'
 import { FilterVersions } from './filter-versions.ts'
 import type { Projection } from './projection.ts'
 
-/** Terms after which other work runs. They take about a millisecond. */
-const SLICE_TERMS = 1_000
+/** Terms after which other work runs. A search waits for several such slices. */
+const SLICE_TERMS = 200
 /** A filter keeps its size while the terms stay between these multiples of their number, so that readers need only its changes. */
 const [SHRINK_BELOW, GROW_ABOVE] = [0.5, 1.1]
 

@@ -9,6 +9,7 @@ import { append, CHANGES_MAX, decodeNumbers, encodeNumbers, pruned, type Track }
 
 /** Row with the number of the next write, and the time up to which the rows are complete. */
 const HEAD_KEY = utf8('uptime')
+const SWEPT_AT_ONCE = 100
 const NUMBER_CHARS = 10
 /** Each row of the list of services reads some tracks, and the dashboard asks for its page again and again. */
 const READ_MAX = 2_000
@@ -121,8 +122,11 @@ export class TrackStore {
     const batch: StoreOp[] = []
     const gone: string[] = []
     let left = rows
+    let swept = 0
     let last: string | undefined
     for await (const { id, keys, track } of this.#subjects(after === undefined ? {} : { gte: endOf(after) })) {
+      // The store delivers a thousand rows at once, and a search would wait for all of them.
+      if (++swept % SWEPT_AT_ONCE === 0) await new Promise<void>((resolve) => this.#clock.schedule(0, resolve))
       const kept = keeps(id, track) ? pruned(track, this.#clock.wallMs()) : []
       left -= keys.length
       if (kept.length === 0) gone.push(id)
