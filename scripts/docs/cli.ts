@@ -45,7 +45,7 @@ key, the node keeps the key in its data directory. The audit chain ends at the t
 reports a missing tail, because the other nodes remember newer links.`,
   run: `With a command after \`--\`, it sends heartbeats while the command runs, forwards signals to it, and returns its exit code.
 The command finds the id and the name of its entity in \`ROLLCALL_ENTITY_ID\` and \`ROLLCALL_NAME\`.`,
-  token: `The token file stores only hashes of the tokens. Running nodes apply changes to it immediately.`,
+  token: '[Credentials](credentials.md) says which token is for whom.',
   completion:
     'bash: `source <(rollcall completion bash)`; zsh: `source <(rollcall completion zsh)`; fish: `rollcall completion fish | source`.',
 }
@@ -64,7 +64,10 @@ const section = (facts: CommandFacts, level: number): string => {
   if (facts.aliases.length > 0) parts.push(`Other names: ${facts.aliases.map((alias) => `\`${alias}\``).join(', ')}.`)
   const rows = facts.arguments.map((argument) => [`\`${argument.name}\``, cell(argument.about)])
   if (rows.length > 0) parts.push(table(['argument', ''], rows))
-  if (facts.options.length > 0) parts.push(optionTable(facts))
+  for (const group of new Set(facts.options.map((option) => option.group))) {
+    const options = facts.options.filter((option) => option.group === group)
+    parts.push(...(group === undefined ? [] : [group]), optionTable({ ...facts, options }))
+  }
   if (facts.examples.length > 0) parts.push('Examples:', `\`\`\`sh\n${facts.examples.join('\n')}\n\`\`\``)
   const note = NOTES[name]
   if (note !== undefined) parts.push(note)

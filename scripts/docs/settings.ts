@@ -1,5 +1,6 @@
 /** Generates docs/settings.md from the table of settings. */
 import { describeAllowed, RELATIONS, SETTINGS, type Setting } from '@rollcall/node'
+import { SPELLINGS } from './spellings.ts'
 import { table } from './table.ts'
 
 const HEAD = `# Settings
@@ -12,8 +13,27 @@ A node reads its settings from these sources. A later one wins.
 2. Environment variables: \`ROLLCALL_LOG_LEVEL=debug\` sets \`log.level\`.
 3. Flags: \`--set log.level=debug\`.
 
-[Write settings](guides/settings.md) lists the accepted spellings. \`rollcall node config show\` prints each setting with its value and
-source. A node does not start with unknown keys, invalid values or values that [contradict each other](#constraints).`
+\`rollcall node config show\` prints each setting with its value and source. A node does not start with unknown keys, invalid values or
+values that [contradict each other](#constraints). Values may be [written in several ways](#spellings).`
+
+/** The settings that operators change. */
+const COMMON = [
+  'node.name',
+  'node.data_dir',
+  'http.listen',
+  'http.public_url',
+  'http.trust_proxy',
+  'mesh.listen',
+  'mesh.announce',
+  'access.read',
+  'registration.policy',
+  'alerts.webhook_url',
+  'metrics.listen',
+  'dns.listen',
+  'relay.listen',
+  'limits.entities',
+  'log.level',
+]
 
 const code = (text: string): string => `\`${text}\``
 
@@ -38,13 +58,21 @@ const withFields = (setting: Setting): readonly Setting[] => [
 const sectionOf = (setting: Setting): string =>
   setting.deprecated ? 'Deprecated' : setting.key.slice(0, setting.key.indexOf('.'))
 
+const section = (title: string, settings: readonly Setting[]): string =>
+  `## ${title}\n\n${table(['setting', 'default', 'meaning', 'values'], settings.flatMap(withFields).map(rowOf))}`
+
 export const renderSettings = (): string => {
-  const sections = [...new Set(SETTINGS.map(sectionOf))].map((section) => {
-    const rows = SETTINGS.filter((setting) => sectionOf(setting) === section)
-      .flatMap(withFields)
-      .map(rowOf)
-    return `## ${section}\n\n${table(['setting', 'default', 'meaning', 'values'], rows)}`
-  })
+  const common = COMMON.flatMap((key) => SETTINGS.filter((setting) => setting.key === key))
+  const others = SETTINGS.filter((setting) => !common.includes(setting))
+  const sections = [
+    section('The usual ones', common),
+    ...[...new Set(others.map(sectionOf))].map((name) =>
+      section(
+        name,
+        others.filter((setting) => sectionOf(setting) === name),
+      ),
+    ),
+  ]
   const constraints = RELATIONS.map(({ key, must, words, why }) => [code(key), `${must} ${words}`, why])
-  return `${[HEAD, ...sections, '## Constraints', table(['setting', 'must be', 'reason'], constraints)].join('\n\n')}\n`
+  return `${[HEAD, ...sections, '## Constraints', table(['setting', 'must be', 'reason'], constraints), SPELLINGS].join('\n\n')}\n`
 }

@@ -33,18 +33,11 @@ const timeoutMs = (text: string): number => {
 
 export const withEndpointOptions = (command: Command): Command =>
   command
-    .option(
-      '--check <url>',
-      'send heartbeats only while this URL or path answers; auto, a2a or mcp checks the URL of the entity',
-    )
+    .option('--check <url>', 'URL or path that answers while it is healthy; auto, a2a or mcp checks --url')
     .option('--stdio', 'the command is a local MCP server: list it with its tools')
-    .option(
-      '--header <name:value>',
-      "header for the endpoint, as in 'Authorization: Bearer $TOKEN'; repeatable",
-      collect,
-    )
+    .option('--header <name:value>', "header for the server, as in 'Authorization: Bearer $TOKEN'; repeatable", collect)
     .option('--refresh <time>', 'time after which the tools are read again, or never (default: 5m)', refreshMs)
-    .option('--timeout <time>', 'time that the endpoint has for each answer (default: 20s)', timeoutMs)
+    .option('--timeout <time>', 'time that a server has for each answer (default: 20s)', timeoutMs)
     .option(
       '--start-period <time>',
       'time in which the check may fail after the start (default: alerts.down_after_seconds)',

@@ -50,20 +50,14 @@ const protocolName = (text: string): string => {
 
 export const withFieldOptions = (command: Command): Command =>
   command
-    .option('--name <name>', 'name of the entity')
-    .option('--url <url>', 'URL at which the entity is reachable')
-    .option('--category <word>', 'category of the entity')
+    .option('--name <name>', 'name of the service')
+    .option('--url <url>', 'URL at which callers reach it')
+    .option('--category <word>', 'category, by which searches can filter')
     .option('--tags <a,b>', 'search tags, separated by commas or as a JSON list; repeatable', collect)
     .option('--summary <text>', 'one-sentence description')
-    .addOption(
-      new Option('--protocol <name>', 'protocol that the entity speaks').choices(PROTOCOLS).argParser(protocolName),
-    )
-    .option('--version <text>', 'version of the entity, by which callers can select it')
-    .option(
-      '--label <key:value>',
-      'label by which callers can select the entity, empty to remove it; repeatable',
-      collect,
-    )
+    .addOption(new Option('--protocol <name>', 'protocol that it speaks').choices(PROTOCOLS).argParser(protocolName))
+    .option('--version <text>', 'version, by which callers can select it')
+    .option('--label <key:value>', 'label by which callers can select it, empty to remove it; repeatable', collect)
     .option('--set <field=value>', 'set another field of the record, empty to remove it; repeatable', collect)
 
 export const withProfileOptions = (command: Command): Command =>

@@ -13,7 +13,7 @@ interface MuteOptions {
 /** `rollcall alerts mute`: holds back the alerts of a service on all nodes. */
 export const alertsMute = (command: Command) => {
   withTokenOption(command.description('mute the alerts of a service and its instances for some time'))
-    .argument('<service>', 'name, handle/name or id of the service, or of a watcher or a node')
+    .argument('<service>', 'NAME, TEAM/NAME or id of the service, or of a watcher or a node')
     .requiredOption('--for <time>', 'duration, such as 30m or 2h; at most 30d', durationMs)
     .option('--reason <text>', 'shown with the mute')
   return async (context: Context, service: string, options: MuteOptions): Promise<undefined> => {

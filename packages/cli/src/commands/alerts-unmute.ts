@@ -8,7 +8,7 @@ import { mutedId } from '../remote/find-service.ts'
 export const alertsUnmute = (command: Command) => {
   withTokenOption(command.description('end the mute of a service; what is still down is then reported')).argument(
     '<service>',
-    'name, handle/name or id of the service, or of a watcher or a node',
+    'NAME, TEAM/NAME or id of the service, or of a watcher or a node',
   )
   return async (context: Context, service: string): Promise<undefined> => {
     const token = adminToken(context, 'Unmuting')

@@ -25,14 +25,14 @@ interface Options {
 /** `rollcall call`: sends one request to an agent, or calls one of its tools, and streams the output. */
 export const call = (command: Command) => {
   command
-    .description('send one request to an agent, or call a tool of an MCP server, and print the output')
-    .argument('<entity>', 'service such as shop/checkout, name or id of an entity, or SERVICE:TOOL')
+    .description('call a tool of a service, or send it one request')
+    .argument('<service>', 'NAME or TEAM/NAME, the id of a service or an instance, or SERVICE:TOOL')
     .argument('[path-or-tool]', '/path on its server, ./path below its URL, or the name of a tool (default: its URL)')
     .option('-d, --data <data>', 'body, or the arguments of a tool in JSON: a text, @FILE, or - for standard input')
     .option('-X, --method <method>', 'HTTP method (default: GET, or POST with --data)', method)
     .option(
       '-H, --header <name:value>',
-      "header for the agent, as in 'Authorization: Bearer $TOKEN'; repeatable",
+      "header for the server, as in 'Authorization: Bearer $TOKEN'; repeatable",
       collect,
     )
     .option('--timeout <time>', 'time after which the call is canceled (default: none)', durationMs)

@@ -6,17 +6,17 @@ import { CHECKS, type CheckResult, runChecks } from '../doctor/checks.ts'
 import { healthIn } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, LocalError } from '../program/failure.ts'
-import { ENTITY } from '../remote/find-entity.ts'
+import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed } from '../remote/find-service.ts'
 
 /** `rollcall doctor`: diagnoses why an entity is not shown as active. Exits with the code of the first failed check. */
 export const doctor = (command: Command) => {
   command
-    .description('diagnose why an entity is not shown as active')
-    .argument('[entity]', `${ENTITY} (default: the agent of the current key)`)
+    .description('find out why a service is not healthy')
+    .argument('[service]', SERVICE_OR_OWN)
     .option(
       '--take-over',
-      'send a heartbeat even if the entity is active; this ends the session of its running process',
+      'send a heartbeat even if the instance is healthy; this ends the session of its running process',
     )
   return async (
     context: Context,

@@ -5,6 +5,7 @@ import { clockTime, type Transition, timelineLine, timelineOf } from '../output/
 import { percentText, type UptimeReport, uptimeLines } from '../output/uptime.ts'
 import type { Context, Views } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed } from '../remote/find-service.ts'
 
 /** Maximum that a node returns. */
@@ -14,12 +15,12 @@ const KEPT_MS = 30 * 86_400_000
 /** `rollcall history`: prints when a service or an entity was down, and why. */
 export const history = (command: Command) => {
   command
-    .description('show the uptime of a service or an entity, and when and why it was down')
-    .argument(
-      '[entity]',
-      'service such as shop/checkout, or name or id of an entity (default: that of the current key)',
+    .description('show the uptime of a service, and when and why it was down')
+    .argument('[service]', SERVICE_OR_OWN)
+    .option(
+      '--since <duration>',
+      'show every period of this time, up to 30d (default: 24h; of an instance, its outages)',
     )
-    .option('--since <duration>', 'show every period of this time, up to 30d (default: 24h; of an entity, its outages)')
   return async (
     context: Context,
     text: string | undefined,

@@ -9,7 +9,7 @@ import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll, type NodeAnswer } from '../remote/ask-all.ts'
-import { ENTITY_OR_OWN, findEntity, ownersClient } from '../remote/find-entity.ts'
+import { findEntity, ownersClient, SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed, type Named } from '../remote/find-service.ts'
 import { getAnywhere } from '../remote/get-anywhere.ts'
 import { showService } from './service-info.ts'
@@ -18,8 +18,8 @@ import { showService } from './service-info.ts'
 export const info = (command: Command) => {
   command
     .alias('get')
-    .description('show the health and the addresses of a service or an entity')
-    .argument('[entity]', ENTITY_OR_OWN)
+    .description('show the health and the instances of a service')
+    .argument('[service]', SERVICE_OR_OWN)
     .option('--all-nodes', 'query every node and compare the answers')
   withWatchOption(command)
   return async (

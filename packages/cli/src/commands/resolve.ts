@@ -9,8 +9,8 @@ import { anyRoute, findService } from '../remote/find-service.ts'
 /** `rollcall resolve`: prints the address to which a name sends its callers. */
 export const resolve = (command: Command) => {
   command
-    .description('print the URL of a healthy instance of a service, or of the entity that a full name is bound to')
-    .argument('<fqan>', 'handle/name, registry/handle/name, or the name of a service')
+    .description('print the URL of a healthy instance of a service')
+    .argument('<service>', 'NAME, TEAM/NAME or HOST/TEAM/NAME')
   return async (context: Context, text: string): Promise<undefined> => {
     const answer = await context.progress('resolving', resolved(context, text))
     context.result({ json: answer, quiet: [String(answer.entity_id)], human: linesOf(answer) })

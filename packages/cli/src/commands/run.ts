@@ -7,6 +7,36 @@ import type { RunOptions } from '../agent/run.ts'
 import { withTokenOption } from '../credentials/admin-token.ts'
 import { type FleetOptions, isFleet, withFleetOptions } from '../fleet/options.ts'
 import type { Context } from '../program/context.ts'
+import { groupOptions } from '../program/option-groups.ts'
+
+const OPTION_GROUPS = {
+  'One server:': [
+    '--url',
+    '--stdio',
+    '--expose',
+    '--name',
+    '--summary',
+    '--tags',
+    '--category',
+    '--version',
+    '--label',
+  ],
+  'Its check and tools:': [
+    '--check',
+    '--protocol',
+    '--header',
+    '--start-period',
+    '--publish-private-tools',
+    '--no-detect',
+  ],
+  'Its callers:': ['--callable', '--allow', '--shared'],
+  'Its command:': ['--drain', '--foreground', '--keep-daemons'],
+  'A watcher of a file:': ['--file', '--start'],
+  'A watcher of Docker or Kubernetes:': ['--docker', '--kubernetes', '--team', '--callable-in'],
+  'Any watcher:': ['--watcher'],
+  'In the terms of the API:': ['--set', '--type', '--developer-key', '--index'],
+  'Options:': ['--token', '--refresh', '--timeout'],
+}
 
 /**
  * `rollcall run`: keeps one entity or a fleet listed until stopped. With a command, it runs until that command exits,
@@ -15,13 +45,11 @@ import type { Context } from '../program/context.ts'
 export const run = (command: Command) => {
   withProfileOptions(
     command
-      .description(
-        'list what answers at --url and send heartbeats until stopped, with a key file or as an instance of $ROLLCALL_SERVICE',
-      )
-      .argument('[command...]', 'after --: command to run while sending heartbeats')
+      .description('keep one server listed, or as a watcher those of a file, of Docker or of Kubernetes, until stopped')
+      .argument('[command...]', 'after --: the program of the server, which is listed while it runs')
       .option(
         '--drain <time>',
-        'time between the goodbye and the end of the command or of --expose (default: 2s with a command)',
+        'time between leaving routing and the end of the command or of --expose (default: 2s with a command)',
         drainMs,
       )
       .option('--foreground', 'let the command open /dev/tty, as for passwords; Ctrl-C then reaches it without a drain')
@@ -31,6 +59,7 @@ export const run = (command: Command) => {
   withExposeOptions(command)
   withTokenOption(command)
   withFleetOptions(command)
+  groupOptions(command, OPTION_GROUPS)
   // Other commands start faster without the watcher.
   return async (context: Context, words: readonly string[], options: RunOptions & FleetOptions): Promise<number> =>
     isFleet(options)

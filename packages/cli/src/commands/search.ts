@@ -46,7 +46,7 @@ export const search = (command: Command) => {
     .description('search by words and filters; without any, list all services, worst first')
     .argument('[words...]', 'search words')
     .addOption(
-      new Option('--status <status>', 'status of the entity (default: active)')
+      new Option('--status <status>', 'active finds what runs, inactive what has stopped or failed (default: active)')
         .choices(STATUSES)
         .argParser(parseStatus),
     )
@@ -55,7 +55,7 @@ export const search = (command: Command) => {
     .option('--all-tags <words>', 'filter by tags, separated by commas; all must match', collect)
     .option('--version <text>', 'filter by version')
     .option('--label <key:value>', 'filter by label, or by its key; repeatable, all must match', collect)
-    .option('--service <name>', 'only instances of the service with this name, handle/name or id')
+    .option('--service <name>', 'only instances of the service with this NAME, TEAM/NAME or id')
     .option('--name <text>', 'filter by the whole name')
     .option('--tool <name>', 'filter by the name of a tool or skill')
     .addOption(typeOption())

@@ -15,6 +15,7 @@ import {
 } from '../output/tools.ts'
 import type { Context, Views } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed, type Named } from '../remote/find-service.ts'
 
 interface Options {
@@ -27,11 +28,8 @@ interface Options {
 /** `rollcall tools`: prints the tools of a service or an entity, or what changed in them. */
 export const tools = (command: Command) => {
   command
-    .description('list the tools of a service or an entity, or show how they changed')
-    .argument(
-      '[entity]',
-      'service such as shop/checkout, or name or id of an entity (default: that of the current key)',
-    )
+    .description('list the tools of a service, or show how they changed')
+    .argument('[service]', SERVICE_OR_OWN)
     .option('--diff', 'show what the latest change added and removed, word by word')
     .option('--versions', 'list the versions that the node kept')
     .option('--hash <hash>', 'use this version in place of the latest')

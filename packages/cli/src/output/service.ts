@@ -4,7 +4,7 @@ import { isServerName } from '@rollcall/protocol'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Context, Views } from '../program/context.ts'
 
-export const SERVICE_ARGUMENT = 'name, handle/name or id of the service'
+export const SERVICE_ARGUMENT = 'NAME, TEAM/NAME or id of the service'
 
 export const mcpNameOption = (): Option =>
   new Option(

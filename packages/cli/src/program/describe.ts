@@ -22,6 +22,8 @@ export interface OptionFacts {
   /** Short and long form, the long one last. */
   readonly names: readonly string[]
   readonly about: string
+  /** Heading in the help, if the command sorts its options into groups. */
+  readonly group: string | undefined
   readonly takesValue: boolean
   /** Allowed values; empty if any value is allowed. */
   readonly choices: readonly string[]
@@ -42,10 +44,21 @@ export const describeCommand = (command: Command, path: readonly string[] = []):
   verbs: command.commands.map((verb) => describeCommand(verb, [...path, verb.name()])),
 })
 
-const optionFacts = ({ flags, short, long, description, required, optional, argChoices, defaultValue }: Option) => ({
+const optionFacts = ({
+  flags,
+  short,
+  long,
+  description,
+  required,
+  optional,
+  argChoices,
+  defaultValue,
+  helpGroupHeading,
+}: Option) => ({
   flags,
   names: [short, long].filter((name) => name !== undefined),
   about: description,
+  group: helpGroupHeading,
   takesValue: required || optional,
   choices: argChoices ?? [],
   isPath: /<(?:file|dir)>/.test(flags),

@@ -16,7 +16,8 @@ export const entityId = (text: string): EntityId => {
   return id
 }
 
-export const typeOption = (): Option => new Option('--type <type>', 'type of the entity').choices(['agent', 'service'])
+export const typeOption = (): Option =>
+  new Option('--type <type>', 'entity_type in the API').choices(['agent', 'service'])
 
 export const words = (text: string): readonly string[] =>
   text

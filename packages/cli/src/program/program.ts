@@ -77,92 +77,103 @@ import { collect } from './options.ts'
  */
 export type Verb = (command: Command) => (context: Context, ...args: never[]) => Promise<number | undefined>
 
-const GROUPS: Readonly<Record<string, { readonly about: string; readonly verbs: Readonly<Record<string, Verb>> }>> = {
-  node: {
-    about: 'run and manage a registry node',
-    verbs: {
-      start: nodeStart,
-      status: nodeStatus,
-      peers: nodePeers,
-      drain: nodeDrain,
-      forget: nodeForget,
-      check: nodeCheck,
-      'config show': nodeConfigShow,
-    },
-  },
-  cluster: {
-    about: 'add nodes to the cluster and remove them',
-    verbs: { invite: clusterInvite, remove: clusterRemove },
-  },
-  team: {
-    about: 'create teams and the tokens of their people',
-    verbs: { create: teamCreate, token: teamToken, list: teamList, remove: teamRemove },
-  },
-  token: {
-    about: 'manage the tokens of the cluster and of single nodes',
-    verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
-  },
-  service: {
-    about: 'create and manage services, whose instances share a name',
-    verbs: {
-      create: serviceCreate,
-      list: serviceList,
-      info: serviceInfo,
-      rotate: serviceRotate,
-      update: serviceUpdate,
-      remove: serviceRemove,
-    },
-  },
-  developer: { about: 'register and show developers', verbs: { register: developerRegister, show: developerShow } },
-  handle: {
-    about: 'claim and release the handle of a developer',
-    verbs: { claim: handleClaim, release: handleRelease },
-  },
-  name: { about: 'bind and release full names (handle/name)', verbs: { bind: nameBind, release: nameRelease } },
-  context: {
-    about: 'save the registries of several clusters under names',
-    verbs: { add: contextAdd, use: contextUse, list: contextList, remove: contextRemove },
-  },
-  alerts: {
-    about: 'test, mute and list alerts',
-    verbs: { list: alertsList, test: alertsTest, mute: alertsMute, unmute: alertsUnmute },
-  },
-  audit: {
-    about: 'show who changed what, and verify the logs of nodes',
-    verbs: { log: auditLog, verify: auditVerify },
-  },
-  keys: { about: 'create and show keys', verbs: { new: keysNew, show: keysShow, derive: keysDerive } },
+interface Group {
+  readonly about: string
+  readonly verbs: Readonly<Record<string, Verb>>
 }
 
-const VERBS: Readonly<Record<string, Verb>> = {
-  dev,
-  status: nodeStatus,
-  whoami,
-  register,
-  update,
-  deregister,
-  run,
-  import: importFiles,
-  search,
-  links,
-  info,
-  tools,
-  call,
-  history,
-  watch,
-  resolve,
-  doctor,
-  remove,
-  ban,
-  bans,
-  unban,
-  backup,
-  restore,
-  completion,
-  version,
+/** All commands by their heading in the help, in its order. */
+const COMMANDS: Readonly<Record<string, Readonly<Record<string, Verb | Group>>>> = {
+  'Commands:': {
+    dev,
+    import: importFiles,
+    run,
+    search,
+    info,
+    tools,
+    call,
+    history,
+    doctor,
+    status: nodeStatus,
+    team: {
+      about: 'create teams and the tokens of their people',
+      verbs: { create: teamCreate, token: teamToken, list: teamList, remove: teamRemove },
+    },
+    alerts: {
+      about: 'test, mute and list alerts',
+      verbs: { list: alertsList, test: alertsTest, mute: alertsMute, unmute: alertsUnmute },
+    },
+  },
+  'For operators:': {
+    node: {
+      about: 'run and manage a node',
+      verbs: {
+        start: nodeStart,
+        status: nodeStatus,
+        peers: nodePeers,
+        drain: nodeDrain,
+        forget: nodeForget,
+        check: nodeCheck,
+        'config show': nodeConfigShow,
+      },
+    },
+    cluster: {
+      about: 'add nodes to the cluster and remove them',
+      verbs: { invite: clusterInvite, remove: clusterRemove },
+    },
+    token: {
+      about: 'create, list and revoke tokens',
+      verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
+    },
+    service: {
+      about: 'create and remove services, and the secrets that start their instances',
+      verbs: {
+        create: serviceCreate,
+        list: serviceList,
+        info: serviceInfo,
+        rotate: serviceRotate,
+        update: serviceUpdate,
+        remove: serviceRemove,
+      },
+    },
+    audit: {
+      about: 'show who changed and called what, and verify the logs of nodes',
+      verbs: { log: auditLog, verify: auditVerify },
+    },
+    links,
+    backup,
+    restore,
+    remove,
+    ban,
+    bans,
+    unban,
+  },
+  'For scripts and shells:': {
+    resolve,
+    watch,
+    whoami,
+    context: {
+      about: 'save the nodes of several clusters under names',
+      verbs: { add: contextAdd, use: contextUse, list: contextList, remove: contextRemove },
+    },
+    completion,
+    version,
+  },
+  'With key files, in the terms of the API:': {
+    register,
+    update,
+    deregister,
+    keys: { about: 'create and show keys', verbs: { new: keysNew, show: keysShow, derive: keysDerive } },
+    developer: { about: 'register and show developers', verbs: { register: developerRegister, show: developerShow } },
+    handle: {
+      about: 'claim and release the handle of a developer',
+      verbs: { claim: handleClaim, release: handleRelease },
+    },
+    name: { about: 'bind and release full names (handle/name)', verbs: { bind: nameBind, release: nameRelease } },
+  },
 }
 
-export const COMMAND_NAMES: ReadonlySet<string> = new Set(Object.keys({ ...GROUPS, ...VERBS }))
+export const COMMAND_NAMES: ReadonlySet<string> = new Set(Object.values(COMMANDS).flatMap(Object.keys))
 
 export const makeProgram = (
   contextOf: (options: CommonOptions) => Context,
@@ -172,12 +183,12 @@ export const makeProgram = (
 ): Command => {
   const program = new Command('rollcall')
     .configureOutput(output)
-    .description('A distributed registry for AI agents and services.')
+    .description('A distributed registry for AI agents, MCP servers and services, in which what is listed is alive.')
     .version(VERSION, hasVersionValue ? '-V' : '-V, --version', 'print the version')
-    .option('--registry <url>', 'registry URL; repeatable, later ones are fallbacks', collect)
-    .option('--context <name>', 'saved context whose registries to use')
+    .option('--registry <url>', 'URL of a node; repeatable, later ones are fallbacks', collect)
+    .option('--context <name>', 'saved context whose nodes to use')
     .option('--key <file>', 'key file (default: $ROLLCALL_KEY or ~/.rollcall/key.json)')
-    .option('--token <token>', 'token for the registry (default: $ROLLCALL_TOKEN, or the file $ROLLCALL_TOKEN_FILE)')
+    .option('--token <token>', 'token for the nodes (default: $ROLLCALL_TOKEN, or the file $ROLLCALL_TOKEN_FILE)')
     .option('--json', 'print JSON')
     .option('-q, --quiet', 'print only essential values, for scripts')
     .helpOption('-h, --help', 'print help')
@@ -195,7 +206,7 @@ export const makeProgram = (
       exitWith((await action(context, ...(args as never[]))) ?? 0)
     })
   }
-  for (const [name, { about, verbs }] of Object.entries(GROUPS)) {
+  const addGroup = (name: string, { about, verbs }: Group): void => {
     const group = inherit(program.command(name).description(about), program)
     for (const [path, verb] of Object.entries(verbs)) {
       const [last = '', ...before] = path.split(' ').reverse()
@@ -205,7 +216,14 @@ export const makeProgram = (
       add(parent, last, verb)
     }
   }
-  for (const [name, verb] of Object.entries(VERBS)) add(program, name, verb)
+  for (const [heading, commands] of Object.entries(COMMANDS)) {
+    program.commandsGroup(heading)
+    for (const [name, one] of Object.entries(commands)) {
+      if (typeof one === 'function') add(program, name, one)
+      else addGroup(name, one)
+    }
+  }
+  program.commandsGroup('For scripts and shells:').helpCommand('help [command]', 'print the help of a command')
   return program
 }
 
