@@ -35,7 +35,7 @@ x-node: &node
   stop_grace_period: 1m
 
 # Settings of all nodes. Those without a value come from the shell or from a file .env, if they are set there.
-# docs/guides/company.md explains them.
+# docs/company.md explains them.
 x-settings: &settings
   ROLLCALL_RELAY_LISTEN: 0.0.0.0:8090
   ROLLCALL_ACCESS_READ:

@@ -82,6 +82,7 @@ const ALLOWED_SKIPS: readonly { path: string; reason: RegExp }[] = [
   { path: 'packages/node/test/admin-tokens.test.ts', reason: /^only root can change owners$/ },
   { path: 'packages/data/test/backup.test.ts', reason: /^only root can change owners$/ },
   { path: 'test/clients/relay.test.ts', reason: /^network namespaces are not available$/ },
+  { path: 'test/e2e/tutorial.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/e2e/way-out.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/nemesis/short-run.test.ts', reason: /^network namespaces need root on Linux$/ },
 ]

@@ -42,9 +42,7 @@ edit('CHANGELOG.md', (text) =>
 edit('packages/client/src/version.ts', (text) => text.replace(/(?<=CLIENT_VERSION = ')[^']+/, version))
 edit('packages/python/pyproject.toml', (text) => text.replace(/(?<=^version = ")[^"]+/m, version))
 edit('deploy/helm/rollcall/Chart.yaml', (text) => text.replace(/(?<=^(?:version|appVersion): ).+/gm, version))
-for (const page of ['docs/walkthrough.md', 'docs/guides/deploy.md']) {
-  edit(page, (text) => text.replaceAll(previous, version))
-}
+edit('docs/deploy.md', (text) => text.replaceAll(previous, version))
 run('npm', 'pkg', 'set', `version=${version}`)
 run('npm', 'install', '--package-lock-only', '--no-audit', '--no-fund')
 run('npm', 'run', 'docs')

@@ -77,7 +77,7 @@ describe('the table', () => {
   test('has a row per entity, a column per node and a line about convergence', () => {
     const reports = [report({ 'agent-10': 'active', 'agent-2': 'inactive' }), report({ 'agent-2': 'inactive' })]
     assert.deepEqual(tableLines(['node-1', 'node-2'], reports), [
-      'entity    id            node-1    node-2',
+      'service   instance      node-1    node-2',
       'agent-2   zns:agent-2   inactive  inactive',
       'agent-10  zns:agent-10  active    –',
       'all nodes have converged',
@@ -99,9 +99,9 @@ describe('the table', () => {
       undefined,
     ]
     assert.deepEqual(tableLines(['node-1', 'node-2', 'node-3'], reports, { rowsMax: 3 }).slice(1, -1), [
-      'd             zns:d  inactive                active      ?',
-      'a             zns:a  active                  active      ?',
-      'and 104 more         102 active, 2 inactive  104 active  ?',
+      'd             zns:d     inactive                active      ?',
+      'a             zns:a     active                  active      ?',
+      'and 104 more            102 active, 2 inactive  104 active  ?',
     ])
   })
 

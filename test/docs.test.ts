@@ -13,7 +13,6 @@ import { decisionsOn, doctorCommand, removeNode, toolsOf, usesOf } from '../pack
 import { madePages } from '../scripts/docs/pages.ts'
 import { table } from '../scripts/docs/table.ts'
 import { listRepo, repoRoot } from '../scripts/repo.ts'
-import { describedRoutes, documentedCodes, documentedRoutes, knownCodes } from './tidy/api.ts'
 import { misuse } from './tidy/commands.ts'
 
 const read = (path: string): string => readFileSync(join(repoRoot, path), 'utf8')
@@ -69,8 +68,8 @@ test('the runbooks explain every kind of warning', () => {
   for (const kind of Object.keys(WARNING_KINDS)) assert.ok(page.includes(`| \`${kind}\` `), kind)
 })
 
-test('docs/agent.md and docs/scale.md name every program of docs/examples', () => {
-  const pages = read('docs/agent.md') + read('docs/scale.md')
+test('docs/client.md and docs/operating.md name every program of docs/examples', () => {
+  const pages = read('docs/client.md') + read('docs/operating.md')
   const programs = listRepo((path) => /^docs\/examples\/.*\.(?:ts|py|go)$/.test(path))
   assert.ok(programs.length > 0)
   for (const path of programs) assert.ok(pages.includes(path.replace('docs/', '')), path)
@@ -86,7 +85,7 @@ describe('the dashboard', () => {
     for (const [path, snippet] of [
       ['docs/a2a.md', a2a],
       ['docs/mcp.md', claude],
-      ['docs/prometheus.md', prometheus],
+      ['docs/proxies.md', prometheus],
     ] as const) {
       assert.ok(read(path).includes(`\n${snippet?.text}\n\`\`\``), `${path} differs from ${snippet?.text}`)
     }
@@ -99,21 +98,31 @@ describe('the dashboard', () => {
   })
 })
 
-describe('docs/api.md', () => {
-  const page = read('docs/api.md')
+test('the pages give errors with their status', () => {
+  const pages = listRepo((path) => /^docs\/(?!zynd-wire)[^/]+\.md$/.test(path)).map(read)
+  const named = [...pages.join().matchAll(/\b([45]\d\d)\s`([a-z_]+)`/g)]
+  assert.ok(named.length > 5)
+  for (const [text, status, code] of named) assert.equal(ERRORS[code]?.http, Number(status), text)
+})
 
-  test('lists every route of the OpenAPI description and no other', () => {
-    assert.deepEqual(documentedRoutes(page), describedRoutes(JSON.parse(read('docs/openapi.json'))))
-  })
+test('the reference of settings starts with the fifteen usual ones', () => {
+  const [, first] = read('docs/settings.md').split(/^## /m)
+  assert.equal(first.match(/^\| `/gm).length, 15)
+})
 
-  test('lists every error and close code with its number and no other', () => {
-    assert.deepEqual(documentedCodes(page), knownCodes())
-  })
+test('the pages before the chapter on operating use no term of the API', () => {
+  const chapters = read('README.md').match(/^\| start .*?(?=^\| operate )/ms)[0]
+  const pages = chapters.match(/docs\/\w+\.md/g)
+  assert.ok(pages.length > 10)
+  for (const path of pages) {
+    const prose = read(path).replaceAll(/```.*?```|`[^`]*`|^The API calls .*?$/gms, '')
+    assert.equal(/\b(?:entity|entities|developers?|handles?|tombstones?)\b/i.exec(prose)?.[0], undefined, path)
+  }
+})
 
-  test('its checks read routes from table rows, and codes from rows and sentences', () => {
-    const sample = '| `WS /a/{id}` | b |\n| `POST /c` | d |\nSend `GET /e`: 409 `f`.\n|  404 | `g`, `h_i` | `j` |\n'
-    assert.deepEqual(documentedRoutes(sample), ['GET /a/{id}', 'POST /c'])
-    assert.deepEqual(describedRoutes({ paths: { '/c': { post: {}, get: {} } } }), ['GET /c', 'POST /c'])
-    assert.deepEqual(documentedCodes(sample), ['404 g', '404 h_i', '409 f'])
-  })
+test('the pages separate thousands by commas', () => {
+  for (const path of listRepo((one) => one.endsWith('.md'))) {
+    const prose = read(path).replaceAll(/```.*?```|`[^`]*`/gs, '')
+    assert.equal(/\b\d{1,3} \d{3}\b/.exec(prose)?.[0], undefined, path)
+  }
 })

@@ -1,103 +1,52 @@
 /**
- * Compares the table of lessons with the tests. Every lesson has rows, every row names existing tests whose titles begin with
- * the lesson, and the table contains all such tests.
+ * Registries repeatedly had the same failures, according to their post-mortems, issues and code. The titles of the tests that
+ * guard against one begin with its name.
  */
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { test } from 'node:test'
 import { readRepo } from '../scripts/repo.ts'
 import { isTestFile } from '../scripts/test-files.ts'
 
 const LESSONS: readonly string[] = [
+  // Agents were dropped for weeks. Two layers had different definitions of liveness, two timers had the same period,
+  // and errors were hidden.
   'Liveness that lies',
+  // The end of an old connection made a live entity inactive.
   'Fencing',
+  // Clients stopped retrying after a number of attempts, or all reconnected in the same second.
   'Offline forever',
+  // Nodes returned different results, and nothing reported it.
   'Divergence between nodes',
+  // Entities stayed active after the node that monitored them had died.
   'The registrar dies',
+  // A registry declared all entities dead after it was paused or its clock changed.
   'Mass false death',
+  // After a restart of the whole cluster, an old status replaced a newer one.
   'Mass restart',
+  // Deregistered entities returned with a node that had been offline, or with an old message.
   'Zombies',
+  // A deregistered agent kept its socket and became active again with its next heartbeat.
   'Deregistered but still working',
+  // Clients could not see why a connection was closed, and reacted incorrectly.
   'Close codes that arrive as connection error',
+  // A node rejected a request with 503 but applied it later. The client had repeated it at another node.
   'A 503 that then ran',
+  // A verification always succeeded, even for damaged logs.
   'Audit that only says yes',
+  // Every release warned about every other one, until users ignored the warnings.
   'Version banners that cry wolf',
+  // Tests used a simplified server that did not behave like the product.
   'Toy servers in tests',
 ]
 
-/** A test as the table names it, and as a file holds it. */
-interface Named {
-  readonly path: string
-  readonly title: string
-}
-
-interface Row extends Named {
-  readonly lesson: string
-}
-
-/** Every test that the table names. One row may name several, parted by `<br>`. */
-function readRows(page: string): Row[] {
-  let lesson = ''
-  return page.split('\n').flatMap((line) => {
-    lesson = /^## (.+)$/.exec(line)?.[1] ?? lesson
-    const held = /^\| .+ \| (`.+) \|$/.exec(line)?.[1]?.trim()
-    return (held?.split('<br>') ?? []).map((entry) => {
-      const [, path = '', title = ''] = /^\s*`([^`]+)`: (.+?)\s*$/.exec(entry) ?? []
-      return { lesson, path, title }
-    })
-  })
-}
-
-/** The titles of the tests and suites of a file, templates as they are written. */
-function titlesIn(text: string): string[] {
-  const title = /\b(?:test|it|describe)\(\s*(['"`])((?:\\.|(?!\1)[^\\])*)\1/g
-  return [...text.matchAll(title)].map(([, , words = '']) => words.replaceAll("\\'", "'"))
-}
-
-const beginsWith = (title: string, lesson: string): boolean =>
-  title.startsWith(lesson) && /^[:,]/.test(title.slice(lesson.length))
-
-/** Returns one message per difference between the table and the tests. */
-function judge(rows: readonly Row[], tests: readonly Named[], lessons = LESSONS): string[] {
-  const key = ({ path, title }: Named): string => `${path}: ${title}`
-  const [held, tabled] = [new Set(tests.map(key)), new Set(rows.map(key))]
-  return [
-    ...lessons.filter((name) => !rows.some(({ lesson }) => lesson === name)).map((name) => `${name}: has no row`),
-    ...rows.filter((row) => !held.has(key(row))).map((row) => `${row.lesson}: there is no test ${key(row)}`),
-    ...rows
-      .filter((row) => !beginsWith(row.title, row.lesson))
-      .map((row) => `${key(row)} does not begin with ${row.lesson}`),
-    ...tests
-      .filter((one) => lessons.some((lesson) => beginsWith(one.title, lesson)) && !tabled.has(key(one)))
-      .map((one) => `${key(one)}: stands in no row`),
-  ]
-}
-
-const sources = readRepo((path) => isTestFile(path) || path === 'docs/lessons.md')
-
-describe('the table of lessons', () => {
-  test('names tests that exist, for every lesson, and every test that begins with the name of one', () => {
-    const page = sources.find(({ path }) => path === 'docs/lessons.md')?.text ?? ''
-    const tests = sources.flatMap(({ path, text }) => titlesIn(text).map((title) => ({ path, title })))
-    assert.deepEqual(judge(readRows(page), tests), [])
-  })
-
-  test('its check fires on a lesson without rows, a test that is gone, one of another name and one that is missing', () => {
-    const rows = readRows('## Fencing\n| A. | `a.test.ts`: Fencing: one<br>`a.test.ts`: Other: two |\n')
-    const tests = ['Fencing, L7: three', 'Other: two'].map((title) => ({ path: 'a.test.ts', title }))
-    assert.deepEqual(judge(rows, tests, ['Fencing', 'Zombies']), [
-      'Zombies: has no row',
-      'Fencing: there is no test a.test.ts: Fencing: one',
-      'a.test.ts: Other: two does not begin with Fencing',
-      'a.test.ts: Fencing, L7: three: stands in no row',
-    ])
-  })
-
-  test('titles are read in every quotation, over lines too', () => {
-    // biome-ignore lint/suspicious/noTemplateCurlyInString: a title as a file writes it
-    const text = "test(\n  `a ${b}`, () => {})\nit(\"c\", d)\n  await t.test('e\\'s', f)\n"
-    // biome-ignore lint/suspicious/noTemplateCurlyInString: a title as a file writes it
-    assert.deepEqual(titlesIn(text), ['a ${b}', 'c', "e's"])
-  })
+test('every lesson has a test', () => {
+  const tests = readRepo(isTestFile).map(({ text }) => text)
+  const isGuarded = (lesson) =>
+    tests.some((text) => new RegExp(`\\b(?:test|it|describe)\\(\\s*['"\`]${lesson}[:,]`).test(text))
+  assert.deepEqual(
+    LESSONS.filter((lesson) => !isGuarded(lesson)),
+    [],
+  )
 })
 
 /** Code that could replace a node: a socket or HTTP server, or a single part of the product. */

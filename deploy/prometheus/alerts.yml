@@ -1,5 +1,5 @@
 # Alerts for a rollcall cluster. Each condition must hold for so long that a restart of one node after the other fires
-# none. To load this file, see docs/guides/monitoring.md#watch-a-cluster-with-prometheus-and-grafana.
+# none. To load this file, see docs/operating.md#watch-a-cluster-with-prometheus-and-grafana.
 
 groups:
   - name: rollcall

@@ -5,6 +5,7 @@ import { renderErrors } from './errors.ts'
 import { renderKernel } from './kernel.ts'
 import { renderMetrics } from './metrics.ts'
 import { renderOpenapi } from './openapi.ts'
+import { renderRoutes } from './routes.ts'
 
 import { renderSettings } from './settings.ts'
 
@@ -14,6 +15,7 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/errors.md': renderErrors,
   'docs/metrics.md': renderMetrics,
   'docs/openapi.json': renderOpenapi,
+  'docs/routes.md': renderRoutes,
   'docs/settings.md': renderSettings,
   'packages/search/src/storage/kernel-code.ts': renderKernel,
 }

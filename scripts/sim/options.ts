@@ -26,7 +26,7 @@ export const usage = `usage: npm run sim -- --seed S | --seeds N | --minutes M |
   --profile P       "default" for default timings, "fast" for seconds instead of minutes (from the seed)
   --hours H         simulated hours with faults (from the seed)
   --faults JSON     override faults of the seed: fields of Faults in packages/simulator/src/faults.ts
-  --trace           print one line per event; docs/reliability.md explains the format`
+  --trace           print one line per event: time, node or agent, kind, details`
 
 const HOUR = 3_600_000
 

@@ -23,7 +23,7 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
   Traefik: {
     args: ['--configFile'],
     config: async (port, { cluster }) => {
-      const providers = await documented('docs/traefik.md', 'pollInterval', {
+      const providers = await documented('docs/proxies.md', 'pollInterval', {
         'http://127.0.0.1:8081': cluster.node(0).url,
       })
       return `${providers}entryPoints:\n  web:\n    address: 127.0.0.1:${port}\nglobal:\n  checkNewVersion: false\n`

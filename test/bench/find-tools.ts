@@ -85,7 +85,7 @@ const costVia = async (node: BenchNode, via: string, { queries }: PublicSet, rou
 const setNamed = (name: string): PublicSet => {
   const folder = process.env.ROLLCALL_PUBLIC_SETS
   if (folder === undefined)
-    throw new Error('ROLLCALL_PUBLIC_SETS is not set; expected the folder that docs/search.md describes')
+    throw new Error('ROLLCALL_PUBLIC_SETS is not set; expected the folder that docs/evidence.md describes')
   return readSet(folder, name)
 }
 

@@ -1,4 +1,4 @@
-/** Sends a node three times the requests that it can process, while agents send heartbeats (docs/reliability.md, "Overload"). */
+/** Sends a node three times the requests that it can process, while agents send heartbeats (docs/runbooks.md). */
 import { putClock, putEntry, type StoreOp } from '@rollcall/core'
 import { entryDelta } from '@rollcall/protocol'
 import { registerAll, signRegistrations } from '../e2e/support/many-agents.ts'

@@ -24,7 +24,7 @@ test('hf-discover finds an agent while it is alive and not after its goodbye', a
   await moreBeats([beating], 1)
   // The first line installs the program.
   const [, navigate = ''] = (
-    await documented('docs/ard.md', 'hf-discover', {
+    await documented('docs/a2a.md', 'hf-discover', {
       'http://127.0.0.1:8081': url,
       'hf-discover ': `${client.program} `,
     })

@@ -46,7 +46,7 @@ test('the consul package lists a live agent, and its watch ends with the goodbye
   assert.deepEqual(others, [])
   await assert.rejects(consul.agent.service.register({ name: 'weather' }), /method not allowed/i)
 
-  const program = await documented('docs/consul.md', 'consul.watch', {
+  const program = await documented('docs/proxies.md', 'consul.watch', {
     "host: '127.0.0.1', port: 8081": `host: '${host}', port: ${port}`,
   })
   assert.equal(await installed.run(`${program}watch.on('change', () => process.exit())`), '1\n')

@@ -28,10 +28,7 @@ test('promtool discovers an active agent and not an inactive one', async (t) => 
   t.after(() => beating.stop())
   await moreBeats([beating], 1)
   const config = join(folder, 'prometheus.yml')
-  await writeFile(
-    config,
-    await documented('docs/prometheus.md', 'scrape_configs', { 'http://127.0.0.1:8081': node.url }),
-  )
+  await writeFile(config, await documented('docs/proxies.md', 'scrape_configs', { 'http://127.0.0.1:8081': node.url }))
   const { stdout } = await promisify(execFile)('promtool', [
     'check',
     'service-discovery',

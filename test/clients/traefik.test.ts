@@ -23,9 +23,9 @@ const request = async (port: number, host: string): Promise<string> => {
 
 /** Both ways in which Traefik can find agents. */
 const PROVIDERS = {
-  http: (url: string) => documented('docs/traefik.md', 'pollInterval', { 'http://127.0.0.1:8081': url }),
+  http: (url: string) => documented('docs/proxies.md', 'pollInterval', { 'http://127.0.0.1:8081': url }),
   consulCatalog: (url: string) =>
-    documented('docs/traefik.md', 'consulCatalog', { '127.0.0.1:8081': new URL(url).host }),
+    documented('docs/proxies.md', 'consulCatalog', { '127.0.0.1:8081': new URL(url).host }),
 }
 
 test('Traefik forwards requests to the healthy instances of a name, and never to those of a similar name', async (t) => {

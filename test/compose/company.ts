@@ -1,4 +1,4 @@
-/** Follows the part of docs/guides/company.md for compose, and then lists the services of the teams from this machine. */
+/** Follows the part of docs/company.md for compose, and then lists the services of the teams from this machine. */
 import assert from 'node:assert/strict'
 import { copyFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Follows docs/guides/company.md on two nodes: each block of settings is added with a restart, and each block of commands runs. */
+/** Follows docs/company.md on two nodes: each block of settings is added with a restart, and each block of commands runs. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'

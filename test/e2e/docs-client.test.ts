@@ -62,5 +62,5 @@ for (const { groups } of programs) {
 }
 
 test('docs/client.md contains programs', () => {
-  assert.ok(programs.filter(({ groups }) => groups?.code !== undefined).length >= 7)
+  assert.ok(programs.filter(({ groups }) => groups?.code !== undefined).length >= 6)
 })

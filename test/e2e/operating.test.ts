@@ -1,4 +1,4 @@
-/** Works through docs/guides and docs/runbooks.md with their own commands, on nodes that have the described problems. */
+/** Works through docs/operating.md and docs/runbooks.md with their own commands, on nodes that have the described problems. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, test } from 'node:test'

@@ -122,9 +122,17 @@ test('npx runs the command in the version of the repository', async () => {
   assert.equal((await run('npx', '--no-install', 'rollcall', '--version')).stdout.trim(), version)
 })
 
-test('the example in the README of rollcall registers an agent and finds it', async () => {
-  const { stdout } = await run('sh', '-ec', await example('rollcall', 'sh'))
-  assert.match(stdout.split('\n').slice(-4).join('\n'), /weather/)
+test('the example in the README of rollcall lists a server', async (t) => {
+  const servers = await new ManyServers().start()
+  const [start, list] = (await example('rollcall', 'sh'))
+    .replace('http://127.0.0.1:5000', `${servers.url}/web/1`)
+    .split('\n')
+  const running = run('sh', '-c', `exec ${start}`)
+  t.after(async () => {
+    running.child.kill()
+    await running.finally(() => servers.stop())
+  })
+  await until(60_000, 'the service', async () => /^weather +healthy/m.test((await run('sh', '-c', list)).stdout))
 })
 
 test('the example in the README of the client keeps an agent active', async () => {
@@ -133,10 +141,10 @@ test('the example in the README of the client keeps an agent active', async () =
   assert.equal((await run(process.execPath, 'agent.mjs')).stdout, 'active and found\n')
 })
 
-test('the source of docs/fleet.md lists its inventory through rollcall/watcher, and its types compile', async (t) => {
+test('the source of docs/client.md lists its inventory through rollcall/watcher, and its types compile', async (t) => {
   const servers = await new ManyServers().start()
   t.after(() => servers.stop())
-  const [, example] = /^```js\n(.*?)^```/ms.exec(await readFile(join(repoRoot, 'docs/fleet.md'), 'utf8'))
+  const [, example] = /^```js\n(.*?)^```/ms.exec(await readFile(join(repoRoot, 'docs/client.md'), 'utf8'))
   const program = example
     .replace('http://127.0.0.1:8081', node.url)
     .replace('http://127.0.0.1:5001', `${servers.url}/mcp`)

@@ -1,6 +1,6 @@
 /** Runs the commands of README.md in a shell, in their order. Only the ports differ. */
 import assert from 'node:assert/strict'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Service } from '@rollcall/client'
@@ -21,12 +21,7 @@ test('the commands of the README work in a row beside the demo, and leave every 
   const port = await freePortRange(6)
   const registry = `http://127.0.0.1:${port}`
   const machine = new Machine({ ROLLCALL_REGISTRY_URL: registry })
-  const own = await serve({
-    '/': (_, response) => response.end(),
-    '/health': (_, response) => response.end('fine'),
-    '/mcp': newServer('tides').route,
-    '/editor': newServer('editor').route,
-  })
+  const own = await serve({ '/mcp': newServer('tides').route })
   // The second one replaces the first, and dev-editor.test.ts runs it.
   const [dev = '', , ...commands] = COMMANDS
   const demo = machine.startShell(`exec ${dev} --http-port ${port} --mesh-port ${port + 3}`)
@@ -36,10 +31,7 @@ test('the commands of the README work in a row beside the demo, and leave every 
     await machine.clear()
     own.close()
   })
-  mkdirSync(join(machine.folder, '.vscode'))
-  const editor = { servers: { editor: { url: `${own.url}/editor` } } }
-  writeFileSync(join(machine.folder, '.vscode/mcp.json'), JSON.stringify(editor))
-  await demo.printed(/^all 3 agents are active on all 3 nodes$/m, Math.ceil(stretched(WAIT_MS)))
+  await demo.printed(/^all 3 servers are listed on all 3 nodes$/m, Math.ceil(stretched(WAIT_MS)))
 
   const servicesAt = async (url: string): Promise<string[]> => {
     const { services } = (await (await fetch(`${url}/v1/services?implied=true`)).json()) as { services: Service[] }
@@ -50,10 +42,7 @@ test('the commands of the README work in a row beside the demo, and leave every 
   const running: Running[] = []
   let printed = ''
   for (const command of commands) {
-    const line = command
-      .replace(/\b(?:8000|500[01])\b/, new URL(own.url).port)
-      .replace(':8083', `:${port + 2}`)
-      .replace('SECRET', /\S+_\S{40,}/.exec(printed)?.[0] ?? '')
+    const line = command.replace('8000', new URL(own.url).port)
     if (!line.includes('rollcall run ')) printed = await machine.shell(line)
     else {
       const before = await healthy()
@@ -62,12 +51,11 @@ test('the commands of the README work in a row beside the demo, and leave every 
       await until(WAIT_MS, `one more service after ${line}`, async () => run.hasEnded || (await healthy()) > before)
       assert.ok(!run.hasEnded, `${line}: ${run.stderr}`)
     }
-    if (line.includes(' search '))
-      assert.match(printed, line.includes('--tools') ? /inventory:check_stock/ : /^weather /m)
+    if (line.includes(' search ')) assert.match(printed, /inventory:check_stock/)
   }
 
-  assert.equal(printed, 'fine')
-  const names = ['checkout', 'editor', 'helpdesk', 'inventory', 'notes', 'orders', 'shipping', 'tides', 'weather']
+  assert.match(printed, /kettle/)
+  const names = ['checkout', 'helpdesk', 'inventory', 'shipping', 'tides']
   assert.deepEqual(
     await servicesAt(registry),
     names.map((name) => `${name} healthy`),

@@ -1,4 +1,4 @@
-/** Services through the command and both clients, with the commands and programs of docs/services.md. */
+/** Services through the command and both clients, with the commands and programs of docs/credentials.md and docs/run.md. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -21,9 +21,9 @@ const desk = new Desk(await mkdtemp(join(tmpdir(), 'rollcall-services-')), [])
 desk.environment.ROLLCALL_REGISTRY_URL = cluster.node(0).url
 after(() => Promise.all([desk.clear(), cluster.stop()]))
 
-const page = readFileSync(join(repoRoot, 'docs/services.md'), 'utf8')
+const [page, programs] = ['credentials', 'run'].map((name) => readFileSync(join(repoRoot, `docs/${name}.md`), 'utf8'))
 const program = (language: string): string =>
-  new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm').exec(page)?.[1] ?? ''
+  new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm').exec(programs)?.[1] ?? ''
 const unused = new Set(
   Array.from(page.matchAll(/^(?:ROLLCALL_SERVICE=SECRET )?rollcall (.*)$/gm), ([, line = '']) => line),
 )
@@ -47,7 +47,7 @@ test('instances of the command and both clients run, return after their expiry, 
   skip: withoutPython,
 }, async (t) => {
   await output(['keys', 'new'])
-  await output(documented('developer register'))
+  await output(['developer', 'register', '--name', 'Shop', '--handle', 'shop'])
   const secret = secretIn(await output(documented('service create')))
   const variables = { ROLLCALL_SERVICE: secret, ROLLCALL_REGISTRY_URL: cluster.node(0).url, HOME: desk.path('empty') }
   const script = 'echo "$ROLLCALL_NAME [$ROLLCALL_SERVICE]"; exec sleep 600'

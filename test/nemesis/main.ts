@@ -1,5 +1,5 @@
 /**
- * Runs five real nodes under seeded faults and checks the history (docs/fault-tests.md).
+ * Runs five real nodes under seeded faults and checks the history (docs/evidence.md).
  *
  *   npm run nemesis -- --seed 1 --minutes 20
  *       --faults halves,wipe     only these faults

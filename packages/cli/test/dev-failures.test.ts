@@ -25,3 +25,8 @@ test('dev names an imported server that stays without tools, once', () => {
     'ledger lists no tools, so it may have refused its login; see watcher.log',
   ])
 })
+
+test('dev does not name an instance that neither it nor its watcher runs', () => {
+  const entities = new Map([['a', { name: 'stock', status: 'inactive', failure: 'it exited', isWatched: false }]])
+  assert.deepEqual(failureFinder('watcher.log', () => undefined)([{ entities }]), [])
+})

@@ -1,4 +1,4 @@
-/** Runs the blocks of docs/guides/company.md as they are printed, with the addresses of a test. */
+/** Runs the blocks of docs/company.md as they are printed, with the addresses of a test. */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

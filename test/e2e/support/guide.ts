@@ -8,11 +8,9 @@ import { type Ended, Running } from '../../../packages/cli/test/command.ts'
 import { readRepo, repoRoot } from '../../../scripts/repo.ts'
 
 /** Has a test of its own, which runs whole blocks. */
-export const COMPANY_PAGE = 'docs/guides/company.md'
+export const COMPANY_PAGE = 'docs/company.md'
 
-export const PAGE = readRepo(
-  (path) => (path.startsWith('docs/guides/') && path !== COMPANY_PAGE) || path === 'docs/runbooks.md',
-)
+export const PAGE = readRepo((path) => /^docs\/(?:operating|deploy|runbooks)\.md$/.test(path))
   .map(({ text }) => text)
   .join('\n')
 

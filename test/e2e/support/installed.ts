@@ -1,17 +1,19 @@
 /** Checks that hold for every installation of the package `rollcall`, from a tarball or from a git URL. */
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { Running } from '../../../packages/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
+import { canIsolate } from '../../clients/support/isolated.ts'
 import { freePortRange } from './free-port-range.ts'
+import { followTutorial } from './tutorial.ts'
 import { stretched, until } from './wait.ts'
 
 const execute = promisify(execFile)
 
-/** Starts `rollcall dev` in the folder. Agents of the command and of `rollcall/client` use the first node, and the third finds them. */
+/** Starts `rollcall dev` in the folder. Agents of the command and of `rollcall/client` use the first node, and the third finds them. Then follows the first part of the tutorial. */
 export const assertFirstRun = async (folder: string): Promise<void> => {
   const port = await freePortRange(6)
   const [first, third] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 2}`]
@@ -26,7 +28,7 @@ export const assertFirstRun = async (folder: string): Promise<void> => {
   }
   try {
     const dev = start(`dev --agents 1 --instances 1 --http-port ${port} --mesh-port ${port + 3}`)
-    await dev.printed(/^all 1 agents are active on all 3 nodes$/m, waitMs)
+    await dev.printed(/^all 1 servers are listed on all 3 nodes$/m, waitMs)
     assert.ok(existsSync(join(folder, '.data/cluster/node-3')))
     assert.equal(readFileSync(join(folder, '.data/cluster/.gitignore'), 'utf8'), '*\n')
 
@@ -51,6 +53,8 @@ export const assertFirstRun = async (folder: string): Promise<void> => {
     }
   }
   assert.equal(started.at(-1)?.child.exitCode, 0)
+  rmSync(join(folder, '.data'), { recursive: true })
+  if (canIsolate()) await followTutorial(folder, 1)
 }
 
 /** Checks that the page has relative links, and that each leads to a file. */

@@ -269,7 +269,7 @@ export class Cluster {
       for (const line of newFailures?.(reports) ?? []) this.#screen.print(line)
       if (!announced && areAgentsActive) {
         announced = true
-        this.#screen.print(`all ${agents} agents are active on all ${names.length} nodes`)
+        this.#screen.print(`all ${agents} servers are listed on all ${names.length} nodes`)
       }
       await this.#pause(REDRAW_MS)
     }

@@ -18,8 +18,11 @@ export const failureFinder = (
   const withoutTools = new Map<string, number>()
   return (reports) => {
     const lines: string[] = []
-    for (const [id, { name, status, failure, isHealthy, hasTools }] of reports.find(Boolean)?.entities ?? []) {
+    for (const [id, { name, status, failure, isHealthy, isWatched, hasTools }] of reports.find(Boolean)?.entities ??
+      []) {
       const ownLog = ownLogOf(name)
+      // Someone else has listed it, and no log here knows of it.
+      if (isWatched === false && ownLog === undefined) continue
       withoutTools.set(id, isHealthy && !hasTools && ownLog === undefined ? (withoutTools.get(id) ?? 0) + 1 : 0)
       if (withoutTools.get(id) === REPORTS_WITHOUT_TOOLS)
         lines.push(`${name} lists no tools, so it may have refused its login; see ${watcherLog}`)

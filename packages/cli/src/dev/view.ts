@@ -11,7 +11,7 @@ export type NodeReport = {
   /** At most 100. */
   entities: ReadonlyMap<
     string,
-    { name: string; status: string; hasTools?: boolean; isHealthy?: boolean; failure?: string }
+    { name: string; status: string; hasTools?: boolean; isHealthy?: boolean; isWatched?: boolean; failure?: string }
   >
   counts: Counts
   converged: boolean
@@ -51,13 +51,14 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
   const results = Array.isArray(search.results) ? search.results.filter(isObject) : []
   const reasons = Array.isArray(cluster.reasons) ? cluster.reasons.map(String) : []
   const entities = new Map(
-    results.map(({ entity_id, name, status, suspect, tools_count: tools, state, cause }) => [
+    results.map(({ entity_id, name, status, suspect, tools_count: tools, state, cause, observed_by }) => [
       String(entity_id),
       {
         name: String(name),
         status: suspect === true ? 'suspect' : String(status),
         hasTools: Number(tools) > 0,
         isHealthy: state === 'healthy',
+        isWatched: observed_by !== undefined,
         ...((state === 'failed' || state === 'starting') && typeof cause === 'string' && { failure: cause }),
       },
     ]),
@@ -108,7 +109,7 @@ export function tableLines(
     .sort(([, a], [, b]) => a.localeCompare(b, undefined, { numeric: true }))
     .map(([id, name]) => [name, shortId(id), ...reports.map((report) => cell(report, id))])
   const total = Math.max(rows.length, ...reports.map((report) => sum(report?.counts)))
-  const table = [['entity', 'id', ...nodes], ...(total > Math.min(rows.length, rowsMax) ? cutRows() : rows)]
+  const table = [['service', 'instance', ...nodes], ...(total > Math.min(rows.length, rowsMax) ? cutRows() : rows)]
 
   function cutRows(): string[][] {
     const isActive = (row: readonly string[]): boolean =>

@@ -1,5 +1,5 @@
 /**
- * Brings a store to the current format. The store of the earlier format stays beside it. See docs/data-formats.md.
+ * Brings a store to the current format. The store of the earlier format stays beside it. See docs/upgrading.md.
  *
  * Format 1 is converted into a draft, and two renames put the draft in place. Before the first, the store is unchanged
  * and the next start begins again. After the first, the draft is complete and the next start does the second. Later

@@ -34,7 +34,7 @@ GOODBYE_SECONDS = 2.0
 #: An accepted session that lasted this long resets the pause before the next attempt.
 STABLE_SECONDS = 10.0
 
-#: Errors that end heartbeats without a record, with the close codes of docs/api.md.
+#: Errors that end heartbeats without a record, with the close codes of docs/errors.md.
 FINAL = {
     4403: "removed",
     4409: "superseded",

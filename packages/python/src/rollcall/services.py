@@ -22,7 +22,7 @@ from .service_secret import ServiceSecret, key_bytes, service_id
 from .team import instances_seed, team_key
 
 Service = dict[str, Any]
-"""A service as the API returns it: `service_id`, `name`, `status`, `counts`, … (docs/services.md)."""
+"""A service as the API returns it: `service_id`, `name`, `status`, `counts`, … (docs/api.md)."""
 
 PAGE = 1000
 REVOKED_KEYS_MAX = 32

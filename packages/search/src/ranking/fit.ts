@@ -10,7 +10,7 @@ export interface Best {
   readonly similarity: number | undefined
 }
 
-/** Fitted as docs/search.md describes. A single tool has fewer words than an entity with all its tools. */
+/** Fitted by logistic regression on half of the public queries (docs/evidence.md). A single tool has fewer words than an entity with all its tools. */
 const FIT_MIN = { entities: 0.33, tools: 0.27 } as const
 /** The nearest of more documents is nearer by chance. The minimum rises by this for each factor of e, within the fitted sizes. */
 const CHANCE = 0.07
