@@ -123,6 +123,6 @@ test('the pages before the chapter on operating use no term of the API', () => {
 test('the pages separate thousands by commas', () => {
   for (const path of listRepo((one) => one.endsWith('.md'))) {
     const prose = read(path).replaceAll(/```.*?```|`[^`]*`/gs, '')
-    assert.equal(/\b\d{1,3} \d{3}\b/.exec(prose)?.[0], undefined, path)
+    assert.equal(/\b\d{1,3}(?: |\n *)\d{3}\b/.exec(prose)?.[0], undefined, path)
   }
 })

@@ -26,7 +26,11 @@ const heapOf = async (pid: number, folder: string): Promise<number> => {
   while (readings.length < 3) {
     rmSync(file, { force: true })
     process.kill(pid, 'SIGUSR2')
-    const { value } = await until(30_000, 'the heap', async () => existsSync(file) && readFileSync(file, 'utf8'))
+    const { value } = await until(
+      30_000,
+      'the heap',
+      async () => existsSync(file) && (readFileSync(file, 'utf8') || false),
+    )
     readings.push(Number(value) / 2 ** 20)
     await pause(1_000)
   }
@@ -132,10 +136,11 @@ const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
   }
   const servers = [await new ManyServers().start(), await new ManyServers().start()]
   const hook = await startWebhook()
-  const linked = await Cluster.start(1, [])
+  let linked: Cluster | undefined
   let cluster: Cluster | undefined
   const figures: Figure[] = []
   try {
+    linked = await Cluster.start(1, [])
     cluster = await Cluster.start(3, ['access.read=token'], {
       ...collected,
       ROLLCALL_ALERTS_WEBHOOK_URL: `${hook.url}/hook`,
@@ -148,7 +153,7 @@ const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
     return figures
   } finally {
     for (const server of [...servers, hook]) server.stop()
-    await Promise.all([linked.stop(), cluster?.stop()])
+    await Promise.all([linked?.stop(), cluster?.stop()])
     rmSync(collected.HEAP_FOLDER, { recursive: true })
   }
 }

@@ -110,33 +110,47 @@ test('a file is followed through renames and links, and a broken or half-written
     assert.deepEqual(seen, ['a', 'ab', 'abc', ':1:12: ', 'ENOENT', 'c'])
   }))
 
-test('a file that changes all the time is followed, and a service leaves only when it rests', () =>
+/** Writes the versions of a file 2.5 s apart, and returns what the source wants after the first. */
+const wantedOf = async (path: string, [first, ...later]: string[], show): Promise<string[]> => {
+  writeFileSync(path, first)
+  const end = new AbortController()
+  const seen: string[] = []
+  let [nowMs, written] = [0, 0]
+  await new FileSource(path, {}).follow(
+    { want: (services) => seen.push(services.map(show).join()), warn: assert.fail },
+    end.signal,
+    async (ms) => {
+      nowMs += ms
+      if (written < later.length && nowMs > 2_500 * written) writeFileSync(path, later[written++])
+      if (nowMs > 30_000) end.abort()
+    },
+  )
+  return seen.slice(1)
+}
+
+const hostOf = ({ fields }) => fields.entity_url.replace('http://', '')
+const jsonOf = (hosts: string): string =>
+  JSON.stringify({ services: hosts.split(',').map((host) => ({ name: `web-${host[0]}`, url: `http://${host}` })) })
+
+test('JSON that changes all the time is followed, also without a final line break', () =>
   inFolder(async (at) => {
-    const path = at('services.json')
-    const write = (...services: JsonObject[]): void => writeFileSync(path, JSON.stringify({ services }))
-    const of = (team: string, host: string): JsonObject => ({ name: 'namesake', team, url: `http://${host}` })
-    write(of('one', 'host-0'), of('other', 'b'))
-    const end = new AbortController()
-    const seen: string[] = []
-    let [nowMs, version] = [0, 0]
-    await new FileSource(path, {}).follow(
-      {
-        want: (services) => seen.push(services.map(({ fields }) => fields.entity_url).join()),
-        warn: assert.fail,
-      },
-      end.signal,
-      async (ms) => {
-        nowMs += ms
-        if (version < 3 && nowMs > 2_500 * version) write(of('one', `host-${++version}`))
-        if (nowMs > 20_000) end.abort()
-      },
-    )
-    assert.deepEqual(seen, [
-      'http://host-0,http://b',
-      'http://host-1,http://b',
-      'http://host-2,http://b',
-      'http://host-3',
-    ])
+    const versions = ['a1,b1', 'a2,b1', 'a2,b2', 'a3,b2']
+    assert.deepEqual(await wantedOf(at('services.json'), versions.map(jsonOf), hostOf), versions.slice(1))
+  }))
+
+test('while a removal waits for the file to rest, changes apply that the next version repeats', () =>
+  inFolder(async (at) => {
+    const versions = ['a1,b1,c1', 'a2,b1', 'a2,b2', 'a3,b2'].map(jsonOf)
+    assert.deepEqual(await wantedOf(at('services.json'), versions, hostOf), ['a2,b1,c1', 'b2,a2,c1', 'a3,b2'])
+  }))
+
+test('neither a write that is cut twice within a service nor an undone mistake applies', () =>
+  inFolder(async (at) => {
+    const start = 'services:\n  - name: ledger\n    url: http://a1\n    callable: true\n'
+    const whole = `${start}    allow: [ops]\n  - name: tides\n    url: http://b1\n`
+    const versions = [whole, `# one\n${start}`, `# two\n${start}`, whole, start.replace('a1', 'a2'), whole]
+    const show = (service) => `${hostOf(service)}${JSON.stringify(service).includes('"ops"') ? ' for ops' : ''}`
+    assert.deepEqual(await wantedOf(at('services.yaml'), versions, show), ['a1 for ops,b1', 'a1 for ops,b1'])
   }))
 
 test('tasks that hang delay no others', async () => {

@@ -41,6 +41,7 @@ class Terminals {
   readonly #folder: string
   readonly #network: Running
   readonly #running: Running[] = []
+  readonly #started: Running[] = []
   /** The variables of the terminal in which the short commands run. */
   readonly #exports: string[] = []
 
@@ -62,7 +63,8 @@ class Terminals {
     }
     // A reader types more slowly than the nodes agree.
     await until(WAIT_MS, command, async () => {
-      const { stdout, stderr } = await run()
+      const { code, stdout, stderr } = await run()
+      assert.equal(code === 0, !expected[0].source.startsWith('rollcall:'), `${command}: ${stderr}`)
       for (const pattern of expected) assert.match(stdout + stderr, pattern)
       return true
     })
@@ -82,12 +84,18 @@ class Terminals {
     await within(WAIT_MS, 'the end of all terminals', Promise.all(running.map(({ ended }) => ended)))
   }
 
+  /** The nodes of `rollcall dev` are in other groups, and end with it. */
+  readonly kill = (): void => {
+    for (const { hasEnded, child } of this.#started) if (!hasEnded) process.kill(-child.pid, 'SIGKILL')
+  }
+
   #start(command: string): Running {
     const inNetwork = ['--target', String(this.#network.child.pid), '--user', '--net', '--preserve-credentials']
     const env = { PATH: process.env.PATH, HOME: this.#folder, npm_config_update_notifier: 'false' }
-    return new Running(
-      spawn('nsenter', [...inNetwork, 'bash', '-c', command], { cwd: this.#folder, env, detached: true }),
+    this.#started.push(
+      new Running(spawn('nsenter', [...inNetwork, 'bash', '-c', command], { cwd: this.#folder, env, detached: true })),
     )
+    return this.#started.at(-1)
   }
 }
 
@@ -104,6 +112,7 @@ export const followTutorial = async (folder: string, parts = PARTS.length): Prom
   killWithThisProcess(holder)
   const network = new Running(holder)
   const terminals = new Terminals(folder, network)
+  process.once('exit', terminals.kill)
   let [name, typed] = ['', 0]
   try {
     await network.printed(/up/)
@@ -121,6 +130,9 @@ export const followTutorial = async (folder: string, parts = PARTS.length): Prom
     }
     return typed
   } finally {
-    await terminals.interrupt().finally(() => holder.kill())
+    await terminals.interrupt().finally(() => {
+      terminals.kill()
+      holder.kill()
+    })
   }
 }

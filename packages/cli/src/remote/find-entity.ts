@@ -18,10 +18,10 @@ import { AmbiguousError, CommandError, EXIT } from '../program/failure.ts'
 
 /** Description of an argument that names an entity. */
 export const ENTITY = 'name, id or unique start of the id'
-/** Description of the same argument if it can be omitted. */
+/** Description of an argument that names a service or one of its instances, and can be omitted. */
 export const SERVICE_OR_OWN =
   'NAME or TEAM/NAME, or the id of a service or an instance (default: the instance of --key)'
-
+/** Description of an argument that names an entity, and can be omitted. */
 export const ENTITY_OR_OWN = `${ENTITY} (default: the entity of the current key)`
 
 /** Shorter texts are names only. With 100,000 entities, four digits match one or two of them. */

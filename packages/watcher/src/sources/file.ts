@@ -4,6 +4,7 @@
  */
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { pause, systemClock } from '@rollcall/client'
 import { type Environment, UsageError } from '../input.ts'
 import { keyOf, type Source, type SourceListener, type Target } from '../target.ts'
@@ -18,12 +19,20 @@ interface Version {
   readonly services: readonly Target[]
 }
 
-const continues = (text: string, start: string): boolean => text.length > start.length && text.startsWith(start)
+/** Half of such a text does not parse. */
+const isJson = (text: string): boolean => text.trimStart().startsWith('{')
 
 const byKey = (services: readonly Target[]): ReadonlyMap<string, readonly Target[]> => {
   const groups = new Map<string, Target[]>()
   for (const service of services) groups.set(keyOf(service), [...(groups.get(keyOf(service)) ?? []), service])
   return groups
+}
+
+/** Returns the services that two versions have alike. Both may have been cut in the last one. */
+const confirmed = (earlier: Version, { text, services }: Version): readonly Target[] => {
+  const before = byKey(earlier.services)
+  const whole = isJson(text) ? services : services.slice(0, -1)
+  return whole.filter((service) => before.get(keyOf(service))?.some((one) => isDeepStrictEqual(one, service)))
 }
 
 export class FileSource implements Source {
@@ -69,13 +78,14 @@ export class FileSource implements Source {
       if (stamp === this.#stamp || !(await staysFor(POLL_MS))) continue
       try {
         const version = this.#read()
-        // A file that never rests would otherwise never apply. A half one is the start of the next version.
-        if (doubted !== undefined && !continues(version.text, doubted.text))
-          want([...doubted.services, ...this.#missingIn(doubted)])
+        const { text, services } = version
+        const seemsWhole = (text.endsWith('\n') || isJson(text)) && this.#missingIn(services).length === 0
+        // A file that never rests would otherwise never apply.
+        const sure = seemsWhole || doubted === undefined ? [] : confirmed(doubted, version)
+        if (sure.length > 0) want([...sure, ...this.#missingIn(sure)])
         doubted = version
-        const seemsWhole = version.text.endsWith('\n') && this.#missingIn(version).length === 0
         if (!(await staysFor(seemsWhole ? 0 : DOUBT_MS))) continue
-        want(version.services)
+        want(services)
       } catch (error) {
         if (!(error instanceof UsageError)) throw error
         to.warn(`${error.message}; nothing was changed`)
@@ -85,7 +95,7 @@ export class FileSource implements Source {
     }
   }
 
-  #missingIn({ services }: Version): readonly Target[] {
+  #missingIn(services: readonly Target[]): readonly Target[] {
     const [before, after] = [byKey(this.#services), byKey(services)]
     return this.#services.filter((service) => {
       const [old = [], next = []] = [before.get(keyOf(service)), after.get(keyOf(service))]
