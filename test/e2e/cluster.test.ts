@@ -123,7 +123,7 @@ test('a restart reuses the agents; a killed instance is suspect; a killed node i
   process.kill(Number(/lose an instance: kill -9 (\d+)$/m.exec(seen.text)?.[1]), 'SIGKILL')
   await shown(/^To restart it: ROLLCALL_SERVICE=\$\(cat \S+checkout.secret\) npx rollcall run /m)
   // On a busy machine, the threshold can pass before the table is drawn again.
-  await shown(/^checkout +zns:\w+…( +(suspect|inactive)){3}$/m)
+  await shown(/^checkout +zns:\w+…( +(suspect|failed)){3}$/m)
   const [second] = pidsIn(seen.text).slice(1)
   assert.ok(second !== undefined)
   process.kill(second, 'SIGKILL')
@@ -133,7 +133,7 @@ test('a restart reuses the agents; a killed instance is suspect; a killed node i
   child.kill('SIGTERM')
   assert.equal(await ended, 1)
   assert.equal(
-    new Set(seen.text.match(/(?<=^(?:inventory|shipping|helpdesk) +)zns:\w+…(?=( +active){3}$)/gm)).size,
+    new Set(seen.text.match(/(?<=^(?:inventory|shipping|helpdesk) +)zns:\w+…(?=( +healthy){3}$)/gm)).size,
     3,
     seen.text,
   )

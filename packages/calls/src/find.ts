@@ -52,7 +52,7 @@ export const findTools = (registry: Registry, asked: ToolQuery, caller: Principa
   const isList = text.trim() === ''
   const note = [
     service && among?.size === 0 && `No instance of ${titleOf(service.value)} runs now.`,
-    tools.length === 0 && 'No tool that runs now matches.',
+    tools.length === 0 && 'No tool that runs now matches. Try other words, or an empty query, which lists the tools.',
     isWeak && WEAK_NOTE,
     isList && best.length > limit && 'There are more tools. Raise the limit, or search with words.',
   ].find(Boolean)

@@ -96,7 +96,7 @@ export const runOne = async (context: Context, words: readonly string[], options
     throw new UsageError(`${id} is not registered; pass --name and --url to register it.`)
   })
   if ('exit' in end) {
-    if (end.cause !== undefined && end.exit !== 0) output.warn(`${words[0]} ${end.cause}`)
+    if (end.cause !== undefined && end.exit !== 0) output.warn(`the command ${words[0]} ${end.cause}`)
     return end.exit
   }
   return end.refusal.code === 'entity_deregistered' ? EXIT.notFound : EXIT.rejected

@@ -23,7 +23,7 @@ const integer =
 /** `rollcall dev`: runs a cluster on this machine until it is stopped. `npm run cluster` starts it in a checkout. */
 export const dev = (command: Command) => {
   command
-    .description('run a cluster with the MCP servers of a demo shop on this machine until it is stopped')
+    .description('run a cluster on this machine until stopped, with a demo shop or your own MCP servers')
     .option(
       '--import <file>',
       'list the servers of this file instead of the demo, as import reads it; repeatable',
@@ -36,12 +36,12 @@ export const dev = (command: Command) => {
     .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
     .option(
       '--agents <n>',
-      'list agent-1 to agent-N, without tools, instead of inventory, shipping and helpdesk',
+      'list agent-1 to agent-N, without tools, instead of the shop on the ports from 7001',
       integer(0, AGENTS_MAX),
     )
     .option(
       '--instances <n>',
-      'number of instances of demo/checkout (default: 3, or 0 without agents)',
+      'number of instances of demo/checkout, on the ports from 7201 (default: 3, or 0 without agents)',
       integer(0, AGENTS_MAX),
     )
     .option('--data <dir>', 'directory for stores, keys and logs', '.data/cluster')

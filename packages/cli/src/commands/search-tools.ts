@@ -46,8 +46,8 @@ const refusalAmong = async (
   try {
     const { reason, url } = await describeTool(context, String(refused.id), signal)
     if (typeof reason !== 'string') return []
-    const note = typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason
-    return context.token === undefined ? [note, 'calls need a token; set ROLLCALL_TOKEN or pass --token'] : [note]
+    if (typeof url === 'string') return [`${reason}. rollcall call goes to its own address, ${url}`]
+    return context.token === undefined ? [reason, 'calls need a token; set ROLLCALL_TOKEN or pass --token'] : [reason]
   } catch (error) {
     // The service may have gone since the search, whose results still hold.
     if (error instanceof RollcallError) return []
@@ -57,7 +57,7 @@ const refusalAmong = async (
 
 /** A table of these texts would be wider than a terminal. */
 const linesOf = ({ style }: Context, { id, signature, summary, callable, read_only }: JsonObject): string[] => [
-  `${style.bold(String(id))}  ${callable ? 'callable' : 'not callable'}${read_only ? ', read-only' : ''}`,
+  `${style.bold(String(id))}  ${callable ? 'callable' : 'not callable through a node'}${read_only ? ', read-only' : ''}`,
   `  ${signature}`,
   ...(summary ? [`  ${summary}`] : []),
 ]

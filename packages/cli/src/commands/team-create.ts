@@ -65,14 +65,14 @@ const claimName = async (context: Context, signer: Signer, name: string): Promis
 const print = (
   context: Context,
   { id, name, isNew }: { readonly id: DeveloperId; readonly name: string; readonly isNew: boolean },
-  { fromKey }: TeamKeyOptions,
+  { data, fromKey }: TeamKeyOptions,
 ): void => {
   context.result({
     json: { name, developer_id: id, created: isNew },
     quiet: [id],
     human: [isNew ? `created the team ${name}` : `the team ${name} exists`],
     notes: [
-      `give each person a token: rollcall team token ${name} --note WHO${fromKey ? ` --from-key ${fromKey}` : ''}`,
+      `give each person a token: rollcall team token ${name} --note WHO${data ? ` --data ${data}` : ''}${fromKey ? ` --from-key ${fromKey}` : ''}`,
     ],
   })
   if (fromKey !== undefined && isNew)

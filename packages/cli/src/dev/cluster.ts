@@ -10,6 +10,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
+import type { Imported } from '../import/import.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { Child } from './child.ts'
@@ -36,7 +37,7 @@ export interface ClusterOptions {
   /** The imported servers run, and are callable. */
   readonly start?: boolean
   /** File of a watcher, and the secrets that it refers to. */
-  readonly imported?: { readonly text: string; readonly variables: Readonly<Record<string, string>> } | undefined
+  readonly imported?: Pick<Imported, 'text' | 'variables' | 'added'> | undefined
 }
 
 const REDRAW_MS = 1_000
@@ -242,7 +243,7 @@ export class Cluster {
         "agents with Zynd's SDKs send a heartbeat every 30 s; start the cluster without --fast for them",
       )
     const agent = hasShop ? 'helpdesk' : 'agent-1'
-    if (agents > 0) this.#screen.print(`to remove or ban agents: npx rollcall ban ${agent} --data ${shellQuote(data)}`)
+    if (agents > 0) this.#screen.print(`to ban a server: npx rollcall ban ${agent} --data ${shellQuote(data)}`)
     if (editorToken !== undefined) {
       const variable = `ROLLCALL_TOKEN=$(cat ${shellQuote(tokenFileOf(data, 'editor'))})`
       this.#screen.print(`to call a tool: ${variable} npx rollcall call NAME TOOL --registry ${first?.url}`)
@@ -255,21 +256,22 @@ export class Cluster {
   async #watch(): Promise<void> {
     const names = this.#plans.map(({ name }) => name)
     const joiningUntil = Date.now() + JOINING_MS
-    const { agents, instances, hasShop } = this.#options
-    let announced = agents === 0
+    const { agents, instances, hasShop, imported } = this.#options
+    const servers = agents + (imported?.added.length ?? 0)
+    let announced = servers === 0
     let isJoining = true
     const logOf = (name: string): string | undefined => this.#agents.find((child) => child.name === name)?.logFile
-    const newFailures = this.#options.imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf)
+    const newFailures = imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf)
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
-      const areAgentsActive = areActiveEverywhere(reports, agents + instances, (hasShop ? agents : 0) + instances)
+      const areAgentsActive = areActiveEverywhere(reports, servers + instances, (hasShop ? agents : 0) + instances)
       isJoining &&= Date.now() < joiningUntil && !(areAgentsActive && haveConverged(reports))
       this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining }))
       for (const line of newFailures?.(reports) ?? []) this.#screen.print(line)
       if (!announced && areAgentsActive) {
         announced = true
-        this.#screen.print(`all ${agents} servers are listed on all ${names.length} nodes`)
+        this.#screen.print(`all ${servers} servers are listed on all ${names.length} nodes`)
       }
       await this.#pause(REDRAW_MS)
     }

@@ -1,4 +1,4 @@
-/** Finds the imported servers that do not work. The table shows them only as inactive, or even as active. */
+/** Finds the imported servers that do not work. The table shows no cause, and one whose login was refused as healthy. */
 import { causeOf } from '@rollcall/protocol'
 import { terminalLine } from '../output/terminal.ts'
 import type { NodeReport } from './view.ts'

@@ -11,7 +11,15 @@ export type NodeReport = {
   /** At most 100. */
   entities: ReadonlyMap<
     string,
-    { name: string; status: string; hasTools?: boolean; isHealthy?: boolean; isWatched?: boolean; failure?: string }
+    {
+      name: string
+      status: string
+      state?: string
+      hasTools?: boolean
+      isHealthy?: boolean
+      isWatched?: boolean
+      failure?: string
+    }
   >
   counts: Counts
   converged: boolean
@@ -56,6 +64,7 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
       {
         name: String(name),
         status: suspect === true ? 'suspect' : String(status),
+        state: String(state).replace('_', ' '),
         hasTools: Number(tools) > 0,
         isHealthy: state === 'healthy',
         isWatched: observed_by !== undefined,
@@ -105,23 +114,29 @@ export function tableLines(
 ): string[] {
   const names = new Map<string, string>()
   for (const report of reports) for (const [id, { name }] of report?.entities ?? []) names.set(id, name)
-  const rows = [...names]
-    .sort(([, a], [, b]) => a.localeCompare(b, undefined, { numeric: true }))
-    .map(([id, name]) => [name, shortId(id), ...reports.map((report) => cell(report, id))])
-  const total = Math.max(rows.length, ...reports.map((report) => sum(report?.counts)))
-  const table = [['service', 'instance', ...nodes], ...(total > Math.min(rows.length, rowsMax) ? cutRows() : rows)]
+  const ids = [...names].sort(([, a], [, b]) => a.localeCompare(b, undefined, { numeric: true })).map(([id]) => id)
+  const rowOf = (id: string): string[] => [
+    names.get(id) ?? '',
+    shortId(id),
+    ...reports.map((report) => cell(report, id)),
+  ]
+  const total = Math.max(ids.length, ...reports.map((report) => sum(report?.counts)))
+  const table = [
+    ['service', 'instance', ...nodes],
+    ...(total > Math.min(ids.length, rowsMax) ? cutRows() : ids.map(rowOf)),
+  ]
 
   function cutRows(): string[][] {
-    const isActive = (row: readonly string[]): boolean =>
-      row.slice(2).every((status) => status === 'active' || status === '?')
-    const shown = [...rows.filter((row) => !isActive(row)), ...rows.filter(isActive)].slice(0, rowsMax - 1)
-    const rest = reports.map((report, index) => {
+    const isActive = (id: string): boolean =>
+      reports.every((report) => report === undefined || report.entities.get(id)?.status === 'active')
+    const shown = [...ids.filter((id) => !isActive(id)), ...ids.filter(isActive)].slice(0, rowsMax - 1)
+    const rest = reports.map((report) => {
       if (report === undefined) return '?'
       const left = (status: keyof Counts): number =>
-        Math.max(0, report.counts[status] - shown.filter((row) => row[index + 2] === status).length)
+        Math.max(0, report.counts[status] - shown.filter((id) => report.entities.get(id)?.status === status).length)
       return `${left('active')} active${left('inactive') === 0 ? '' : `, ${left('inactive')} inactive`}`
     })
-    return [...shown, [`and ${total - shown.length} more`, '', ...rest]]
+    return [...shown.map(rowOf), [`and ${total - shown.length} more`, '', ...rest]]
   }
   const widths = table[0]?.map((_, column) => Math.max(...table.map((row) => row[column]?.length ?? 0))) ?? []
   const lines = table.map((row) =>
@@ -139,7 +154,8 @@ const shortId = (id: string): string => (id.length > 20 ? `${id.slice(0, 16)}…
 
 function cell(report: NodeReport | undefined, id: string): string {
   if (report === undefined) return '?'
-  return report.entities.get(id)?.status ?? '–'
+  const entity = report.entities.get(id)
+  return entity?.state ?? entity?.status ?? '–'
 }
 
 function convergenceLine(reports: readonly (NodeReport | undefined)[], isJoining: boolean): string {

@@ -149,9 +149,7 @@ export class Doctor {
     const entity = await this.#fetched(id)
     if (entity instanceof RollcallError) return ofError(entity)
     this.#entity = entity
-    return passed(
-      `${entity.name ?? id}, registered as ${entity.entity_type ?? 'agent'} with URL ${entity.entity_url ?? '-'}`,
-    )
+    return passed(`${entity.name ?? id} is registered${entity.entity_url ? ` with URL ${entity.entity_url}` : ''}`)
   }
 
   async #status(): Promise<Finding> {

@@ -26,7 +26,7 @@ interface Purpose extends Pick<ImportOptions, 'start'> {
   readonly devPorts?: readonly number[]
 }
 
-interface Imported {
+export interface Imported {
   readonly text: string
   readonly added: readonly string[]
   /** Services that were listed, and have gained their tools. */
