@@ -22,5 +22,5 @@ test('every example starts with its command and uses only existing options', () 
 test('help ends with examples', () =>
   atDesk(async (desk) => {
     const { stdout } = await desk.call(['info', '--help'])
-    assert.match(stdout, /\nExamples:\n {2}rollcall info\n {2}rollcall info weather --all-nodes\n/)
+    assert.match(stdout, /\nExamples:\n {2}rollcall info shop\/checkout\n {2}rollcall info weather --all-nodes\n/)
   }))

@@ -316,7 +316,7 @@ export const CLOSE_CODES = {
   malformed: { code: 4400, final: false, meaning: 'Too many malformed frames.' },
   signature_invalid: { code: 4401, final: false, meaning: 'Too many invalid signatures.' },
   entity_not_found: { code: 4404, final: false, meaning: 'No entity with this id is registered.' },
-  removed: { code: 4403, final: true, meaning: 'The operator removed or banned the entity or its developer.' },
+  removed: { code: 4403, final: true, meaning: 'The operator removed or banned the instance or its owner.' },
   idle: { code: 4408, final: false, meaning: 'No frame was received within the idle timeout.' },
   superseded: { code: 4409, final: true, meaning: 'A newer session of the same entity took over.' },
   deregistered: { code: 4410, final: true, meaning: 'The entity was deregistered by its owner.' },

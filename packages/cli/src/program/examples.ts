@@ -42,7 +42,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   import: ['rollcall import .vscode/mcp.json server.json', 'rollcall import ~/.cursor/mcp.json --start --out -'],
   search: [
-    'rollcall ls',
+    'rollcall search',
     'rollcall search forecast by city',
     'rollcall search --tools items in stock',
     'rollcall search --tag weather --status any',

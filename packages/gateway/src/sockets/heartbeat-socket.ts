@@ -17,7 +17,7 @@ export type BeatError = ErrorCode | 'stale_heartbeat' | 'superseded'
 export const REVOKED = {
   superseded: ['superseded', 'a newer session of this entity took over'],
   deregistered: ['entity_deregistered', 'the entity was deregistered by its owner'],
-  removed: ['removed', 'the operator removed the entity'],
+  removed: ['removed', 'the operator removed it'],
   revoked: ['secret_revoked', 'the secret of the service was rotated, or the service was removed'],
 } as const satisfies Record<RevocationReason, readonly [BeatError, string]>
 

@@ -44,9 +44,8 @@ export const serviceOfContainer = (container: JsonObject, environment: Environme
       isRunning ? `http://${hostOf(container, network)}:${port ?? portOf(container)}` : NO_ADDRESS,
   }
   const target = targetOfKeys(own, place, environment)
-  const ofHost = [ON_HOST, ...(own.network ? [`${PREFIX}network has no effect on the host's network`] : [])]
-  const service =
-    own.url === undefined && isOnHost(container) ? { ...target, warnings: [...target.warnings, ...ofHost] } : target
+  const warnings = own.url === undefined ? addressWarnings(container, own.network) : []
+  const service = { ...target, warnings: [...target.warnings, ...warnings] }
   if (isRunning) {
     const health = healthOf(container)
     if (health === 'unhealthy') return { ...service, down: 'the container is unhealthy' }
@@ -56,6 +55,16 @@ export const serviceOfContainer = (container: JsonObject, environment: Environme
   }
   const { entity_url: _, ...fields } = service.fields
   return { ...service, ...(own.url === undefined ? { fields } : {}), down: `the container is ${container.State}` }
+}
+
+const addressWarnings = (container: JsonObject, network: string | undefined): readonly string[] => {
+  if (isOnHost(container))
+    return [ON_HOST, ...(network ? [`${PREFIX}network has no effect on the host's network`] : [])]
+  if (container.State !== 'running') return []
+  const address = hostOf(container, network)
+  if (address.startsWith('[') || isNear(address)) return []
+  const names = Object.keys(objectIn(objectIn(container.NetworkSettings).Networks)).join(' or ')
+  return [`it shares no network with the watcher, so checks may fail; attach the watcher to ${names}`]
 }
 
 const portOf = (container: JsonObject): Json | undefined => {
