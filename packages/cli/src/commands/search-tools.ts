@@ -46,8 +46,8 @@ const refusalAmong = async (
   try {
     const { reason, url } = await describeTool(context, String(refused.id), signal)
     if (typeof reason !== 'string') return []
-    if (typeof url === 'string') return [`${reason}. rollcall call goes to its own address, ${url}`]
-    return context.token === undefined ? [reason, 'calls need a token; set ROLLCALL_TOKEN or pass --token'] : [reason]
+    if (reason.includes('missing token')) return [reason, 'set ROLLCALL_TOKEN or pass --token']
+    return [typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason]
   } catch (error) {
     // The service may have gone since the search, whose results still hold.
     if (error instanceof RollcallError) return []
