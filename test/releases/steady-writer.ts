@@ -6,6 +6,10 @@ import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 const PAUSE_MS = 150
 const IS_LATE = /issued_at differs by -/
 
+const unlessDeregistered = (error): void => {
+  if (error.code !== 'entity_deregistered') throw error
+}
+
 export class SteadyWriter {
   /** Summary of each agent that is registered. */
   readonly summaries = new Map<string, string>()
@@ -38,21 +42,28 @@ export class SteadyWriter {
       step: number,
       summary: string | undefined,
       send: (client: RollcallClient) => Promise<unknown>,
+      repeat = send,
     ) => {
       const first = (number + step) % this.#urls.length
       const registries = [...this.#urls.slice(first), ...this.#urls.slice(0, first)]
       const client = new RollcallClient({ registries, signer })
       // On a busy machine, a signature can outlive the short clock skew of the test before a node sees it.
-      await send(client).catch((error) => (IS_LATE.test(error.message) ? send(client) : Promise.reject(error)))
+      // An earlier node may have applied the write and answered too late, which `repeat` must allow for.
+      await send(client).catch((error) => (IS_LATE.test(error.message) ? repeat(client) : Promise.reject(error)))
       this.acknowledged++
       if (summary === undefined) this.summaries.delete(id)
       else this.summaries.set(id, summary)
       await pause(PAUSE_MS)
     }
-    await write(0, 'first', (client) =>
-      client.register({ name, entity_url: 'http://127.0.0.1:5000', summary: 'first' }),
+    const fields = { name, entity_url: 'http://127.0.0.1:5000', summary: 'first' }
+    await write(
+      0,
+      'first',
+      (client) => client.register(fields),
+      (client) => client.ensure(fields),
     )
     if (number % 4 > 0) await write(1, 'second', (client) => client.update(id, { summary: 'second' }))
-    if (number % 4 > 2) await write(2, undefined, (client) => client.deregister(id))
+    const deregister = (client: RollcallClient) => client.deregister(id)
+    if (number % 4 > 2) await write(2, undefined, deregister, (client) => deregister(client).catch(unlessDeregistered))
   }
 }
