@@ -15,8 +15,8 @@ import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 
 const KILL_EVERY_MS = 1_500
-/** An agent that dies while its node restarts is suspect only after 45 s. */
-const PATIENCE_MS = 100_000
+/** An agent that dies while its node restarts is suspect only after 45 s, and each further restart renews that wait. */
+const PATIENCE_MS = 340_000
 /** Time in which a node that does not know of a delivery would repeat it. */
 const REPEATS_MS = 10_000
 const NONE = { is: 'at most', value: 0 } as const
