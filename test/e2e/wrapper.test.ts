@@ -1,7 +1,9 @@
 /** `rollcall run -- COMMAND` with real signals and a real terminal. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { atBuiltDesk, type Desk, Running } from '../../packages/cli/test/command.ts'
@@ -154,6 +156,25 @@ test('at a terminal the command reads its input, and gets Ctrl-C once, after the
       [code, stdout.match(/\[heartbeat\] stopped|got INT|"status":"\w+"/g)],
       [6, ['[heartbeat] stopped', 'got INT', '"status":"inactive"']],
     )
+  }))
+
+test('a command that listens late is shown as starting, and nothing as stopped', () =>
+  atBuiltDesk(async (desk) => {
+    let status = 503
+    const server = createServer((_, response) => response.writeHead(status).end()).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    try {
+      const check = ['--check', `http://127.0.0.1:${server.address().port}`]
+      const running = desk.start([...runArgs('late'), ...check, '--', 'sh', '-c', trapping([])])
+      await running.printed(/^starting; waiting until the endpoint answers: \S+ answered 503$/m)
+      status = 200
+      await running.printed(/is active/)
+      assert.doesNotMatch(running.stderr, /stopped/)
+      running.kill('SIGTERM')
+      assert.match((await running.ended).stderr, /\[heartbeat\] stopped/)
+    } finally {
+      server.close()
+    }
   }))
 
 test('with --foreground the command can open its terminal', () =>

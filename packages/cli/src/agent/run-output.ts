@@ -38,6 +38,7 @@ export class RunOutput implements SelfListener {
   /** Refusals since the last accepted heartbeat. Each is printed once. */
   readonly #refusals = new Set<string>()
   #isAdmitted = false
+  #wasActive = false
 
   constructor(context: Context, entity: Entity) {
     this.#context = context
@@ -60,7 +61,7 @@ export class RunOutput implements SelfListener {
     const { id } = this.#entity
     if (kind === 'problem') this.warn(detail)
     else if (kind === 'up') this.log('the endpoint answers')
-    else if (kind === 'down') this.log(`no heartbeats until the endpoint answers: ${detail}`)
+    else if (kind === 'down') this.log(`${this.#waiting()} until the endpoint answers: ${detail}`)
     else if (!this.#isAdmitted) this.log(`${kind} ${name} as ${id}`)
     else this.log(kind === 'updated' ? `updated ${name} with what the endpoint says` : `${kind} ${name} as ${id} again`)
   }
@@ -92,9 +93,17 @@ export class RunOutput implements SelfListener {
     this.#context.printError(`rollcall: ${reason}: ${meaning}${remedy} (close code ${code})`)
   }
 
+  /** The first check of a wrapped command usually comes before it listens. */
+  #waiting(): string {
+    return this.#entity.hasChild && !this.#wasActive ? 'starting; waiting' : 'no heartbeats'
+  }
+
   #print(event: SessionEvent): void {
+    if (event.kind === 'acked' && event.status === 'active') this.#wasActive = true
     if (this.#context.json) return this.#context.jsonLine(event)
     if (event.kind === 'acked') this.#refusals.clear()
+    // A session that only told of the start ends at once.
+    if (event.kind === 'stopped' && event.error === undefined && !this.#wasActive) return
     if (event.kind === 'error' && this.#refusals.size === this.#refusals.add(event.code).size) return
     const line = describeEvent(event)
     if (line !== undefined) this.log(line)
