@@ -147,7 +147,7 @@ test("somebody else's active entity is healthy", () =>
       const { code, results } = await runDoctor(desk, id, '--key', path)
       assert.deepEqual([code, results], [0, { dns: 'skipped', tls: 'skipped', beat: 'skipped', key: 'skipped' }])
       const { stdout } = await desk.run(['doctor', id, '--key', path])
-      assert.match(stdout, /^the entity is healthy \(4 skipped\)$/m)
+      assert.match(stdout, /^the instance is healthy \(4 skipped\)$/m)
       assert.doesNotMatch(stdout, /regist(?:er|ration)\b/)
       await desk.run(['keys', 'new', '--key', desk.path('other.json')])
     }
@@ -243,7 +243,7 @@ test('a server that is not a registry is reported, and checks of an entity are s
     const alone = await runDoctor(desk, '--registry', cluster.node(0).url)
     const { cluster: _checked, ...ofEntity } = above('hello')
     assert.deepEqual([alone.code, alone.results], [0, { ...ofEntity, dns: 'skipped', tls: 'skipped' }])
-    assert.match(alone.of('hello').cause ?? '', /no entity to check/)
+    assert.match(alone.of('hello').cause ?? '', /no instance to check/)
   }))
 
 test('a person reads one line a rung, and the remedy under the one that fails', () =>

@@ -57,7 +57,7 @@ test('where one entity is needed, an ambiguous name exits with 2 and lists the e
     assert.equal(JSON.parse((await desk.run(['info', 'twins', '--json'])).stdout).instances_total, 2)
     const asText = await desk.run(['info', 'twins', '--all-nodes'])
     assert.equal(asText.code, 2)
-    assert.match(asText.stderr, /^rollcall: ambiguous: 2 entities match twins: pass the id, or more of it\.$/m)
+    assert.match(asText.stderr, /^rollcall: ambiguous: 2 instances match twins: pass the id, or more of it\.$/m)
     for (const id of ids) assert.match(asText.stderr, new RegExp(`^ {2}${id} {2}inactive {2}twins {2}http:`, 'im'))
     const { error, candidates } = JSON.parse((await desk.run(['info', 'twins', '--all-nodes', '--json'])).stderr)
     assert.equal(error, 'ambiguous')
@@ -68,7 +68,22 @@ test('an unknown name exits with 3 and suggests a search', () =>
   atCluster(async (desk) => {
     const { code, stderr } = await desk.run(['info', 'beefcafe'])
     assert.equal(code, 3)
-    assert.match(stderr, /^rollcall: entity_not_found: no entity .* beefcafe; .* `rollcall search beefcafe /m)
+    assert.match(stderr, /^rollcall: entity_not_found: nothing has .* beefcafe; .* `rollcall search beefcafe /m)
+  }))
+
+test('a mistyped name exits with 3 and suggests the right one', () =>
+  atCluster(async (desk) => {
+    await register(desk, 'inventory', 'inventory.json')
+    await register(desk, 'order-audit', 'audit.json')
+    for (const [command, typed, meant] of [
+      ['call', 'inventry', 'inventory'],
+      ['info', 'order-audti', 'order-audit'],
+      ['tools', 'inventor', 'inventory'],
+    ]) {
+      const { code, stderr } = await desk.run([command, typed])
+      assert.equal(code, 3)
+      assert.match(stderr, new RegExp(`^rollcall: entity_not_found: .* ${typed}; did you mean "${meant}"\\?$`, 'm'))
+    }
   }))
 
 test('without an entity, commands use the agent or service of the current key', () =>

@@ -40,7 +40,7 @@ export const exposedUrl = async (
     return undefined
   }
   if (options.url !== undefined || options.stdio)
-    throw new UsageError('an exposed entity gets its URL from the relay: omit --url and --stdio, or --expose.')
+    throw new UsageError('an exposed instance gets its URL from the relay: omit --url and --stdio, or --expose.')
   if (options.allow?.flatMap(words).length === 0)
     throw new UsageError('--allow is empty: name a team, callers or anyone.')
   const { parseExposed } = await import('@rollcall/client/node')

@@ -29,7 +29,7 @@ export const doctor = (command: Command) => {
     const id = text === undefined ? own : await findIfAnswered(context, text)
     const noEntity =
       text === undefined
-        ? `no entity to check: pass its id or create a key (no key file at ${context.keyPath})`
+        ? `no instance to check: pass its name or create a key (no key file at ${context.keyPath})`
         : `the node could not look up ${text}; its complete id needs no lookup`
     const target = { registry, id, noEntity, key, keyPath: context.keyPath, takeOver: options.takeOver === true }
     // Imported on demand: other commands start faster without sockets.
@@ -50,7 +50,7 @@ export const doctor = (command: Command) => {
     })
     if (saidGoodbye)
       context.note(
-        'the entity is inactive again after the test heartbeat: start your agent or rollcall run to keep it active',
+        'the instance is inactive again after the test heartbeat: start your agent or rollcall run to keep it active',
       )
     return first?.result === 'fail' ? first.exit : EXIT.ok
   }
@@ -111,7 +111,7 @@ const summary = (
 ): string => {
   const rest = skipped === 0 ? '' : ` (${skipped} skipped)`
   if (first !== undefined) return style.red(`failed at ${shown(first)}${rest}`)
-  return style.green(`${isHealthy ? 'the entity is healthy' : 'no problems found'}${rest}`)
+  return style.green(`${isHealthy ? 'the instance is healthy' : 'no problems found'}${rest}`)
 }
 
 const resultJson = (check: CheckResult) => {

@@ -40,7 +40,7 @@ export const info = (command: Command) => {
 }
 
 const here = async (context: Context, id: EntityId, client: RollcallClient, signal: AbortSignal): Promise<Answer> => {
-  const entity = await context.progress('fetching the entity', getAnywhere(client, id, signal))
+  const entity = await context.progress('fetching the instance', getAnywhere(client, id, signal))
   return {
     exit: EXIT.ok,
     json: entity,

@@ -102,7 +102,9 @@ const checkOptions = (words: readonly string[], options: Options): void => {
     Object.entries(options).find(([name, value]) => !OWN_OPTIONS.includes(name) && !(name === 'detect' && value)) ?? []
   if (other === undefined) return
   const flag = `--${other.replace(/^detect$/, 'no-detect').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
-  throw new UsageError(`${flag} describes one entity; with --${source}, the file, labels or annotations describe each.`)
+  throw new UsageError(
+    `${flag} describes one instance; with --${source}, the file, labels or annotations describe each.`,
+  )
 }
 
 /** Also fails early if the engine cannot be used: that is mostly a missing mount or group. */

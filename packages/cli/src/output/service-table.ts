@@ -33,5 +33,5 @@ export const serviceTable = (context: Context, services: readonly Service[]): re
 
 export const listNotes = ({ services, total, states }: ServicePage): readonly string[] => [
   ...(total > services.length ? [`showing ${services.length} of ${total}; use --limit to see more`] : []),
-  ...(states?.idle ? [`${states.idle} more stopped over a day ago; --status any shows their entities`] : []),
+  ...(states?.idle ? [`${states.idle} more stopped over a day ago; --status any shows their instances`] : []),
 ]

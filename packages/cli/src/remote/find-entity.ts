@@ -7,9 +7,11 @@ import {
   foldText,
   isJsonObject,
   type JsonObject,
+  nearestName,
   parseEntityId,
   parseFqan,
   parseSubject,
+  quoteText,
   type Subject,
 } from '@rollcall/protocol'
 import { teamInUse } from '../credentials/developer.ts'
@@ -46,13 +48,30 @@ export const findEntity = async (context: Context, text: string | undefined): Pr
   const [first, second] = found
   const only = second === undefined ? parseEntityId(String(first?.entity_id)) : undefined
   if (only !== undefined) return only
-  if (found.length > 0) throw ambiguous(`${found.length} entities match ${text}: pass the id, or more of it`, found)
+  if (found.length > 0) throw ambiguous(`${found.length} instances match ${text}: pass the id, or more of it`, found)
   const words = text.startsWith('zns:') ? '' : ` ${text}`
+  const meant = words === '' ? undefined : await meantName(client, text)
+  const advice =
+    meant === undefined
+      ? `it may have been deregistered or removed. Find others with \`rollcall search${words} --status any\`; add --links for linked clusters, whose instances need the complete id`
+      : `did you mean ${quoteText(meant)}?`
   throw new CommandError({
     code: 'entity_not_found',
     exit: EXIT.notFound,
-    message: `no entity has the name or id ${text}; it may have been deregistered or removed. Find others with \`rollcall search${words} --status any\`; add --links for linked registries, whose entities need the complete id`,
+    message: `nothing has the name or id ${text}; ${advice}`,
   })
+}
+
+/** A search corrects typing errors, so its hits have the candidates. */
+const meantName = async (client: RollcallClient, text: string): Promise<string | undefined> => {
+  try {
+    const { results } = await client.search({ query: text, status: 'any', limit: NAMES_MAX })
+    const names = results.map(({ name }) => name ?? '')
+    return nearestName(text, names)
+  } catch (error) {
+    if (error instanceof RollcallError) return undefined
+    throw error
+  }
 }
 
 /** Like `findEntity`, but also accepts the complete id of a developer or a node. */
