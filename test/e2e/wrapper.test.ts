@@ -158,7 +158,7 @@ test('at a terminal the command reads its input, and gets Ctrl-C once, after the
     )
   }))
 
-test('a command that listens late is shown as starting, and nothing as stopped', () =>
+test('a command whose first check fails is shown as starting, and nothing as stopped', () =>
   atBuiltDesk(async (desk) => {
     let status = 503
     const server = createServer((_, response) => response.writeHead(status).end()).listen(0, '127.0.0.1')

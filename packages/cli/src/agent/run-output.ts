@@ -39,6 +39,7 @@ export class RunOutput implements SelfListener {
   readonly #refusals = new Set<string>()
   #isAdmitted = false
   #wasActive = false
+  #hasAnswered = false
 
   constructor(context: Context, entity: Entity) {
     this.#context = context
@@ -59,6 +60,7 @@ export class RunOutput implements SelfListener {
 
   readonly onEvent = ({ kind, name, detail = '' }: WatcherEvent): void => {
     const { id } = this.#entity
+    this.#hasAnswered ||= kind === 'up'
     if (kind === 'problem') this.warn(detail)
     else if (kind === 'up') this.log('the endpoint answers')
     else if (kind === 'down') this.log(`${this.#waiting()} until the endpoint answers: ${detail}`)
@@ -95,14 +97,14 @@ export class RunOutput implements SelfListener {
 
   /** The first check of a wrapped command usually comes before it listens. */
   #waiting(): string {
-    return this.#entity.hasChild && !this.#wasActive ? 'starting; waiting' : 'no heartbeats'
+    return this.#entity.hasChild && !this.#hasAnswered && !this.#wasActive ? 'starting; waiting' : 'no heartbeats'
   }
 
   #print(event: SessionEvent): void {
     if (event.kind === 'acked' && event.status === 'active') this.#wasActive = true
     if (this.#context.json) return this.#context.jsonLine(event)
     if (event.kind === 'acked') this.#refusals.clear()
-    // A session that only told of the start ends at once.
+    // Heartbeats that never began do not stop. A session also opens and ends just to report a failed first check.
     if (event.kind === 'stopped' && event.error === undefined && !this.#wasActive) return
     if (event.kind === 'error' && this.#refusals.size === this.#refusals.add(event.code).size) return
     const line = describeEvent(event)
