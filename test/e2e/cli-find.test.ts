@@ -82,7 +82,10 @@ test('a mistyped name exits with 3 and suggests the right one', () =>
     ]) {
       const { code, stderr } = await desk.run([command, typed])
       assert.equal(code, 3)
-      assert.match(stderr, new RegExp(`^rollcall: entity_not_found: .* ${typed}; did you mean "${meant}"\\?$`, 'm'))
+      assert.match(
+        stderr,
+        new RegExp(`^rollcall: entity_not_found: .* ${typed}; did you mean "${meant}"\\? If not`, 'm'),
+      )
     }
   }))
 

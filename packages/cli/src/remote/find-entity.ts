@@ -32,6 +32,8 @@ const PREFIX = /^(?:zns:(?:svc:)?)?[0-9a-f]{4,32}$/
 const NAMES_MAX = 100
 /** Candidates to list if several entities match. */
 const CANDIDATES_MAX = 10
+/** Limits of the search for a name that was mistyped. */
+const HINT = { hits: 50, timeoutMs: 2_000 } as const
 
 /**
  * Returns the id of the entity that `text` names, or that of the current key if `text` is undefined. A complete id needs
@@ -50,26 +52,25 @@ export const findEntity = async (context: Context, text: string | undefined): Pr
   if (only !== undefined) return only
   if (found.length > 0) throw ambiguous(`${found.length} instances match ${text}: pass the id, or more of it`, found)
   const words = text.startsWith('zns:') ? '' : ` ${text}`
-  const meant = words === '' ? undefined : await meantName(client, text)
-  const advice =
-    meant === undefined
-      ? `it may have been deregistered or removed. Find others with \`rollcall search${words} --status any\`; add --links for linked clusters, whose instances need the complete id`
-      : `did you mean ${quoteText(meant)}?`
+  // Ids have a colon. So have those of tools, which `call` divides only after this error.
+  const meant = text.includes(':') ? undefined : await nameMeantBy(client, text)
+  const hint = meant === undefined ? '' : `did you mean ${quoteText(meant)}? If not, `
   throw new CommandError({
     code: 'entity_not_found',
     exit: EXIT.notFound,
-    message: `nothing has the name or id ${text}; ${advice}`,
+    message: `nothing has the name or id ${text}; ${hint}it may have been deregistered or removed. Find others with \`rollcall search${words} --status any\`; add --links for linked clusters, whose instances need the complete id`,
   })
 }
 
-/** A search corrects typing errors, so its hits have the candidates. */
-const meantName = async (client: RollcallClient, text: string): Promise<string | undefined> => {
+/** Returns the nearest name among the hits of a search, which corrects typing errors. A failed search only costs the hint. */
+const nameMeantBy = async (client: RollcallClient, text: string): Promise<string | undefined> => {
+  const signal = AbortSignal.timeout(HINT.timeoutMs)
   try {
-    const { results } = await client.search({ query: text, status: 'any', limit: NAMES_MAX })
+    const { results } = await client.search({ query: text, status: 'any', limit: HINT.hits }, { signal })
     const names = results.map(({ name }) => name ?? '')
     return nearestName(text, names)
   } catch (error) {
-    if (error instanceof RollcallError) return undefined
+    if (error instanceof RollcallError || signal.aborted) return undefined
     throw error
   }
 }
