@@ -134,7 +134,7 @@ test('a wrong key is reported', () =>
     await desk.run(['keys', 'new', '--key', other])
     const { code, results, of } = await runDoctor(desk, id, '--key', other)
     assert.deepEqual([code, results.hello, results.beat, results.key], [1, undefined, 'skipped', 'fail'])
-    assert.match(of('beat').cause ?? '', /other\.json is not the key of this entity/)
+    assert.match(of('beat').cause ?? '', /other\.json is not the key of this instance/)
     assert.match(of('key').cause ?? '', /holds ed25519:\S+, the record has ed25519:/)
     assert.match(of('key').remedy ?? '', /--key/)
     assert.match(of('status').cause ?? '', /^inactive, no heartbeat yet$/)

@@ -45,5 +45,5 @@ export const createKey = async (context: Context, options: ProfileOptions, file 
     throw new Error(`cannot create the key file ${path}: ${cause.message}`, { cause })
   })
   // Also with --quiet and --json: after a mistyped path, this line is the only sign of a second identity.
-  if (written.ok) context.printError(`created a new key in ${path}; keep this file, it is the identity of the entity`)
+  if (written.ok) context.printError(`created a new key in ${path}; keep this file, it is the identity of the instance`)
 }

@@ -128,11 +128,11 @@ export class Doctor {
     if (key === undefined) return skipped(`no signing key at ${keyPath}`)
     const type = entityTypeOf(id)
     // The node would keep a heartbeat with a wrong signature as the last rejected one of the entity.
-    if (entityIdOf(type, key.publicKey) !== id) return skipped(`${keyPath} is not the key of this entity`)
+    if (entityIdOf(type, key.publicKey) !== id) return skipped(`${keyPath} is not the key of this instance`)
     const before = await this.#fetched(id)
     if (!takeOver && !(before instanceof RollcallError) && before.status === 'active') {
       return skipped(
-        'the entity is active: a heartbeat from here would replace its running session (force with --take-over)',
+        'the instance is active: a heartbeat from here would replace its running session (force with --take-over)',
       )
     }
     // After a valid heartbeat, nodes no longer show why they rejected those of the agent.

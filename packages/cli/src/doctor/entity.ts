@@ -116,9 +116,10 @@ export const checkKey = (entity: Entity, publicKey: Uint8Array, path: string): F
   const held = formatKey(publicKey)
   if (entity.public_key === held) return passed('the key matches the record')
   if (entity.observed_by) return notApplicable(`the watcher ${entity.observed_by} has the key of this entry`)
-  if (entity.status === 'active') return notApplicable(`${path} is another key, and the entity is active with its own`)
+  if (entity.status === 'active')
+    return notApplicable(`${path} is another key, and the instance is active with its own`)
   const remedy =
-    'If the entity is yours, use its key file: --key FILE or ROLLCALL_KEY. If it is not, only its owner can start it.'
+    'If the instance is yours, use its key file: --key FILE or ROLLCALL_KEY. If it is not, only its owner can start it.'
   return failed(
     `key mismatch: ${path} holds ${held}, the record has ${entity.public_key ?? 'none'}`,
     remedy,

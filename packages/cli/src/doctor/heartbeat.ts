@@ -15,7 +15,7 @@ export const checkBeat = async (session: Session, entity: SessionEntity, nowMs: 
   const sentMs = performance.now()
   const reply = await session.beat(entity, Math.floor(nowMs()))
   if (reply.kind !== 'ack') return rejection('the heartbeat', reply)
-  return passed(`acknowledged in ${Math.round(performance.now() - sentMs)} ms, the entity is ${reply.status}`)
+  return passed(`acknowledged in ${Math.round(performance.now() - sentMs)} ms, the instance is ${reply.status}`)
 }
 
 const rejection = (what: string, reply: Reply): Finding => {
@@ -33,7 +33,7 @@ const rejection = (what: string, reply: Reply): Finding => {
 const REMEDIES: Readonly<Partial<Record<ClientErrorCode, string>>> = {
   entity_not_found: 'Register it: rollcall register --name NAME --url URL.',
   entity_deregistered: 'Register it again if needed: rollcall register --name NAME --url URL.',
-  signature_invalid: 'Sign with the key of the entity: --key FILE or ROLLCALL_KEY.',
+  signature_invalid: 'Sign with the key of the instance: --key FILE or ROLLCALL_KEY.',
   clock_skew: 'Synchronize the clock of this machine with NTP.',
 }
 
