@@ -66,6 +66,8 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         await client.close()
         const found = await desk.call(['search', '--tools', 'echo', '--registry', new URL(servers.all.url).origin])
         assert.match(found.stderr, /set ROLLCALL_TOKEN/)
+        const refused = await desk.call(['call', 'files', 'about', '--registry', new URL(servers.all.url).origin])
+        assert.match(refused.stderr, /needs one\. Send a valid token; .*ROLLCALL_TOKEN_FILE/)
         await dev.printed(/missing does not work: .*no such program.*watcher\.log/, 60_000)
       } finally {
         // The node is paused, as for a try of the failure detection.

@@ -26,7 +26,8 @@ export const ERRORS = {
     exit: 4,
     retryable: false,
     meaning: 'The request has no signature and no valid token.',
-    remedy: 'Send a valid token; commands read --token and ROLLCALL_TOKEN. Writes also need a signature.',
+    remedy:
+      'Send a valid token; commands read --token, ROLLCALL_TOKEN and ROLLCALL_TOKEN_FILE. Writes through the API also need a signature.',
   },
   forbidden: {
     http: 403,

@@ -30,10 +30,11 @@ export const callThroughNode = async (
   signal.throwIfAborted()
   const { code, details } = result
   const schema = details?.input_schema === undefined ? '' : ` The schema: ${JSON.stringify(details.input_schema)}`
+  const remedy = code === 'unauthenticated' ? `. ${ERRORS[code].remedy}` : ''
   throw new CommandError({
     code,
     exit: ERRORS[code].exit,
-    message: result.message + schema,
+    message: result.message + schema + remedy,
     ...(details && { details: details as JsonObject }),
   })
 }
