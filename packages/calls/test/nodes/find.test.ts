@@ -56,6 +56,8 @@ test('the command shows what find_tools returns, and refuses the filters of enti
     )
     assert.match((await run('sharpen cheap ice skates')).stderr, /No tool/)
     assert.match((await run('--tag', 'eu')).stderr, /cannot be used with/)
+    const mistyped = await desk.call(['search', '--tool', 'repeat', '--registry', b.url, '--token', support])
+    assert.match(mistyped.stderr, /--tools searches tools by words/)
   }))
 
 test('get_agent finds a name that a search showed, with its tools', async () => {

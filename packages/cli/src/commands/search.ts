@@ -37,6 +37,7 @@ const LIMIT = 20
 const LISTED_MAX = 1_000
 const TOOL_CHARS_MAX = 64
 const TOOL_OPTIONS: readonly string[] = ['service', 'limit']
+const ONE_TOOL = '--tool takes the whole name of a tool; --tools searches tools by words'
 const STATUSES: readonly string[] = ['active', 'inactive', 'any']
 
 /** `rollcall search`: finds entities by words and filters. Lists them if no words are given. */
@@ -177,6 +178,7 @@ const here = async (
   const isName = hits.length === 0 && implied === true && words !== '' && isUnfiltered(filters)
   // A search finds only what runs, and whoever types the name of a service wants to see that it is down.
   const named = isName ? await client.service(words, { limit: 1 }, { signal }).catch(unlessRefused) : undefined
+  const typo = hits.length === 0 && query.tool !== undefined ? [ONE_TOOL] : []
   if (context.quiet && !complete)
     context.warn('the results are incomplete: a link did not answer, or the node is still indexing tools')
   return {
@@ -190,14 +192,14 @@ const here = async (
     },
     quiet: hits.map(({ entity_id }) => entity_id),
     human: named ? serviceTable(context, [named]) : hits.length === 0 ? ['no results'] : hitTable(context, hits),
-    notes: named ? [] : [...hitNotes(hits.length, last), ...(query.federated ? linkNotes(links, hits) : [])],
+    notes: named ? [] : [...hitNotes(hits.length, last), ...typo, ...(query.federated ? linkNotes(links, hits) : [])],
   }
 }
 
 const hitNotes = (shown: number, page: SearchPage | undefined): readonly string[] => {
   const { total_found: total = 0, inactive_found: inactive = 0, complete = true } = page ?? {}
   const isDueToLinks = page?.links !== undefined && page.links.late.length + page.links.failed.length > 0
-  const [match, them] = inactive === 1 ? ['agent matches', 'it'] : ['agents match', 'them']
+  const [match, them] = inactive === 1 ? ['instance matches', 'it'] : ['instances match', 'them']
   return [
     ...(page?.weak && shown > 0 ? ['nothing fits well; these are only the nearest'] : []),
     ...(inactive === 0 ? [] : [`${inactive} inactive ${match}; --status any shows ${them}`]),
