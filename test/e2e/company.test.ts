@@ -68,7 +68,7 @@ test('the guide leads from an open cluster to a private one with two teams and a
   assert.equal(await statusWith(readFileSync(join(machine.folder, 'traefik.token'), 'utf8')), 200)
   assert.match(
     await guide.follow('See who'),
-    /Z {2}laptop-7 \(token \w{12}\) muted payments\/checkout for 2 h: database upgrade, from 127\.0\.0\.1 at node-a$/m,
+    /Z {2}laptop-7 \(token \w{12}\) muted payments\/billing for 2 h: database upgrade, from 127\.0\.0\.1 at node-a$/m,
   )
   await guide.follow('A secret leaks')
   assert.match(await guide.follow('A token is lost'), /support +\S+ +\S+ +watcher-east-2/)

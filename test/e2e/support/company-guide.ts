@@ -47,7 +47,7 @@ export class CompanyGuide {
     await until(90_000, 'two replicas each', async () => {
       // The cluster of the container test has more services than one page shows.
       const listed = await this.#run(`${SECTIONS[2].blocks.at(-1).code.trim()} --limit 100`)
-      for (const name of ['payments/checkout', 'support/tickets'])
+      for (const name of ['payments/billing', 'support/tickets'])
         assert.match(listed, new RegExp(`^${name} +(?:healthy|not checked) +.*2`, 'm'))
       return true
     })
