@@ -10,7 +10,7 @@ import { after, test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { atDesk } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
-import { freePortRange } from './support/free-port-range.ts'
+import { freePortRange } from './support/free-port.ts'
 import { ROLLCALL } from './support/node-process.ts'
 import { until } from './support/wait.ts'
 

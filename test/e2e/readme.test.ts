@@ -7,7 +7,7 @@ import type { Service } from '@rollcall/client'
 import type { Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { newServer, serve } from '../clients/support/mcp-servers.ts'
-import { freePortRange } from './support/free-port-range.ts'
+import { freePortRange } from './support/free-port.ts'
 import { Machine } from './support/guide.ts'
 import { stretched, until } from './support/wait.ts'
 

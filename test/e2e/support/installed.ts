@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { Running } from '../../../packages/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
 import { canIsolate } from '../../clients/support/isolated.ts'
-import { freePortRange } from './free-port-range.ts'
+import { freePortRange } from './free-port.ts'
 import { followTutorial } from './tutorial.ts'
 import { stretched, until } from './wait.ts'
 
