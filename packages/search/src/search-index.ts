@@ -25,7 +25,7 @@ import { EXAMPLES } from './storage/sample.ts'
 import type { SavedDocuments, SavedPart, SavedTerms } from './storage/saved.ts'
 import type { Shard } from './storage/shard.ts'
 import type { OnTerm } from './storage/term-table.ts'
-import { type CharBudget, matchedWords, newCharBudget } from './text/highlight.ts'
+import { Highlighter } from './text/highlight.ts'
 import { fqanTerm } from './text/terms.ts'
 import type { MatchedTool } from './tools/reading.ts'
 import type { IndexedList } from './tools/tool-index.ts'
@@ -52,12 +52,10 @@ interface Found {
 interface Shown {
   readonly groups: ServiceGroups | undefined
   readonly newestMs: number
-  readonly terms: ReadonlySet<string>
   readonly plan: Plan
   /** Instances share their matched tools. */
   readonly tools: Map<IndexedList, readonly MatchedTool[]>
-  /** For the matched words of all hits. */
-  readonly budget: CharBudget
+  readonly highlighter: Highlighter
   readonly comparison: Comparison | undefined
 }
 
@@ -315,7 +313,7 @@ export class SearchIndex {
 
     const end = offset + limit
     const newestMs = this.#collection.newestMs()
-    const terms = new Set(plan.words?.map(({ term }) => term))
+    const highlighter = new Highlighter(new Set(plan.words?.map(({ term }) => term)))
     // Read now: documents may change before a caller asks for a cursor.
     const places = all.slice(0, end).map((one) => ({ id: idOf(one), score: one.score, second: one.second }))
     const cursorAfter = (count: number): string =>
@@ -324,7 +322,7 @@ export class SearchIndex {
         after: places.slice(front.length, count).at(-1) ?? cursor.after,
         shown: [...shown, ...places.slice(0, Math.min(count, front.length)).map(({ id }) => markOf(id))],
       })
-    const page = { groups, newestMs, terms, plan, tools: new Map(), budget: newCharBudget(), comparison }
+    const page = { groups, newestMs, plan, tools: new Map(), highlighter, comparison }
     const hits = all.slice(offset, end).map((one, i) => this.#hit(one, page, () => cursorAfter(offset + i + 1)))
     if (all.length <= end || hits.length === 0) return { hits, totalFound: ranking.found }
     return { hits, totalFound: ranking.found, nextCursor: cursorAfter(end) }
@@ -332,7 +330,7 @@ export class SearchIndex {
 
   #hit(
     { document: number, score }: Candidate,
-    { groups, newestMs, terms, plan, tools, budget, comparison }: Shown,
+    { groups, newestMs, plan, tools, highlighter, comparison }: Shown,
     cursor: SearchHit['cursor'],
   ): SearchHit {
     const { shard, slot } = this.#collection.location(number)
@@ -346,7 +344,7 @@ export class SearchIndex {
       cursor,
       id: document.id,
       instances: document.serviceId && groups?.instancesOf(document.serviceId),
-      matched: () => (terms.size === 0 ? [] : matchedWords(document, terms, budget)),
+      matched: () => highlighter.matchedWords(document),
       matchedTools: () => {
         if (list === undefined) return []
         const matched = tools.get(list) ?? this.#collection.tools.matched(list, plan)

@@ -2,13 +2,15 @@ import type { FilterBits } from '@rollcall/protocol'
 import library from '#bloom-filters'
 import { hashing } from './hashing.ts'
 
+const LibraryFilter = library.default
+
 /** Capacity relative to the expected terms. Leaves room for terms added before the next rebuild. */
 const HEAD_ROOM = 1.25
 const CAPACITY_MIN = 1024
 
 /** Set of terms with false positives but no false negatives (F2; Bloom 1970). Terms cannot be removed, so filters are rebuilt. */
 export class BloomFilter {
-  readonly #filter: InstanceType<typeof library.BloomFilter>
+  readonly #filter: InstanceType<typeof LibraryFilter>
   /** Maximum terms for the false positive rate. */
   readonly capacity: number
   #size = 0
@@ -19,7 +21,7 @@ export class BloomFilter {
       throw new RangeError(`the false positive rate must lie between 0 and 1, but is ${falsePositiveRate}`)
     }
     this.capacity = Math.max(CAPACITY_MIN, Math.ceil(expectedTerms * HEAD_ROOM))
-    this.#filter = library.BloomFilter.create(this.capacity, falsePositiveRate)
+    this.#filter = LibraryFilter.create(this.capacity, falsePositiveRate)
     this.#filter._hashing = hashing
   }
 
@@ -62,7 +64,7 @@ export class BloomFilter {
 
 /** Returns `mayContain` of the filter with these bits. It sees later changes of the bytes. */
 export const readerOf = ({ bitCount, hashCount, bytes }: FilterBits): ((term: string) => boolean) => {
-  const filter = new library.BloomFilter(1, hashCount)
+  const filter = new LibraryFilter(1, hashCount)
   filter._size = bitCount
   filter._filter.array = bytes
   filter._hashing = hashing

@@ -1,7 +1,8 @@
 // Types for the used part of bloom-filters 3. The types of the package itself reference those of Node, which this pure package
-// must not see. `imports` in package.json gives this file to the compiler and the package to the runtime.
+// must not see. `imports` in package.json gives this file to the compiler and one file of the package to the runtime:
+// its other filters would load 150 more.
 
-declare class Hashing {
+interface Hashing {
   /** Returns the positions of the bits of `element`. */
   getIndexes(element: string, bitCount: number, hashCount: number, seed?: number): number[]
 }
@@ -19,7 +20,7 @@ declare class BloomFilter {
   has(element: string): boolean
 }
 
-declare const library: { Hashing: typeof Hashing; BloomFilter: typeof BloomFilter }
+declare const library: { default: typeof BloomFilter }
 // CommonJS whose exports Node's lexer cannot name: only the default import works from a module.
 export default library
 export type { BloomFilter, Hashing }

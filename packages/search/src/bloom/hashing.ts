@@ -5,15 +5,15 @@
  * seeds that follow its default one, and enhanced double hashing (Dillinger, Manolios 2004).
  */
 import xxhash from 'xxhash-wasm'
-import library from '#bloom-filters'
+import type { Hashing } from '#bloom-filters'
 
 const { h32 } = await xxhash()
 
 const [FIRST_SEED, SECOND_SEED] = [0x34567891, 0x34567892]
 
-class XxHashing extends library.Hashing {
+export const hashing: Hashing = {
   /** Adds up the steps between the positions, because the library's remainders of numbers above 32 bits are slow. */
-  override getIndexes(word: string, bitCount: number, hashCount: number): number[] {
+  getIndexes(word: string, bitCount: number, hashCount: number): number[] {
     let position = (h32(word, FIRST_SEED) >>> 0) % (bitCount >>> 0)
     let step = (h32(word, SECOND_SEED) >>> 0) % (bitCount >>> 0)
     const positions = new Array<number>(hashCount)
@@ -25,7 +25,5 @@ class XxHashing extends library.Hashing {
       if (position >= bitCount) position -= bitCount
     }
     return positions
-  }
+  },
 }
-
-export const hashing = new XxHashing()

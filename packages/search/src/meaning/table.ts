@@ -26,11 +26,19 @@ export const readTable = (bytes: Uint8Array, dimensions: number): Table => {
   }
   const scales = pieces.map((_, i) => view.getFloat32(scalesStart + i * SCALE_BYTES, true))
   const common = INT16_MAX / (INT8_MAX * scales.reduce((a, b) => Math.max(a, b), 0))
-  const numbers = new Int16Array(count * dimensions)
+  const stored = new Int8Array(bytes.buffer, bytes.byteOffset + numbersStart, count * dimensions)
+  const numbers = new Int16Array(stored.length)
   for (const [piece, scale] of scales.entries()) {
-    for (let at = piece * dimensions; at < (piece + 1) * dimensions; at += 1) {
-      numbers[at] = Math.round(view.getInt8(numbersStart + at) * scale * common)
-    }
+    scaleInto(numbers, stored, { from: piece * dimensions, to: (piece + 1) * dimensions, scale, common })
   }
   return { pieces, numbers }
+}
+
+/** Apart, so that V8 compiles it early. `Math.round` branches on each number, and takes three times as long. */
+const scaleInto = (
+  numbers: Int16Array,
+  stored: Int8Array,
+  { from, to, scale, common }: Readonly<Record<'from' | 'to' | 'scale' | 'common', number>>,
+): void => {
+  for (let at = from; at < to; at += 1) numbers[at] = Math.floor((stored[at] as number) * scale * common + 0.5)
 }

@@ -58,16 +58,35 @@ export const distanceOf = (countWithin: (distance: number) => number, guess: num
 export const similarityScale = (
   similarities: readonly Int32Array[],
 ): { readonly unlike: number; readonly alike: number } => {
-  const ascending = new Int32Array(similarities.reduce((length, part) => length + part.length, 0))
-  let end = 0
+  const all = new Int32Array(similarities.reduce((length, part) => length + part.length, 0))
+  let [end, alike] = [0, ALIKE_MIN]
   for (const part of similarities) {
-    ascending.set(part, end)
+    all.set(part, end)
     end += part.length
   }
-  // Without a comparator, typed arrays sort ten times as fast.
-  ascending.sort()
-  const unlike = ascending[Math.max(0, ascending.length - 1 - UNLIKE_RANK)] ?? 0
-  return { unlike: Math.max(0, Math.min(unlike, SIMILAR - 1)), alike: Math.max(ALIKE_MIN, ascending.at(-1) ?? 0) }
+  for (const similarity of all) alike = Math.max(alike, similarity)
+  const unlike = all.length === 0 ? 0 : select(all, Math.max(0, all.length - 1 - UNLIKE_RANK))
+  return { unlike: Math.max(0, Math.min(unlike, SIMILAR - 1)), alike }
+}
+
+/** Returns the number that a sort would put at `rank`, and reorders the others (Hoare 1961). */
+const select = (numbers: Int32Array, rank: number): number => {
+  let [first, last] = [0, numbers.length - 1]
+  while (first < last) {
+    const pivot = numbers[rank] as number
+    let [low, high] = [first, last]
+    while (low <= high) {
+      while ((numbers[low] as number) < pivot) low += 1
+      while ((numbers[high] as number) > pivot) high -= 1
+      if (low > high) break
+      const lower = numbers[high] as number
+      numbers[high--] = numbers[low] as number
+      numbers[low++] = lower
+    }
+    if (high < rank) first = low
+    if (rank < low) last = high
+  }
+  return numbers[rank] as number
 }
 
 /** The score of a match before its standing counts, a whole number above 0. */

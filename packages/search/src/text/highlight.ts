@@ -24,58 +24,77 @@ const WRITTEN_WORD = /[\p{L}\p{N}][\p{L}\p{N}\p{M}]*/gu
 const tokensOf = (word: string): readonly string[] =>
   SIMPLE_WORD.test(word) ? [word.toLowerCase()] : queryTokens(word)
 
-/** Number of characters that may still be compared. */
-export interface CharBudget {
-  /** Outside ASCII texts. */
-  left: number
-  /** Behind the beginnings of summaries. */
-  long: number
-}
+/** Serves all hits of one answer, which share its budgets. */
+export class Highlighter {
+  readonly #terms: ReadonlySet<string>
+  /** Stems keep the first letter, so a word that begins otherwise needs no tokenizer. */
+  readonly #initials = new Set<number>()
+  #otherCharsLeft = OTHER_CHARS_MAX
+  #longCharsLeft = LONG_CHARS_MAX
 
-/** All hits of an answer share one budget. */
-export const newCharBudget = (): CharBudget => ({ left: OTHER_CHARS_MAX, long: LONG_CHARS_MAX })
-
-/** `terms`: the terms that the words of the query stand for. */
-export const matchedWords = (
-  document: SearchDocument,
-  terms: ReadonlySet<string>,
-  budget: CharBudget,
-): readonly string[] => {
-  const matched = new Set<string>()
-  const initials = new Set(Array.from(terms, (term) => term.charCodeAt(0)))
-  const tags = document.tags.slice(0, TAGS_MAX).map((tag) => tag.slice(0, LABEL_CHARS_MAX))
-  const summary = document.summary.slice(0, budget.long > 0 ? VALUE_CHARS_MAX : BEGINNING_CHARS)
-  budget.long -= Math.max(0, summary.length - BEGINNING_CHARS)
-  for (const text of [document.name, ...tags, summary]) {
-    const isOther = NOT_ASCII.test(text)
-    if (isOther && budget.left <= 0) continue
-    const written = splitCamelCase(text, true)
-    if (isOther) budget.left -= written.length
-    eachWrittenWord(written, initials, (word) => {
-      if (matched.size === MATCHED_MAX || matched.has(word)) return
-      if (tokensOf(word).some((token) => terms.has(stem(token)))) matched.add(word)
-    })
+  /** `terms`: the terms that the words of the query stand for. */
+  constructor(terms: ReadonlySet<string>) {
+    this.#terms = terms
+    for (const term of terms) this.#initials.add(term.charCodeAt(0))
   }
-  return [...matched]
-}
 
-/** Calls `take` with the words that may begin as a term does. This spares most words the tokenizer; stems keep the first letter. */
-const eachWrittenWord = (text: string, initials: ReadonlySet<number>, take: (word: string) => void): void => {
-  if (NOT_ASCII.test(text)) {
-    for (const word of text.match(WRITTEN_WORD) ?? []) {
-      const first = word.charCodeAt(0)
-      if (first > 0x7f || initials.has(first | LOWER_CASE)) take(word)
+  matchedWords(document: SearchDocument): readonly string[] {
+    const matched: string[] = []
+    if (this.#terms.size === 0) return matched
+    const summary = document.summary.slice(0, this.#longCharsLeft > 0 ? VALUE_CHARS_MAX : BEGINNING_CHARS)
+    this.#longCharsLeft -= Math.max(0, summary.length - BEGINNING_CHARS)
+    this.#read(document.name, matched)
+    for (const tag of document.tags.slice(0, TAGS_MAX)) this.#read(tag.slice(0, LABEL_CHARS_MAX), matched)
+    this.#read(summary, matched)
+    return matched
+  }
+
+  #read(text: string, matched: string[]): void {
+    if (!NOT_ASCII.test(text)) this.#readAscii(text, matched)
+    else if (this.#otherCharsLeft > 0) this.#otherCharsLeft -= this.#readAny(text, matched)
+  }
+
+  /** Without a regular expression, which would allocate every word. */
+  #readAscii(text: string, matched: string[]): void {
+    for (let start = 0; start < text.length; start += 1) {
+      let end = start
+      let hasCapital = false
+      let mayMatch = false
+      for (; end < text.length; end += 1) {
+        const code = text.charCodeAt(end)
+        if (isAsciiWord(code)) continue
+        if (!isCapital(code)) break
+        if (end === start) continue
+        // A capital inside can begin a word of camel case.
+        hasCapital = true
+        mayMatch ||= this.#isInitial(code)
+      }
+      if (end > start && (mayMatch || this.#isInitial(text.charCodeAt(start)))) {
+        if (hasCapital) this.#readAny(text.slice(start, end), matched)
+        else this.#take(text.slice(start, end), matched)
+      }
+      start = end
     }
-    return
   }
-  // Without a regular expression, which would allocate every word.
-  for (let start = 0; start < text.length; start += 1) {
-    let end = start
-    while (end < text.length && isWritten(text.charCodeAt(end))) end += 1
-    if (end > start && initials.has(text.charCodeAt(start) | LOWER_CASE)) take(text.slice(start, end))
-    start = end
+
+  /** Returns the number of characters compared. */
+  #readAny(text: string, matched: string[]): number {
+    const written = splitCamelCase(text, true)
+    for (const word of written.match(WRITTEN_WORD) ?? []) {
+      const first = word.charCodeAt(0)
+      if (first > 0x7f || this.#isInitial(first)) this.#take(word, matched)
+    }
+    return written.length
+  }
+
+  #isInitial(code: number): boolean {
+    return this.#initials.has(code | LOWER_CASE)
+  }
+
+  #take(word: string, matched: string[]): void {
+    if (matched.length === MATCHED_MAX || matched.includes(word)) return
+    if (tokensOf(word).some((token) => this.#terms.has(stem(token)))) matched.push(word)
   }
 }
 
-/** Returns true for the code of an ASCII letter or a digit. */
-const isWritten = (code: number): boolean => isAsciiWord(code) || (code >= 0x41 && code <= 0x5a)
+const isCapital = (code: number): boolean => code >= 0x41 && code <= 0x5a
