@@ -48,7 +48,7 @@ export const stageProgram = async (target: string): Promise<void> => {
     absWorkingDir: repoRoot,
     // The thread is started by the URL of its file, so it needs an entry point.
     entryPoints: {
-      rollcall: 'packages/cli/dist/index.js',
+      rollcall: 'packages/cli/dist/program/main.js',
       watcher: 'packages/watcher/dist/index.js',
       'signature-thread': 'packages/node/dist/signatures/signature-thread.js',
     },

@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
 process.on('SIGUSR1', () => undefined)
 
-const entry = import.meta.resolve('@rollcall/cli')
+const entry = import.meta.resolve('@rollcall/cli/main')
 
 if (existsSync(fileURLToPath(entry))) {
   const { main } = await import(entry)

@@ -1,4 +1,5 @@
 /** The `rollcall` command line. `main` runs it, `describeProgram` lists its commands. */
+import { COMMANDS } from './program/commands.ts'
 import { type CommandFacts, describeCommand } from './program/describe.ts'
 import { makeProgram } from './program/program.ts'
 
@@ -8,6 +9,7 @@ export { main } from './program/main.ts'
 /** Describes every command, argument and option. */
 export const describeProgram = (): CommandFacts => {
   const program = makeProgram(
+    COMMANDS,
     () => {
       throw new Error('describeProgram must not run a command')
     },

@@ -1,9 +1,16 @@
+import { nodeStart } from '../commands/node-start.ts'
 import { terminalJson, terminalLine, terminalText, withoutPasswords } from '../output/terminal.ts'
 import { Context, type Streams } from './context.ts'
 import { candidateLines, reportOf, reportText } from './failure.ts'
-import { COMMAND_NAMES, makeProgram } from './program.ts'
+import { type Commands, makeProgram } from './program.ts'
 
 const LINGER_MS = 300
+
+/** A node needs none of the other commands, which take time to load and stay in its memory. */
+const commandsFor = async ([first, second]: readonly string[]): Promise<Commands> =>
+  first === 'node' && second === 'start'
+    ? { '': { node: { about: '', verbs: { start: nodeStart } } } }
+    : (await import('./commands.ts')).COMMANDS
 
 /** Runs the command line of this process. Resolves with the exit code of `runCommand`. */
 export const main = async (args: readonly string[]): Promise<number> => {
@@ -17,7 +24,8 @@ export const main = async (args: readonly string[]): Promise<number> => {
   stderr.on('error', () => undefined)
   const exit = await runCommand(args, { stdout, stderr, environment })
   // An aborted connect to a registry that drops packets would keep the wrapper alive for seconds.
-  if (args.find((arg) => COMMAND_NAMES.has(arg)) === 'run') setTimeout(() => process.exit(exit), LINGER_MS).unref()
+  const names = Object.values(await commandsFor(args)).flatMap(Object.keys)
+  if (args.find((arg) => names.includes(arg)) === 'run') setTimeout(() => process.exit(exit), LINGER_MS).unref()
   return exit
 }
 
@@ -29,6 +37,7 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
   const { stdout, stderr } = streams
   let exit = 0
   const program = makeProgram(
+    await commandsFor(args),
     (options) => new Context(options, streams),
     (code) => {
       exit = code
