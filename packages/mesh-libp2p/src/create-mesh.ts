@@ -1,6 +1,5 @@
 import { type Clock, type Log, MESH_PROTOCOLS, type Metrics, type ModuleProtocol, type Random } from '@rollcall/core'
 import './shims.ts'
-import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { type NodeId, parseNodeId } from '@rollcall/protocol'
 import { type PeerAddress, parseAddress } from './addresses.ts'
@@ -12,6 +11,7 @@ import { connectionGater } from './gater.ts'
 import { createMeshNode, type MeshNode } from './libp2p-node.ts'
 import { LibP2pMesh } from './mesh.ts'
 import { PendingConnections } from './pending-connections.ts'
+import { privateKeyOf } from './private-key.ts'
 import { DEFAULT_LIMITS, INBOUND_HANDSHAKES_MAX, type MeshLimits } from './settings.ts'
 import type { KnownPeer } from './targets.ts'
 
@@ -51,8 +51,7 @@ export const createMesh = async (init: MeshInit): Promise<LibP2pMesh> => {
   for (const text of init.listen) requireAddress('listen', text)
   for (const text of init.announce) requireAddress('announce', text)
 
-  // privateKeyFromRaw would silently create a secp256k1 key from 32 bytes.
-  const privateKey = await generateKeyPairFromSeed('Ed25519', init.privateKeySeed)
+  const privateKey = privateKeyOf(init.privateKeySeed)
   const nodeId = requireNodeId(peerIdFromPrivateKey(privateKey).toString())
   const { clock, random, log, metrics } = init
   const dial: DialerInit['dial'] = (addresses, peer) => dialOver(node, clock)(addresses, peer)

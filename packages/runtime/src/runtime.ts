@@ -251,9 +251,8 @@ class NodeRuntime implements Runtime {
 
   async start(): Promise<void> {
     const { mesh, settings, clock } = this.#init
-    const { state, filters } = this.#internals
+    const { state, filters, projection } = this.#internals
     await this.#tools.load()
-    await this.#history.load()
     await this.#uptime.load()
     // Time before `start()` must not count as a stall.
     state.lastStepMs = clock.monotonicMs()
@@ -262,7 +261,8 @@ class NodeRuntime implements Runtime {
     await mesh.start(this.#peers.handlers())
     this.#timers.every(settings.tickMs, () => {
       this.#loop.submit({ type: 'tick' })
-      this.#uptime.tick()
+      // Searches come first. Until then the node is not ready, and its history says that it was away.
+      if (projection.isBuilt) this.#uptime.tick()
       this.#catalog.tick()
     })
     this.#timers.every(settings.statusIntervalMs, () => {

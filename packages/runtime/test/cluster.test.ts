@@ -139,7 +139,10 @@ test('L5a: a restarted node asks for missed beats before it ends a lease', async
     cluster.network.heal()
     await cluster.pass(60_000)
     assert.equal(await a.status(agent), 'active')
-    assert.deepEqual(a.registry.history.find({ kinds: new Set(['inactive']), limit: 10 }).transitions, [])
+    assert.deepEqual(
+      (await cluster.until(a.registry.history.find({ kinds: new Set(['inactive']), limit: 10 }))).transitions,
+      [],
+    )
   })
 })
 
@@ -164,7 +167,10 @@ test('L5a: with short intervals, too, a restarted node has ten seconds to reach 
       await b.beat(agent)
       await cluster.pass(5_000)
       assert.equal(await a.status(agent), 'active')
-      assert.deepEqual(a.registry.history.find({ kinds: new Set(['inactive']), limit: 10 }).transitions, [])
+      assert.deepEqual(
+        (await cluster.until(a.registry.history.find({ kinds: new Set(['inactive']), limit: 10 }))).transitions,
+        [],
+      )
     },
     { intervalMs: 2_000, thresholdMs: 15_000, flushIntervalMs: 1_000 },
   )

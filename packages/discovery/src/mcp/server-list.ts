@@ -55,7 +55,7 @@ export const listServers = async (
   )
   const names = await namesToRead(context, { index, removed }, request)
   if (!names.ok) return names
-  const changed = changedSince(context, sinceMs)
+  const changed = await changedSince(context, sinceMs)
   const isChanged = (id: EntityId): boolean => changed?.has(id) !== false
   const isWanted = ({ record }: EntityView): boolean => isSelected(record.profile, request.selector)
   const isSpared = spared(
@@ -140,8 +140,11 @@ const namesToRead = async (
  * Returns the entities that joined the list or changed after a time. Their own time of update does not show that: they may
  * have become active later, or the update may have arrived later. Undefined stands for all, if the history does not reach back.
  */
-const changedSince = ({ registry }: GatewayContext, sinceMs: number): ReadonlySet<EntityId> | undefined => {
+const changedSince = async (
+  { registry }: GatewayContext,
+  sinceMs: number,
+): Promise<ReadonlySet<EntityId> | undefined> => {
   if (Number.isNaN(sinceMs)) return undefined
-  const { transitions, completeSinceMs } = registry.history.find({ kinds: CHANGES, sinceMs, limit: CHANGES_MAX })
+  const { transitions, completeSinceMs } = await registry.history.find({ kinds: CHANGES, sinceMs, limit: CHANGES_MAX })
   return completeSinceMs > sinceMs ? undefined : new Set(transitions.map(({ id }) => id))
 }

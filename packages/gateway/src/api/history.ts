@@ -110,7 +110,7 @@ export const historyRoutes: readonly Route[] = [
     },
     handler: async ({ context, query: { entity_id: ids, type: kinds, since: sinceMs, limit } }) => {
       const filter = { ...withoutEmpty({ ids, kinds }), sinceMs, limit }
-      const { transitions, completeSinceMs } = context.registry.history.find(filter)
+      const { transitions, completeSinceMs } = await context.registry.history.find(filter)
       const entities: Result<EntityView>[] = []
       for (const { id } of transitions) {
         entities.push(await context.registry.entities.get(id, 'local'))

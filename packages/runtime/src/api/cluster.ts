@@ -92,9 +92,9 @@ export class ClusterService implements Cluster {
     return { ...health.view(), nodes: nodes.map((node) => (node.id === this.nodeId ? { ...node, ready } : node)) }
   }
 
-  compare(): Promise<Comparison> {
+  async compare(): Promise<Comparison> {
     const { peers, history } = this.#init
-    const { transitions } = history.find({ kinds: STATUS_KINDS, limit: RECENT_MAX })
+    const { transitions } = await history.find({ kinds: STATUS_KINDS, limit: RECENT_MAX })
     return peers.comparer.compare(transitions.map(({ id }) => id))
   }
 

@@ -1,6 +1,7 @@
-/** Keeps the latest transitions in memory. Restores them from the audit chain after a start. */
+/** Keeps the latest transitions in memory. Reads those of earlier runs from the audit chain when somebody first asks. */
 import {
   type AuditFact,
+  auditKey,
   CHANGE_KIND,
   type Clock,
   type History,
@@ -30,11 +31,17 @@ const NO_TRANSITIONS: ReadonlySet<string> = new Set(['decision', CHANGE_KIND, 'm
 
 export class TransitionHistory implements Pick<History, 'find'> {
   readonly #init: TransitionHistoryInit
-  readonly #transitions = new RecentTransitions(TRANSITIONS_MAX)
+  /** Number of the first audit link of this run. */
+  readonly #firstLink: number
+  #transitions = new RecentTransitions(TRANSITIONS_MAX)
   #completeSinceMs: number
+  /** True once transitions of this run were dropped. Earlier ones then have no room. */
+  #isFull = false
+  #restoring: Promise<void> | undefined
 
   constructor(init: TransitionHistoryInit) {
     this.#init = init
+    this.#firstLink = init.state.auditHead.number + 1
     this.#completeSinceMs = init.clock.wallMs()
   }
 
@@ -42,31 +49,17 @@ export class TransitionHistory implements Pick<History, 'find'> {
     const { kind, id, from, to, reason, goodbyeReason, homeNode, atMs, changedAtMs } = note
     if (!isEntityId(id)) return
     const transition = { kind, id, name: note.labels.name ?? '', from, to, reason, homeNode, atMs, changedAtMs }
-    const oldestMs = this.#transitions.add(goodbyeReason === undefined ? transition : { ...transition, goodbyeReason })
-    this.#completeSinceMs = oldestMs ?? this.#completeSinceMs
+    this.#keep(goodbyeReason === undefined ? transition : { ...transition, goodbyeReason })
   }
 
-  /** Reads the transitions of the last day. Call it before the first `add`. */
-  async load(): Promise<void> {
-    const { store, clock, log } = this.#init
-    const sinceMs = clock.wallMs() - DAY_MS
-    const loaded: Transition[] = []
-    for await (const [, value] of store.scan('audit', { reverse: true, limit: 2 * TRANSITIONS_MAX })) {
-      const link = readLinkRow(value)
-      if (!link.ok) {
-        log.warn('unreadable audit link; older transitions are missing from the history', { reason: link.message })
-        break
-      }
-      const { fact } = link.value
-      this.#completeSinceMs = Math.max(sinceMs, fact.atMs)
-      if (fact.atMs < sinceMs) break
-      const transition = this.#transitionOf(fact)
-      if (transition !== undefined && loaded.push(transition) === TRANSITIONS_MAX) break
-    }
-    for (const transition of loaded.reverse()) this.#transitions.add(transition)
-  }
-
-  find(filter: HistoryFilter): ReturnType<History['find']> {
+  async find(filter: HistoryFilter): ReturnType<History['find']> {
+    this.#restoring ??= this.#restore().catch((error: unknown) => {
+      this.#restoring = undefined
+      this.#init.log.warn('cannot read the audit chain; transitions of earlier runs are missing from the history', {
+        error,
+      })
+    })
+    await this.#restoring
     const sinceMs = Math.max(filter.sinceMs ?? 0, this.#init.clock.wallMs() - DAY_MS)
     const found = this.#transitions.find({ ...filter, sinceMs, limit: filter.limit + 1 })
     // Several transitions can have the time of the first one beyond the limit.
@@ -75,6 +68,48 @@ export class TransitionHistory implements Pick<History, 'find'> {
       transitions: found.slice(0, filter.limit),
       completeSinceMs: Math.max(this.#completeSinceMs, sinceMs, omittedMs + 1),
     }
+  }
+
+  #keep(transition: Transition): void {
+    const oldestMs = this.#transitions.add(transition)
+    this.#completeSinceMs = oldestMs ?? this.#completeSinceMs
+    this.#isFull ||= oldestMs !== undefined
+  }
+
+  /** Puts the transitions of earlier runs before those of this one. */
+  async #restore(): Promise<void> {
+    const { transitions: earlier, completeSinceMs } = await this.#readEarlier()
+    if (this.#isFull) return
+    const later = this.#transitions.find({ limit: Number.POSITIVE_INFINITY })
+    // Entities that were deregistered in this run have no record any more.
+    const names = new Map(later.map(({ id, name }) => [id, name]))
+    this.#transitions = new RecentTransitions(TRANSITIONS_MAX)
+    this.#completeSinceMs = completeSinceMs
+    for (const one of earlier.toReversed())
+      this.#keep(one.name === '' ? { ...one, name: names.get(one.id) ?? '' } : one)
+    for (const one of later.reverse()) this.#keep(one)
+  }
+
+  /** Returns the transitions of the last day from before this run, newest first. */
+  async #readEarlier(): ReturnType<History['find']> {
+    const { store, clock, log } = this.#init
+    const sinceMs = clock.wallMs() - DAY_MS
+    const range = { lt: auditKey(this.#firstLink), reverse: true, limit: 2 * TRANSITIONS_MAX }
+    const transitions: Transition[] = []
+    let completeSinceMs = this.#completeSinceMs
+    for await (const [, value] of store.scan('audit', range)) {
+      const link = readLinkRow(value)
+      if (!link.ok) {
+        log.warn('unreadable audit link; older transitions are missing from the history', { reason: link.message })
+        break
+      }
+      const { fact } = link.value
+      completeSinceMs = Math.max(sinceMs, fact.atMs)
+      if (fact.atMs < sinceMs || this.#isFull) break
+      const transition = this.#transitionOf(fact)
+      if (transition !== undefined && transitions.push(transition) === TRANSITIONS_MAX) break
+    }
+    return { transitions, completeSinceMs }
   }
 
   /** Returns the transition in an audit link; undefined for developers and decisions of the operator. */

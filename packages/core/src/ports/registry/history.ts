@@ -4,7 +4,9 @@ import type { TransitionKind } from './events.ts'
 
 export interface History {
   /** Returns transitions, newest first. Some may be missing before `completeSinceMs`, for example beyond the limit. */
-  find(filter: HistoryFilter): { readonly transitions: readonly Transition[]; readonly completeSinceMs: number }
+  find(
+    filter: HistoryFilter,
+  ): Promise<{ readonly transitions: readonly Transition[]; readonly completeSinceMs: number }>
   /** Returns the periods of an entity or a service from `sinceMs` until now. Undefined if this node knows nothing of it. */
   periods(id: EntityId, sinceMs: number): Promise<readonly Period[] | undefined>
   /** Summarizes the last 30 days of a service. Only an implied one needs the store. */
