@@ -21,8 +21,10 @@ COPY --from=manifests /app ./
 # The script `prepare` is not among the manifests, and all native modules come with binaries.
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-RUN npx tsc -b packages/cli && npm prune --ignore-scripts --omit=dev --no-audit --no-fund \
-  && rm -rf deploy packages/*/src packages/*/*.tsbuildinfo tsconfig.base.json packages/*/tsconfig.json \
+# The command is the bundle of the npm package, which starts in half the time. The demo's services need the workspaces.
+RUN npx tsc -b packages/cli && node --import tsx scripts/pack/in-place.ts \
+  && npm prune --ignore-scripts --omit=dev --no-audit --no-fund \
+  && rm -rf deploy scripts packages/*/src packages/*/*.tsbuildinfo tsconfig.base.json packages/*/tsconfig.json \
   && find node_modules/sodium-native/prebuilds -mindepth 1 -maxdepth 1 ! -name 'linux-*' -exec rm -r {} +
 
 FROM ${NODE_IMAGE}
@@ -39,7 +41,7 @@ ENV NODE_ENV=production \
 WORKDIR /app
 COPY --from=build /app ./
 COPY deploy/config/image.toml /etc/rollcall/node.toml
-RUN ln -s /app/packages/cli/bin/rollcall.js /usr/local/bin/rollcall \
+RUN ln -s /app/dist/package/bin/rollcall.js /usr/local/bin/rollcall \
   && mkdir /data /cluster && chown node:node /data /cluster
 USER node
 VOLUME /data
