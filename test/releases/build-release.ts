@@ -7,7 +7,7 @@ import { repoRoot } from '../../scripts/repo.ts'
 
 const run = promisify(execFile)
 
-const SOURCES = ['packages', 'package.json', 'package-lock.json', 'tsconfig.base.json']
+const SOURCES = ['packages', 'scripts', 'package.json', 'package-lock.json', 'tsconfig.base.json']
 
 const linkDependencies = (target: string): void => {
   const modules = join(target, 'node_modules')
