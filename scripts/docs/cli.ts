@@ -30,11 +30,11 @@ output gives the cause and the remedy for each other node; with \`--json\`, they
 The last fails if a member is missing, the nodes have not converged, or a warning is severe. Each result is
 \`ok\`, \`fail\` with cause and remedy, or \`skipped\`. The exit code is that of the first failure.
 
-A heartbeat would replace the session of a running process with the same key. The doctor therefore sends none if the entity is
-active, unless \`--take-over\` is set. If its heartbeat made the entity active, it sends a goodbye at the end. For the entity of
+A heartbeat would replace the session of a running process with the same key. The doctor therefore sends none if the instance is
+active, unless \`--take-over\` is set. If its heartbeat made the instance active, it sends a goodbye at the end. For the instance of
 another key it sends none.
 
-If the entity is inactive, the check of the status asks all nodes for the last heartbeat that they rejected, and for the reason.`,
+If the instance is inactive, the check of the status asks all nodes for the last heartbeat that they rejected, and for the reason.`,
   backup: `The file has a version and a checksum, and is readable only by its owner. The backup of a stopped node contains its private key:
 store it securely. With \`--online\`, a running node sends a backup without its key. This requires an admin token.`,
   restore: `The command rejects truncated and modified files before it changes anything, and restores the store atomically. With
@@ -44,7 +44,7 @@ An old backup does not revive deregistered entities: the first sync applies all 
 key, the node keeps the key in its data directory. The audit chain ends at the time of the backup. \`rollcall audit verify\` then
 reports a missing tail, because the other nodes remember newer links.`,
   run: `With a command after \`--\`, it sends heartbeats while the command runs, forwards signals to it, and returns its exit code.
-The command finds the id and the name of its entity in \`ROLLCALL_ENTITY_ID\` and \`ROLLCALL_NAME\`.`,
+The command finds the id and the name of its instance in \`ROLLCALL_ENTITY_ID\` and \`ROLLCALL_NAME\`.`,
   token: '[Credentials](credentials.md) says which token is for whom.',
   completion:
     'bash: `source <(rollcall completion bash)`; zsh: `source <(rollcall completion zsh)`; fish: `rollcall completion fish | source`.',

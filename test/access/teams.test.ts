@@ -127,9 +127,9 @@ test('revoking a token lists the entries that it registered at any node, and rem
   const gone = [await start(leaving, 'tickets', { node: 1 }), await start(leaving, 'drafts', { node: 2 })]
   const kept = await start(staying, 'tickets')
   const { stdout, stderr } = await say(`token revoke ${leaving}`)
-  assert.match(stdout, /^revoked (\w{12})\nit registered 2 entries:\nNAME.*\nsupport\/drafts .*\nsupport\/tickets /)
+  assert.match(stdout, /^revoked (\w{12})\nit registered 2 instances:\nNAME.*\nsupport\/drafts .*\nsupport\/tickets /)
   const [, line] = /to remove them: rollcall (.*)/.exec(stderr)
-  assert.match((await say(line)).stdout, /removed 2 entries$/)
+  assert.match((await say(line)).stdout, /removed 2 instances$/)
   for (const instance of gone) assert.equal((await instance.ended).code, 'forbidden')
   await everywhere('one instance', async (client) => {
     const { instances } = await client.service('support/tickets')
@@ -272,7 +272,7 @@ test('the cluster key removes by name without a token, and says what the removal
   const { stdout, stderr } = await say('team remove support')
   assert.match(
     stderr,
-    /^removing support ends 5 services \(drafts, notes, single, survey, tickets\) and 3 entries, and revokes \d+ tokens/,
+    /^removing support ends 5 services \(drafts, notes, single, survey, tickets\) and 3 instances, and revokes \d+ tokens/,
   )
   assert.equal(stdout, 'removed the team support')
   await everywhere(
@@ -284,7 +284,7 @@ test('the cluster key removes by name without a token, and says what the removal
   await cluster.team('support')
   await assert.rejects(start(token, 'tickets'), /was revoked/)
   const legacy = JSON.parse((await say('team list --json')).stdout).teams[0].developer_id
-  assert.match((await say(`remove ${legacy}`)).stderr, /ends 1 service \(ledger\) and 2 entries/)
+  assert.match((await say(`remove ${legacy}`)).stderr, /ends 1 service \(ledger\) and 2 instances/)
   assert.equal((await say('team remove legacy')).stdout, 'removed the team legacy', 'its tokens were left')
 })
 
@@ -335,5 +335,5 @@ test('the log says which node did not answer', async () => {
   assert.match(stdout, /at b$/m)
   assert.match(stderr, /no answer from c;/)
   const partial = await cluster.command(`token revoke ${await payments()} --remove-entries`)
-  assert.deepEqual([partial.code, /may have registered further entries/.test(partial.stderr)], [5, true])
+  assert.deepEqual([partial.code, /may have registered further instances/.test(partial.stderr)], [5, true])
 })

@@ -79,7 +79,7 @@ test('the guide leads from an open cluster to a private one with two teams and a
   await until(120_000, 'the alerts', async () => told().length >= 2)
   assert.deepEqual(told().sort(), ['/payments', '/rollcall'])
 
-  assert.match(await guide.follow('A person leaves'), /it registered 2 entries:[\s\S]*removed 2 entries/)
+  assert.match(await guide.follow('A person leaves'), /it registered 2 instances:[\s\S]*removed 2 instances/)
   assert.equal((await guide.programs[1].ended).code, 4)
   await until(10_000, 'the revocation', async () => (await statusWith(await machine.shell('echo $PAYMENTS'))) === 401)
   assert.equal(guide.programs[2].hasEnded, false)

@@ -266,8 +266,8 @@ test('the story', async (t) => {
     const program = run('leaver', '/refunds')
     await program.printed(/is active/)
     assert.match(
-      await operator('token', 'revoke', tokens.leaver, '--remove-entries'),
-      /payments\/refunds [\s\S]*removed 1 entry$/,
+      await operator('token', 'revoke', tokens.leaver, '--remove-instances'),
+      /payments\/refunds [\s\S]*removed 1 instance$/,
     )
     assert.equal((await program.ended).code, 4)
     for (const { url } of cluster.nodes)

@@ -132,7 +132,10 @@ describe('the identity of a watcher', { concurrency: true }, () => {
     assert.match((await desk.call(['deregister', '--watcher'])).stderr, /leaving still sends heartbeats/)
     await end(watcher, 'SIGTERM')
     await shown('retired', (entity) => !isActive(entity))
-    assert.equal((await desk.call(['deregister', '--watcher'])).stdout, 'deregistered 1 entry of the watcher leaving\n')
+    assert.equal(
+      (await desk.call(['deregister', '--watcher'])).stdout,
+      'deregistered 1 instance of the watcher leaving\n',
+    )
     await counted('retired', 0)
   })
 
@@ -144,7 +147,7 @@ describe('the identity of a watcher', { concurrency: true }, () => {
     await shown('orphan', (entity) => entity.suspect || !isActive(entity))
     const key = { ROLLCALL_MESH_CLUSTER_KEY_FILE: join(dirname(node.dataDir), 'cluster.key') }
     const { stdout, stderr } = await operator.call(['remove', '--watcher', 'burned'], key)
-    assert.equal(stdout, 'removed 1 entity of the watcher burned\n', stderr)
+    assert.equal(stdout, 'removed 1 instance of the watcher burned\n', stderr)
     await counted('orphan', 0)
     await counted('bystander', 1)
   })

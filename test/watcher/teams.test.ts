@@ -98,7 +98,7 @@ test('replicas and a second watcher of a team are listed, and a failed target ou
   const retired = await desk.run(['deregister', '--watcher', 'east', '--key', desk.path('key.json')], {
     ROLLCALL_TOKEN: payments,
   })
-  assert.match(retired.stdout, /deregistered 1 entry/, retired.stderr)
+  assert.match(retired.stdout, /deregistered 1 instance/, retired.stderr)
 })
 
 test('entries that gain a team or a developer keep their ids and their history', async () => {

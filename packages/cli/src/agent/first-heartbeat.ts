@@ -21,7 +21,9 @@ export const reportFirstHeartbeat = (
     release()
     const time = new Date(beatMs).toLocaleTimeString('en-GB')
     void Promise.all([nameOf(context, [url], { id: entityId, signer }), nodeName(context, url)]).then(([name, node]) =>
-      say(`${name ?? 'entity'} is active: ${entityId} on ${node ?? 'the node'} at ${url}, first heartbeat ${time}`),
+      say(
+        `${name ?? 'the instance'} is active: ${entityId} on ${node ?? 'the node'} at ${url}, first heartbeat ${time}`,
+      ),
     )
   })
 }

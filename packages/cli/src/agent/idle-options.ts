@@ -61,6 +61,6 @@ export const idleOptions = (
     ),
     ...(protocol === undefined || protocol === spoken
       ? []
-      : [`--protocol ${protocol} only labels the entry: ${stdio ? '--stdio' : '--check'} speaks ${spoken}`]),
+      : [`--protocol ${protocol} only labels the instance: ${stdio ? '--stdio' : '--check'} speaks ${spoken}`]),
   ]
 }

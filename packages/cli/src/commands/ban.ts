@@ -7,9 +7,9 @@ import { ENTITY, findSubjects } from '../remote/find-entity.ts'
 
 /** `rollcall ban`: removes entities, nodes, or developers with all their entities, and prevents their return. */
 export const ban = (command: Command) => {
-  withDataOptions(command.description('remove entities, developers or nodes and prevent their return')).argument(
-    '<entity...>',
-    `entities: ${ENTITY}; or ids of developers and nodes`,
+  withDataOptions(command.description('remove instances, developers or nodes and prevent their return')).argument(
+    '<instance...>',
+    `instances: ${ENTITY}; or ids of developers and nodes`,
   )
   return async (context: Context, texts: readonly string[], options: DataOptions): Promise<undefined> => {
     await clusterKey(context, options)

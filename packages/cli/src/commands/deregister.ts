@@ -11,7 +11,7 @@ export const deregister = (command: Command) => {
   command
     .description('deregister an entity')
     .argument('[entity]', ENTITY_OR_OWN)
-    .option('--watcher [name]', 'deregister all entries of a stopped watcher with this key (default: its saved name)')
+    .option('--watcher [name]', 'deregister all instances of a stopped watcher with this key (default: its saved name)')
   return async (
     context: Context,
     text: string | undefined,

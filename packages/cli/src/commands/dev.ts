@@ -31,7 +31,7 @@ export const dev = (command: Command) => {
     )
     .option(
       '--start',
-      'with --import: run its local MCP servers, make all tools callable, and print the entry for an editor',
+      'with --import: run its local MCP servers, make all tools callable, and print the line for an editor',
     )
     .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
     .option(

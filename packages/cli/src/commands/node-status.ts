@@ -37,7 +37,7 @@ const nodeFacts = (node: ClusterNode, problem: unknown): readonly string[] => {
     ['ready', problem === undefined ? 'yes' : `no: ${problem}`],
     ...(node.full === true ? [['full', 'rejects registrations; `rollcall remove --unused` frees space'] as const] : []),
     [
-      'entities',
+      'instances',
       `${counts.active ?? 0} active, ${counts.inactive ?? 0} inactive, ${counts.tombstones ?? 0} tombstones`,
     ],
     ['digest', textOf(node, 'digest')],

@@ -36,12 +36,15 @@ const OLDER_THAN = '10m'
 
 /** `rollcall remove`: removes entities, or developers with their entities. All of them may register again. */
 export const remove = (command: Command) => {
-  withYesOption(withDataOptions(command.description('remove entities or developers; they can register again')))
-    .argument('[entity...]', `entities: ${ENTITY}; or ids of developers`)
-    .option('--unused', 'remove every entity that never sent a heartbeat')
-    .option('--inactive', 'remove every entity whose last heartbeat is older than --older-than')
-    .option('--deregistered', 'free the capacity of entities that were deregistered')
-    .option('--watcher <name>', 'remove the entries of a watcher that is gone, except those that still have heartbeats')
+  withYesOption(withDataOptions(command.description('remove instances or developers; they can register again')))
+    .argument('[instance...]', `instances: ${ENTITY}; or ids of developers`)
+    .option('--unused', 'remove every instance that never sent a heartbeat')
+    .option('--inactive', 'remove every instance whose last heartbeat is older than --older-than')
+    .option('--deregistered', 'free the capacity of instances that were deregistered')
+    .option(
+      '--watcher <name>',
+      'remove the instances of a watcher that is gone, except those that still have heartbeats',
+    )
     .option(
       '--older-than <time>',
       'minimum time since the registration, last heartbeat or deregistration; --inactive needs it (default: 10m)',
@@ -61,9 +64,9 @@ export const remove = (command: Command) => {
     if (kind === 'deregistered' && search !== undefined)
       throw new UsageError('--search cannot be used with --deregistered')
     // As in `--search "$TEXT"` with an unset variable.
-    if (search?.trim() === '') throw new UsageError('--search needs a text: without one, it would match every entity')
+    if (search?.trim() === '') throw new UsageError('--search needs a text: without one, it would match every instance')
     if (options.watcher?.trim() === '')
-      throw new UsageError('--watcher needs the name that its entries show in observed_by')
+      throw new UsageError('--watcher needs the name that its instances show in observed_by')
     // Fail before the search if the decision cannot be signed.
     await clusterKey(context, options)
     if (kind === 'unused' && newerThan === undefined && search === undefined) {
@@ -79,7 +82,7 @@ export const remove = (command: Command) => {
       `removing ${subjects.length}`,
       decideAll(context, options, { kind: 'remove', subjects, issuedAtMs }),
     )
-    const noun = subjects.length === 1 ? 'entity' : 'entities'
+    const noun = subjects.length === 1 ? 'instance' : 'instances'
     const human =
       kind === undefined
         ? subjects.map((id) => `removed ${id}`)
@@ -99,7 +102,7 @@ const removeUnused = async (context: Context, options: DataOptions, issuedAtMs: 
   context.result({
     json: { unused_before: before },
     quiet: [],
-    human: [`all nodes now remove the entities that were registered before ${before} and never sent a heartbeat`],
+    human: [`all nodes now remove the instances that were registered before ${before} and never sent a heartbeat`],
     notes: ['newer ones remain: choose the time with --older-than, for example 1m'],
   })
 }

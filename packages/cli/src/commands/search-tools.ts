@@ -47,7 +47,7 @@ const refusalAmong = async (
     const { reason, url } = await describeTool(context, String(refused.id), signal)
     if (typeof reason !== 'string') return []
     if (reason.includes('missing token')) return [reason, 'set ROLLCALL_TOKEN or pass --token']
-    return [typeof url === 'string' ? `${reason}. Its own address is ${url}, which \`rollcall call\` tries` : reason]
+    return [typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason]
   } catch (error) {
     // The service may have gone since the search, whose results still hold.
     if (error instanceof RollcallError) return []

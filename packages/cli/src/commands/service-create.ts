@@ -45,7 +45,7 @@ export const serviceCreate = (command: Command) => {
     if (rival !== undefined) context.warn(rival)
     if (yielding.length > 0)
       context.warn(
-        `the name ${service.name} no longer reaches your entities outside the service: ${yielding.join(', ')}`,
+        `the name ${service.name} no longer reaches your instances outside the service: ${yielding.join(', ')}`,
       )
   }
 }

@@ -16,7 +16,7 @@ export const serviceList = (command: Command) => {
     command
       .description('list declared services and their healthy instances')
       .option('--developer <owner>', 'only services of this handle or developer id')
-      .option('--implied', 'also those that nobody declared, such as the entries of watchers'),
+      .option('--implied', 'also those that nobody declared, such as those of watchers'),
   )
   return (context: Context, options: WatchOptions & Pick<ServicesQuery, 'developer' | 'implied'>): Promise<number> => {
     const client = context.client()

@@ -18,7 +18,7 @@ export const teamList = (command: Command) => {
     context.result({
       json: { teams },
       quiet: teams.map(({ name }) => name),
-      human: rows.length === 0 ? [] : table(['TEAM', 'SERVICES', 'ENTRIES', 'TOKENS', 'ID'], rows),
+      human: rows.length === 0 ? [] : table(['TEAM', 'SERVICES', 'INSTANCES', 'TOKENS', 'ID'], rows),
       notes: [
         ...(rows.length === 0 ? ['no teams; `rollcall team create NAME` creates one'] : []),
         ...nameless.map(

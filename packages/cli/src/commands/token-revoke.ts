@@ -1,6 +1,6 @@
 import { pause, RollcallError, systemClock } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX, parseEntityId } from '@rollcall/protocol'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { clusterTokenId, isClusterTokenId, revokeClusterToken } from '../credentials/cluster-tokens.ts'
 import { decideAll } from '../credentials/decide.ts'
@@ -12,21 +12,26 @@ import { EXIT, LocalError, UsageError } from '../program/failure.ts'
 import { type ChangePage, fullName, readChanges, warnOfUnanswered } from '../remote/changes.ts'
 
 interface Options extends TokenFileOptions {
-  readonly removeEntries?: true
+  readonly removeInstances?: true
 }
 
 /** `rollcall token revoke`: revokes a token. Nodes reject it from the next request on, and close its streams. */
 export const tokenRevoke = (command: Command) => {
   withTokenFileOptions(
     command
-      .description('revoke a token, and list the entries that it registered')
+      .description('revoke a token, and list the instances that it started')
       .argument('<id>', 'id of the token, as shown by `token list`, or a token of the cluster itself'),
-  ).option('--remove-entries', 'also remove those entries, which ends their programs; works on a revoked token too')
+  )
+    .option(
+      '--remove-instances',
+      'also remove those instances, which ends their programs; works on a revoked token too',
+    )
+    .addOption(new Option('--remove-entries', 'the same as --remove-instances').implies({ removeInstances: true }))
   return async (context: Context, text: string, options: Options): Promise<number | undefined> => {
     const id = text.trim()
     if (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
       return revokeOfCluster(context, clusterTokenId(id), options)
-    if (options.removeEntries) throw new UsageError('--remove-entries needs a token of the cluster.')
+    if (options.removeInstances) throw new UsageError('--remove-instances needs a token of the cluster.')
     const file = await tokenFile(context, options)
     const { revokeToken } = await import('@rollcall/node/admin-tokens')
     if (!revokeToken(file, id)) {
@@ -46,39 +51,39 @@ const SHOWN_MAX = 20
 /** Returns the exit code. A revocation succeeds by itself, and a removal only if all nodes have told all entries. */
 const revokeOfCluster = async (context: Context, id: string, options: Options): Promise<number> => {
   await context.progress('revoking', revokeClusterToken(context, options, id)).catch((error: unknown) => {
-    if (!(options.removeEntries && error instanceof RollcallError && error.details?.revoked === true)) throw error
+    if (!(options.removeInstances && error instanceof RollcallError && error.details?.revoked === true)) throw error
   })
-  const found = await context.progress('finding its entries', entriesOf(context, id))
+  const found = await context.progress('finding its instances', entriesOf(context, id))
   const entries = found.changes.map((one) => ({ entity_id: one.subject, name: fullName(one), registered_at: one.at }))
   const rows = entries.slice(0, SHOWN_MAX).map(({ name, entity_id, registered_at }) => [name, entity_id, registered_at])
-  const count = `${found.has_more ? 'at least ' : ''}${counted(entries.length, 'entry', 'entries')}`
+  const count = `${found.has_more ? 'at least ' : ''}${counted(entries.length, 'instance')}`
   if (!context.json && !context.quiet) {
     const listing = rows.length === 0 ? [] : [`it registered ${count}:`, ...table(['NAME', 'ID', 'REGISTERED'], rows)]
     for (const line of [`revoked ${id}`, ...listing]) context.line(line)
   }
-  const removes = entries.length > 0 && (options.removeEntries || (await isAffirmed(context, 'Remove them?')))
+  const removes = entries.length > 0 && (options.removeInstances || (await isAffirmed(context, 'Remove them?')))
   const { removed, last } = removes ? await removeAll(context, id, found, options) : { removed: 0, last: found }
   const complete = !last.has_more && last.unanswered.length === 0
-  const again = `rollcall token revoke ${id} --remove-entries`
+  const again = `rollcall token revoke ${id} --remove-instances`
   context.result({
     json: { id, revoked: true, entries, removed, complete, unanswered: last.unanswered },
     quiet: [id],
-    human: removes ? [`removed ${counted(removed, 'entry', 'entries')}`] : [],
+    human: removes ? [`removed ${counted(removed, 'instance')}`] : [],
     notes: removes || entries.length === 0 ? [] : [`they stay listed; to remove them: ${again}`],
   })
   warnOfUnanswered(context, last.unanswered)
   if (!complete)
     context.warn(
-      `the token may have registered further entries; to remove those too, repeat later: ${again}. Those from before the oldest line of the audit log need \`rollcall remove\``,
+      `the token may have registered further instances; to remove those too, repeat later: ${again}. Those from before the oldest line of the audit log need \`rollcall remove\``,
     )
-  return complete || !options.removeEntries ? EXIT.ok : EXIT.unreachable
+  return complete || !options.removeInstances ? EXIT.ok : EXIT.unreachable
 }
 
 /** The token is revoked by now, so a node that cannot tell must not hide that. */
 const entriesOf = (context: Context, id: string): Promise<ChangePage> =>
   readChanges(context, { registered_by: `token:${id}`, limit: '1000' }).catch((error: unknown) => {
     if (!(error instanceof RollcallError)) throw error
-    context.warn(`cannot list the entries that the token registered: ${error.message}`)
+    context.warn(`cannot list the instances that the token registered: ${error.message}`)
     return { changes: [], has_more: true, unanswered: [] }
   })
 

@@ -15,7 +15,7 @@ interface Options {
 export const watch = (command: Command) => {
   command
     .description('print status changes as they happen')
-    .option('--entity <entity>', `only events of this entity: ${ENTITY}`)
+    .option('--entity <entity>', `only events of this instance: ${ENTITY}`)
     .option('--since <cursor>', 'start after the event with this cursor (see --json)')
   return async (context: Context, { entity, ...options }: Options): Promise<number> => {
     const id = entity === undefined ? undefined : await findEntity(context, entity)

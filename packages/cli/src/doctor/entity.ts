@@ -44,7 +44,7 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
 
 const watchedRemedy = ({ is }: Health, watcher: string): string => {
   if (is === 'unknown')
-    return `Start the watcher ${watcher} again, or remove its entries with rollcall deregister --watcher.`
+    return `Start the watcher ${watcher} again, or remove its instances with rollcall deregister --watcher.`
   if (is === 'stopped') return `Start it again, or take it out of what ${watcher} watches.`
   return `Read the log of the service, and request its URL from the machine of the watcher ${watcher}.`
 }
@@ -115,7 +115,7 @@ const viewOf = async (client: RollcallClient, id: EntityId): Promise<string> => 
 export const checkKey = (entity: Entity, publicKey: Uint8Array, path: string): Finding => {
   const held = formatKey(publicKey)
   if (entity.public_key === held) return passed('the key matches the record')
-  if (entity.observed_by) return notApplicable(`the watcher ${entity.observed_by} has the key of this entry`)
+  if (entity.observed_by) return notApplicable(`the watcher ${entity.observed_by} has the key of this instance`)
   if (entity.status === 'active')
     return notApplicable(`${path} is another key, and the instance is active with its own`)
   const remedy =

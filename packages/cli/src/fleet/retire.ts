@@ -12,13 +12,13 @@ export const retireWatcher = async (context: Context, given: string | true): Pro
   const { registry, teams } = watcherTokens(context)
   const ids = await context.progress('deregistering', retire(registry, { seed, name }, teams))
   if (ids.length === 0) {
-    const message = `no entry has the watcher ${name} and this key; without its key, use \`rollcall remove --watcher\``
+    const message = `no instance has the watcher ${name} and this key; without its key, use \`rollcall remove --watcher\``
     throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message })
   }
   context.result({
     json: { watcher: name, deregistered: ids },
     quiet: ids,
-    human: [`deregistered ${ids.length} ${ids.length === 1 ? 'entry' : 'entries'} of the watcher ${name}`],
+    human: [`deregistered ${ids.length} ${ids.length === 1 ? 'instance' : 'instances'} of the watcher ${name}`],
   })
 }
 

@@ -24,7 +24,7 @@ export const rivalLine = (service: Service): string | undefined => {
   if (rival === undefined) return undefined
   const other = `${fullNameOf(rival)} (${rival.id})`
   if (service.holds_name)
-    return `${other} claimed the name ${name} earlier, and gets it when your older entities of that name are gone`
+    return `${other} claimed the name ${name} earlier, and gets it when your older instances of that name are gone`
   const own = service.developer_handle === undefined ? `HANDLE/${name}, once you have a handle` : fullNameOf(service)
   return `${other} holds the name ${name}; callers reach this service as ${own}`
 }

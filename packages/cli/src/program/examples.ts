@@ -10,7 +10,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'cluster invite': ['rollcall cluster invite --data ./data --address node-a.example.org'],
   'team create': ['rollcall team create payments --data ./data'],
   'team token': ['rollcall team token payments --data ./data --note laptop-7 --expires 90d'],
-  'token revoke': ['rollcall token revoke 4f0c9a1e77b2 --data ./data --remove-entries'],
+  'token revoke': ['rollcall token revoke 4f0c9a1e77b2 --data ./data --remove-instances'],
   'audit log': ['rollcall audit log --service payments/checkout --since 7d'],
   'token mint': [
     'rollcall token mint --cluster --data ./data --scope search --expires 30d --note portal',

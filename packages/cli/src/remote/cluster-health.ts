@@ -21,7 +21,7 @@ export const healthLines = ({ style }: Pick<Context, 'style'>, cluster: ClusterS
   const { converged, whole, healthy, reasons, warnings } = cluster
   const problem = converged ? 'not healthy, although the reachable nodes agree' : 'not converged'
   return [
-    healthy ? style.green('converged: all nodes reported the same entries') : style.red(problem),
+    healthy ? style.green('converged: all nodes reported the same list') : style.red(problem),
     ...(whole ? [] : [`  ${missingText(cluster)}`]),
     ...reasons.map((reason) => `  ${reason}`),
     ...warnings.map(({ text }) => `  ${style.yellow('warning:')} ${text}`),

@@ -14,7 +14,7 @@ export const whatEnds = async (context: Context, id: DeveloperId): Promise<strin
       client.read(`/v1/entities?developer_id=${id}&limit=1`),
     ])
     const names = [...services.map(({ name }) => name), ...(total > NAMED_MAX ? ['…'] : [])].join(', ')
-    return `${counted(total, 'service')}${names && ` (${names})`} and ${counted(Number(entities.total), 'entry', 'entries')}`
+    return `${counted(total, 'service')}${names && ` (${names})`} and ${counted(Number(entities.total), 'instance')}`
   } catch (error) {
     // Nodes of earlier releases do not show them to the cluster key.
     if (error instanceof RollcallError) return 'all its services and instances'
