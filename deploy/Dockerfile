@@ -21,7 +21,7 @@ COPY --from=manifests /app ./
 # The script `prepare` is not among the manifests, and all native modules come with binaries.
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-# The command is the bundle of the npm package, which starts in half the time. The demo's services need the workspaces.
+# The command is the bundle of the npm package, which starts sooner. The demo's services need the workspaces.
 RUN npx tsc -b packages/cli && node --import tsx scripts/pack/in-place.ts \
   && npm prune --ignore-scripts --omit=dev --no-audit --no-fund \
   && rm -rf deploy scripts packages/*/src packages/*/*.tsbuildinfo tsconfig.base.json packages/*/tsconfig.json \

@@ -121,7 +121,12 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('data directory')
   const { name, dataDir } = config.node
-  const [store, searchFiles] = await Promise.all([openStore(dataDir, { stack, metrics, log }), openSearchFiles(config)])
+  // Read while the store opens.
+  const searchFiles = openSearchFiles(config)
+  searchFiles.catch(() => {
+    // Reported where the files are needed.
+  })
+  const store = await openStore(dataDir, { stack, metrics, log })
   const parts = new Parts(MODULES)
   const { protocols } = parts
   const { key, mesh, membership, joins } = await createMember(config, { ...common, invitation, protocols, store, at })
@@ -137,7 +142,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     mesh,
     signer: { ...key.signer, certificate: membership.certificate },
     clusterKey: membership.clusterKey,
-    ...searchFiles,
+    ...(await searchFiles),
     answerModule: (protocol, body, from) => parts.answer(protocol, body, from),
     relayAddress: () => parts.ports.relay?.address,
     onFault: throwUnhandled,

@@ -261,7 +261,7 @@ class NodeRuntime implements Runtime {
     await mesh.start(this.#peers.handlers())
     this.#timers.every(settings.tickMs, () => {
       this.#loop.submit({ type: 'tick' })
-      // Searches come first. Until then the node is not ready, and its history says that it was away.
+      // Searches come first. The history counts the time until it has caught up as unknown.
       if (projection.isBuilt) this.#uptime.tick()
       this.#catalog.tick()
     })

@@ -34,3 +34,11 @@ test('the oldest transitions are removed, a page at a time', () => {
   assert.deepEqual(oldest.slice(5), [undefined, 2])
   assert.deepEqual(timesOf(recent.find({ limit: 10 })), [6, 5, 4, 3, 2])
 })
+
+test('earlier transitions stand behind the others, as far as there is room', () => {
+  const [recent, earlier] = [new RecentTransitions(4, 2), new RecentTransitions(4, 2)]
+  for (const atMs of [6, 7, 8]) recent.add(transition(atMs))
+  for (const atMs of [1, 2, 3, 4, 5]) earlier.add(transition(atMs))
+  assert.equal(recent.prepend(earlier), 5)
+  assert.deepEqual(timesOf(recent.find({ limit: 10 })), [8, 7, 6, 5])
+})

@@ -240,3 +240,23 @@ test('a flapping entity loses only its own oldest changes, and a failed write lo
   assert.deepEqual(await tracks.read('calm'), calm.slice(1))
   assert.equal(timeOf((await tracks.read('flapping')).at(-1) ?? 0), clock.wallMs())
 })
+
+test('the time in which a node builds its index is unknown, and the history goes on after it', () =>
+  withCluster(
+    1,
+    async (cluster) => {
+      const [node, fleet] = [cluster.node(0), new Fleet(cluster)]
+      await fleet.create()
+      const agent = await fleet.instance(1)
+      await fleet.pass(60)
+      await node.stop()
+      await node.start({ buildsIndex: false })
+      await fleet.start(agent)
+      await fleet.pass(10)
+      assert.equal(await storyOf(node, agent), 'no_record healthy node_away')
+      await cluster.until(node.runtime.buildIndex())
+      await fleet.pass(10)
+      assert.equal(await storyOf(node, agent), 'no_record healthy node_away healthy')
+    },
+    FAST,
+  ))

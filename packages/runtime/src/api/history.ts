@@ -15,6 +15,7 @@ import {
   type TransitionNote,
 } from '@rollcall/core'
 import { isEntityId, parseEntityId, parseNodeId, recordIn } from '@rollcall/protocol'
+import { inSlices } from '../engine/slices.ts'
 import { RecentTransitions } from './recent-transitions.ts'
 
 export interface TransitionHistoryInit {
@@ -33,7 +34,7 @@ export class TransitionHistory implements Pick<History, 'find'> {
   readonly #init: TransitionHistoryInit
   /** Number of the first audit link of this run. */
   readonly #firstLink: number
-  #transitions = new RecentTransitions(TRANSITIONS_MAX)
+  readonly #transitions = new RecentTransitions(TRANSITIONS_MAX)
   #completeSinceMs: number
   /** True once transitions of this run were dropped. Earlier ones then have no room. */
   #isFull = false
@@ -49,7 +50,9 @@ export class TransitionHistory implements Pick<History, 'find'> {
     const { kind, id, from, to, reason, goodbyeReason, homeNode, atMs, changedAtMs } = note
     if (!isEntityId(id)) return
     const transition = { kind, id, name: note.labels.name ?? '', from, to, reason, homeNode, atMs, changedAtMs }
-    this.#keep(goodbyeReason === undefined ? transition : { ...transition, goodbyeReason })
+    this.#noteDropped(
+      this.#transitions.add(goodbyeReason === undefined ? transition : { ...transition, goodbyeReason }),
+    )
   }
 
   async find(filter: HistoryFilter): ReturnType<History['find']> {
@@ -70,24 +73,24 @@ export class TransitionHistory implements Pick<History, 'find'> {
     }
   }
 
-  #keep(transition: Transition): void {
-    const oldestMs = this.#transitions.add(transition)
+  #noteDropped(oldestMs: number | undefined): void {
     this.#completeSinceMs = oldestMs ?? this.#completeSinceMs
     this.#isFull ||= oldestMs !== undefined
   }
 
   /** Puts the transitions of earlier runs before those of this one. */
   async #restore(): Promise<void> {
-    const { transitions: earlier, completeSinceMs } = await this.#readEarlier()
-    if (this.#isFull) return
-    const later = this.#transitions.find({ limit: Number.POSITIVE_INFINITY })
+    const { transitions, completeSinceMs } = await this.#readEarlier()
     // Entities that were deregistered in this run have no record any more.
+    const later = transitions.some(({ name }) => name === '') ? this.#transitions.find({ limit: TRANSITIONS_MAX }) : []
     const names = new Map(later.map(({ id, name }) => [id, name]))
-    this.#transitions = new RecentTransitions(TRANSITIONS_MAX)
+    const earlier = new RecentTransitions(TRANSITIONS_MAX)
+    await inSlices(this.#init.clock, transitions.toReversed(), (one) => {
+      earlier.add(one.name === '' ? { ...one, name: names.get(one.id) ?? '' } : one)
+    })
+    if (this.#isFull) return
     this.#completeSinceMs = completeSinceMs
-    for (const one of earlier.toReversed())
-      this.#keep(one.name === '' ? { ...one, name: names.get(one.id) ?? '' } : one)
-    for (const one of later.reverse()) this.#keep(one)
+    this.#noteDropped(this.#transitions.prepend(earlier))
   }
 
   /** Returns the transitions of the last day from before this run, newest first. */

@@ -50,8 +50,18 @@ export class RecentTransitions {
     page.names.push(name)
     const change = { kind, from, to, reason, homeNode }
     page.changes.push(this.#share(goodbyeReason === undefined ? change : { ...change, goodbyeReason }))
+    return this.#trim()
+  }
+
+  /** Takes over the transitions of `earlier` as the oldest ones. Returns the same as `add`. */
+  prepend(earlier: RecentTransitions): number | undefined {
+    this.#pages.unshift(...earlier.#pages)
+    return this.#trim()
+  }
+
+  #trim(): number | undefined {
     if (this.#pages.length <= this.#pagesMax) return undefined
-    this.#pages.shift()
+    this.#pages.splice(0, this.#pages.length - this.#pagesMax)
     // Otherwise the changes of nodes that left the cluster would stay.
     this.#changes.clear()
     return this.#pages[0]?.atMs[0]
