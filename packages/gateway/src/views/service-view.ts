@@ -89,7 +89,7 @@ export const ServiceSchema = Type.Object({
   uptime_percent: UptimePercent,
   flapping: Type.Boolean({ description: 'Instances failed three times in 15 minutes, and came back in between.' }),
   summary: Type.String({ description: 'Of the newest instance.' }),
-  entity_url: Type.Optional(Type.String({ description: 'Of the newest instance.' })),
+  entity_url: Type.Optional(Type.String({ description: 'Of the newest instance, a healthy one if there is any.' })),
   tools_count: Count('Of the newest instance.'),
   versions: Type.Array(Type.String(), { description: 'Of the active instances, or of all if none is active.' }),
   protocols: Type.Array(Type.String()),
@@ -183,13 +183,12 @@ const healthJson = (
 })
 
 const offerJson = (entities: readonly EntityView[], instances: readonly Instance[]) => {
-  const [up, active] = [
-    new Set(
-      instances.flatMap(({ health, entityIds }) => (isUp(health) || health.is === 'suspect' ? entityIds[0] : [])),
-    ),
-    entities.filter(({ status }) => status === 'active'),
-  ]
-  const shown = [active.filter(({ id }) => up.has(id)), active].find(({ length }) => length > 0) ?? entities
+  const active = entities.filter(({ status }) => status === 'active')
+  const those = (fits: (health: Instance['health']) => boolean): readonly EntityView[] => {
+    const ids = new Set(instances.flatMap(({ health, entityIds }) => (fits(health) ? entityIds[0] : [])))
+    return active.filter(({ id }) => ids.has(id))
+  }
+  const shown = [those(isUp), those(({ is }) => is === 'suspect'), active].find(({ length }) => length > 0) ?? entities
   const newest = shown.toSorted((a, b) => b.record.registeredAtMs - a.record.registeredAtMs).slice(0, DESCRIBED_MAX)
   const profiles = newest.map(({ record }) => record.profile)
   const url = profiles[0]?.serviceEndpoint ?? profiles[0]?.url
