@@ -40,7 +40,7 @@ store it securely. With \`--online\`, a running node sends a backup without its 
   restore: `The command rejects truncated and modified files before it changes anything, and restores the store atomically. With
 \`--force\`, it moves existing data aside. It never deletes data.
 
-An old backup does not revive deregistered entities: the first sync applies all changes since the backup. If the backup has no
+An old backup does not revive deregistered instances: the first sync applies all changes since the backup. If the backup has no
 key, the node keeps the key in its data directory. The audit chain ends at the time of the backup. \`rollcall audit verify\` then
 reports a missing tail, because the other nodes remember newer links.`,
   run: `With a command after \`--\`, it sends heartbeats while the command runs, forwards signals to it, and returns its exit code.

@@ -142,7 +142,7 @@ test('a restart reuses the agents; a killed instance is suspect; a killed node i
 test('--agents starts numbered agents, and the next start lists none of them, even if they were killed', async () => {
   const port = await freePortRange(6)
   const numbered = startCluster(port, '--nodes', '1', '--agents', '2', '--instances', '0', '--fresh')
-  await numbered.shown(/^all 2 servers are listed on all 1 nodes$/m)
+  await numbered.shown(/^all 2 servers are listed on the node$/m)
   await lists(port, ['agent-1 healthy 1', 'agent-2 healthy 1'])
   process.kill(Number(/^agent-2 +\(pid (\d+)\)/m.exec(numbered.seen.text)?.[1]), 'SIGKILL')
   await numbered.shown(/^agent-2 ended unexpectedly/m)

@@ -29,12 +29,12 @@ export const callThroughNode = async (
   if (result.ok) return showResult(context, tool.name, { content: [], ...result.value } as CallToolResult)
   signal.throwIfAborted()
   const { code, details } = result
-  const schema = details?.input_schema === undefined ? '' : ` The schema: ${JSON.stringify(details.input_schema)}`
+  const schema = details?.input_schema === undefined ? '' : `. The schema: ${JSON.stringify(details.input_schema)}`
   const remedy = code === 'unauthenticated' ? `. ${ERRORS[code].remedy}` : ''
   throw new CommandError({
     code,
     exit: ERRORS[code].exit,
-    message: result.message + schema + remedy,
+    message: (schema === '' ? result.message : result.message.replace(/\.$/, '')) + schema + remedy,
     ...(details && { details: details as JsonObject }),
   })
 }

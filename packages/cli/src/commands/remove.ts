@@ -143,7 +143,7 @@ const findOld = async (
     for await (const page of kind === 'deregistered' ? allEntries(client) : allEntities(client)) page.forEach(compare)
   })
   for (const { node, error } of answers)
-    if (error !== undefined) context.note(`ignored the rest of the entries of ${node}: ${error.message}`)
+    if (error !== undefined) context.note(`ignored the rest of the instances of ${node}: ${error.message}`)
   return {
     subjects: [...matching].flatMap((id) => (others.has(id) ? [] : (parseEntityId(id) ?? []))),
     newestMs: Math.min(newestMs, nowMs + AHEAD_MAX_MS),

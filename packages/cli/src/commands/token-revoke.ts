@@ -19,7 +19,7 @@ interface Options extends TokenFileOptions {
 export const tokenRevoke = (command: Command) => {
   withTokenFileOptions(
     command
-      .description('revoke a token, and list the instances that it started')
+      .description('revoke a token, and list the instances that it registered')
       .argument('<id>', 'id of the token, as shown by `token list`, or a token of the cluster itself'),
   )
     .option(

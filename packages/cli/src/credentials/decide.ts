@@ -10,7 +10,7 @@ export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
   texts.map((text) => {
     const subject = parseSubject(text)
     if (subject === undefined)
-      throw new UsageError(`invalid id ${text}: expected the complete id of an entity, developer or node`)
+      throw new UsageError(`invalid id ${text}: expected the complete id of an instance, developer or node`)
     return subject
   })
 

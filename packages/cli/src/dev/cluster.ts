@@ -245,7 +245,7 @@ export class Cluster {
     const agent = hasShop ? 'helpdesk' : 'agent-1'
     if (agents > 0) this.#screen.print(`to ban a server: npx rollcall ban ${agent} --data ${shellQuote(data)}`)
     if (editorToken !== undefined) {
-      const variable = `ROLLCALL_TOKEN=$(cat ${shellQuote(tokenFileOf(data, 'editor'))})`
+      const variable = `ROLLCALL_TOKEN_FILE=${shellQuote(tokenFileOf(data, 'editor'))}`
       this.#screen.print(`to call a tool: ${variable} npx rollcall call NAME TOOL --registry ${first?.url}`)
       this.#screen.print(editorLines(first?.url ?? '', editorToken))
     }
@@ -272,7 +272,8 @@ export class Cluster {
       for (const line of newFailures?.(reports) ?? []) this.#screen.print(line)
       if (!announced && areAgentsActive) {
         announced = true
-        this.#screen.print(`all ${servers} servers are listed on all ${names.length} nodes`)
+        const nodes = names.length === 1 ? 'the node' : `all ${names.length} nodes`
+        this.#screen.print(`${servers === 1 ? 'the server is' : `all ${servers} servers are`} listed on ${nodes}`)
       }
       await this.#pause(REDRAW_MS)
     }

@@ -86,7 +86,7 @@ export const LoginPage = () => {
       <div>
         <LoginForm label="Token" />
         <p class="quiet">
-          An operator creates tokens with <code>rollcall token mint</code>. A login lasts until you close this tab.
+          An operator creates tokens with <code>rollcall team token</code>. A login lasts until you close this tab.
         </p>
       </div>
     </main>
