@@ -121,11 +121,9 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('data directory')
   const { name, dataDir } = config.node
-  // Read while the store opens.
+  // Read while the store opens. A failure is reported where the files are needed.
   const searchFiles = openSearchFiles(config)
-  searchFiles.catch(() => {
-    // Reported where the files are needed.
-  })
+  void Promise.allSettled([searchFiles])
   const store = await openStore(dataDir, { stack, metrics, log })
   const parts = new Parts(MODULES)
   const { protocols } = parts
