@@ -14,7 +14,7 @@ import { type NodeId, parseNodeId } from './ids.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
 import { fromUtf8 } from './text.ts'
 
-export { type Encodable, encode } from './encode.ts'
+export { type Encodable, encode, hashEncoded } from './encode.ts'
 
 class DecodeError extends Error {}
 

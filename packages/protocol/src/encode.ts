@@ -1,5 +1,6 @@
 /** Writes the deterministic CBOR that `codec.ts` reads. A registration is encoded a dozen times, in rows, hashes and gossip. */
 import { encode as encodeAnything } from 'cborg'
+import { sha256 } from './sha256.ts'
 import { utf8 } from './text.ts'
 
 export type Encodable = null | number | string | Uint8Array | readonly Encodable[]
@@ -19,13 +20,19 @@ const scratch = new Uint8Array(16 * 1024)
 let out = scratch
 let end = 0
 
-export const encode = (value: Encodable): Uint8Array => {
+/** Returns a view that the next encoding overwrites. */
+const encodeInPlace = (value: Encodable): Uint8Array => {
   end = 0
   write(value)
-  const bytes = out.slice(0, end)
+  const bytes = out.subarray(0, end)
   out = scratch
   return bytes
 }
+
+export const encode = (value: Encodable): Uint8Array => encodeInPlace(value).slice()
+
+/** Returns the SHA-256 hash of the encoding. Allocating its bytes would take as long as hashing them. */
+export const hashEncoded = (value: Encodable): Uint8Array => sha256(encodeInPlace(value))
 
 const write = (value: Encodable): void => {
   if (typeof value === 'string') writeText(value)

@@ -15,7 +15,7 @@ import { parseKey, parseSignature, SIGNATURE_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
 import { OPERATION_KINDS, type OperationKind, operationRules } from './operation-kinds.ts'
 import { type DeveloperProof, developerProofBytes, type Owner } from './profile.ts'
-import { parseSignedJson } from './recent-json.ts'
+import { oncePerObject, parseSignedJson } from './recent-json.ts'
 import { fail, ok, type Result } from './result.ts'
 import { DOMAINS, signedBytes } from './signed-bytes.ts'
 import { utf8 } from './text.ts'
@@ -134,21 +134,23 @@ export const compareForms = (a: OperationForm, b: OperationForm): number =>
   Number(a === 'native') - Number(b === 'native')
 
 /** Reads type, key and id of an entity from the body of its registration (I1). */
-export const registrant = (
+export const registrant: (
   body: JsonObject,
-): Result<{ readonly id: EntityId; readonly type: EntityType; readonly publicKey: Uint8Array }> => {
-  // AgentDNS also accepts keys without the prefix.
-  const text = typeof body.public_key === 'string' ? body.public_key : ''
-  const publicKey = parseKey(text) ?? parseKey(`ed25519:${text}`)
-  if (publicKey === undefined)
-    return fail('validation_failed', 'public_key is not "ed25519:" followed by 32 bytes in base64')
-  const type: EntityType = body.entity_type === 'service' ? 'service' : 'agent'
-  const id = entityIdOf(type, publicKey)
-  if (body.entity_id !== undefined && body.entity_id !== id) {
-    return fail('id_mismatch', `entity_id is not derived from public_key, expected ${id}`)
-  }
-  return ok({ id, type, publicKey })
-}
+) => Result<{ readonly id: EntityId; readonly type: EntityType; readonly publicKey: Uint8Array }> = oncePerObject(
+  (body) => {
+    // AgentDNS also accepts keys without the prefix.
+    const text = typeof body.public_key === 'string' ? body.public_key : ''
+    const publicKey = parseKey(text) ?? parseKey(`ed25519:${text}`)
+    if (publicKey === undefined)
+      return fail('validation_failed', 'public_key is not "ed25519:" followed by 32 bytes in base64')
+    const type: EntityType = body.entity_type === 'service' ? 'service' : 'agent'
+    const id = entityIdOf(type, publicKey)
+    if (body.entity_id !== undefined && body.entity_id !== id) {
+      return fail('id_mismatch', `entity_id is not derived from public_key, expected ${id}`)
+    }
+    return ok({ id, type, publicKey })
+  },
+)
 
 /**
  * Returns the signatures to verify for `operation` on the given entity or developer. `proof` is the developer proof in

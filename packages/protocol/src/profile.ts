@@ -18,6 +18,7 @@ import {
   type ProfileField,
   type ProfileMembers,
 } from './profile-fields.ts'
+import { oncePerObject } from './recent-json.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
 import { parseServiceProof, type ServiceProof } from './service-proof.ts'
 
@@ -63,14 +64,14 @@ export const UPDATE_MEMBERS: ReadonlySet<string> = new Set([
 /**
  * Validates the body of a registration that a client sent. Unknown fields are ignored, so that newer clients can register.
  */
-export const parseProfile = (body: JsonObject): Result<Profile> => {
+export const parseProfile: (body: JsonObject) => Result<Profile> = oncePerObject((body) => {
   const profile = readProfile(body)
   if (!profile.ok) return profile
   const missing = profile.value.name === '' ? fail('validation_failed', 'name is missing') : undefined
   const proof = (body.service_proof ?? null) === null ? undefined : parseServiceProof(body.service_proof)
   if (proof?.ok === false) return proof
   return profileProblem(body) ?? instanceProblem(profile.value, body) ?? missing ?? profile
-}
+})
 
 /** Rejects the members by which an instance would act outside its service (O2). */
 export const instanceProblem = ({ serviceProof }: Profile, body: JsonObject): Failure | undefined => {
@@ -101,9 +102,8 @@ export const profileProblem = (body: JsonObject): Failure | undefined => {
 
 /** Returns warnings about the fields of a registration or an update that was accepted. `slots` are those of its record. */
 export const profileWarnings = (body: JsonObject, slots: readonly ContentSlot[] = []): string[] =>
-  PROFILE_FIELDS.flatMap((field) => {
+  PROFILE_FIELDS.filter((field) => (body[field] ?? '') !== '').flatMap((field) => {
     const value = body[field] ?? ''
-    if (value === '') return []
     const { type, usable } = FIELDS[field]
     if (usable === undefined) return type.warning?.(value, field) ?? []
     const isNamed = FIELDS[field].isLong === true && contentRefIn(value) !== undefined
@@ -118,7 +118,7 @@ export const profileWarnings = (body: JsonObject, slots: readonly ContentSlot[] 
   })
 
 /** Reads a registration that some node admitted, possibly with other limits (V2). Only the identity must be valid. */
-export const readProfile = (body: JsonObject): Result<Profile> => {
+export const readProfile: (body: JsonObject) => Result<Profile> = oncePerObject((body) => {
   const type = body.entity_type ?? ''
   if (type !== '' && type !== 'agent' && type !== 'service') {
     return fail('validation_failed', `entity_type is ${JSON.stringify(type)}, expected "agent" or "service"`)
@@ -144,7 +144,7 @@ export const readProfile = (body: JsonObject): Result<Profile> => {
     ...(service?.ok === true ? { serviceProof: service.value } : developer),
   }
   return readUpdate(base, body)
-}
+})
 
 /** Applies the fields of an admitted update to `profile`. Null removes an optional field. */
 export const readUpdate = (profile: Profile, body: JsonObject): Result<Profile> => {

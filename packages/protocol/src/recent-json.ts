@@ -26,3 +26,15 @@ export const parseSignedJson = (text: string): JsonObject | undefined => {
   recent.set(text, value)
   return value
 }
+
+/** Keeps the result of a pure function while its object lives, because those steps also derive the same values from it. */
+export const oncePerObject = <T extends object>(derive: (body: JsonObject) => T): ((body: JsonObject) => T) => {
+  const results = new WeakMap<JsonObject, T>()
+  return (body) => {
+    const known = results.get(body)
+    if (known !== undefined) return known
+    const result = derive(body)
+    results.set(body, result)
+    return result
+  }
+}

@@ -2,7 +2,7 @@
  * Representation of an entry in anti-entropy (S1a): its key and a hash of the replicated state. Local state such as
  * heartbeats and health is excluded, so nodes with equal entries have equal digests.
  */
-import { copyToSlab, type EntityId, type Entry, encode, entryBytes, sha256 } from '@rollcall/protocol'
+import { copyToSlab, type EntityId, type Entry, entryBytes, hashEncoded } from '@rollcall/protocol'
 import { newestOperationMs } from '../kinds/index.ts'
 import { HASH_BYTES } from '../sync/sum.ts'
 
@@ -29,6 +29,6 @@ export class Item {
 
 const DOMAIN = 'rollcall/item/1'
 
-export const itemHash = (entry: Entry): Uint8Array => sha256(encode([DOMAIN, entry.id, entryBytes(entry)]))
+export const itemHash = (entry: Entry): Uint8Array => hashEncoded([DOMAIN, entry.id, entryBytes(entry)])
 
 export const itemOf = (entry: Entry): Item => new Item(entry.id, newestOperationMs(entry), itemHash(entry))

@@ -3,7 +3,15 @@
  * Verification finds changed, removed, added or moved links. A truncated tail is detected with the heads that peers
  * remember from the node's status.
  */
-import { decodeWith, type Encodable, encode, equalBytes, type Reader, type Result, sha256 } from '@rollcall/protocol'
+import {
+  decodeWith,
+  type Encodable,
+  encode,
+  equalBytes,
+  hashEncoded,
+  type Reader,
+  type Result,
+} from '@rollcall/protocol'
 import type { StoreOp } from '../ports/store.ts'
 import { CHANGE_KIND, type Change, changeLayout, hashOfChange, readChange } from './change.ts'
 
@@ -64,7 +72,7 @@ const stampLayout = (stamp: string | null): Encodable =>
   stamp?.split('.').map((part, index) => (index < 2 ? Number(part) : part)) ?? null
 
 const hashOf = (number: number, previous: Uint8Array, fact: AuditFact): Uint8Array =>
-  sha256(encode([DOMAIN, number, previous, factLayout(fact)]))
+  hashEncoded([DOMAIN, number, previous, factLayout(fact)])
 
 /** Creates the link that follows `head`. */
 export const nextLink = (head: AuditHead, fact: AuditFact): AuditLink => {

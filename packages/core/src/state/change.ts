@@ -7,10 +7,9 @@ import {
   cutText,
   type DeveloperId,
   type Encodable,
-  encode,
+  hashEncoded,
   parseDeveloperId,
   type Reader,
-  sha256,
 } from '@rollcall/protocol'
 
 export interface Actor {
@@ -74,4 +73,4 @@ export const readChange = (reader: Reader, link: Pick<Deed, 'action' | 'subject'
   }
 }
 
-export const hashOfChange = (change: Change): string => base16(sha256(encode([DOMAIN, changeLayout(change)])))
+export const hashOfChange = (change: Change): string => base16(hashEncoded([DOMAIN, changeLayout(change)]))
