@@ -4,7 +4,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 const LARGE_HEAP_BYTES = 256 * 2 ** 20
 const CHECK_MS = 1_000
 /** V8 would let a busy heap grow to four times its live data before it collects. */
-const GROWTH_PERCENT = 60
+const GROWTH_PERCENT = 30
 
 /**
  * Collects a small heap early (decision 014), and leaves a large one to V8's own pace and background threads (decision 015).
