@@ -20,6 +20,7 @@ const patternOf = (line: string): RegExp =>
   new RegExp(
     line
       .trim()
+      .replace(/^… /, '')
       .replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')
       .replaceAll(/ +/g, ' +')
       .replaceAll('…', '.*'),
