@@ -174,7 +174,8 @@ test('a service is listed once, and an instance whose connection is lost leaves 
   assert.ok((await (await answer).json()).length < 3)
   await until(20_000, 'one instance', async () => String(await reached('checkout.shop')) === '2')
   assert.deepEqual([await found({}), await found({ version: '1.0.0' })], [[[2]], [[3]]])
-  assert.equal((await json('/v1/services')).services[0].entity_url, 'http://127.0.0.1:2')
+  const [{ entity_url, versions: running }] = (await json('/v1/services')).services
+  assert.deepEqual([entity_url, running.toSorted()], ['http://127.0.0.1:2', ['1.0.0', '2.0.0']])
   for (const path of lists) assert.deepEqual(await versions(path), [[2]])
   assert.deepEqual(await versions('/v0.1/servers?version=1.0.0'), [[3]])
   assert.equal((await tool('get_agent', { id: 'shop/checkout' })).structuredContent.id, second.agent.id)

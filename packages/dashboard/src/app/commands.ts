@@ -40,7 +40,7 @@ export const callsOf = (service: Callable, tool: Tool | undefined, origin: strin
   const call = `rollcall call ${contested ? 'INSTANCE_ID' : name}${example} --registry ${origin}`
   const routes = [
     ...(relay === undefined ? [] : [{ label: 'URL through the relay', text: relay }]),
-    ...(url === undefined ? [] : [{ label: 'URL of the newest instance', text: url }]),
+    ...(url === undefined ? [] : [{ label: 'URL of an instance', text: url }]),
     { label: 'Get the address of a healthy instance', text: `curl ${origin}/v1/resolve/${name}` },
   ]
   return [{ label: 'With the command', text: call }, ...(contested ? [] : routes)]

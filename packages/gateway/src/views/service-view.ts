@@ -188,10 +188,13 @@ const offerJson = (entities: readonly EntityView[], instances: readonly Instance
     const ids = new Set(instances.flatMap(({ health, entityIds }) => (fits(health) ? entityIds[0] : [])))
     return active.filter(({ id }) => ids.has(id))
   }
-  const shown = [those(isUp), those(({ is }) => is === 'suspect'), active].find(({ length }) => length > 0) ?? entities
-  const newest = shown.toSorted((a, b) => b.record.registeredAtMs - a.record.registeredAtMs).slice(0, DESCRIBED_MAX)
-  const profiles = newest.map(({ record }) => record.profile)
-  const url = profiles[0]?.serviceEndpoint ?? profiles[0]?.url
+  const running = those((health) => isUp(health) || health.is === 'suspect')
+  const shown = [running, active].find(({ length }) => length > 0) ?? entities
+  const newest = shown.toSorted((a, b) => b.record.registeredAtMs - a.record.registeredAtMs)
+  const profiles = newest.slice(0, DESCRIBED_MAX).map(({ record }) => record.profile)
+  const up = new Set(those(isUp))
+  const offered = newest.find((entity) => up.has(entity))?.record.profile ?? profiles[0]
+  const url = offered?.serviceEndpoint ?? offered?.url
   return {
     ...sharedRelayJson(shown.find(({ relayUrl }) => relayUrl !== undefined)),
     summary: profiles[0]?.summary ?? '',
