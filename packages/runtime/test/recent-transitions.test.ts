@@ -39,6 +39,14 @@ test('earlier transitions stand behind the others, as far as there is room', () 
   const [recent, earlier] = [new RecentTransitions(4, 2), new RecentTransitions(4, 2)]
   for (const atMs of [6, 7, 8]) recent.add(transition(atMs))
   for (const atMs of [1, 2, 3, 4, 5]) earlier.add(transition(atMs))
-  assert.equal(recent.prepend(earlier), 5)
-  assert.deepEqual(timesOf(recent.find({ limit: 10 })), [8, 7, 6, 5])
+  assert.equal(recent.prepend(earlier), 3)
+  assert.deepEqual(timesOf(recent.find({ limit: 10 })), [8, 7, 6, 5, 4, 3])
+})
+
+test('a page that is not full takes no room from older transitions', () => {
+  const [recent, earlier] = [new RecentTransitions(6, 3), new RecentTransitions(6, 3)]
+  recent.add(transition(8))
+  for (const atMs of [1, 2, 3, 4, 5, 6, 7]) earlier.add(transition(atMs))
+  recent.prepend(earlier)
+  assert.deepEqual(timesOf(recent.find({ limit: 6 })), [8, 7, 6, 5, 4, 3])
 })

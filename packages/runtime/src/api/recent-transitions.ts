@@ -18,7 +18,8 @@ interface Page {
 
 export class RecentTransitions {
   readonly #pageSize: number
-  readonly #pagesMax: number
+  readonly #max: number
+  #count = 0
   /** Oldest first. */
   readonly #pages: Page[] = []
   readonly #changes = new Map<string, Change>()
@@ -26,7 +27,7 @@ export class RecentTransitions {
   /** Keeps the latest `max` transitions, and up to a page of older ones. */
   constructor(max: number, pageSize = 1_000) {
     this.#pageSize = pageSize
-    this.#pagesMax = 1 + max / pageSize
+    this.#max = max
   }
 
   /** Adds the newest transition. Returns the time of the oldest one if earlier ones were removed for it. */
@@ -50,18 +51,22 @@ export class RecentTransitions {
     page.names.push(name)
     const change = { kind, from, to, reason, homeNode }
     page.changes.push(this.#share(goodbyeReason === undefined ? change : { ...change, goodbyeReason }))
+    this.#count++
     return this.#trim()
   }
 
   /** Takes over the transitions of `earlier` as the oldest ones. Returns the same as `add`. */
   prepend(earlier: RecentTransitions): number | undefined {
     this.#pages.unshift(...earlier.#pages)
+    this.#count += earlier.#count
     return this.#trim()
   }
 
   #trim(): number | undefined {
-    if (this.#pages.length <= this.#pagesMax) return undefined
-    this.#pages.splice(0, this.#pages.length - this.#pagesMax)
+    const before = this.#count
+    while (this.#count - (this.#pages[0]?.ids.length ?? 0) > this.#max)
+      this.#count -= this.#pages.shift()?.ids.length ?? 0
+    if (this.#count === before) return undefined
     // Otherwise the changes of nodes that left the cluster would stay.
     this.#changes.clear()
     return this.#pages[0]?.atMs[0]
