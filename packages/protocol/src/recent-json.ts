@@ -27,7 +27,10 @@ export const parseSignedJson = (text: string): JsonObject | undefined => {
   return value
 }
 
-/** Keeps the result of a pure function while its object lives, because those steps also derive the same values from it. */
+/**
+ * Keeps the result of a pure function while its object lives, because those steps also derive the same values from it. The
+ * steps share object and result, and must change neither.
+ */
 export const oncePerObject = <T extends object>(derive: (body: JsonObject) => T): ((body: JsonObject) => T) => {
   const results = new WeakMap<JsonObject, T>()
   return (body) => {
