@@ -89,6 +89,28 @@ test('a mistyped name exits with 3 and suggests the right one', () =>
     }
   }))
 
+test('a mistyped TEAM/NAME suggests the right one, whichever part is wrong', () =>
+  atCluster(async (desk) => {
+    for (const line of [
+      'keys new',
+      'developer register --name Kettles',
+      'handle claim kettles',
+      'service create checkout',
+    ]) {
+      const { code, stderr } = await desk.call(line.split(' '))
+      assert.equal(code, 0, stderr)
+    }
+    for (const [typed, hint] of [
+      ['kettles/chekout', '; did you mean "kettles/checkout"?'],
+      ['ketles/checkout', '; did you mean "kettles/checkout"?'],
+      ['kettles/warehouse', '.'],
+    ]) {
+      const { code, stderr } = await desk.run(['info', typed])
+      assert.equal(code, 3)
+      assert.ok(stderr.includes(`rollcall: not_found: no service has the name ${typed}${hint} `), stderr)
+    }
+  }))
+
 test('without an entity, commands use the agent or service of the current key', () =>
   atCluster(async (desk) => {
     for (const type of ['agent', 'service']) {

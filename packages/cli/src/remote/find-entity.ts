@@ -4,10 +4,10 @@ import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
 import {
   type EntityId,
   entityIdOf,
+  type Fqan,
   foldText,
   isJsonObject,
   type JsonObject,
-  nearestName,
   parseEntityId,
   parseFqan,
   parseSubject,
@@ -17,6 +17,7 @@ import {
 import { teamInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
 import { AmbiguousError, CommandError, EXIT } from '../program/failure.ts'
+import { fullNameMeantBy, nameMeantBy } from './meant-name.ts'
 
 /** Description of an argument that names an entity. */
 export const ENTITY = 'name, id or unique start of the id'
@@ -32,8 +33,6 @@ const PREFIX = /^(?:zns:(?:svc:)?)?[0-9a-f]{4,32}$/
 const NAMES_MAX = 100
 /** Candidates to list if several entities match. */
 const CANDIDATES_MAX = 10
-/** Limits of the search for a name that was mistyped. */
-const HINT = { hits: 50, timeoutMs: 2_000 } as const
 
 /**
  * Returns the id of the entity that `text` names, or that of the current key if `text` is undefined. A complete id needs
@@ -60,19 +59,6 @@ export const findEntity = async (context: Context, text: string | undefined): Pr
     exit: EXIT.notFound,
     message: `nothing has the name or id ${text}; ${hint}it may have been deregistered or removed. Find others with \`rollcall search${words} --status any\`; add --links for linked clusters, whose instances need the complete id`,
   })
-}
-
-/** Returns the nearest name among the hits of a search, which corrects typing errors. A failed search only costs the hint. */
-const nameMeantBy = async (client: RollcallClient, text: string): Promise<string | undefined> => {
-  const signal = AbortSignal.timeout(HINT.timeoutMs)
-  try {
-    const { results } = await client.search({ query: text, status: 'any', limit: HINT.hits }, { signal })
-    const names = results.map(({ name }) => name ?? '')
-    return nearestName(text, names)
-  } catch (error) {
-    if (error instanceof RollcallError || signal.aborted) return undefined
-    throw error
-  }
 }
 
 /** Like `findEntity`, but also accepts the complete id of a developer or a node. */
@@ -119,9 +105,21 @@ const isRegistered = async (client: RollcallClient, id: EntityId): Promise<boole
 
 const matches = async (client: RollcallClient, text: string): Promise<readonly JsonObject[]> => {
   const fqan = parseFqan(text)
-  if (fqan !== undefined) return [await client.resolve(fqan)]
+  if (fqan !== undefined) return [await byFullName(client, fqan)]
   const [named, prefixed] = await Promise.all([byName(client, text), byPrefix(client, text)])
   return [...new Map([...named, ...prefixed].map((entity) => [entity.entity_id, entity])).values()]
+}
+
+const byFullName = async (client: RollcallClient, fqan: Fqan): Promise<JsonObject> => {
+  try {
+    return await client.resolve(fqan)
+  } catch (error) {
+    // With details, the name exists and has no instance that is routed.
+    if (!(error instanceof RollcallError) || error.code !== 'not_found' || error.details !== undefined) throw error
+    const meant = await fullNameMeantBy(client, fqan)
+    const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
+    throw new RollcallError(error.code, `no service has the name ${fqan.handle}/${fqan.name}${hint}`, error)
+  }
 }
 
 const byName = async (client: RollcallClient, name: string): Promise<readonly Entity[]> => {
