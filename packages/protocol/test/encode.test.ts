@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { encode as ofLibrary } from 'cborg'
-import { encode } from '../src/encode.ts'
+import { encode, hashEncoded } from '../src/encode.ts'
 import { fromUtf8, utf8 } from '../src/text.ts'
 
 const EDGES = [0, 1, 23, 24, 64, 65, 128, 129, 255, 256, 65_535, 65_536]
@@ -19,6 +20,15 @@ test('a message keeps its bytes when the next one is encoded', () => {
   const first = encode(['first'])
   encode(['other'])
   assert.deepEqual([...first], [...ofLibrary(['first'])])
+})
+
+test('the hash of a value is that of its encoding, also after a longer one', () => {
+  const values = [TEXTS, ['short'], NUMBERS, null]
+  const hashes = values.map(hashEncoded)
+  assert.deepEqual(
+    hashes.map((hash) => Buffer.from(hash).toString('hex')),
+    values.map((value) => createHash('sha256').update(ofLibrary(value)).digest('hex')),
+  )
 })
 
 test('texts of any length and script are converted as the engine does it', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LIMITS, operationContent, parseSignedJson } from '@rollcall/protocol'
+import { oncePerObject } from '../src/recent-json.ts'
 import { native, registration, unwrap } from './kit.ts'
 
 describe('signed JSON', () => {
@@ -30,4 +31,12 @@ describe('signed JSON', () => {
     for (const text of ['', '[]', '1', native('update', {}).text.slice(1)])
       assert.equal(parseSignedJson(text), undefined)
   })
+})
+
+test('a value is derived once for an object, and never shared with another object or function', () => {
+  const [body, equal] = [{ name: 'one' }, { name: 'one' }]
+  const [keys, values] = [oncePerObject(Object.keys), oncePerObject(Object.values)]
+  assert.equal(keys(body), keys(body))
+  assert.notEqual(keys(equal), keys(body))
+  assert.deepEqual([keys(body), values(body), values({ name: 'two' })], [['name'], ['one'], ['two']])
 })
