@@ -65,6 +65,7 @@ export interface FiringAlert {
 }
 
 export const startAlertmanager = async () => {
+  if (alertmanagerMissing !== undefined) throw new Error(alertmanagerMissing)
   const folder = await mkdtemp(join(tmpdir(), 'rollcall-alertmanager-'))
   const [config, address] = [join(folder, 'config.yml'), `127.0.0.1:${await freePort()}`]
   await writeFile(config, 'route: { receiver: nobody }\nreceivers: [{ name: nobody }]\n')
