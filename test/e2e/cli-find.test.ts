@@ -1,5 +1,7 @@
 /** Commands find entities by name and by the start of the id, and use the entity of the current key by default. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { after, before, test } from 'node:test'
 import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
 import { Cluster } from './support/node-process.ts'
@@ -100,15 +102,30 @@ test('a mistyped TEAM/NAME suggests the right one, whichever part is wrong', () 
       const { code, stderr } = await desk.call(line.split(' '))
       assert.equal(code, 0, stderr)
     }
-    for (const [typed, hint] of [
-      ['kettles/chekout', '; did you mean "kettles/checkout"?'],
-      ['ketles/checkout', '; did you mean "kettles/checkout"?'],
-      ['kettles/warehouse', '.'],
+    for (const [command, typed, message] of [
+      ['info', 'kettles/chekout', 'no service has the name kettles/chekout; did you mean "kettles/checkout"?'],
+      ['resolve', 'ketles/checkout', 'no team has the name ketles; did you mean "kettles/checkout"?'],
+      ['info', 'kettles/checks', 'no service has the name kettles/checks.'],
+      ['info', 'bottle/checkout', 'no team has the name bottle.'],
     ]) {
-      const { code, stderr } = await desk.run(['info', typed])
+      const { code, stderr } = await desk.run([command, typed])
       assert.equal(code, 3)
-      assert.ok(stderr.includes(`rollcall: not_found: no service has the name ${typed}${hint} `), stderr)
+      assert.ok(stderr.includes(`rollcall: not_found: ${message} `), stderr)
     }
+  }))
+
+test('a 404 of another server is not taken for an unknown name', (t) =>
+  atCluster(async (desk) => {
+    const server = createServer((_, response) => response.writeHead(404).end()).listen(0, '127.0.0.1')
+    t.after(() => server.close())
+    await once(server, 'listening')
+    const { stderr } = await desk.run([
+      'resolve',
+      'shop/checkout',
+      '--registry',
+      `http://127.0.0.1:${server.address().port}`,
+    ])
+    assert.match(stderr, /HTTP status 404/)
   }))
 
 test('without an entity, commands use the agent or service of the current key', () =>

@@ -5,6 +5,7 @@ import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { LocalError, UsageError } from '../program/failure.ts'
 import { anyRoute, findService } from '../remote/find-service.ts'
+import { resolveOrSuggest } from '../remote/meant-name.ts'
 
 /** `rollcall resolve`: prints the address to which a name sends its callers. */
 export const resolve = (command: Command) => {
@@ -19,7 +20,7 @@ export const resolve = (command: Command) => {
 
 const resolved = async (context: Context, text: string): Promise<JsonObject> => {
   const fqan = parseFqan(text)
-  if (fqan !== undefined) return context.client().resolve(fqan)
+  if (fqan !== undefined) return resolveOrSuggest(context.client(), fqan)
   const service = await findService(context, text, [400, 404])
   if (service === undefined)
     throw new UsageError(`no service has the name ${text}; a full name is handle/name or registry/handle/name`)

@@ -4,7 +4,6 @@ import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
 import {
   type EntityId,
   entityIdOf,
-  type Fqan,
   foldText,
   isJsonObject,
   type JsonObject,
@@ -17,7 +16,7 @@ import {
 import { teamInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
 import { AmbiguousError, CommandError, EXIT } from '../program/failure.ts'
-import { fullNameMeantBy, nameMeantBy } from './meant-name.ts'
+import { nameMeantBy, resolveOrSuggest } from './meant-name.ts'
 
 /** Description of an argument that names an entity. */
 export const ENTITY = 'name, id or unique start of the id'
@@ -105,21 +104,9 @@ const isRegistered = async (client: RollcallClient, id: EntityId): Promise<boole
 
 const matches = async (client: RollcallClient, text: string): Promise<readonly JsonObject[]> => {
   const fqan = parseFqan(text)
-  if (fqan !== undefined) return [await byFullName(client, fqan)]
+  if (fqan !== undefined) return [await resolveOrSuggest(client, fqan)]
   const [named, prefixed] = await Promise.all([byName(client, text), byPrefix(client, text)])
   return [...new Map([...named, ...prefixed].map((entity) => [entity.entity_id, entity])).values()]
-}
-
-const byFullName = async (client: RollcallClient, fqan: Fqan): Promise<JsonObject> => {
-  try {
-    return await client.resolve(fqan)
-  } catch (error) {
-    // With details, the name exists and has no instance that is routed.
-    if (!(error instanceof RollcallError) || error.code !== 'not_found' || error.details !== undefined) throw error
-    const meant = await fullNameMeantBy(client, fqan)
-    const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
-    throw new RollcallError(error.code, `no service has the name ${fqan.handle}/${fqan.name}${hint}`, error)
-  }
 }
 
 const byName = async (client: RollcallClient, name: string): Promise<readonly Entity[]> => {

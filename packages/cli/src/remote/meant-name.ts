@@ -1,7 +1,6 @@
 /** Suggests the name that a mistyped one may mean. A failed request only costs the suggestion. */
-import { type RollcallClient, RollcallError } from '@rollcall/client'
-import { type Fqan, nearestName } from '@rollcall/protocol'
-import { fullNameOf } from '../output/service.ts'
+import { type RollcallClient, RollcallError, type ServicesQuery } from '@rollcall/client'
+import { type Fqan, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
 
 const HITS_MAX = 50
 const SERVICES_MAX = 500
@@ -26,13 +25,34 @@ export const nameMeantBy = async (client: RollcallClient, text: string): Promise
   return nearestName(text, names)
 }
 
-/** Either part may be the wrong one, so it looks among the services of the team and among those with the name. */
-export const fullNameMeantBy = async (client: RollcallClient, { handle, name }: Fqan): Promise<string | undefined> => {
-  const lists = [{ developer: handle }, { name }].map((filter) =>
+/** Either part may be the wrong one. Each is compared alone, or a long part would excuse any other. */
+const fullNameMeantBy = async (client: RollcallClient, { handle, name }: Fqan): Promise<string | undefined> => {
+  const partsAmong = (filter: ServicesQuery, part: 'name' | 'developer_handle'): Promise<readonly string[]> =>
     namesFrom(async (signal) => {
       const { services } = await client.services({ ...filter, implied: true, limit: SERVICES_MAX }, { signal })
-      return services.map(fullNameOf)
-    }),
-  )
-  return nearestName(`${handle}/${name}`, (await Promise.all(lists)).flat())
+      return services.flatMap((service) => service[part] ?? [])
+    })
+  const [names, teams] = await Promise.all([
+    partsAmong({ developer: handle }, 'name'),
+    partsAmong({ name }, 'developer_handle'),
+  ])
+  const [nearName, nearTeam] = [nearestName(name, names), nearestName(handle, teams)]
+  return nearName === undefined ? nearTeam && `${nearTeam}/${name}` : `${handle}/${nearName}`
+}
+
+/** Resolves `TEAM/NAME`. Nodes report an unknown one in the terms of the API, which this puts into those of the command. */
+export const resolveOrSuggest = async (client: RollcallClient, fqan: Fqan): Promise<JsonObject> => {
+  try {
+    return await client.resolve(fqan)
+  } catch (error) {
+    if (!(error instanceof RollcallError) || error.code !== 'not_found') throw error
+    // Without an id, no node has answered. With details, the name exists and has no instance that is routed.
+    if (error.requestId === undefined || error.details !== undefined) throw error
+    const cause = error.message.includes('is not claimed')
+      ? `no team has the name ${fqan.handle}`
+      : `no service has the name ${fqan.handle}/${fqan.name}`
+    const meant = await fullNameMeantBy(client, fqan)
+    const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
+    throw new RollcallError(error.code, `${cause}${hint}`, error)
+  }
 }
