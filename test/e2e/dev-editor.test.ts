@@ -26,6 +26,9 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
       ledger: { url: remote.url, headers: { Authorization: 'Bearer hush' } },
     }
     mkdirSync(desk.path('.vscode'))
+    const folder = process.cwd()
+    process.chdir(desk.home)
+    t.after(() => process.chdir(folder))
     const ports = ['--http-port', `${await freePort()}`, '--mesh-port', `${await freePort()}`]
     for (const isFirst of [true, false]) {
       writeFileSync(desk.path('.vscode/mcp.json'), JSON.stringify({ servers }))
@@ -37,12 +40,13 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         '--nodes',
         '1',
         '--data',
-        desk.path('dev'),
+        desk.path('.data/cluster'),
         ...ports,
       ])
       let pid = 0
       try {
         await dev.printed(/Press Ctrl-C/, 120_000)
+        assert.match(dev.stdout, /Each start reads the imported file/)
         servers.all ??= JSON.parse(/"rollcall": (.*)/.exec(dev.stdout)[1])
         assert.equal(/all: left out, because it is rollcall itself/.test(dev.stderr), !isFirst)
         assert.deepEqual(dev.stderr.match(/\w+: starts without \w+/g), ['files: starts without ASKED'])
@@ -67,7 +71,10 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         const found = await desk.call(['search', '--tools', 'echo', '--registry', new URL(servers.all.url).origin])
         assert.match(found.stderr, /set ROLLCALL_TOKEN/)
         const refused = await desk.call(['call', 'files', 'about', '--registry', new URL(servers.all.url).origin])
-        assert.match(refused.stderr, /needs one\. Send a valid token; .*ROLLCALL_TOKEN_FILE/)
+        assert.match(
+          refused.stderr,
+          /needs one\. Send a valid token; .*ROLLCALL_TOKEN_FILE=\.data\/cluster\/editor\.token/,
+        )
         await dev.printed(/missing does not work: .*no such program.*watcher\.log/, 60_000)
       } finally {
         // The node is paused, as for a try of the failure detection.
@@ -84,7 +91,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         await until(60_000, 'the end of the server, the node and the watcher', async () => !pids.some(isRunning))
       }
       assert.equal(isRunning(pid), false)
-      for (const file of readdirSync(desk.path('dev'), { recursive: true, withFileTypes: true }))
+      for (const file of readdirSync(desk.path('.data/cluster'), { recursive: true, withFileTypes: true }))
         if (file.isFile()) assert.ok(!readFileSync(join(file.parentPath, file.name)).includes('hush'), file.name)
     }
     assert.deepEqual([...remote.logins], ['Bearer hush'])

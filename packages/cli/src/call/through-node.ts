@@ -1,7 +1,9 @@
 /** Calls a tool of a callable service: the node passes the call to its watcher. */
+import { existsSync } from 'node:fs'
 import type { CallToolResult } from '@modelcontextprotocol/client'
 import type { ServiceDetail } from '@rollcall/client'
 import { ERRORS, type JsonObject, readCallAnswer, withoutTeamKey } from '@rollcall/protocol'
+import { DEFAULT_DATA, tokenFileOf } from '../dev/files.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
 import type { ToolCall } from './call-tool.ts'
@@ -30,7 +32,7 @@ export const callThroughNode = async (
   signal.throwIfAborted()
   const { code, details } = result
   const schema = details?.input_schema === undefined ? '' : `. The schema: ${JSON.stringify(details.input_schema)}`
-  const remedy = code === 'unauthenticated' ? `. ${ERRORS[code].remedy}` : ''
+  const remedy = code === 'unauthenticated' ? `. ${ERRORS[code].remedy}${devTokenHint()}` : ''
   throw new CommandError({
     code,
     exit: ERRORS[code].exit,
@@ -43,4 +45,9 @@ export const callThroughNode = async (
 async function* textOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
   for await (const chunk of body) yield decoder.decode(chunk, { stream: true })
+}
+
+const devTokenHint = (): string => {
+  const file = tokenFileOf(DEFAULT_DATA, 'editor')
+  return existsSync(file) ? ` For \`rollcall dev\`, set \`ROLLCALL_TOKEN_FILE=${file}\`` : ''
 }

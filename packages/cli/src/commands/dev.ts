@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import type { ClusterOptions } from '../dev/cluster.ts'
+import { DEFAULT_DATA } from '../dev/files.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
@@ -44,7 +45,7 @@ export const dev = (command: Command) => {
       'number of instances of demo/checkout, on the ports from 7201 (default: 3, or 0 without agents)',
       integer(0, AGENTS_MAX),
     )
-    .option('--data <dir>', 'directory for stores, keys and logs', '.data/cluster')
+    .option('--data <dir>', 'directory for stores, keys and logs', DEFAULT_DATA)
     .option('--fresh', 'start with empty stores')
     .option('--http-port <port>', 'HTTP port of the first node; the others follow', integer(1, PORT_MAX), 8081)
     .option('--mesh-port <port>', 'mesh port of the first node; the others follow', integer(1, PORT_MAX), 9001)

@@ -17,8 +17,9 @@ import { Child } from './child.ts'
 import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { failureFinder } from './failures.ts'
+import { tokenFileOf } from './files.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
-import { DevTeam, editorLines, tokenFileOf } from './team.ts'
+import { DevTeam, editorLines } from './team.ts'
 import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './view.ts'
 
 export interface ClusterOptions {
@@ -248,7 +249,8 @@ export class Cluster {
       const variable = `ROLLCALL_TOKEN_FILE=${shellQuote(tokenFileOf(data, 'editor'))}`
       this.#screen.print(`to call a tool: ${variable} npx rollcall call NAME TOOL --registry ${first?.url}`)
       this.#screen.print(editorLines(first?.url ?? '', editorToken))
-    }
+    } else if (this.#options.imported !== undefined)
+      this.#screen.print('to run local servers, call tools through a node and get the line for an editor: add --start')
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.\n`)
     if (this.#options.open && process.stdout.isTTY === true && first !== undefined) openBrowser(first.url, this.#screen)
   }

@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { pause, RollcallClient, systemClock } from '@rollcall/client'
 import { replaceFileSync } from '@rollcall/identity/node'
 import { CommandError, EXIT } from '../program/failure.ts'
+import { type Holder, tokenFileOf } from './files.ts'
 
 const TEAM = 'dev'
 const OWNER_ONLY = 0o600
@@ -13,10 +14,7 @@ const OWNER_ONLY = 0o600
 const TRIES_MAX = 20
 const RETRY_MS = 500
 
-const SCOPES = { watcher: 'search,register', editor: 'search,call' }
-type Holder = keyof typeof SCOPES
-
-export const tokenFileOf = (dataDir: string, holder: Holder): string => join(dataDir, `${holder}.token`)
+const SCOPES: Readonly<Record<Holder, string>> = { watcher: 'search,register', editor: 'search,call' }
 
 export class DevTeam {
   readonly #dataDir: string
@@ -62,4 +60,5 @@ export const editorLines = (url: string, token: string): string =>
   [
     '\nAdd this to the MCP servers of your editor. It reaches all tools, so keep its token out of git:\n',
     `  "rollcall": ${JSON.stringify({ type: 'http', url: `${url}/mcp`, headers: { Authorization: `Bearer ${token}` } })}\n`,
+    'Each start reads the imported file. Before you remove its servers from the editor, copy it, and import the copy.\n',
   ].join('\n')
