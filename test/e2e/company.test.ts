@@ -74,6 +74,10 @@ test('the guide leads from an open cluster to a private one with two teams and a
   assert.match(await guide.follow('A token is lost'), /support +\S+ +\S+ +watcher-east-2/)
   await guide.isListed()
 
+  const asPayments = (line) => machine.shell(`ROLLCALL_TOKEN=$PAYMENTS rollcall ${line} 2>&1 || true`)
+  assert.match(await asPayments('service remove support/tickets'), /belongs to the team support, and this key or token/)
+  assert.match(await asPayments(`run --name support/tickets --url ${origin}`), /team payments, and cannot list/)
+
   guide.programs[0].kill('SIGKILL')
   const told = () => received.filter((line) => line.includes('service.degraded')).map((line) => line.split(' ')[0])
   await until(120_000, 'the alerts', async () => told().length >= 2)

@@ -153,7 +153,11 @@ export class ServiceOwner {
     if (service.implied === true)
       throw new RollcallError('service_not_found', `nobody has created the service ${text}; it consists of entities`)
     if (service.developer_id === developerId) return service
-    throw new RollcallError('forbidden', `${text} belongs to ${service.developer_id}, and this key to ${developerId}`)
+    const owner = service.developer_handle === undefined ? service.developer_id : `the team ${service.developer_handle}`
+    throw new RollcallError(
+      'forbidden',
+      `${text} belongs to ${owner}, and this key or token to another one (${developerId})`,
+    )
   }
 
   async #withNewSecret(

@@ -1,7 +1,7 @@
 /** Decides for whom `rollcall run` sends heartbeats: a new instance of a service, or the entity of a key file. */
 import type { EntityFields, RegisterOptions, Team } from '@rollcall/client'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
-import { foldText, nameProblem, quoteText, type Signer } from '@rollcall/protocol'
+import { foldText, nameProblem, parseFqan, quoteText, type Signer } from '@rollcall/protocol'
 import { teamInUse } from '../credentials/developer.ts'
 import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
@@ -55,6 +55,8 @@ const requireAddress = (name: string, fields: EntityFields, endpoint: unknown): 
 }
 
 const teamInstance = (team: Team, name: string, fields: EntityFields, endpoint: unknown): RunIdentity => {
+  if (parseFqan(name) !== undefined && name.includes('/'))
+    throw new UsageError(`the token is one of the team ${team.name}, and cannot list ${quoteText(name)}.`)
   const problem = nameProblem(name)
   if (problem !== undefined)
     throw new UsageError(`invalid name ${quoteText(name)} of a service of ${team.name}: ${problem}.`)

@@ -14,7 +14,7 @@ export const adminToken = (context: Context, what: string): string => {
   const given = ownToken(context) ?? context.token
   if (given !== undefined) return given
   throw new UsageError(
-    `${what} needs an admin token: pass --token or set ROLLCALL_ADMIN_TOKEN. \`rollcall token mint\` creates one.`,
+    `${what} needs an admin token: pass --token or set ROLLCALL_ADMIN_TOKEN. \`rollcall token mint --cluster --scope admin\` creates one for all nodes.`,
   )
 }
 
