@@ -74,6 +74,7 @@ test('servers that their editor has turned off are left out', () =>
         },
       ],
       ['a/.mcp.json', { mcpServers }],
+      ['a/.mcp.copy.json', { mcpServers }],
       ['b/.mcp.json', { mcpServers }],
       ['f', { mcpServers, mcp: { excluded: ['off'] } }],
       ['f', { mcpServers, mcp: { allowed: ['on'] } }],
@@ -85,7 +86,8 @@ test('servers that their editor has turned off are left out', () =>
       assert.match(report, /off: left out, because it is disabled/)
     }
     write(desk, '.gemini/mcp-server-enablement.json', { off: { enabled: false } })
-    assert.deepEqual((await imported(desk, '.gemini/settings.json', { mcpServers })).names, ['on'])
+    for (const file of ['.gemini/settings.json', '.gemini/settings.copy.json'])
+      assert.deepEqual((await imported(desk, file, { mcpServers })).names, ['on'])
     write(desk, 'c/.claude/settings.json', '{ hush')
     assert.match((await imported(desk, 'c/.mcp.json', { mcpServers })).report, /settings\.json: invalid JSON/)
   }))

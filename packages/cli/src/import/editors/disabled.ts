@@ -6,7 +6,7 @@ import { homeOf } from '../../local/home.ts'
 import { UsageError } from '../../program/failure.ts'
 import { objectIn, objectsIn, type Reading, wordsIn } from '../found.ts'
 import { parseJson, textOf } from '../syntax.ts'
-import type { Place } from './editor.ts'
+import { originalOf, type Place } from './editor.ts'
 
 /** Returns why the editor does not use a server. */
 export type Disabled = (name: string) => string | undefined
@@ -34,7 +34,7 @@ const ofClaudeCode = (place: Place, read: (...path: string[]) => JsonObject): Li
   const { top, file, workspace, project, environment } = place
   const listed = (holder: Json | undefined): readonly string[] => wordsIn(objectIn(holder).disabledMcpServers)
   if (project !== undefined) return { disabledMcpServers: listed(project) }
-  if (!/[\\/]\.mcp\.json$/.test(file)) {
+  if (!/[\\/]\.mcp\.json$/.test(originalOf(file))) {
     // A server of the user is turned off for each project. It is in use while another project has it on.
     const projects = objectIn(top.projects)
     const here = projects[process.cwd()]

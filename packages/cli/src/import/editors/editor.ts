@@ -37,9 +37,12 @@ const BY_PATH: readonly (readonly [RegExp, Editor])[] = [
   [/\/mcp\.json$/, 'cursor'],
 ]
 
+/** `mcp.copy.json` is read as `mcp.json`, so that a copy keeps the syntax and the switches of its editor. */
+export const originalOf = (file: string): string => file.replace(/\.copy(?=\.json$)/, '')
+
 /** Returns the editor of a table `mcpServers`. */
 export const editorOf = (top: JsonObject, file: string): Editor =>
-  BY_PATH.find(([pattern]) => pattern.test(file.replaceAll(sep, '/')))?.[1] ??
+  BY_PATH.find(([pattern]) => pattern.test(originalOf(file).replaceAll(sep, '/')))?.[1] ??
   (top.projects === undefined ? 'unknown' : 'claude-code')
 
 const SETTINGS_FOLDER = /^\.(?:vscode|cursor|zed|codex|gemini|opencode|claude|claude-plugin|devcontainer)$/
