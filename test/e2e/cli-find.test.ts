@@ -1,7 +1,5 @@
 /** Commands find entities by name and by the start of the id, and use the entity of the current key by default. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
 import { after, before, test } from 'node:test'
 import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
 import { Cluster } from './support/node-process.ts'
@@ -114,18 +112,10 @@ test('a mistyped TEAM/NAME suggests the right one, whichever part is wrong', () 
     }
   }))
 
-test('a 404 of another server is not taken for an unknown name', (t) =>
+test('a wrong path in the URL of a node is not taken for an unknown name', () =>
   atCluster(async (desk) => {
-    const server = createServer((_, response) => response.writeHead(404).end()).listen(0, '127.0.0.1')
-    t.after(() => server.close())
-    await once(server, 'listening')
-    const { stderr } = await desk.run([
-      'resolve',
-      'shop/checkout',
-      '--registry',
-      `http://127.0.0.1:${server.address().port}`,
-    ])
-    assert.match(stderr, /HTTP status 404/)
+    const { stderr } = await desk.run(['resolve', 'shop/checkout', '--registry', `${cluster.node(0).url}/mcp`])
+    assert.match(stderr, /no such path/)
   }))
 
 test('without an entity, commands use the agent or service of the current key', () =>

@@ -55,7 +55,7 @@ const requireAddress = (name: string, fields: EntityFields, endpoint: unknown): 
 }
 
 const teamInstance = (team: Team, name: string, fields: EntityFields, endpoint: unknown): RunIdentity => {
-  if (parseFqan(name) !== undefined && name.includes('/'))
+  if (name.includes('/') && (parseFqan(name)?.handle ?? team.name) !== team.name)
     throw new UsageError(`the token is one of the team ${team.name}, and cannot list ${quoteText(name)}.`)
   const problem = nameProblem(name)
   if (problem !== undefined)

@@ -32,7 +32,8 @@ export const callThroughNode = async (
   signal.throwIfAborted()
   const { code, details } = result
   const schema = details?.input_schema === undefined ? '' : `. The schema: ${JSON.stringify(details.input_schema)}`
-  const remedy = code === 'unauthenticated' ? `. ${ERRORS[code].remedy}${devTokenHint()}` : ''
+  const remedy =
+    code === 'unauthenticated' ? `. ${ERRORS[code].remedy}${context.token === undefined ? devTokenHint(url) : ''}` : ''
   throw new CommandError({
     code,
     exit: ERRORS[code].exit,
@@ -47,7 +48,9 @@ async function* textOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<string> 
   for await (const chunk of body) yield decoder.decode(chunk, { stream: true })
 }
 
-const devTokenHint = (): string => {
+const devTokenHint = (url: string): string => {
   const file = tokenFileOf(DEFAULT_DATA, 'editor')
-  return existsSync(file) ? ` For \`rollcall dev\`, set \`ROLLCALL_TOKEN_FILE=${file}\`` : ''
+  return new URL(url).hostname === '127.0.0.1' && existsSync(file)
+    ? ` For \`rollcall dev\`, set \`ROLLCALL_TOKEN_FILE=${file}\``
+    : ''
 }

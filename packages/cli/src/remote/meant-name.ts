@@ -46,11 +46,13 @@ export const resolveOrSuggest = async (client: RollcallClient, fqan: Fqan): Prom
     return await client.resolve(fqan)
   } catch (error) {
     if (!(error instanceof RollcallError) || error.code !== 'not_found') throw error
-    // Without an id, no node has answered. With details, the name exists and has no instance that is routed.
-    if (error.requestId === undefined || error.details !== undefined) throw error
-    const cause = error.message.includes('is not claimed')
-      ? `no team has the name ${fqan.handle}`
-      : `no service has the name ${fqan.handle}/${fqan.name}`
+    // Unknown paths, other servers and names without a routed instance have this code too.
+    const [, unknown] = /^(handle|name) \S+ is not (?:claimed|bound)/.exec(error.message) ?? []
+    if (unknown === undefined) throw error
+    const cause =
+      unknown === 'handle'
+        ? `no team has the name ${fqan.handle}`
+        : `no service has the name ${fqan.handle}/${fqan.name}`
     const meant = await fullNameMeantBy(client, fqan)
     const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
     throw new RollcallError(error.code, `${cause}${hint}`, error)
