@@ -261,7 +261,8 @@ export class Cluster {
     const { agents, instances, hasShop, imported } = this.#options
     const servers = agents + (imported?.added.length ?? 0)
     let announced = servers === 0
-    if (!announced) this.#screen.print('the servers are still starting; wait for the line that says that all are listed')
+    if (!announced)
+      this.#screen.print('the servers are still starting; wait for the line that says that all are listed')
     let isJoining = true
     const logOf = (name: string): string | undefined => this.#agents.find((child) => child.name === name)?.logFile
     const newFailures = imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf)
