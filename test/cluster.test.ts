@@ -91,6 +91,13 @@ describe('the table', () => {
     assert.equal(tableLines(['a'], [differs], { isJoining: true }).at(-1), 'joining …')
   })
 
+  test('does not read as ready while servers are missing', () => {
+    assert.equal(
+      tableLines(['a'], [report({})], { isWaiting: true }).at(-1),
+      'the nodes are ready, but not all servers run yet',
+    )
+  })
+
   test('counts the entities that do not fit, and shows those first that are not active everywhere', () => {
     const statuses = { a: 'active', b: 'active', c: 'active', d: 'inactive' }
     const reports = [
@@ -99,9 +106,9 @@ describe('the table', () => {
       undefined,
     ]
     assert.deepEqual(tableLines(['node-1', 'node-2', 'node-3'], reports, { rowsMax: 3 }).slice(1, -1), [
-      'd             zns:d     inactive                active      ?',
-      'a             zns:a     active                  active      ?',
-      'and 104 more            102 active, 2 inactive  104 active  ?',
+      'd             zns:d     inactive            active       ?',
+      'a             zns:a     active              active       ?',
+      'and 104 more            102 running, 2 not  104 running  ?',
     ])
   })
 
@@ -110,6 +117,11 @@ describe('the table', () => {
     assert.equal(areActiveEverywhere([both, both], 2), true)
     assert.equal(areActiveEverywhere([both, report({ a: 'active', b: 'inactive' })], 2), false)
     assert.equal(areActiveEverywhere([both, undefined], 2), false)
+  })
+
+  test('areActiveEverywhere waits for the watcher of what an earlier run has left', () => {
+    const entities = new Map([['zns:a', { name: 'a', status: 'active', state: 'unknown' }]])
+    assert.equal(areActiveEverywhere([report({}, { entities })], 1), false)
   })
 
   test('areActiveEverywhere waits for tools, which can follow the first heartbeat', () => {

@@ -31,11 +31,12 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
     t.after(() => process.chdir(folder))
     const ports = ['--http-port', `${await freePort()}`, '--mesh-port', `${await freePort()}`]
     for (const isFirst of [true, false]) {
-      writeFileSync(desk.path('.vscode/mcp.json'), JSON.stringify({ servers }))
+      const imported = desk.path(isFirst ? '.vscode/mcp.json' : '.vscode/mcp.copy.json')
+      writeFileSync(imported, JSON.stringify({ servers }))
       const dev = desk.start([
         'dev',
         '--import',
-        desk.path('.vscode/mcp.json'),
+        imported,
         '--start',
         '--nodes',
         '1',
@@ -46,7 +47,8 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
       let pid = 0
       try {
         await dev.printed(/Press Ctrl-C/, 120_000)
-        assert.match(dev.stdout, /Each start reads the imported file/)
+        assert.equal(/import a copy/.test(dev.stdout), isFirst)
+        assert.equal(/replace the imported servers/.test(dev.stdout), !isFirst)
         servers.all ??= JSON.parse(/"rollcall": (.*)/.exec(dev.stdout)[1])
         assert.equal(/all: left out, because it is rollcall itself/.test(dev.stderr), !isFirst)
         assert.deepEqual(dev.stderr.match(/\w+: starts without \w+/g), ['files: starts without ASKED'])

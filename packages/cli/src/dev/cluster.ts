@@ -10,6 +10,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
+import { originalOf } from '../import/editors/editor.ts'
 import type { Imported } from '../import/import.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
@@ -37,6 +38,8 @@ export interface ClusterOptions {
   readonly open: boolean
   /** The imported servers run, and are callable. */
   readonly start?: boolean
+  /** Paths of the files of editors. */
+  readonly import?: readonly string[]
   /** File of a watcher, and the secrets that it refers to. */
   readonly imported?: Pick<Imported, 'text' | 'variables' | 'added'> | undefined
 }
@@ -61,6 +64,7 @@ export class Cluster {
   readonly #stopping = new AbortController()
   readonly #nodes: Child[] = []
   readonly #agents: Child[] = []
+  readonly #startedAtMs = Date.now()
   #childDied = false
 
   constructor(options: ClusterOptions) {
@@ -248,7 +252,8 @@ export class Cluster {
     if (editorToken !== undefined) {
       const variable = `ROLLCALL_TOKEN_FILE=${shellQuote(tokenFileOf(data, 'editor'))}`
       this.#screen.print(`to call a tool: ${variable} npx rollcall call NAME TOOL --registry ${first?.url}`)
-      this.#screen.print(editorLines(first?.url ?? '', editorToken))
+      const areCopies = this.#options.import?.every((file) => originalOf(file) !== file) === true
+      this.#screen.print(editorLines(first?.url ?? '', editorToken, areCopies))
     } else if (this.#options.imported !== undefined)
       this.#screen.print('to run local servers, call tools through a node and get the line for an editor: add --start')
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.\n`)
@@ -265,13 +270,14 @@ export class Cluster {
       this.#screen.print('the servers are still starting; wait for the line that says that all are listed')
     let isJoining = true
     const logOf = (name: string): string | undefined => this.#agents.find((child) => child.name === name)?.logFile
-    const newFailures = imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf)
+    const newFailures = imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf, this.#startedAtMs)
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
       const areAgentsActive = areActiveEverywhere(reports, servers + instances, (hasShop ? agents : 0) + instances)
       isJoining &&= Date.now() < joiningUntil && !(areAgentsActive && haveConverged(reports))
-      this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining }))
+      const isWaiting = !announced && !areAgentsActive
+      this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining, isWaiting }))
       for (const line of newFailures?.(reports) ?? []) this.#screen.print(line)
       if (!announced && areAgentsActive) {
         announced = true

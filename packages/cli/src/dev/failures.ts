@@ -9,17 +9,20 @@ const REPORTS_WITHOUT_TOOLS = 10
 /**
  * Returns a function that gives one line for each new cause. A server that was active in between is named again.
  * @param ownLogOf the log of an entity that is not imported.
+ * @param startedAtMs failures from before this time belong to an earlier run. The watcher repeats those that still hold.
  */
 export const failureFinder = (
   watcherLog: string,
   ownLogOf: (name: string) => string | undefined,
+  startedAtMs: number,
 ): ((reports: readonly (NodeReport | undefined)[]) => string[]) => {
   const told = new Map<string, Set<string>>()
   const withoutTools = new Map<string, number>()
   return (reports) => {
     const lines: string[] = []
-    for (const [id, { name, status, failure, isHealthy, isWatched, hasTools }] of reports.find(Boolean)?.entities ??
-      []) {
+    for (const [id, { name, status, failure, isHealthy, isWatched, hasTools, heardAtMs = startedAtMs }] of reports.find(
+      Boolean,
+    )?.entities ?? []) {
       const ownLog = ownLogOf(name)
       // Someone else has listed it, and no log here knows of it.
       if (isWatched === false && ownLog === undefined) continue
@@ -27,6 +30,7 @@ export const failureFinder = (
       if (withoutTools.get(id) === REPORTS_WITHOUT_TOOLS)
         lines.push(`${name} lists no tools, so it may have refused its login; see ${watcherLog}`)
       if (status === 'active') told.delete(id)
+      if (heardAtMs < startedAtMs) continue
       const causes = told.get(id) ?? new Set()
       // Every server is registered a moment before its first heartbeat.
       if (failure === undefined || failure === causeOf('no_heartbeat') || causes.has(failure)) continue

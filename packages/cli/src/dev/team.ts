@@ -56,10 +56,15 @@ export class DevTeam {
   }
 }
 
-export const editorLines = (url: string, token: string): string =>
+/** Only a copy lets the editor drop its servers: each start reads the imported files again. */
+export const editorLines = (url: string, token: string, areCopies: boolean): string =>
   [
-    '\nAdd this to the MCP servers of your editor. It reaches all tools, so keep its token out of git:\n',
+    areCopies
+      ? '\nIn your editor, replace the imported servers with this line. It reaches all tools, so keep its token out of git:\n'
+      : '\nAdd this to the MCP servers of your editor. It reaches all tools, so keep its token out of git:\n',
     `  "rollcall": ${JSON.stringify({ type: 'http', url: `${url}/mcp`, headers: { Authorization: `Bearer ${token}` } })}\n`,
-    'Each start reads the imported file. If that is the file of the editor, import a copy, such as mcp.copy.json for mcp.json.',
+    areCopies
+      ? 'Keep the copy, which each start reads.'
+      : 'Each start reads the imported file. If that is the file of the editor, import a copy, such as mcp.copy.json for mcp.json.',
     'Keep that copy out of git if it has secrets.\n',
   ].join('\n')

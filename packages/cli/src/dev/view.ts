@@ -19,6 +19,8 @@ export type NodeReport = {
       isHealthy?: boolean
       isWatched?: boolean
       failure?: string
+      /** Time of its last heartbeat or goodbye. */
+      heardAtMs?: number
     }
   >
   counts: Counts
@@ -59,18 +61,21 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
   const results = Array.isArray(search.results) ? search.results.filter(isObject) : []
   const reasons = Array.isArray(cluster.reasons) ? cluster.reasons.map(String) : []
   const entities = new Map(
-    results.map(({ entity_id, name, status, suspect, tools_count: tools, state, cause, observed_by }) => [
-      String(entity_id),
-      {
-        name: String(name),
-        status: suspect === true ? 'suspect' : String(status),
-        state: String(state).replace('_', ' '),
-        hasTools: Number(tools) > 0,
-        isHealthy: state === 'healthy',
-        isWatched: observed_by !== undefined,
-        ...((state === 'failed' || state === 'starting') && typeof cause === 'string' && { failure: cause }),
-      },
-    ]),
+    results.map(
+      ({ entity_id, name, status, suspect, tools_count: tools, state, cause, observed_by, last_heartbeat }) => [
+        String(entity_id),
+        {
+          name: String(name),
+          status: suspect === true ? 'suspect' : String(status),
+          state: String(state).replace('_', ' '),
+          hasTools: Number(tools) > 0,
+          isHealthy: state === 'healthy',
+          isWatched: observed_by !== undefined,
+          ...(typeof last_heartbeat === 'string' && { heardAtMs: Date.parse(last_heartbeat) }),
+          ...((state === 'failed' || state === 'starting') && typeof cause === 'string' && { failure: cause }),
+        },
+      ],
+    ),
   )
   const nodes = Array.isArray(cluster.nodes) ? cluster.nodes.filter(isObject) : []
   const warnings = Array.isArray(cluster.warnings)
@@ -94,7 +99,10 @@ export function areActiveEverywhere(
   withTools = 0,
 ): boolean {
   return reports.every((report) => {
-    const active = [...(report?.entities.values() ?? [])].filter(({ status }) => status === 'active')
+    // What an earlier run has left stays active, but cannot be called before its watcher is back.
+    const active = [...(report?.entities.values() ?? [])].filter(
+      ({ status, state }) => status === 'active' && state !== 'unknown',
+    )
     return active.length >= count && active.filter(({ hasTools }) => hasTools).length >= withTools
   })
 }
@@ -103,6 +111,13 @@ export function areActiveEverywhere(
 export const haveConverged = (reports: readonly (NodeReport | undefined)[]): boolean =>
   reports.every((report) => report?.converged === true)
 
+interface TableOptions {
+  readonly rowsMax?: number
+  readonly isJoining?: boolean
+  /** Some of the servers have not been listed yet. */
+  readonly isWaiting?: boolean
+}
+
 /**
  * Formats the table: one row per entity, one column per node, and a last line about convergence. Of more entities than
  * `rowsMax`, it shows those that are not active everywhere first, and counts the rest.
@@ -110,7 +125,7 @@ export const haveConverged = (reports: readonly (NodeReport | undefined)[]): boo
 export function tableLines(
   nodes: readonly string[],
   reports: readonly (NodeReport | undefined)[],
-  { rowsMax = Number.POSITIVE_INFINITY, isJoining = false }: { rowsMax?: number; isJoining?: boolean } = {},
+  { rowsMax = Number.POSITIVE_INFINITY, isJoining = false, isWaiting = false }: TableOptions = {},
 ): string[] {
   const names = new Map<string, string>()
   for (const report of reports) for (const [id, { name }] of report?.entities ?? []) names.set(id, name)
@@ -134,7 +149,7 @@ export function tableLines(
       if (report === undefined) return '?'
       const left = (status: keyof Counts): number =>
         Math.max(0, report.counts[status] - shown.filter((id) => report.entities.get(id)?.status === status).length)
-      return `${left('active')} active${left('inactive') === 0 ? '' : `, ${left('inactive')} inactive`}`
+      return `${left('active')} running${left('inactive') === 0 ? '' : `, ${left('inactive')} not`}`
     })
     return [...shown.map(rowOf), [`and ${total - shown.length} more`, '', ...rest]]
   }
@@ -145,7 +160,7 @@ export function tableLines(
       .join('  ')
       .trimEnd(),
   )
-  return [...lines, convergenceLine(reports, isJoining)]
+  return [...lines, lastLine(reports, isJoining, isWaiting)]
 }
 
 const sum = (counts: Counts | undefined): number => (counts === undefined ? 0 : counts.active + counts.inactive)
@@ -158,10 +173,11 @@ function cell(report: NodeReport | undefined, id: string): string {
   return entity?.state ?? entity?.status ?? '–'
 }
 
-function convergenceLine(reports: readonly (NodeReport | undefined)[], isJoining: boolean): string {
+function lastLine(reports: readonly (NodeReport | undefined)[], isJoining: boolean, isWaiting: boolean): string {
   const silent = reports.filter((report) => report === undefined).length
   if (silent > 0) return `${silent} of ${reports.length} nodes not responding`
-  if (haveConverged(reports)) return 'all nodes have converged'
+  if (haveConverged(reports))
+    return isWaiting ? 'the nodes are ready, but not all servers run yet' : 'all nodes have converged'
   if (isJoining) return 'joining …'
   const reasons = new Set(reports.flatMap((report) => report?.reasons ?? []))
   return `nodes have not converged${reasons.size === 0 ? '' : `: ${[...reasons].join('; ')}`}`
