@@ -160,6 +160,7 @@ test('L8a: a second run with the same key takes over, and the first stops its co
     const ended = await first.ended
     assert.equal(ended.code, 4)
     assert.match(ended.stderr, /^rollcall: superseded: .*\(close code 4409\)$/m)
+    assert.doesNotMatch(ended.stderr, /stopped: superseded/)
     second.kill('SIGTERM')
     assert.equal((await second.ended).code, 0)
   }))

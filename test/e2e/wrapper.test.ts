@@ -167,9 +167,13 @@ test('a command whose first check fails is shown as starting, and nothing as sto
       const check = ['--check', `http://127.0.0.1:${server.address().port}`]
       const running = desk.start([...runArgs('late'), ...check, '--', 'sh', '-c', trapping([])])
       await running.printed(/^starting; waiting until the endpoint answers: \S+ answered 503$/m)
+      await until(20_000, 'the report of the failed check', async () =>
+        /answered 503/.test((await desk.run(['info', 'late', '--registry', url])).stdout),
+      )
       status = 200
       await running.printed(/is active/)
       assert.doesNotMatch(running.stderr, /stopped/)
+      assert.equal(running.stderr.match(/connected to/g).length, 1)
       running.kill('SIGTERM')
       assert.match((await running.ended).stderr, /\[heartbeat\] stopped/)
     } finally {

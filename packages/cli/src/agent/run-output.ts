@@ -40,6 +40,9 @@ export class RunOutput implements SelfListener {
   #isAdmitted = false
   #wasActive = false
   #hasAnswered = false
+  #isDown = false
+  #hasToldUpdate = false
+  #hasEnded = false
 
   constructor(context: Context, entity: Entity) {
     this.#context = context
@@ -61,11 +64,13 @@ export class RunOutput implements SelfListener {
   readonly onEvent = ({ kind, name, detail = '' }: WatcherEvent): void => {
     const { id } = this.#entity
     this.#hasAnswered ||= kind === 'up'
+    if (kind === 'up' || kind === 'down') this.#isDown = kind === 'down'
     if (kind === 'problem') this.warn(detail)
     else if (kind === 'up') this.log('the endpoint answers')
     else if (kind === 'down') this.log(`${this.#waiting()} until the endpoint answers: ${detail}`)
     else if (!this.#isAdmitted) this.log(`${kind} ${name} as ${id}`)
-    else this.log(kind === 'updated' ? `updated ${name} with what the endpoint says` : `${kind} ${name} as ${id} again`)
+    else if (kind === 'updated') this.#tellUpdate(name)
+    else this.log(`${kind} ${name} as ${id} again`)
   }
 
   readonly onAdmitted = (): void => {
@@ -89,10 +94,18 @@ export class RunOutput implements SelfListener {
 
   readonly onEnd = (end: { readonly error: unknown } | { readonly refusal: Refusal }): void => {
     if (!('refusal' in end)) return
+    this.#hasEnded = true
     const reason = END_OF_ERROR[end.refusal.code] ?? 'revoked'
     const { meaning, code } = CLOSE_CODES[reason]
     const remedy = reason === 'revoked' ? ` ${errorSpec('secret_revoked').remedy}` : ''
     this.#context.printError(`rollcall: ${reason}: ${meaning}${remedy} (close code ${code})`)
+  }
+
+  /** A start may take several writes, and one while the endpoint is down has only the cause. */
+  #tellUpdate(name: string | undefined): void {
+    if (this.#isDown || (this.#hasToldUpdate && !this.#wasActive)) return
+    this.#hasToldUpdate = true
+    this.log(`updated ${name} with what the endpoint says`)
   }
 
   /** The first check of a wrapped command usually comes before it listens. */
@@ -106,6 +119,8 @@ export class RunOutput implements SelfListener {
     if (event.kind === 'acked') this.#refusals.clear()
     // Heartbeats that never began do not stop. A session also opens and ends just to report a failed first check.
     if (event.kind === 'stopped' && event.error === undefined && !this.#wasActive) return
+    if (event.kind === 'connected' && this.#isDown && !this.#wasActive) return
+    if (event.kind === 'stopped' && event.error !== undefined && this.#hasEnded) return
     if (event.kind === 'error' && this.#refusals.size === this.#refusals.add(event.code).size) return
     const line = describeEvent(event)
     if (line !== undefined) this.log(line)
