@@ -136,7 +136,10 @@ test('revoking a token lists the entries that it registered at any node, and rem
     return instances.length === 1 && instances[0].entity_id === kept.id
   })
   for (const name of ['support/tickets', 'support/drafts'])
-    assert.match((await say(`audit log --service ${name}`, staying)).stdout, new RegExp(`cluster key removed ${name},`))
+    assert.match(
+      (await say(`audit log --service ${name}`, staying)).stdout,
+      new RegExp(`cluster key removed the instance ${name} \\(zns:`),
+    )
   assert.match(await refused('service list', leaving), /was revoked/)
   assert.doesNotMatch((await say('token list --cluster')).stdout, /leaving/)
 })

@@ -41,7 +41,7 @@ describe('the identity of a watcher', { concurrency: true }, () => {
       const first = start('first')
       const before = await shown(signal, isActive)
       await end(first, signal)
-      await start('second').printed(/first watches 1 service/)
+      await start('second').printed(/first watches 1 instance/)
       const after = await shown(signal, (entity) => isActive(entity) && !entity.suspect)
       assert.deepEqual([after.entity_id, after.observed_by], [before.entity_id, 'first'])
     })

@@ -163,7 +163,7 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
       assert.equal(code, 4)
       assert.match(stderr, /403: services is forbidden.*give --kubernetes a namespace/)
       const one = desk.start(own.args, byProgram)
-      await one.printed(/watches 1 service of kubernetes at \S+\/namespaces\/wiki/)
+      await one.printed(/watches 1 instance of kubernetes at \S+\/namespaces\/wiki/)
       await stop(one)
     })
 

@@ -28,6 +28,7 @@ test('one side of a split is not shown as healthy, also by a node that reports o
   atBuiltDesk(async (desk) => {
     const registry = await registryWith(t, { converged: true, nodes: nodes('dead') })
     assert.equal((await desk.run(['node', 'status', '--quiet', ...registry])).stdout, 'incomplete\n')
+    assert.match((await desk.run(['node', 'status', ...registry])).stdout, /^instances {2}\S.*^peers {6}\S/ms)
     for (const verb of ['status', 'peers']) {
       assert.match(
         (await desk.run(['node', verb, ...registry])).stdout,

@@ -25,16 +25,15 @@ export const ERRORS = {
     http: 401,
     exit: 4,
     retryable: false,
-    meaning: 'The request has no signature and no valid token.',
-    remedy:
-      'Send a valid token; commands read --token, ROLLCALL_TOKEN and ROLLCALL_TOKEN_FILE. Writes through the API also need a signature.',
+    meaning: 'The request lacks a valid token, or the signature that a write needs.',
+    remedy: 'Send a valid token; commands read --token, ROLLCALL_TOKEN and ROLLCALL_TOKEN_FILE.',
   },
   forbidden: {
     http: 403,
     exit: 4,
     retryable: false,
     meaning: 'The sender has no permission for this operation.',
-    remedy: 'Use the key of the owner or a token with sufficient rights.',
+    remedy: 'Use a token that allows it, or act as the owner.',
   },
   entity_not_found: {
     http: 404,
@@ -317,7 +316,11 @@ export const CLOSE_CODES = {
   malformed: { code: 4400, final: false, meaning: 'Too many malformed frames.' },
   signature_invalid: { code: 4401, final: false, meaning: 'Too many invalid signatures.' },
   entity_not_found: { code: 4404, final: false, meaning: 'No entity with this id is registered.' },
-  removed: { code: 4403, final: true, meaning: 'The operator removed or banned the instance or its owner.' },
+  removed: {
+    code: 4403,
+    final: true,
+    meaning: 'The operator removed or banned the instance or its owner, for example when revoking its token.',
+  },
   idle: { code: 4408, final: false, meaning: 'No frame was received within the idle timeout.' },
   superseded: { code: 4409, final: true, meaning: 'A newer session of the same entity took over.' },
   deregistered: { code: 4410, final: true, meaning: 'The entity was deregistered by its owner.' },

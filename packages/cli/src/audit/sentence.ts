@@ -1,5 +1,6 @@
 /** Puts a change or a call of the audit log into words. */
 
+import { parseEntityId } from '@rollcall/protocol'
 import { span } from '../output/time.ts'
 import { fullName, type LoggedCall, type LoggedChange } from '../remote/changes.ts'
 
@@ -13,8 +14,12 @@ const token: Phrase = ({ detail, team }) => {
     .filter(Boolean)
     .join(' ')
 }
-const removed: Phrase = (change) =>
-  change.name === change.developer_id ? `the team ${team(change)}` : fullName(change)
+const removed: Phrase = (change) => {
+  if (change.name === change.developer_id) return `the team ${team(change)}`
+  // The subject is the decision.
+  const id = parseEntityId(change.detail ?? '')
+  return id === undefined ? fullName(change) : `the instance ${entry({ ...change, subject: id })}`
+}
 const muted: Phrase = ({ detail = '' }) =>
   detail.replace(/^for (\d+) s/, (_, seconds) => ` for ${span(Number(seconds))}`)
 

@@ -20,15 +20,20 @@ export const nodeStatus = (command: Command) => {
         exit: EXIT.ok,
         json: { ...cluster, self: self ?? null },
         quiet: [healthWord(cluster)],
-        human: [...(self === undefined ? [] : nodeFacts(self, problem)), ...clusterLines(context, cluster)],
+        human: [
+          ...facts([...(self === undefined ? [] : nodeFacts(self, problem)), ...peerFacts(context, cluster)]),
+          ...healthLines(context, cluster),
+        ],
       }
     })
   }
 }
 
-const nodeFacts = (node: ClusterNode, problem: unknown): readonly string[] => {
+type Facts = Parameters<typeof facts>[0]
+
+const nodeFacts = (node: ClusterNode, problem: unknown): Facts => {
   const counts = countsOf(node)
-  return facts([
+  return [
     ['node', node.name],
     ['id', node.node_id],
     ['url', node.url],
@@ -41,10 +46,10 @@ const nodeFacts = (node: ClusterNode, problem: unknown): readonly string[] => {
       `${counts.active ?? 0} active, ${counts.inactive ?? 0} inactive, ${counts.tombstones ?? 0} tombstones`,
     ],
     ['digest', textOf(node, 'digest')],
-  ])
+  ]
 }
 
-const clusterLines = (context: Context, cluster: ClusterStatus): readonly string[] => {
+const peerFacts = (context: Context, cluster: ClusterStatus): Facts => {
   const { nodes, lag_seconds: lagSeconds } = cluster
   const { style } = context
   const states = ['alive', 'suspect', 'dead'].map((state) => {
@@ -53,11 +58,8 @@ const clusterLines = (context: Context, cluster: ClusterStatus): readonly string
   })
   const peers = states.filter((part) => part !== undefined).join(', ') || 'none'
   return [
-    ...facts([
-      ['peers   ', peers],
-      ['lag', lagSeconds === null ? undefined : `${lagSeconds.toFixed(1)} s`],
-    ]),
-    ...healthLines(context, cluster),
+    ['peers', peers],
+    ['lag', lagSeconds === null ? undefined : `${lagSeconds.toFixed(1)} s`],
   ]
 }
 

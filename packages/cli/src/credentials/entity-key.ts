@@ -31,12 +31,17 @@ export const entityKey = async (
 /** Reads the key of a watcher, and creates a missing one. */
 export const watcherKey = async (context: Context): Promise<KeyPair> => {
   const stored = await readKeyFile(context.keyPath)
-  if (!stored.ok && stored.code === 'not_found') await createKey(context, {})
+  if (!stored.ok && stored.code === 'not_found') await createKey(context, {}, context.keyPath, 'watcher')
   return context.key()
 }
 
 /** Leaves the file unchanged if another process creates it first. */
-export const createKey = async (context: Context, options: ProfileOptions, file = context.keyPath): Promise<void> => {
+export const createKey = async (
+  context: Context,
+  options: ProfileOptions,
+  file = context.keyPath,
+  holder: 'instance' | 'watcher' = 'instance',
+): Promise<void> => {
   const pair = keyPairOf(generateSeed())
   // Rejects a wrong --developer-key before anything is written.
   if ((options.developerKey ?? options.index) !== undefined) await proofFor(context, pair, options)
@@ -45,5 +50,6 @@ export const createKey = async (context: Context, options: ProfileOptions, file 
     throw new Error(`cannot create the key file ${path}: ${cause.message}`, { cause })
   })
   // Also with --quiet and --json: after a mistyped path, this line is the only sign of a second identity.
-  if (written.ok) context.printError(`created a new key in ${path}; keep this file, it is the identity of the instance`)
+  if (written.ok)
+    context.printError(`created a new key in ${path}; keep this file, it is the identity of the ${holder}`)
 }

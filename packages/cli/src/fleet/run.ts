@@ -79,7 +79,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
     timeoutMs: options.timeout,
     onEvent: (event) => print(context, event),
     onCount: (own, source, count) =>
-      context.note(`${own} watches ${count} service${count === 1 ? '' : 's'} of ${source}`),
+      context.note(`${own} watches ${count} instance${count === 1 ? '' : 's'} of ${source}`),
   })
   const release = onStopSignal(() => void watcher.stop())
   await watcher.ended.finally(release)

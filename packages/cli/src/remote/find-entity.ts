@@ -15,7 +15,7 @@ import {
 } from '@rollcall/protocol'
 import { teamInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
-import { AmbiguousError, CommandError, EXIT } from '../program/failure.ts'
+import { AmbiguousError, CommandError, EXIT, LocalError } from '../program/failure.ts'
 import { nameMeantBy, resolveOrSuggest } from './meant-name.ts'
 
 /** Description of an argument that names an entity. */
@@ -66,6 +66,12 @@ export const findSubjects = (context: Context, texts: readonly string[]): Promis
 
 /** Returns the agent or service of the current key, whichever is registered; the agent if neither is. */
 const ownEntity = async (context: Context): Promise<EntityId> => {
+  const stored = await readKeyFile(context.keyPath)
+  if (!stored.ok && stored.code === 'not_found')
+    throw new LocalError({
+      ...stored,
+      message: `name a service or an instance; the default is that of your key, but the ${stored.message}`,
+    })
   const { publicKey, seed } = await context.key()
   const agent = entityIdOf('agent', publicKey)
   const service = entityIdOf('service', publicKey)
