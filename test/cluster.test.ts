@@ -8,8 +8,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { Child } from '../packages/cli/src/dev/child.ts'
+import { listingOf } from '../packages/cli/src/dev/listing.ts'
 import { busyPorts, optionsBeside } from '../packages/cli/src/dev/ports.ts'
-import { areActiveEverywhere, type NodeReport, Screen, tableLines } from '../packages/cli/src/dev/view.ts'
+import { type NodeReport, Screen, tableLines } from '../packages/cli/src/dev/view.ts'
 import { atDesk } from '../packages/cli/test/command.ts'
 import { until } from './e2e/support/wait.ts'
 
@@ -92,10 +93,7 @@ describe('the table', () => {
   })
 
   test('does not read as ready while servers are missing', () => {
-    assert.equal(
-      tableLines(['a'], [report({})], { isWaiting: true }).at(-1),
-      'the nodes are ready, but not all servers run yet',
-    )
+    assert.equal(tableLines(['a'], [report({})], { isWaiting: true }).at(-1), 'waiting for the servers …')
   })
 
   test('counts the entities that do not fit, and shows those first that are not active everywhere', () => {
@@ -111,23 +109,39 @@ describe('the table', () => {
       'and 104 more            102 running, 2 not  104 running  ?',
     ])
   })
+})
 
-  test('areActiveEverywhere requires every entity to be active on every node', () => {
-    const both = report({ a: 'active', b: 'active' })
-    assert.equal(areActiveEverywhere([both, both], 2), true)
-    assert.equal(areActiveEverywhere([both, report({ a: 'active', b: 'inactive' })], 2), false)
-    assert.equal(areActiveEverywhere([both, undefined], 2), false)
+describe('the listing', () => {
+  const nodeWith = (...entities) => report({}, { entities: new Map(entities.map((one, at) => [`zns:${at}`, one])) })
+  const lineOf = (reports, expected = {}) =>
+    listingOf(reports, { servers: 2, instances: 0, withTools: 0, startedAtMs: 2_000, ...expected }).line
+  const active = { status: 'active', heardAtMs: 3_000 }
+
+  test('waits until every server is active on every node', () => {
+    const both = nodeWith(active, active)
+    assert.equal(lineOf([both, both]), 'all 2 servers are listed on all 2 nodes')
+    assert.equal(lineOf([both, nodeWith(active, { status: 'inactive' })]), undefined)
+    assert.equal(lineOf([both, undefined]), undefined)
   })
 
-  test('areActiveEverywhere waits for the watcher of what an earlier run has left', () => {
-    const entities = new Map([['zns:a', { name: 'a', status: 'active', state: 'unknown' }]])
-    assert.equal(areActiveEverywhere([report({}, { entities })], 1), false)
+  test('counts what an earlier start has left once any node has heard of it again', () => {
+    const left = nodeWith(active, { ...active, heardAtMs: 1_000 })
+    assert.equal(lineOf([left, left]), undefined)
+    assert.equal(lineOf([left, nodeWith(active, active)]), 'all 2 servers are listed on all 2 nodes')
   })
 
-  test('areActiveEverywhere waits for tools, which can follow the first heartbeat', () => {
-    const entities = new Map([['zns:a', { name: 'a', status: 'active', hasTools: true }]])
-    assert.equal(areActiveEverywhere([report({}, { entities })], 1, 1), true)
-    assert.equal(areActiveEverywhere([report({ a: 'active' })], 1, 1), false)
+  test('does not wait for a server whose watcher has named a cause', () => {
+    const failed = { status: 'inactive', heardAtMs: 3_000, failure: 'it exited', isWatched: true }
+    assert.equal(
+      lineOf([nodeWith(active, failed)]),
+      'servers listed on the node: 1 of 2; if you change an imported file, start again',
+    )
+  })
+
+  test('waits for tools, which can follow the first heartbeat', () => {
+    const expected = { servers: 1, withTools: 1 }
+    assert.equal(lineOf([nodeWith({ ...active, hasTools: true })], expected), 'the server is listed on the node')
+    assert.equal(lineOf([nodeWith(active)], expected), undefined)
   })
 })
 

@@ -75,7 +75,9 @@ test('a mistyped name exits with 3 and suggests the right one', () =>
   atCluster(async (desk) => {
     await register(desk, 'inventory', 'inventory.json')
     await register(desk, 'order-audit', 'audit.json')
+    await register(desk, 'memory', 'memory.json')
     for (const [command, typed, meant] of [
+      ['info', 'memroy', 'memory'],
       ['call', 'inventry', 'inventory'],
       ['info', 'order-audti', 'order-audit'],
       ['tools', 'inventor', 'inventory'],

@@ -56,6 +56,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
           headers: { origin: 'https://page.invalid' },
         })
         assert.equal(ofPage.headers.get('access-control-allow-origin'), null)
+        await dev.printed(/^servers listed on the node: 2 of 4;/m, 60_000)
         const { call, text, use, client } = await editor(servers.all.url, servers.all.headers.Authorization.slice(7))
         await until(60_000, 'the remote server', async () => (await text('dev/ledger:echo', { text: 'hi' })) === 'hi')
         const { value } = await until(
@@ -71,7 +72,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         assert.match(await text('broken:any'), /is offline: node has exited with code 3/)
         await client.close()
         const found = await desk.call(['search', '--tools', 'echo', '--registry', new URL(servers.all.url).origin])
-        assert.match(found.stderr, /set ROLLCALL_TOKEN/)
+        assert.match(found.stderr, /set ROLLCALL_TOKEN.*editor\.token/)
         const refused = await desk.call(['call', 'files', 'about', '--registry', new URL(servers.all.url).origin])
         assert.match(
           refused.stderr,
@@ -97,4 +98,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         if (file.isFile()) assert.ok(!readFileSync(join(file.parentPath, file.name)).includes('hush'), file.name)
     }
     assert.deepEqual([...remote.logins], ['Bearer hush'])
+    writeFileSync(desk.path('.vscode/mcp.json'), JSON.stringify({ servers: { all: servers.all } }))
+    const original = await desk.call(['dev', '--import', '.vscode/mcp.json', '--start', ...ports])
+    assert.match(original.stderr, /found no service .* did you mean \.vscode\/mcp\.copy\.json\?/)
   }))

@@ -173,7 +173,7 @@ test('a command whose first check fails is shown as starting, and nothing as sto
       status = 200
       await running.printed(/is active/)
       assert.doesNotMatch(running.stderr, /stopped/)
-      assert.equal(running.stderr.match(/connected to/g).length, 1)
+      assert.doesNotMatch(running.stderr, /(?:connected to|updated).*the endpoint answers$/ms)
       running.kill('SIGTERM')
       assert.match((await running.ended).stderr, /\[heartbeat\] stopped/)
     } finally {

@@ -338,7 +338,7 @@ test('the story', async (t) => {
     assert.match(log, /on-call \(token \w+\) muted payments\/ledger for 10 min/)
     assert.match(
       await operator('audit', 'log', '--service', 'payments/refunds'),
-      /leaver .* registered [\s\S]*the holder of the cluster key removed payments\/refunds/,
+      /leaver .* registered [\s\S]*the holder of the cluster key removed the instance payments\/refunds/,
     )
     assert.doesNotMatch(
       (await as('helpdesk', 'audit', 'log', '--service', 'payments/ledger')).stdout,

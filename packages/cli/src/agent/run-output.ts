@@ -42,6 +42,7 @@ export class RunOutput implements SelfListener {
   #hasAnswered = false
   #isDown = false
   #hasToldUpdate = false
+  #wasDisconnected = false
   #hasEnded = false
 
   constructor(context: Context, entity: Entity) {
@@ -101,9 +102,9 @@ export class RunOutput implements SelfListener {
     this.#context.printError(`rollcall: ${reason}: ${meaning}${remedy} (close code ${code})`)
   }
 
-  /** A start may take several writes, and one while the endpoint is down has only the cause. */
+  /** A start may take several writes, some of them before the endpoint has said anything. */
   #tellUpdate(name: string | undefined): void {
-    if (this.#isDown || (this.#hasToldUpdate && !this.#wasActive)) return
+    if (!this.#wasActive && (this.#isDown || this.#hasToldUpdate)) return
     this.#hasToldUpdate = true
     this.log(`updated ${name} with what the endpoint says`)
   }
@@ -117,9 +118,12 @@ export class RunOutput implements SelfListener {
     if (event.kind === 'acked' && event.status === 'active') this.#wasActive = true
     if (this.#context.json) return this.#context.jsonLine(event)
     if (event.kind === 'acked') this.#refusals.clear()
-    // Heartbeats that never began do not stop. A session also opens and ends just to report a failed first check.
+    // Heartbeats that never began do not stop.
     if (event.kind === 'stopped' && event.error === undefined && !this.#wasActive) return
-    if (event.kind === 'connected' && this.#isDown && !this.#wasActive) return
+    this.#wasDisconnected ||= event.kind === 'closed'
+    // A session also opens just to report a failed first check.
+    if (event.kind === 'connected' && this.#isDown && !this.#wasActive && !this.#wasDisconnected) return
+    // `onEnd` has named the cause.
     if (event.kind === 'stopped' && event.error !== undefined && this.#hasEnded) return
     if (event.kind === 'error' && this.#refusals.size === this.#refusals.add(event.code).size) return
     const line = describeEvent(event)

@@ -16,7 +16,7 @@ const token: Phrase = ({ detail, team }) => {
 }
 const removed: Phrase = (change) => {
   if (change.name === change.developer_id) return `the team ${team(change)}`
-  // The subject is the decision.
+  // `detail` has the id of what was removed, for readers who may see the actor.
   const id = parseEntityId(change.detail ?? '')
   return id === undefined ? fullName(change) : `the instance ${entry({ ...change, subject: id })}`
 }

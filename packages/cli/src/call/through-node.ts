@@ -1,9 +1,8 @@
 /** Calls a tool of a callable service: the node passes the call to its watcher. */
-import { existsSync } from 'node:fs'
 import type { CallToolResult } from '@modelcontextprotocol/client'
 import type { ServiceDetail } from '@rollcall/client'
 import { ERRORS, type JsonObject, readCallAnswer, withoutTeamKey } from '@rollcall/protocol'
-import { DEFAULT_DATA, tokenFileOf } from '../dev/files.ts'
+import { devTokenHint } from '../dev/files.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
 import type { ToolCall } from './call-tool.ts'
@@ -46,11 +45,4 @@ export const callThroughNode = async (
 async function* textOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
   for await (const chunk of body) yield decoder.decode(chunk, { stream: true })
-}
-
-const devTokenHint = (url: string): string => {
-  const file = tokenFileOf(DEFAULT_DATA, 'editor')
-  return new URL(url).hostname === '127.0.0.1' && existsSync(file)
-    ? ` For \`rollcall dev\`, set \`ROLLCALL_TOKEN_FILE=${file}\``
-    : ''
 }

@@ -5,11 +5,6 @@ import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 
-interface ImportOptions {
-  readonly import?: readonly string[]
-  readonly start?: boolean
-}
-
 const NODES_MAX = 20
 const AGENTS_MAX = 100
 const PORT_MAX = 65_535
@@ -53,7 +48,7 @@ export const dev = (command: Command) => {
     .option('--no-open', 'do not open the dashboard in a browser')
   return async (
     context: Context,
-    given: Omit<ClusterOptions, 'agents' | 'hasShop' | 'instances'> & Partial<ClusterOptions> & ImportOptions,
+    given: Omit<ClusterOptions, 'agents' | 'hasShop' | 'instances'> & Partial<ClusterOptions>,
   ): Promise<number> => {
     const hasShop = given.agents === undefined && given.import === undefined
     const agents = given.agents ?? (hasShop ? 3 : 0)

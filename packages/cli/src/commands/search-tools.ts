@@ -2,6 +2,7 @@
 import { RollcallError } from '@rollcall/client'
 import { isJsonObject, type JsonObject } from '@rollcall/protocol'
 import { describeTool } from '../call/tool-id.ts'
+import { devTokenHint } from '../dev/files.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import type { Answer } from '../remote/answer.ts'
@@ -46,7 +47,8 @@ const refusalAmong = async (
   try {
     const { reason, url } = await describeTool(context, String(refused.id), signal)
     if (typeof reason !== 'string') return []
-    if (reason.includes('missing token')) return [reason, 'set ROLLCALL_TOKEN or pass --token']
+    if (reason.includes('missing token'))
+      return [reason, `set ROLLCALL_TOKEN or pass --token.${devTokenHint(context.client().registry)}`]
     return [typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason]
   } catch (error) {
     // The service may have gone since the search, whose results still hold.

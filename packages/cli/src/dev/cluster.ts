@@ -19,9 +19,10 @@ import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { failureFinder } from './failures.ts'
 import { tokenFileOf } from './files.ts'
+import { listingOf } from './listing.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
 import { DevTeam, editorLines } from './team.ts'
-import { areActiveEverywhere, fetchReport, haveConverged, Screen, tableLines } from './view.ts'
+import { fetchReport, haveConverged, Screen, tableLines } from './view.ts'
 
 export interface ClusterOptions {
   readonly nodes: number
@@ -265,25 +266,31 @@ export class Cluster {
     const joiningUntil = Date.now() + JOINING_MS
     const { agents, instances, hasShop, imported } = this.#options
     const servers = agents + (imported?.added.length ?? 0)
-    let announced = servers === 0
-    if (!announced)
-      this.#screen.print('the servers are still starting; wait for the line that says that all are listed')
+    const expected = {
+      servers,
+      instances,
+      withTools: (hasShop ? agents : 0) + instances,
+      startedAtMs: this.#startedAtMs,
+    }
+    const waitingUntil = Date.now() + READY_MS
+    let told: string | undefined
+    let wasComplete = servers === 0
+    if (!wasComplete)
+      this.#screen.print('the servers are still starting; wait for the line that says that they are listed')
     let isJoining = true
     const logOf = (name: string): string | undefined => this.#agents.find((child) => child.name === name)?.logFile
     const newFailures = imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf, this.#startedAtMs)
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
-      const areAgentsActive = areActiveEverywhere(reports, servers + instances, (hasShop ? agents : 0) + instances)
-      isJoining &&= Date.now() < joiningUntil && !(areAgentsActive && haveConverged(reports))
-      const isWaiting = !announced && !areAgentsActive
+      const { isComplete, line } = listingOf(reports, expected)
+      isJoining &&= Date.now() < joiningUntil && !(isComplete && haveConverged(reports))
+      const isWaiting = !wasComplete && (told ?? line) === undefined && Date.now() < waitingUntil
       this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining, isWaiting }))
-      for (const line of newFailures?.(reports) ?? []) this.#screen.print(line)
-      if (!announced && areAgentsActive) {
-        announced = true
-        const nodes = names.length === 1 ? 'the node' : `all ${names.length} nodes`
-        this.#screen.print(`${servers === 1 ? 'the server is' : `all ${servers} servers are`} listed on ${nodes}`)
-      }
+      for (const cause of newFailures?.(reports) ?? []) this.#screen.print(cause)
+      if (!wasComplete && line !== undefined && line !== told) this.#screen.print(line)
+      told = line ?? told
+      wasComplete ||= isComplete
       await this.#pause(REDRAW_MS)
     }
   }

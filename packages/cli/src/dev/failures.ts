@@ -1,7 +1,7 @@
 /** Finds the imported servers that do not work. The table shows no cause, and one whose login was refused as healthy. */
 import { causeOf } from '@rollcall/protocol'
 import { terminalLine } from '../output/terminal.ts'
-import type { NodeReport } from './view.ts'
+import { isOfThisStart, type NodeReport } from './view.ts'
 
 /** A server that refuses its login counts as healthy. The tools of any other one arrive within these reports. */
 const REPORTS_WITHOUT_TOOLS = 10
@@ -20,9 +20,8 @@ export const failureFinder = (
   const withoutTools = new Map<string, number>()
   return (reports) => {
     const lines: string[] = []
-    for (const [id, { name, status, failure, isHealthy, isWatched, hasTools, heardAtMs = startedAtMs }] of reports.find(
-      Boolean,
-    )?.entities ?? []) {
+    for (const [id, entity] of reports.find(Boolean)?.entities ?? []) {
+      const { name, status, failure, isHealthy, isWatched, hasTools } = entity
       const ownLog = ownLogOf(name)
       // Someone else has listed it, and no log here knows of it.
       if (isWatched === false && ownLog === undefined) continue
@@ -30,7 +29,7 @@ export const failureFinder = (
       if (withoutTools.get(id) === REPORTS_WITHOUT_TOOLS)
         lines.push(`${name} lists no tools, so it may have refused its login; see ${watcherLog}`)
       if (status === 'active') told.delete(id)
-      if (heardAtMs < startedAtMs) continue
+      if (!isOfThisStart(entity, startedAtMs)) continue
       const causes = told.get(id) ?? new Set()
       // Every server is registered a moment before its first heartbeat.
       if (failure === undefined || failure === causeOf('no_heartbeat') || causes.has(failure)) continue

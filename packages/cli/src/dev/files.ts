@@ -1,4 +1,5 @@
 /** Files of `rollcall dev` that other commands point to. */
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const DEFAULT_DATA = '.data/cluster'
@@ -6,3 +7,11 @@ export const DEFAULT_DATA = '.data/cluster'
 export type Holder = 'watcher' | 'editor'
 
 export const tokenFileOf = (dataDir: string, holder: Holder): string => join(dataDir, `${holder}.token`)
+
+/** Follows a sentence that asks for a token. Empty unless `url` may be a node of `rollcall dev` in this folder. */
+export const devTokenHint = (url: string): string => {
+  const file = tokenFileOf(DEFAULT_DATA, 'editor')
+  return new URL(url).hostname === '127.0.0.1' && existsSync(file)
+    ? ` For \`rollcall dev\`, set \`ROLLCALL_TOKEN_FILE=${file}\``
+    : ''
+}

@@ -64,7 +64,6 @@ export const editorLines = (url: string, token: string, areCopies: boolean): str
       : '\nAdd this to the MCP servers of your editor. It reaches all tools, so keep its token out of git:\n',
     `  "rollcall": ${JSON.stringify({ type: 'http', url: `${url}/mcp`, headers: { Authorization: `Bearer ${token}` } })}\n`,
     areCopies
-      ? 'Keep the copy, which each start reads.'
-      : 'Each start reads the imported file. If that is the file of the editor, import a copy, such as mcp.copy.json for mcp.json.',
-    'Keep that copy out of git if it has secrets.\n',
+      ? 'Keep the copy, which each start reads, and leave it out of git if it has secrets.\n'
+      : 'Each start reads the imported file. If that is the file of the editor, import a copy, such as mcp.copy.json for mcp.json.\nKeep that copy out of git if it has secrets.\n',
   ].join('\n')

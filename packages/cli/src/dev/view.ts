@@ -6,23 +6,22 @@ const REQUEST_TIMEOUT_MS = 900
 const DEFAULT_COLUMNS = 120
 const DEFAULT_ROWS = 40
 
+export type Reported = {
+  name: string
+  status: string
+  state?: string
+  hasTools?: boolean
+  isHealthy?: boolean
+  isWatched?: boolean
+  failure?: string
+  /** Time of its last heartbeat or goodbye. */
+  heardAtMs?: number
+}
+
 /** Status of each entity by id, as reported by one node, and the node's view of convergence. */
 export type NodeReport = {
   /** At most 100. */
-  entities: ReadonlyMap<
-    string,
-    {
-      name: string
-      status: string
-      state?: string
-      hasTools?: boolean
-      isHealthy?: boolean
-      isWatched?: boolean
-      failure?: string
-      /** Time of its last heartbeat or goodbye. */
-      heardAtMs?: number
-    }
-  >
+  entities: ReadonlyMap<string, Reported>
   counts: Counts
   converged: boolean
   reasons: readonly string[]
@@ -92,20 +91,7 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
   }
 }
 
-/** Returns true if at least `count` entities are active on every node, and `withTools` of them have their tools. */
-export function areActiveEverywhere(
-  reports: readonly (NodeReport | undefined)[],
-  count: number,
-  withTools = 0,
-): boolean {
-  return reports.every((report) => {
-    // What an earlier run has left stays active, but cannot be called before its watcher is back.
-    const active = [...(report?.entities.values() ?? [])].filter(
-      ({ status, state }) => status === 'active' && state !== 'unknown',
-    )
-    return active.length >= count && active.filter(({ hasTools }) => hasTools).length >= withTools
-  })
-}
+export const isOfThisStart = ({ heardAtMs = 0 }: Reported, startedAtMs: number): boolean => heardAtMs >= startedAtMs
 
 /** Returns true if every node reports that it has the same entries as the others. */
 export const haveConverged = (reports: readonly (NodeReport | undefined)[]): boolean =>
@@ -114,7 +100,7 @@ export const haveConverged = (reports: readonly (NodeReport | undefined)[]): boo
 interface TableOptions {
   readonly rowsMax?: number
   readonly isJoining?: boolean
-  /** Some of the servers have not been listed yet. */
+  /** Some of the servers are still starting. */
   readonly isWaiting?: boolean
 }
 
@@ -176,8 +162,7 @@ function cell(report: NodeReport | undefined, id: string): string {
 function lastLine(reports: readonly (NodeReport | undefined)[], isJoining: boolean, isWaiting: boolean): string {
   const silent = reports.filter((report) => report === undefined).length
   if (silent > 0) return `${silent} of ${reports.length} nodes not responding`
-  if (haveConverged(reports))
-    return isWaiting ? 'the nodes are ready, but not all servers run yet' : 'all nodes have converged'
+  if (haveConverged(reports)) return isWaiting ? 'waiting for the servers …' : 'all nodes have converged'
   if (isJoining) return 'joining …'
   const reasons = new Set(reports.flatMap((report) => report?.reasons ?? []))
   return `nodes have not converged${reasons.size === 0 ? '' : `: ${[...reasons].join('; ')}`}`

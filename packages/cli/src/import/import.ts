@@ -8,6 +8,7 @@ import { parseFileService, readLargeText, ServiceError } from '@rollcall/watcher
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { callableMembers, hidesTools, pointsAtRollcall } from './callable.ts'
+import { copyOf } from './editors/editor.ts'
 import { type Draft, Reading } from './found.ts'
 import { type Entry, Listed } from './listed.ts'
 import { readLocalTools } from './local-tools.ts'
@@ -77,8 +78,10 @@ export const importForDev = async (context: Context, files: readonly string[], o
     context,
     result.leftOut.filter(({ what }) => !given.some((name) => what.endsWith(` ${name}`))),
   )
-  if (result.added.length === 0) throw new UsageError(`found no service to list in ${files.join(', ')}.`)
-  return result
+  if (result.added.length > 0) return result
+  const copy = files.map(copyOf).find((file) => !files.includes(file) && existsSync(file))
+  const hint = copy === undefined ? '.' : `; did you mean ${copy}?`
+  throw new UsageError(`found no service to list in ${files.join(', ')}${hint}`)
 }
 
 const report = (context: Context, leftOut: Imported['leftOut']): void => {

@@ -67,10 +67,10 @@ export const findSubjects = (context: Context, texts: readonly string[]): Promis
 /** Returns the agent or service of the current key, whichever is registered; the agent if neither is. */
 const ownEntity = async (context: Context): Promise<EntityId> => {
   const stored = await readKeyFile(context.keyPath)
-  if (!stored.ok && stored.code === 'not_found')
+  if (!stored.ok && stored.code === 'not_found' && !context.hasChosenKey)
     throw new LocalError({
       ...stored,
-      message: `name a service or an instance; the default is that of your key, but the ${stored.message}`,
+      message: `name a service or an instance; without a name it needs --key FILE, because the ${stored.message}`,
     })
   const { publicKey, seed } = await context.key()
   const agent = entityIdOf('agent', publicKey)

@@ -16,25 +16,30 @@ const namesFrom = async (ask: (signal: AbortSignal) => Promise<readonly string[]
   }
 }
 
-/** Looks among the hits of a search, which corrects typing errors. */
+const partsAmong = (
+  client: RollcallClient,
+  filter: ServicesQuery,
+  part: 'name' | 'developer_handle',
+): Promise<readonly string[]> =>
+  namesFrom(async (signal) => {
+    const { services } = await client.services({ ...filter, implied: true, limit: SERVICES_MAX }, { signal })
+    return services.flatMap((service) => service[part] ?? [])
+  })
+
+/** Looks among the hits of a search, which corrects most typing errors, and then among the first services. */
 export const nameMeantBy = async (client: RollcallClient, text: string): Promise<string | undefined> => {
   const names = await namesFrom(async (signal) => {
     const { results } = await client.search({ query: text, status: 'any', limit: HITS_MAX }, { signal })
     return results.map(({ name }) => name ?? '')
   })
-  return nearestName(text, names)
+  return nearestName(text, names) ?? nearestName(text, await partsAmong(client, {}, 'name'))
 }
 
 /** Either part may be the wrong one. Each is compared alone, or a long part would excuse any other. */
 const fullNameMeantBy = async (client: RollcallClient, { handle, name }: Fqan): Promise<string | undefined> => {
-  const partsAmong = (filter: ServicesQuery, part: 'name' | 'developer_handle'): Promise<readonly string[]> =>
-    namesFrom(async (signal) => {
-      const { services } = await client.services({ ...filter, implied: true, limit: SERVICES_MAX }, { signal })
-      return services.flatMap((service) => service[part] ?? [])
-    })
   const [names, teams] = await Promise.all([
-    partsAmong({ developer: handle }, 'name'),
-    partsAmong({ name }, 'developer_handle'),
+    partsAmong(client, { developer: handle }, 'name'),
+    partsAmong(client, { name }, 'developer_handle'),
   ])
   const [nearName, nearTeam] = [nearestName(name, names), nearestName(handle, teams)]
   return nearName === undefined ? nearTeam && `${nearTeam}/${name}` : `${handle}/${nearName}`

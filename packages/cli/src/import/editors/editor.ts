@@ -39,6 +39,7 @@ const BY_PATH: readonly (readonly [RegExp, Editor])[] = [
 
 /** `mcp.copy.json` is read as `mcp.json`, so that a copy keeps the syntax and the switches of its editor. */
 export const originalOf = (file: string): string => file.replace(/\.copy(?=\.json$)/, '')
+export const copyOf = (file: string): string => file.replace(/\.json$/, '.copy.json')
 
 /** Returns the editor of a table `mcpServers`. */
 export const editorOf = (top: JsonObject, file: string): Editor =>

@@ -1,0 +1,43 @@
+/** Tells how far the servers of this start of `rollcall dev` are listed. */
+import { isOfThisStart, type NodeReport, type Reported } from './view.ts'
+
+export interface Expected {
+  /** Agents and imported servers. */
+  readonly servers: number
+  /** Instances of the demo service. */
+  readonly instances: number
+  /** So many of both have tools, which can follow the first heartbeat. */
+  readonly withTools: number
+  readonly startedAtMs: number
+}
+
+export interface Listing {
+  readonly isComplete: boolean
+  /** Set once each server is listed, or its watcher has said why it is not. */
+  readonly line: string | undefined
+}
+
+export const listingOf = (reports: readonly (NodeReport | undefined)[], expected: Expected): Listing => {
+  const { servers, instances, withTools, startedAtMs } = expected
+  const views = [...(reports[0]?.entities.keys() ?? [])]
+    .map((id) => reports.map((report) => report?.entities.get(id)))
+    // What an earlier start has left still looks active. Only the node that it is connected to hears each heartbeat.
+    .filter((all) => all.some((one) => one !== undefined && isOfThisStart(one, startedAtMs)))
+  const everywhere = (holds: (one: Reported) => boolean): number =>
+    views.filter((all) => all.every((one) => one !== undefined && holds(one))).length
+  const active = everywhere(({ status }) => status === 'active')
+  const failed = everywhere(({ failure, isWatched }) => failure !== undefined && isWatched === true)
+  const hasTools = everywhere((one) => one.status === 'active' && one.hasTools === true) >= withTools
+  const missing = servers + instances - active
+  const nodes = reports.length === 1 ? 'the node' : `all ${reports.length} nodes`
+  if (!hasTools || missing > failed) return { isComplete: false, line: undefined }
+  if (missing > 0)
+    return {
+      isComplete: false,
+      line: `servers listed on ${nodes}: ${servers - missing} of ${servers}; if you change an imported file, start again`,
+    }
+  return {
+    isComplete: true,
+    line: `${servers === 1 ? 'the server is' : `all ${servers} servers are`} listed on ${nodes}`,
+  }
+}
