@@ -181,6 +181,12 @@ test('a command whose first check fails is shown as starting, and nothing as sto
     }
   }))
 
+test('a URL that nothing checks is pointed out', () =>
+  atBuiltDesk(async (desk) => {
+    const { stderr } = await desk.run(['run', '--registry', url, '--name', 'plain', '--url', url, '--', 'true'])
+    assert.match(stderr, /is checked only once .*--check auto/)
+  }))
+
 test('with --foreground the command can open its terminal', () =>
   atBuiltDesk(async (desk) => {
     const terminal = atTerminal(desk, [...runArgs('prompt'), '--foreground'], 'echo opened >/dev/tty')

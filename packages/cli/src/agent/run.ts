@@ -26,6 +26,8 @@ export interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags
 }
 
 const DRAIN_MS = 2_000
+const UNCHECKED =
+  'the URL is checked only once it answers as an MCP server or an A2A agent; --check auto checks any server'
 
 export const runOne = async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
   const localUrl = await exposedUrl(options)
@@ -42,6 +44,8 @@ export const runOne = async (context: Context, words: readonly string[], options
   const exposure = () => (tunnel && localUrl ? { localUrl, relayUrl: tunnel.url } : undefined)
   const output: RunOutput = new RunOutput(context, { id, signer, hasChild, exposure })
   for (const detail of idleOptions(options, plan, hasChild, context.environment)) output.warn(detail)
+  const isChecked = plan.self.isChecked || !isNamed || offer.callable !== undefined
+  if (!isChecked && plan.target.address !== undefined) context.note(UNCHECKED)
   const client = context.clientOptions(urls)
   const tunnel =
     expose === undefined
@@ -73,7 +77,7 @@ export const runOne = async (context: Context, words: readonly string[], options
       signer,
       register: { type, ...proof },
       isNamed,
-      isChecked: plan.self.isChecked || !isNamed || offer.callable !== undefined,
+      isChecked,
     },
     tunnel,
     child: hasChild
