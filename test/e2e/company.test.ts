@@ -78,6 +78,10 @@ test('the guide leads from an open cluster to a private one with two teams and a
   assert.match(await asPayments('service remove support/tickets'), /belongs to the team support, and this key or token/)
   assert.match(await asPayments(`run --name support/tickets --url ${origin}`), /team payments, and cannot list/)
 
+  assert.doesNotMatch(guide.programs[0].stderr, /is checked only once/)
+  assert.match(await asPayments('audit log --service payments/biling'), /no changes under the name payments\/biling/)
+  assert.match(await asPayments('info payments/billing'), /^owner +payments \(zns:dev:/m)
+
   guide.programs[0].kill('SIGKILL')
   const told = () => received.filter((line) => line.includes('service.degraded')).map((line) => line.split(' ')[0])
   await until(120_000, 'the alerts', async () => told().length >= 2)
@@ -93,7 +97,7 @@ test('the guide leads from an open cluster to a private one with two teams and a
   await machine.shell('rollcall handle release support')
   assert.match(
     await machine.shell('rollcall alerts list 2>&1'),
-    /support gets nothing for "support": no team has this handle/,
+    /support gets nothing for "support": no team has this name/,
   )
   const key = (await machine.shell('echo $SUPPORT')).split('.')[2].slice(0, 64)
   assert.equal((await machine.shell(`grep -rlF ${key} data other | wc -l`)).trim(), '0')

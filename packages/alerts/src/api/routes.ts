@@ -51,7 +51,7 @@ const warnOfUnknownTeams = ({ context, reply }: Call, alerts: Alerts | undefined
     teams
       .map(foldText)
       .filter(isUnknown)
-      .map((team) => `the receiver ${name} gets nothing for ${quoteText(team)}: no team has this handle`),
+      .map((team) => `the receiver ${name} gets nothing for ${quoteText(team)}: no team has this name`),
   )
   warn(reply, warnings)
 }

@@ -42,12 +42,14 @@ export const auditLog = (command: Command) => {
       (options.calls ? readCalls : readChanges)(context, query),
     )
     const lines = 'calls' in page ? linesOf(page.calls, sentenceOfCall) : linesOf(page.changes, sentenceOf)
+    // A mistyped name is no error, because the log also has services that are gone.
+    const under = options.service === undefined ? '' : ` under the name ${options.service}`
     context.result({
       json: page,
       quiet: lines,
       human: lines,
       notes: [
-        ...(lines.length === 0 ? [options.calls ? 'no calls that you may see' : 'no changes'] : []),
+        ...(lines.length === 0 ? [options.calls ? `no calls${under} that you may see` : `no changes${under}`] : []),
         ...(page.has_more ? ['older ones are not shown; raise --limit, or pass --service'] : []),
         ...('changes' in page && page.changes.some(({ actor }) => actor === undefined)
           ? ['only its team and admins see who made a change']

@@ -59,7 +59,10 @@ const headline = ({ style }: Context, service: ServiceDetail): string =>
 const serviceFacts = (service: ServiceDetail): readonly string[] =>
   facts([
     ['id', service.service_id],
-    ['owner', service.developer_id],
+    [
+      'owner',
+      service.developer_handle ? `${service.developer_handle} (${service.developer_id})` : service.developer_id,
+    ],
     ['uptime', typeof service.uptime_percent === 'number' ? `${service.uptime_percent} % in 30 days` : undefined],
     ['tools', service.tools_count ? `${service.tools_count}; rollcall tools lists them` : undefined],
     ['versions', service.versions.join(', ')],
