@@ -87,10 +87,11 @@ describe('documents', () => {
     for (const bad of ['dance', 'node dance', 'search --colour red', 'info ID --limit 3', 'keys new --index=2']) {
       assert.notEqual(misuse(program, bad), undefined, bad)
     }
-    const text = 'Say `rollcall dance`.\n\n```sh\nnpx rollcall info ID --colour   # asks\nnpx rollcall info ID\n```\n'
+    const text =
+      'Say `rollcall dance`.\n\n```sh\nnpx rollcall info ID --colour   # asks\nnpx rollcall info ID\nA=$(rollcall ls -q) rollcall dance\n```\n'
     assert.deepEqual(
       deadCalls(at(text), program).map(({ line }) => line),
-      [1, 4],
+      [1, 4, 6],
     )
   })
 

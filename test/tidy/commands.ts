@@ -15,8 +15,10 @@ function callsIn(text: string): { readonly call: string; readonly line: number }
     if (line.startsWith('```')) isBlock = !isBlock
     const spans = isBlock ? [line] : [...line.matchAll(/`([^`]+)`/g)].map((match) => match[1] ?? '')
     for (const span of spans) {
-      for (const part of span.split(/ #|[|;&]|<\(|\$\(/)) {
-        const call = /^[\s$]*(?:npx )?rollcall (?<rest>.*)$/.exec(part.replaceAll('\\\u0000', ' '))?.groups?.rest
+      for (const part of span.split(/ #|[|;&]|<\(|\$\(|\) /)) {
+        const call = /^[\s$]*(?:\w+=\S* +)*(?:docker compose exec .*? )?(?:npx )?rollcall (?<rest>.*)$/.exec(
+          part.replaceAll('\\\u0000', ' '),
+        )?.groups?.rest
         if (call !== undefined) calls.push({ call, line: at + 1 })
       }
     }
