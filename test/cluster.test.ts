@@ -130,6 +130,12 @@ describe('the listing', () => {
     assert.equal(lineOf([left, nodeWith(active, active)]), 'all 2 servers are listed on all 2 nodes')
   })
 
+  test('does not take the instance of somebody else for an imported server', () => {
+    const watched = { ...active, isWatched: true }
+    assert.equal(lineOf([nodeWith(watched, active)], { areWatched: true }), undefined)
+    assert.equal(lineOf([nodeWith(watched, watched)], { areWatched: true }), 'all 2 servers are listed on the node')
+  })
+
   test('does not wait for a server whose watcher has named a cause', () => {
     const failed = { status: 'inactive', heardAtMs: 3_000, failure: 'it exited', isWatched: true }
     assert.equal(

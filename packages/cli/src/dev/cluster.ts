@@ -49,6 +49,7 @@ const REDRAW_MS = 1_000
 const READY_MS = 60_000
 /** Time after the start in which nodes that have not converged are shown as joining. */
 const JOINING_MS = 30_000
+const LATE = `not all servers are listed after ${READY_MS / 1000} s; the table and the logs show which`
 const STOP_AGENT_MS = 12_000
 const STOP_NODE_MS = 15_000
 
@@ -268,6 +269,7 @@ export class Cluster {
     const servers = agents + (imported?.added.length ?? 0)
     const expected = {
       servers,
+      areWatched: agents + instances === 0,
       instances,
       withTools: (hasShop ? agents : 0) + instances,
       startedAtMs: this.#startedAtMs,
@@ -283,9 +285,10 @@ export class Cluster {
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
-      const { isComplete, line } = listingOf(reports, expected)
+      const isLate = told === undefined && Date.now() >= waitingUntil
+      const { isComplete, line = isLate ? LATE : undefined } = listingOf(reports, expected)
       isJoining &&= Date.now() < joiningUntil && !(isComplete && haveConverged(reports))
-      const isWaiting = !wasComplete && (told ?? line) === undefined && Date.now() < waitingUntil
+      const isWaiting = !wasComplete && (told ?? line) === undefined
       this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining, isWaiting }))
       for (const cause of newFailures?.(reports) ?? []) this.#screen.print(cause)
       if (!wasComplete && line !== undefined && line !== told) this.#screen.print(line)

@@ -4,6 +4,8 @@ import { isOfThisStart, type NodeReport, type Reported } from './view.ts'
 export interface Expected {
   /** Agents and imported servers. */
   readonly servers: number
+  /** All of them are imported, so whatever has no watcher is somebody else's. */
+  readonly areWatched: boolean
   /** Instances of the demo service. */
   readonly instances: number
   /** So many of both have tools, which can follow the first heartbeat. */
@@ -18,11 +20,12 @@ export interface Listing {
 }
 
 export const listingOf = (reports: readonly (NodeReport | undefined)[], expected: Expected): Listing => {
-  const { servers, instances, withTools, startedAtMs } = expected
+  const { servers, areWatched, instances, withTools, startedAtMs } = expected
   const views = [...(reports[0]?.entities.keys() ?? [])]
     .map((id) => reports.map((report) => report?.entities.get(id)))
     // What an earlier start has left still looks active. Only the node that it is connected to hears each heartbeat.
     .filter((all) => all.some((one) => one !== undefined && isOfThisStart(one, startedAtMs)))
+    .filter(([first]) => !areWatched || first?.isWatched === true)
   const everywhere = (holds: (one: Reported) => boolean): number =>
     views.filter((all) => all.every((one) => one !== undefined && holds(one))).length
   const active = everywhere(({ status }) => status === 'active')
@@ -34,7 +37,7 @@ export const listingOf = (reports: readonly (NodeReport | undefined)[], expected
   if (missing > 0)
     return {
       isComplete: false,
-      line: `servers listed on ${nodes}: ${servers - missing} of ${servers}; if you change an imported file, start again`,
+      line: `servers listed on ${nodes}: ${active} of ${servers + instances}; if you change an imported file, start again`,
     }
   return {
     isComplete: true,
