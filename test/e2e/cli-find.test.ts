@@ -105,6 +105,7 @@ test('a mistyped TEAM/NAME suggests the right one, whichever part is wrong', () 
     for (const [command, typed, message] of [
       ['info', 'kettles/chekout', 'no service has the name kettles/chekout; did you mean "kettles/checkout"?'],
       ['resolve', 'ketles/checkout', 'no team has the name ketles; did you mean "kettles/checkout"?'],
+
       ['info', 'kettles/checks', 'no service has the name kettles/checks.'],
       ['info', 'bottle/checkout', 'no team has the name bottle.'],
     ]) {
@@ -112,6 +113,7 @@ test('a mistyped TEAM/NAME suggests the right one, whichever part is wrong', () 
       assert.equal(code, 3)
       assert.ok(stderr.includes(`rollcall: not_found: ${message} `), stderr)
     }
+    assert.match((await desk.run(['deregister', 'checkout'])).stderr, /nothing has the name or id checkout; it may/)
   }))
 
 test('a wrong path in the URL of a node is not taken for an unknown name', () =>

@@ -173,7 +173,8 @@ test('a command whose first check fails is shown as starting, and nothing as sto
       status = 200
       await running.printed(/is active/)
       assert.doesNotMatch(running.stderr, /stopped/)
-      assert.doesNotMatch(running.stderr, /(?:connected to|updated).*the endpoint answers$/ms)
+      assert.doesNotMatch(running.stderr, /updated.*the endpoint answers$/ms)
+      assert.ok(running.stderr.split('] connected to').length <= running.stderr.split('disconnected').length + 1)
       running.kill('SIGTERM')
       assert.match((await running.ended).stderr, /\[heartbeat\] stopped/)
     } finally {
@@ -184,7 +185,7 @@ test('a command whose first check fails is shown as starting, and nothing as sto
 test('a URL that nothing checks is pointed out', () =>
   atBuiltDesk(async (desk) => {
     const { stderr } = await desk.run(['run', '--registry', url, '--name', 'plain', '--url', url, '--', 'true'])
-    assert.match(stderr, /is checked only once .*--check auto/)
+    assert.match(stderr, /is not checked unless .*--check auto/)
   }))
 
 test('with --foreground the command can open its terminal', () =>

@@ -27,7 +27,7 @@ export interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags
 
 const DRAIN_MS = 2_000
 const UNCHECKED =
-  'the URL is checked only once it answers as an MCP server or an A2A agent; --check auto checks any server'
+  'the URL is not checked unless it is detected as an MCP server or an A2A agent; --check auto checks any server'
 
 export const runOne = async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
   const localUrl = await exposedUrl(options)

@@ -32,7 +32,9 @@ export const nameMeantBy = async (client: RollcallClient, text: string): Promise
     const { results } = await client.search({ query: text, status: 'any', limit: HITS_MAX }, { signal })
     return results.map(({ name }) => name ?? '')
   })
-  return nearestName(text, names) ?? nearestName(text, await partsAmong(client, {}, 'name'))
+  const meant = nearestName(text, names) ?? nearestName(text, await partsAmong(client, {}, 'name'))
+  // A service without instances has this very name.
+  return meant === text ? undefined : meant
 }
 
 /** Either part may be the wrong one. Each is compared alone, or a long part would excuse any other. */
