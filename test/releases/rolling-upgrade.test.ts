@@ -134,6 +134,15 @@ const assertUndisturbed = async ({ activeSinceMs }: Upgrade, node: NodeProcess):
   assert.deepEqual(node.faults, [], `log of ${node.name}`)
 }
 
+/** Operators often upgrade the command before the nodes. */
+const assertCommandsWork = async ({ folder, activeSinceMs }: Upgrade, { url }: NodeProcess): Promise<void> => {
+  const [id] = activeSinceMs.keys()
+  const env = { PATH: process.env.PATH, HOME: folder, ROLLCALL_REGISTRY_URL: url }
+  const output = async (...words) => (await promisify(execFile)(process.execPath, [ROLLCALL, ...words], { env })).stdout
+  for (const words of [['ls'], ['search', 'beating'], ['info', id]]) assert.match(await output(...words), /beating-/)
+  assert.match(await output('status'), /^node +node-a$/m)
+}
+
 const versionOf = async ({ url }: NodeProcess): Promise<unknown> => (await call(`${url}/v1/info`)).body.version
 
 const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
@@ -145,6 +154,7 @@ const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
   const witness = new Witness(nodes)
   t.after(() => witness.stop())
   await Promise.all(nodes.map((node) => startAgents(upgrade, node)))
+  await assertCommandsWork(upgrade, nodes[0])
   const writer = new SteadyWriter(urls)
   t.after(() => writer.stop())
 

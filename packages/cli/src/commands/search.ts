@@ -127,7 +127,8 @@ const list = async (context: Context, limit: number, signal: AbortSignal): Promi
   // An older node would warn of the parameters.
   const client = new RollcallClient({ ...context.clientOptions(context.registries.urls), onWarning: () => undefined })
   const page = await context.progress('listing', client.services(query, { signal })).catch((error: unknown) => {
-    if (error instanceof RollcallError && error.http === 404) return undefined
+    // Nodes of 0.2.0 have the path, and refuse the parameters.
+    if (error instanceof RollcallError && (error.http === 404 || error.code === 'validation_failed')) return undefined
     throw error
   })
   if (page?.states === undefined) return undefined
