@@ -31,7 +31,10 @@ export const tokenRevoke = (command: Command) => {
     const id = text.trim()
     if (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
       return revokeOfCluster(context, clusterTokenId(id), options)
-    if (options.removeInstances) throw new UsageError('--remove-instances needs a token of the cluster.')
+    if (options.removeInstances)
+      throw new UsageError(
+        '--remove-instances needs the text or the whole id of a token of the cluster; `rollcall token list --cluster` shows the ids.',
+      )
     const file = await tokenFile(context, options)
     const { revokeToken } = await import('@rollcall/node/admin-tokens')
     if (!revokeToken(file, id)) {

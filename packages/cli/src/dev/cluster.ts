@@ -277,8 +277,7 @@ export class Cluster {
     const waitingUntil = Date.now() + READY_MS
     let told: string | undefined
     let wasComplete = servers === 0
-    if (!wasComplete)
-      this.#screen.print('the servers are still starting; wait for the line that says that they are listed')
+    if (!wasComplete) this.#screen.print('the servers are still starting; wait for the line that counts them')
     let isJoining = true
     const logOf = (name: string): string | undefined => this.#agents.find((child) => child.name === name)?.logFile
     const newFailures = imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf, this.#startedAtMs)
