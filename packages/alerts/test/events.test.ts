@@ -143,6 +143,38 @@ test('W1: a service is down if its last instance signs off and expires before th
   assert.deepEqual(world.take(), ['service.down pay'])
 })
 
+/** Deregisters the only instance of a service, and restarts all nodes before the alert is due. */
+const emptiedBeforeRestart = async () => {
+  const world = await World.start(2)
+  const service = await world.service('shop', 'pay')
+  await world.service('idle', 'never-started')
+  const instance = await world.instance(service, world.node(0))
+  await world.pass(60)
+  await world.node(0).deregister(instance)
+  world.kill(instance)
+  await world.pass(10)
+  for (const node of world.cluster.nodes) await world.crash(node)
+  await world.pass(120)
+  await world.startAll()
+  return { world, service }
+}
+
+test('W1: a service whose last instance left just before all nodes restarted is down once', async () => {
+  const { world } = await emptiedBeforeRestart()
+  await world.pass(60)
+  assert.deepEqual(world.take(), ['service.down pay'])
+  for (const node of world.cluster.nodes) await world.crash(node)
+  await world.startAll(200)
+  assert.deepEqual(world.take(), [])
+})
+
+test('W1: after that restart, the next instance has the minute that its pauses may take', async () => {
+  const { world, service } = await emptiedBeforeRestart()
+  await world.instance(service, world.node(1))
+  await world.pass(200)
+  assert.deepEqual(world.take(), [])
+})
+
 test('W5: a service whose last instance was deregistered still has its labels', async () => {
   const world = await World.start(1, [receiver('ops', { labels: [{ key: 'env', value: 'prod' }] })])
   const instance = await world.instance(await world.service('shop', 'pay'), world.node(0), { labels: { env: 'prod' } })
@@ -203,7 +235,8 @@ test('W1: deaths from before the first receiver are no news, nor is their end; a
   const [old, recent] = [await world.agent('old', second), await world.agent('recent', second)]
   world.kill(old)
   await world.goodbye(await world.instance(service, second), 'exited')
-  await world.pass(330)
+  await world.goodbye(await world.instance(await world.service('depot', 'retired'), second))
+  await world.pass(700)
   const restart = async (...names: string[]): Promise<void> => {
     world.receivers.set(
       first,

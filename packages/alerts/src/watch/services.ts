@@ -54,8 +54,10 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   if (type === undefined) return 'unclear'
   const severity = SEVERITY[type] ?? 0
   if (severity === before) return census.unclear > 0 ? 'unclear' : undefined
+  const recalled = removed === undefined && census.records.length === 0 ? recordedStop(scene, id) : undefined
+  const gone = removed ?? recalled
   const losses =
-    type === 'service.down' ? [...census.failed, ...census.stopped, ...(removed ? [removed] : [])] : census.failed
+    type === 'service.down' ? [...census.failed, ...census.stopped, ...(gone ? [gone] : [])] : census.failed
   const cause = severity > before ? losses.sort((a, b) => a.atMs - b.atMs).at(-1) : undefined
   const labels = cause?.labels ?? lastLabels.get(id)
   const finding = (holdMs: number): Finding => ({
@@ -75,8 +77,17 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   const isFailure = cause !== undefined && !PLANNED.has(cause.reason)
   // A service that never ran, or that ended before there were alerts.
   if (before === 0 && !isFailure && (cause?.atMs ?? 0) < floorMs) return undefined
+  // The next instance may still be waiting to reconnect.
+  if (recalled !== undefined && !scene.hadTimeToReturn(undefined)) return 'unclear'
   // A deployment may stop the last instance before it starts the next.
   return finding(isFailure ? 0 : scene.downAfterMs)
+}
+
+/** A restart forgets which instance left last, but the history of its service has the time. */
+const recordedStop = ({ registry }: Scene, id: ServiceId): Loss | undefined => {
+  const last = registry.catalog.health(id)?.last
+  if (last?.state !== 'stopped') return undefined
+  return { id: String(last.fromMs), atMs: last.fromMs, reason: last.reason ?? 'stopped' }
 }
 
 export const describeService = (

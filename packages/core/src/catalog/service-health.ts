@@ -29,7 +29,7 @@ export const serviceHealth = (instances: readonly Instance[], past: ServicePast,
   const total = instances.length - counts.stopped - counts.starting
   const { last } = past
   if (total === 0 && (last?.state === 'failed' || last?.state === 'suspect'))
-    return { is: 'down', counts, total, sinceMs: last.fromMs, cause: pastCause(last.reason), isIdle: false }
+    return { is: 'down', counts, total, sinceMs: last.fromMs, cause: pastCause(last.reason), isIdle: false, last }
   const is = stateOf(counts)
   const [latest] = EXPLAINED_BY[is].flatMap((state) =>
     instances.filter(({ health }) => health.is === state).sort((a, b) => (b.sinceMs ?? 0) - (a.sinceMs ?? 0)),
@@ -37,7 +37,7 @@ export const serviceHealth = (instances: readonly Instance[], past: ServicePast,
   const sinceMs = latest?.sinceMs ?? (is === 'stopped' ? (last?.fromMs ?? past.createdAtMs) : undefined)
   const isIdle = is === 'stopped' && nowMs - (sinceMs ?? nowMs) > IDLE_MS
   const cause = latest?.health.reason === 'replaced' ? undefined : latest?.health.cause
-  return { is, counts, total, sinceMs, cause, isIdle }
+  return { is, counts, total, sinceMs, cause, isIdle, last }
 }
 
 const pastCause = (reason: string | undefined): string | undefined =>

@@ -10,6 +10,7 @@ import {
   type ServiceState,
 } from '@rollcall/protocol'
 import type { EntityView } from './entities.ts'
+import type { ServiceSummary } from './history.ts'
 import type { ServiceView } from './services.ts'
 
 export interface Catalog {
@@ -67,6 +68,8 @@ export interface ServiceHealth {
   readonly cause: string | undefined
   /** It was stopped, or created without a start, more than a day ago. */
   readonly isIdle: boolean
+  /** Of a declared service: the latest change in its stored history. */
+  readonly last: ServiceSummary['last']
 }
 
 export interface CatalogQuery {
