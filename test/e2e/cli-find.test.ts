@@ -89,6 +89,9 @@ test('a mistyped name exits with 3 and suggests the right one', () =>
         new RegExp(`^rollcall: entity_not_found: .* ${typed}; did you mean "${meant}"\\? If not`, 'm'),
       )
     }
+    const { code, stderr } = await desk.run(['resolve', 'memroy'])
+    assert.equal(code, 2)
+    assert.match(stderr, /no service has the name memroy; did you mean "memory"\?/)
   }))
 
 test('a mistyped TEAM/NAME suggests the right one, whichever part is wrong', () =>

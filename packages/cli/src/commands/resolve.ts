@@ -1,11 +1,11 @@
-import { fail, type JsonObject, parseFqan } from '@rollcall/protocol'
+import { fail, type JsonObject, parseFqan, quoteText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { LocalError, UsageError } from '../program/failure.ts'
 import { anyRoute, findService } from '../remote/find-service.ts'
-import { resolveOrSuggest } from '../remote/meant-name.ts'
+import { nameMeantBy, resolveOrSuggest } from '../remote/meant-name.ts'
 
 /** `rollcall resolve`: prints the address to which a name sends its callers. */
 export const resolve = (command: Command) => {
@@ -22,8 +22,12 @@ const resolved = async (context: Context, text: string): Promise<JsonObject> => 
   const fqan = parseFqan(text)
   if (fqan !== undefined) return resolveOrSuggest(context.client(), fqan)
   const service = await findService(context, text, [400, 404])
-  if (service === undefined)
-    throw new UsageError(`no service has the name ${text}; a full name is handle/name or registry/handle/name`)
+  if (service === undefined) {
+    const meant = await nameMeantBy(context.client(), text)
+    const hint =
+      meant === undefined ? 'expected NAME, TEAM/NAME or HOST/TEAM/NAME' : `did you mean ${quoteText(meant)}?`
+    throw new UsageError(`no service has the name ${text}; ${hint}`)
+  }
   const chosen = anyRoute(service)
   if (chosen !== undefined) return chosen
   throw new LocalError(fail('not_found', `the service ${service.name} has no healthy instance; see \`rollcall info\``))
