@@ -144,6 +144,12 @@ describe('the listing', () => {
     )
   })
 
+  test('ends the wait when it takes too long, without hiding a result', () => {
+    const late = { isOverdue: true }
+    assert.match(lineOf([nodeWith(active)], late), /^not all servers are listed after 60 s; /)
+    assert.equal(lineOf([nodeWith(active, active)], late), 'all 2 servers are listed on the node')
+  })
+
   test('waits for tools, which can follow the first heartbeat', () => {
     const expected = { servers: 1, withTools: 1 }
     assert.equal(lineOf([nodeWith({ ...active, hasTools: true })], expected), 'the server is listed on the node')

@@ -19,7 +19,7 @@ import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { failureFinder } from './failures.ts'
 import { tokenFileOf } from './files.ts'
-import { listingOf } from './listing.ts'
+import { LISTED_MS, listingOf } from './listing.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
 import { DevTeam, editorLines } from './team.ts'
 import { fetchReport, haveConverged, Screen, tableLines } from './view.ts'
@@ -49,7 +49,6 @@ const REDRAW_MS = 1_000
 const READY_MS = 60_000
 /** Time after the start in which nodes that have not converged are shown as joining. */
 const JOINING_MS = 30_000
-const LATE = `not all servers are listed after ${READY_MS / 1000} s; the table and the logs show which`
 const STOP_AGENT_MS = 12_000
 const STOP_NODE_MS = 15_000
 
@@ -274,7 +273,7 @@ export class Cluster {
       withTools: (hasShop ? agents : 0) + instances,
       startedAtMs: this.#startedAtMs,
     }
-    const waitingUntil = Date.now() + READY_MS
+    const waitingUntil = Date.now() + LISTED_MS
     let told: string | undefined
     let wasComplete = servers === 0
     if (!wasComplete) this.#screen.print('the servers are still starting; wait for the line that counts them')
@@ -284,8 +283,8 @@ export class Cluster {
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
-      const isLate = told === undefined && Date.now() >= waitingUntil
-      const { isComplete, line = isLate ? LATE : undefined } = listingOf(reports, expected)
+      const isOverdue = told === undefined && Date.now() >= waitingUntil
+      const { isComplete, line } = listingOf(reports, { ...expected, isOverdue })
       isJoining &&= Date.now() < joiningUntil && !(isComplete && haveConverged(reports))
       const isWaiting = !wasComplete && (told ?? line) === undefined
       this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining, isWaiting }))
