@@ -138,9 +138,13 @@ const assertUndisturbed = async ({ activeSinceMs }: Upgrade, node: NodeProcess):
 const assertCommandsWork = async ({ folder, activeSinceMs }: Upgrade, { url }: NodeProcess): Promise<void> => {
   const [id] = activeSinceMs.keys()
   const env = { PATH: process.env.PATH, HOME: folder, ROLLCALL_REGISTRY_URL: url }
-  const output = async (...words) => (await promisify(execFile)(process.execPath, [ROLLCALL, ...words], { env })).stdout
-  for (const words of [['ls'], ['search', 'beating'], ['info', id]]) assert.match(await output(...words), /beating-/)
-  assert.match(await output('status'), /^node +node-a$/m)
+  const rollcall = (...words) => promisify(execFile)(process.execPath, [ROLLCALL, ...words], { env })
+  for (const words of [['ls'], ['search', 'beating'], ['info', id]]) {
+    const { stdout, stderr } = await rollcall(...words)
+    assert.match(stdout, /beating-/)
+    assert.doesNotMatch(stderr, /warning/)
+  }
+  assert.match((await rollcall('status')).stdout, /^node +node-a$/m)
 }
 
 const versionOf = async ({ url }: NodeProcess): Promise<unknown> => (await call(`${url}/v1/info`)).body.version

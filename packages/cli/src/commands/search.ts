@@ -107,25 +107,37 @@ export const search = (command: Command) => {
       ...(isGrouped ? { group: 'service' } : {}),
       ...(type === undefined ? {} : { type }),
     }
-    const client = context.client()
+    const client = clientOf(context)
     const isList = isGrouped && !context.json && !context.quiet && isUnfiltered(query)
     return printAnswer(context, options, async (signal) => {
       if (options.allNodes === true) return everywhere(context, query)
       const implied = isGrouped && !context.json && !context.quiet
-      const listed = isList ? await list(context, limit, signal) : undefined
+      const listed = isList ? await list(context, client, limit, signal) : undefined
       return listed ?? here(context, client, { ...query, limit, implied }, signal)
     })
   }
 }
 
+/** Older nodes warn of the parameters that only arrange the table, and that the user has not typed. */
+const clientOf = (context: Context): RollcallClient =>
+  new RollcallClient({
+    ...context.clientOptions(context.registries.urls),
+    onWarning: (text) => {
+      if (!/^unknown parameter "(?:implied|group|sort|idle)"/.test(text)) context.warn(text)
+    },
+  })
+
 const isUnfiltered = ({ limit: _, group: __, ...filters }: SearchQuery): boolean =>
   Object.values(filters).every((value) => String(value) === '')
 
 /** Returns undefined if the node is of a release without that list. */
-const list = async (context: Context, limit: number, signal: AbortSignal): Promise<Answer | undefined> => {
+const list = async (
+  context: Context,
+  client: RollcallClient,
+  limit: number,
+  signal: AbortSignal,
+): Promise<Answer | undefined> => {
   const query = { implied: true, sort: 'worst', idle: false, limit: Math.min(limit, LISTED_MAX) } as const
-  // An older node would warn of the parameters.
-  const client = new RollcallClient({ ...context.clientOptions(context.registries.urls), onWarning: () => undefined })
   const page = await context.progress('listing', client.services(query, { signal })).catch((error: unknown) => {
     // Nodes of 0.2.0 have the path, and refuse the parameters.
     if (error instanceof RollcallError && (error.http === 404 || error.code === 'validation_failed')) return undefined

@@ -72,6 +72,12 @@ export interface Report {
   readonly candidates?: readonly Candidate[]
 }
 
+const UPGRADE = 'If the node is of an earlier release than this command, upgrade it.'
+
+/** The command builds these paths itself. A wrong URL of the node would put something before `/v1`. */
+const isUnknownRoute = ({ code, message }: RollcallError): boolean =>
+  code === 'not_found' && message.startsWith('no such path: /v1/')
+
 /** Converts an error to a report. Returns `isPrinted: true` if commander already printed it, as for help and version. */
 export const reportOf = (error: unknown): Report | { readonly exit: number; readonly isPrinted: true } => {
   if (error instanceof CommanderError) {
@@ -90,7 +96,7 @@ export const reportOf = (error: unknown): Report | { readonly exit: number; read
       exit,
       error: error.code,
       message: error.message,
-      remedy,
+      remedy: isUnknownRoute(error) ? UPGRADE : remedy,
       ...(error.requestId === undefined ? {} : { request_id: error.requestId }),
       ...(error.registry === undefined ? {} : { registry: error.registry }),
     }

@@ -22,7 +22,13 @@ const partsAmong = (
   part: 'name' | 'developer_handle',
 ): Promise<readonly string[]> =>
   namesFrom(async (signal) => {
-    const { services } = await client.services({ ...filter, implied: true, limit: SERVICES_MAX }, { signal })
+    const query = { ...filter, limit: SERVICES_MAX }
+    const { services } = await client.services({ ...query, implied: true }, { signal }).catch((error: unknown) => {
+      // Nodes of 0.2.0 refuse the parameter.
+      if (error instanceof RollcallError && error.code === 'validation_failed')
+        return client.services(query, { signal })
+      throw error
+    })
     return services.flatMap((service) => service[part] ?? [])
   })
 
