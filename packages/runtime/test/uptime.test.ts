@@ -132,6 +132,26 @@ test('a service keeps its history through a rotation and the expiry of instances
     FAST,
   ))
 
+test('a removed instance is no failure, even if the node reviews its services before the removal is stored', () =>
+  withCluster(
+    1,
+    async (cluster) => {
+      const [node, fleet] = [cluster.node(0), new Fleet(cluster)]
+      await fleet.create()
+      await node.stop()
+      await cluster.until(node.start())
+      const instance = await fleet.instance(1)
+      const write = node.store.write.bind(node.store)
+      const disk = new Promise((resolve) => cluster.clock.schedule(3_000, resolve))
+      node.store.write = (...batch) => disk.then(() => write(...batch))
+      // The review is due 4 s after the start.
+      await node.deregister(instance)
+      await cluster.pass(1_000)
+      assert.equal(await storyOf(node, checkout), 'no_record node_away healthy stopped')
+    },
+    FAST,
+  ))
+
 test('the time in which the node was down is unknown, also after a crash, and deaths in it are noticed', () =>
   withCluster(
     1,

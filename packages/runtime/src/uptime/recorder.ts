@@ -297,7 +297,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
     this.#isReconciled = !this.#isStopped
   }
 
-  /** Records the current mark of the selected entities, and of all services. */
+  /** Records the current mark of the selected entities, and of the services. */
   async #markAll(isSelected: (entity: EntityState) => boolean): Promise<void> {
     const { state } = this.#init
     let checked = 0
@@ -307,7 +307,10 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
       if (++checked % SLICE === 0) await this.#write()
       if (this.#isStopped) return
     }
-    for (const { id } of state.services.all()) this.#markService(id)
+    for (const { id } of state.services.all()) {
+      // The state is ahead of the transitions that wait for the store, and only they know why a service ends.
+      if (!this.#isReconciled || lastMarkOf(this.#services.trackOf(id)) !== 'healthy') this.#markService(id)
+    }
   }
 
   #keeps(id: string, track: Track): boolean {
