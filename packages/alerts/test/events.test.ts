@@ -1,6 +1,7 @@
 /** Which events there are, and which there are not. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { secretKey } from '../../runtime/test/support/service.ts'
 import { eventsOf, receiver, World } from './world.ts'
 
 test('W1, W2: a killed agent is reported once between 30 and 40 s, and again when it has been back for 30 s', async () => {
@@ -152,8 +153,8 @@ const emptiedBeforeRestart = async () => {
   await world.pass(60)
   await world.node(0).deregister(instance)
   world.kill(instance)
-  await world.pass(10)
-  for (const node of world.cluster.nodes) await world.crash(node)
+  await world.pass(1)
+  for (const node of world.cluster.nodes) await world.stop(node)
   await world.pass(120)
   await world.startAll()
   return { world, service }
@@ -173,6 +174,44 @@ test('W1: after that restart, the next instance has the minute that its pauses m
   await world.instance(service, world.node(1))
   await world.pass(200)
   assert.deepEqual(world.take(), [])
+})
+
+test('W1: the end of an unchecked service survives a restart, however long it ran before the first receiver', async () => {
+  const world = await World.start(1, [])
+  const node = world.node(0)
+  const unchecked = { observed_by: 'host', verdict: { state: 'not_checked' } }
+  const instance = await world.instance(await world.service('shop', 'pay'), node, unchecked)
+  await world.pass(60)
+  world.receivers.set(node, [receiver('ops')])
+  await world.stop(node)
+  await world.startAll(5)
+  await world.connect(instance, node)
+  await world.pass(60)
+  await node.deregister(instance)
+  world.kill(instance)
+  await world.stop(node)
+  await world.startAll(120)
+  assert.deepEqual(world.take(), ['service.down pay'])
+})
+
+test('W1: a node that missed the removal of a service does not report its successor as down', async () => {
+  const world = await World.start(2)
+  const [service, node] = [await world.service('shop', 'pay'), world.node(0)]
+  const instance = await world.instance(service, node)
+  await world.pass(60)
+  await node.deregister(instance)
+  world.kill(instance)
+  await world.pass(10)
+  await world.crash(world.node(1))
+  const [{ services }, caller] = [node.registry, { requestId: 'r', address: '127.0.0.1' }]
+  assert.ok((await world.cluster.until(services.remove(service.removal(world.nowMs), caller))).ok)
+  await world.pass(60)
+  assert.ok((await world.cluster.until(services.apply(service.creation(world.nowMs, secretKey(2)), caller))).ok)
+  await world.startAll(200)
+  assert.deepEqual(
+    world.take().filter((message) => message.includes('service.')),
+    [],
+  )
 })
 
 test('W5: a service whose last instance was deregistered still has its labels', async () => {

@@ -123,6 +123,13 @@ export class World {
     await node.crash()
   }
 
+  /** Ends a node after it has stored everything. */
+  async stop(node: TestNode): Promise<void> {
+    await this.cluster.until(node.runtime?.stop() ?? Promise.resolve())
+    node.store.disk.sync()
+    await this.crash(node)
+  }
+
   /** Lets time pass, with a heartbeat of each connected agent at least every 30 s. */
   async pass(seconds: number): Promise<void> {
     for (let left = seconds; left > 0; left -= 30) {

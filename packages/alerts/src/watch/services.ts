@@ -1,6 +1,6 @@
 /** Derives the state of a service from the events of its instances, so that nodes agree on it (W1). */
 import type { CatalogService } from '@rollcall/core'
-import type { EntityRecord, ServiceId } from '@rollcall/protocol'
+import type { EntityRecord, ServiceId, ServiceRecord } from '@rollcall/protocol'
 import { isOpen } from '../event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { hasReturned, isNews } from './entities.ts'
@@ -54,11 +54,12 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   if (type === undefined) return 'unclear'
   const severity = SEVERITY[type] ?? 0
   if (severity === before) return census.unclear > 0 ? 'unclear' : undefined
-  const recalled = removed === undefined && census.records.length === 0 ? recordedStop(scene, id) : undefined
-  const gone = removed ?? recalled
   const losses =
-    type === 'service.down' ? [...census.failed, ...census.stopped, ...(gone ? [gone] : [])] : census.failed
-  const cause = severity > before ? losses.sort((a, b) => a.atMs - b.atMs).at(-1) : undefined
+    type === 'service.down' ? [...census.failed, ...census.stopped, ...(removed ? [removed] : [])] : census.failed
+  const known = severity > before ? losses.sort((a, b) => a.atMs - b.atMs).at(-1) : undefined
+  // An instance without a heartbeat has the time 0.
+  const recalled = before === 0 && !known?.atMs ? recordedStop(scene, service) : undefined
+  const cause = recalled ?? known
   const labels = cause?.labels ?? lastLabels.get(id)
   const finding = (holdMs: number): Finding => ({
     type,
@@ -84,9 +85,10 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
 }
 
 /** A restart forgets which instance left last, but the history of its service has the time. */
-const recordedStop = ({ registry }: Scene, id: ServiceId): Loss | undefined => {
+const recordedStop = ({ registry }: Scene, { id, registeredAtMs }: ServiceRecord): Loss | undefined => {
   const last = registry.catalog.health(id)?.last
-  if (last?.state !== 'stopped') return undefined
+  // The history may be that of a removed service with the same name.
+  if (last?.state !== 'stopped' || last.fromMs < registeredAtMs) return undefined
   return { id: String(last.fromMs), atMs: last.fromMs, reason: last.reason ?? 'stopped' }
 }
 

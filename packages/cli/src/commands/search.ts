@@ -118,7 +118,7 @@ export const search = (command: Command) => {
   }
 }
 
-/** Older nodes warn of the parameters that only arrange the table, and that the user has not typed. */
+/** Older nodes warn of the parameters that only arrange the table. */
 const clientOf = (context: Context): RollcallClient =>
   new RollcallClient({
     ...context.clientOptions(context.registries.urls),

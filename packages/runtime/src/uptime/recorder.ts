@@ -323,7 +323,8 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
 
 const lastIn = (track: readonly number[]): ServiceSummary['last'] => {
   const mark = lastMarkOf(track)
-  // An outage starts with the first change after the last healthy time.
-  const first = track[track.findLastIndex((change) => markOf(change) === 'healthy') + 1] ?? track.at(-1)
+  // An outage starts with the first change after the last time in which an instance ran.
+  const ran = track.findLastIndex((change) => markOf(change) === 'healthy' || markOf(change) === 'not_checked')
+  const first = track[ran + 1] ?? track.at(-1)
   return first === undefined || mark === 'not_registered' ? undefined : { fromMs: timeOf(first), ...conditionOf(mark) }
 }
