@@ -150,6 +150,13 @@ describe('the listing', () => {
     assert.equal(lineOf([nodeWith(active, active)], late), 'all 2 servers are listed on the node')
   })
 
+  test('counts the instances of the demo service among the servers', () => {
+    assert.equal(
+      lineOf([nodeWith(active, active)], { servers: 1, instances: 1 }),
+      'all 2 servers are listed on the node',
+    )
+  })
+
   test('waits for tools, which can follow the first heartbeat', () => {
     const expected = { servers: 1, withTools: 1 }
     assert.equal(lineOf([nodeWith({ ...active, hasTools: true })], expected), 'the server is listed on the node')

@@ -89,7 +89,7 @@ const CALLS = [
 test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops every process', async () => {
   const port = await freePortRange(6)
   const { child, seen, ended, shown } = startWith(CHECKOUT, port)
-  await shown(/^all 3 servers are listed on all 3 nodes$/m)
+  await shown(/^all 6 servers are listed on all 3 nodes$/m)
   await shown(/^all nodes have converged$/m)
   for (let node = 0; node < 3; node++) {
     const answer = await fetch(`http://127.0.0.1:${port + node}/v1/search?status=active`)
@@ -119,7 +119,7 @@ test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops 
 
 test('a restart reuses the agents; a killed instance is suspect; a killed node is reported and makes the exit code 1', async () => {
   const { child, seen, ended, shown } = startCluster(await freePortRange(6))
-  await shown(/^all 3 servers are listed on all 3 nodes$/m)
+  await shown(/^all 6 servers are listed on all 3 nodes$/m)
   process.kill(Number(/lose an instance: kill -9 (\d+)$/m.exec(seen.text)?.[1]), 'SIGKILL')
   await shown(/^To restart it: ROLLCALL_SERVICE=\$\(cat \S+checkout.secret\) npx rollcall run /m)
   // On a busy machine, the threshold can pass before the table is drawn again.

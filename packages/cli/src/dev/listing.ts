@@ -36,16 +36,17 @@ export const listingOf = (reports: readonly (NodeReport | undefined)[], expected
   const active = everywhere(({ status }) => status === 'active')
   const failed = everywhere(({ failure, isWatched }) => failure !== undefined && isWatched === true)
   const hasTools = everywhere((one) => one.status === 'active' && one.hasTools === true) >= withTools
-  const missing = servers + instances - active
+  const total = servers + instances
+  const missing = total - active
   const nodes = reports.length === 1 ? 'the node' : `all ${reports.length} nodes`
   if (!hasTools || missing > failed) return { isComplete: false, line: isOverdue ? LATE : undefined }
   if (missing > 0)
     return {
       isComplete: false,
-      line: `servers listed on ${nodes}: ${active} of ${servers + instances}; if you change an imported file, start again`,
+      line: `servers listed on ${nodes}: ${active} of ${total}; if you change an imported file, start again`,
     }
   return {
     isComplete: true,
-    line: `${servers === 1 ? 'the server is' : `all ${servers} servers are`} listed on ${nodes}`,
+    line: `${total === 1 ? 'the server is' : `all ${total} servers are`} listed on ${nodes}`,
   }
 }
