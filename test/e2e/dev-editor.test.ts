@@ -73,6 +73,13 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         await client.close()
         const found = await desk.call(['search', '--tools', 'echo', '--registry', new URL(servers.all.url).origin])
         assert.match(found.stderr, /set ROLLCALL_TOKEN.*editor\.token/)
+        const at = ['--registry', new URL(servers.all.url).origin]
+        assert.match((await desk.call(['info', 'files', ...at])).stdout, /^dev\/files +healthy, 1 of 1 healthy/)
+        assert.equal(JSON.parse((await desk.call(['info', 'files', '--json', ...at])).stdout).status, 'active')
+        for (const team of ['', 'dev/']) {
+          const { stderr } = await desk.call(['call', `${team}fiels:about`, ...at])
+          assert.match(stderr, new RegExp(`entity_not_found: .* did you mean "${team}files:about"\\?`))
+        }
         const refused = await desk.call(['call', 'files', 'about', '--registry', new URL(servers.all.url).origin])
         assert.match(
           refused.stderr,

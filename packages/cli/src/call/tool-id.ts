@@ -1,8 +1,9 @@
 /** Reads the id of a tool, `SERVICE:TOOL`, as `rollcall search --tools` prints it. */
 import { RollcallError } from '@rollcall/client'
-import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { isJsonObject, type JsonObject, quoteText } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
+import { serviceMeantBy } from '../remote/meant-name.ts'
 
 export const describeTool = (context: Context, id: string, signal?: AbortSignal): Promise<JsonObject> =>
   context.client().read(`/v1/tools/definition?${new URLSearchParams({ id })}`, { ...(signal && { signal }) })
@@ -20,9 +21,19 @@ export const divideToolId = async (
   failure: unknown,
 ): Promise<{ readonly service: string; readonly tool: string }> => {
   if (!(failure instanceof CommandError && failure.code === 'entity_not_found')) throw failure
-  const { id, tool } = await describeTool(context, text).catch((error: unknown) => {
-    throw error instanceof RollcallError && ABOUT_THE_TOOL.includes(error.code) ? error : failure
+  const { id, tool } = await describeTool(context, text).catch(async (error: unknown) => {
+    if (!(error instanceof RollcallError)) throw failure
+    if (ABOUT_THE_TOOL.includes(error.code)) throw error
+    throw error.code === 'service_not_found' ? await withSuggestion(context, text, failure) : failure
   })
   if (typeof id !== 'string' || !isJsonObject(tool) || typeof tool.name !== 'string') throw failure
   return { service: id.slice(0, -`:${tool.name}`.length), tool: tool.name }
+}
+
+const withSuggestion = async (context: Context, text: string, failure: CommandError): Promise<CommandError> => {
+  const service = text.slice(0, text.lastIndexOf(':'))
+  const meant = text.startsWith('zns:') ? undefined : await serviceMeantBy(context.client(), service)
+  if (meant === undefined) return failure
+  const message = `no service has the name ${service}; did you mean ${quoteText(meant + text.slice(service.length))}?`
+  return new CommandError({ code: failure.code, exit: failure.exit, message })
 }

@@ -31,6 +31,9 @@ export const info = (command: Command) => {
     const named: Named =
       options.allNodes === true ? { id: await findEntity(context, text) } : await findNamed(context, text)
     if (named.id === undefined) return showService(context, named.service.service_id, options)
+    // Programs that name a service with one instance expect that instance.
+    if (named.service !== undefined && named.service.implied !== true && !context.json && !context.quiet)
+      return showService(context, named.service.service_id, options)
     const { id } = named
     const client = await ownersClient(context)
     return printAnswer(context, options, (signal) =>

@@ -1,6 +1,6 @@
 /** Suggests the name that a mistyped one may mean. A failed request only costs the suggestion. */
 import { type RollcallClient, RollcallError, type ServicesQuery } from '@rollcall/client'
-import { type Fqan, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
+import { type Fqan, type JsonObject, nearestName, parseFqan, quoteText } from '@rollcall/protocol'
 
 const HITS_MAX = 50
 const SERVICES_MAX = 500
@@ -51,6 +51,12 @@ const fullNameMeantBy = async (client: RollcallClient, { handle, name }: Fqan): 
   ])
   const [nearName, nearTeam] = [nearestName(name, names), nearestName(handle, teams)]
   return nearName === undefined ? nearTeam && `${nearTeam}/${name}` : `${handle}/${nearName}`
+}
+
+/** Takes `NAME` or `TEAM/NAME`. */
+export const serviceMeantBy = (client: RollcallClient, text: string): Promise<string | undefined> => {
+  const fqan = parseFqan(text)
+  return fqan === undefined ? nameMeantBy(client, text) : fullNameMeantBy(client, fqan)
 }
 
 /** Resolves `TEAM/NAME`. Nodes report an unknown one in the terms of the API, which this puts into those of the command. */
