@@ -245,7 +245,7 @@ describe('registry', () => {
         const { code, stderr } = await desk.call([...command, '--registry', registry])
         assert.match(
           stderr,
-          /^rollcall: unreachable: .*ECONNREFUSED.*\. Check the registry URL and that a node is running there\./m,
+          /^rollcall: unreachable: .*ECONNREFUSED.*\. Check the URL, and that a node runs there; `rollcall dev` starts/m,
         )
         assert.equal(code, 5, command.join(' '))
       }

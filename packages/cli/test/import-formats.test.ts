@@ -153,6 +153,16 @@ test('tools that the editor hides are left out', () =>
     )
   }))
 
+test('a server whose key for the command is mistyped is left out, with that key', () =>
+  atDesk(async (desk) => {
+    const mcpServers = { on: { command: 'a' }, typo: { comand: 'b', args: [] } }
+    const { report } = await imported(desk, 'f', { mcpServers })
+    assert.match(
+      report,
+      /typo: left out, because it has neither a URL nor a command; did you mean "command" for "comand"\?/,
+    )
+  }))
+
 test('a bridge is listed as the server behind it', () =>
   atDesk(async (desk) => {
     const headers = { Authorization: variable('ROLLCALL_IMPORT_A_AUTHORIZATION') }

@@ -15,7 +15,7 @@ export const CLIENT_ERRORS = {
     exit: 5,
     retryable: true,
     meaning: 'No registry answered.',
-    remedy: 'Check the registry URL and that a node is running there.',
+    remedy: 'Check the URL, and that a node runs there; `rollcall dev` starts some on this machine.',
   },
 } as const satisfies Record<string, ErrorSpec>
 

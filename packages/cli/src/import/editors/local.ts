@@ -1,7 +1,7 @@
 /** Reads a server that an editor starts as a program. */
 import { existsSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
-import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { isJsonObject, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
 import type { Environment } from '../../local/home.ts'
 import { type Draft, objectIn, textIn, wordsIn } from '../found.ts'
 import { setHeaders, setUrl } from '../secrets.ts'
@@ -19,13 +19,17 @@ export interface Surroundings {
 
 export const LEFT_OUT_PROGRAM = 'left out its command, arguments and environment'
 
+const withoutCommand = (server: JsonObject): string => {
+  const typo = Object.keys(server).find((key) => key !== 'command' && nearestName(key, ['command']) !== undefined)
+  return `it has neither a URL nor a command${typo === undefined ? '' : `; did you mean "command" for ${quoteText(typo)}?`}`
+}
+
 export const readLocal = (draft: Draft, server: JsonObject, { place, variables, loaded }: Surroundings): void => {
   // Older settings of Zed nest the command.
   const local = isJsonObject(server.command) ? { ...server.command, command: server.command.path ?? null } : server
   const words = wordsOf(local)
   if (words.length === 0) {
-    draft.skipped =
-      place.editor === 'zed' ? 'only an extension of Zed knows its command' : 'it has neither a URL nor a command'
+    draft.skipped = place.editor === 'zed' ? 'only an extension of Zed knows its command' : withoutCommand(server)
     return
   }
   const pathOf = (text: string): string | undefined => {
