@@ -176,6 +176,22 @@ test('W1: after that restart, the next instance has the minute that its pauses m
   assert.deepEqual(world.take(), [])
 })
 
+test('W1: a degraded service that loses its instances before a restart waits for the next one too', async () => {
+  const world = await World.start(1)
+  const [service, node] = [await world.service('shop', 'pay'), world.node(0)]
+  const [failed, last] = [await world.instance(service, node), await world.instance(service, node)]
+  await world.goodbye(failed, 'exited')
+  await world.pass(20)
+  assert.deepEqual(world.take(), ['entity.down pay, service.degraded pay'])
+  for (const instance of [failed, last]) await node.deregister(instance)
+  world.kill(last)
+  await world.stop(node)
+  await world.startAll()
+  assert.deepEqual(world.take(), [])
+  await world.pass(60)
+  assert.deepEqual(world.take(), ['service.down pay'])
+})
+
 test('W1: the end of an unchecked service survives a restart, however long it ran before the first receiver', async () => {
   const world = await World.start(1, [])
   const node = world.node(0)

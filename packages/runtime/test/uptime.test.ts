@@ -29,9 +29,9 @@ class Fleet {
     await this.pass(1)
   }
 
-  async instance(number: number, { at = 0, key = 1 } = {}): Promise<Agent> {
+  async instance(number: number, { at = 0, key = 1, fields = {} } = {}): Promise<Agent> {
     const [agent, node] = [new Agent(number), this.#cluster.node(at)]
-    const registration = agent.registration(node.nowMs(), checkout.proofOf(agent, secretKey(key)))
+    const registration = agent.registration(node.nowMs(), { ...checkout.proofOf(agent, secretKey(key)), ...fields })
     assert.ok((await this.#cluster.until(node.registry.entities.register(registration, CALLER))).ok)
     await this.start(agent, at)
     return agent
@@ -132,25 +132,29 @@ test('a service keeps its history through a rotation and the expiry of instances
     FAST,
   ))
 
-test('a removed instance is no failure, even if the node reviews its services before the removal is stored', () =>
-  withCluster(
-    1,
-    async (cluster) => {
-      const [node, fleet] = [cluster.node(0), new Fleet(cluster)]
-      await fleet.create()
-      await node.stop()
-      await cluster.until(node.start())
-      const instance = await fleet.instance(1)
-      const write = node.store.write.bind(node.store)
-      const disk = new Promise((resolve) => cluster.clock.schedule(3_000, resolve))
-      node.store.write = (...batch) => disk.then(() => write(...batch))
-      // The review is due 4 s after the start.
-      await node.deregister(instance)
-      await cluster.pass(1_000)
-      assert.equal(await storyOf(node, checkout), 'no_record node_away healthy stopped')
-    },
-    FAST,
-  ))
+for (const [state, fields] of [
+  ['healthy', {}],
+  ['not_checked', { observed_by: 'host', verdict: { state: 'not_checked' } }],
+])
+  test(`a removed instance (${state}) is no failure, even if the node reviews its services before that is stored`, () =>
+    withCluster(
+      1,
+      async (cluster) => {
+        const [node, fleet] = [cluster.node(0), new Fleet(cluster)]
+        await fleet.create()
+        await node.stop()
+        await cluster.until(node.start())
+        const instance = await fleet.instance(1, { fields })
+        const write = node.store.write.bind(node.store)
+        const disk = new Promise((resolve) => cluster.clock.schedule(3_000, resolve))
+        node.store.write = (...batch) => disk.then(() => write(...batch))
+        // The review is due 4 s after the start.
+        await node.deregister(instance)
+        await cluster.pass(1_000)
+        assert.equal(await storyOf(node, checkout), `no_record node_away ${state} stopped`)
+      },
+      FAST,
+    ))
 
 test('the time in which the node was down is unknown, also after a crash, and deaths in it are noticed', () =>
   withCluster(

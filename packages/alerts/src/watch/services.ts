@@ -58,7 +58,7 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
     type === 'service.down' ? [...census.failed, ...census.stopped, ...(removed ? [removed] : [])] : census.failed
   const known = severity > before ? losses.sort((a, b) => a.atMs - b.atMs).at(-1) : undefined
   // An instance without a heartbeat has the time 0.
-  const recalled = before === 0 && !known?.atMs ? recordedStop(scene, service) : undefined
+  const recalled = severity > before && !known?.atMs ? recordedStop(scene, service) : undefined
   const cause = recalled ?? known
   const labels = cause?.labels ?? lastLabels.get(id)
   const finding = (holdMs: number): Finding => ({

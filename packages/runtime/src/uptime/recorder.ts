@@ -32,6 +32,7 @@ import {
   CHANGES_MAX,
   changeOf,
   conditionOf,
+  isRunning,
   lastMarkOf,
   type Mark,
   markOf,
@@ -309,7 +310,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
     }
     for (const { id } of state.services.all()) {
       // The state is ahead of the transitions that wait for the store, and only they know why a service ends.
-      if (!this.#isReconciled || lastMarkOf(this.#services.trackOf(id)) !== 'healthy') this.#markService(id)
+      if (!this.#isReconciled || !isRunning(lastMarkOf(this.#services.trackOf(id)))) this.#markService(id)
     }
   }
 
@@ -324,7 +325,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
 const lastIn = (track: readonly number[]): ServiceSummary['last'] => {
   const mark = lastMarkOf(track)
   // An outage starts with the first change after the last time in which an instance ran.
-  const ran = track.findLastIndex((change) => markOf(change) === 'healthy' || markOf(change) === 'not_checked')
+  const ran = track.findLastIndex((change) => isRunning(markOf(change)))
   const first = track[ran + 1] ?? track.at(-1)
   return first === undefined || mark === 'not_registered' ? undefined : { fromMs: timeOf(first), ...conditionOf(mark) }
 }

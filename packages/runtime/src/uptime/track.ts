@@ -34,6 +34,7 @@ export const timeOf = (change: number): number => Math.floor(change / MARKS_MAX)
 export const markOf = (change: number): Mark => MARKS[change % MARKS_MAX] ?? 'no_record'
 export const conditionOf = (mark: Mark): Condition => CONDITIONS[mark]
 
+export const isRunning = (mark: Mark): boolean => mark === 'healthy' || mark === 'not_checked'
 export const isFailure = (mark: Mark): boolean => mark === 'suspect' || conditionOf(mark).state === 'failed'
 export const isDown = (mark: Mark): boolean => mark !== 'healthy' && conditionOf(mark).state !== 'unknown'
 
