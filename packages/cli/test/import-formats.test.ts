@@ -155,7 +155,7 @@ test('tools that the editor hides are left out', () =>
 
 test('a server whose key for the command is mistyped is left out, with that key', () =>
   atDesk(async (desk) => {
-    const mcpServers = { on: { command: 'a' }, typo: { comand: 'b', args: [] } }
+    const mcpServers = { on: { command: 'a' }, typo: { comment: 'mine', comand: 'b' } }
     const { report } = await imported(desk, 'f', { mcpServers })
     assert.match(
       report,

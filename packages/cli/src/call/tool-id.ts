@@ -31,7 +31,7 @@ export const divideToolId = async (
 }
 
 const withSuggestion = async (context: Context, text: string, failure: CommandError): Promise<CommandError> => {
-  const service = text.slice(0, text.lastIndexOf(':'))
+  const service = text.slice(0, text.indexOf(':'))
   const meant = text.startsWith('zns:') ? undefined : await serviceMeantBy(context.client(), service)
   if (meant === undefined) return failure
   const message = `no service has the name ${service}; did you mean ${quoteText(meant + text.slice(service.length))}?`

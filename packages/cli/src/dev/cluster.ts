@@ -275,7 +275,7 @@ export class Cluster {
     }
     const waitingUntil = Date.now() + LISTED_MS
     let told: string | undefined
-    let wasComplete = servers === 0
+    let wasComplete = servers + instances === 0
     if (!wasComplete) this.#screen.print('the servers are still starting; wait for the line that counts them')
     let isJoining = true
     const logOf = (name: string): string | undefined => this.#agents.find((child) => child.name === name)?.logFile

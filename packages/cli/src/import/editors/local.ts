@@ -20,7 +20,9 @@ export interface Surroundings {
 export const LEFT_OUT_PROGRAM = 'left out its command, arguments and environment'
 
 const withoutCommand = (server: JsonObject): string => {
-  const typo = Object.keys(server).find((key) => key !== 'command' && nearestName(key, ['command']) !== undefined)
+  const typo = Object.keys(server).find(
+    (key) => key !== 'command' && nearestName(key, ['command', 'comment']) === 'command',
+  )
   return `it has neither a URL nor a command${typo === undefined ? '' : `; did you mean "command" for ${quoteText(typo)}?`}`
 }
 
