@@ -24,7 +24,7 @@ export const tokenRevoke = (command: Command) => {
   )
     .option(
       '--remove-instances',
-      'also remove those instances, which ends their programs; works on a revoked token too',
+      'also remove those instances, which can end their programs; works on a revoked token too',
     )
     .addOption(new Option('--remove-entries', 'the same as --remove-instances').implies({ removeInstances: true }))
   return async (context: Context, text: string, options: Options): Promise<number | undefined> => {
