@@ -365,8 +365,16 @@ test('commands read the token from a file, and tokens expire', async () => {
 
 test('P5: nodes report a member with a weaker policy, and an open edge node shows nothing of a private cluster', async () => {
   const lax = await cluster.start('lax', ['node.mode=edge'])
-  assert.equal((await ask(`${lax.url}/v1/catalog/services`)).status, 401)
-  assert.equal((await ask(`${lax.url}/v1/search`, { token: tokens.search })).status, 200)
+  // An edge node that has just joined may get a 503, for example from a full node that does not know it yet.
+  const statusOf = async (path, options = {}) => {
+    const { value } = await until(30_000, `an answer to ${path} other than 503`, async () => {
+      const { status } = await ask(lax.url + path, options)
+      return status !== 503 && status
+    })
+    return value
+  }
+  assert.equal(await statusOf('/v1/catalog/services'), 401)
+  assert.equal(await statusOf('/v1/search', { token: tokens.search }), 200)
   const warnings = (node: RunningNode) =>
     node.registry.cluster.view().warnings.filter(({ kind }) => kind === 'weaker_access')
   for (const node of [full, lax]) {
