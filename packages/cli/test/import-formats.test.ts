@@ -163,6 +163,26 @@ test('a server whose key for the command is mistyped is left out, with that key'
     )
   }))
 
+test('a member of a server that has no effect is named, and its value is not', () =>
+  atDesk(async (desk) => {
+    const mcpServers = {
+      right: { type: 'stdio', command: 'a', args: ['hush'], env: null, cwd: '.', disabledTools: [] },
+      typo: { command: 'b', arg: ['hush'], comment: 'hush' },
+      shape: { command: 'c', args: '--key hush', env: ['K=hush'] },
+      nested: { command: { path: 'd', envs: { K: 'hush' } }, args: ['hush'] },
+      remote: { url, header: { K: 'hush' }, includeTools: ['a'], excludeTools: 'hush' },
+    }
+    const { names, report } = await imported(desk, 'f', { mcpServers })
+    assert.deepEqual(names, Object.keys(mcpServers))
+    assert.deepEqual(report.match(/\w+: left out (?!its ).*/g), [
+      'typo: left out arg (did you mean "args"?), comment',
+      'shape: left out args (it must be a list), env (it must be an object)',
+      'nested: left out args',
+      'nested: left out envs (did you mean "env"?)',
+      'remote: left out header (did you mean "headers"?), includeTools, excludeTools (it must be a list)',
+    ])
+  }))
+
 test('a bridge is listed as the server behind it', () =>
   atDesk(async (desk) => {
     const headers = { Authorization: variable('ROLLCALL_IMPORT_A_AUTHORIZATION') }

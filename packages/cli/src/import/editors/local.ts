@@ -8,6 +8,7 @@ import { setHeaders, setUrl } from '../secrets.ts'
 import { type Variables, withHome } from '../variables.ts'
 import { type Bridge, bridgeIn } from './bridges.ts'
 import { envFileAt, type Place } from './editor.ts'
+import { noteUnread, TOOL_LISTS } from './unread.ts'
 
 /** A table of servers, with what its editor defines. */
 export interface Surroundings {
@@ -18,6 +19,8 @@ export interface Surroundings {
 }
 
 export const LEFT_OUT_PROGRAM = 'left out its command, arguments and environment'
+
+const READ_LOCAL = ['command', 'args', 'env', 'environment', 'envFile', 'cwd', ...TOOL_LISTS]
 
 const withoutCommand = (server: JsonObject): string => {
   const typo = Object.keys(server).find(
@@ -34,6 +37,8 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
     draft.skipped = place.editor === 'zed' ? 'only an extension of Zed knows its command' : withoutCommand(server)
     return
   }
+  noteUnread(draft, server, local === server ? READ_LOCAL : ['command', ...TOOL_LISTS])
+  if (isJsonObject(server.command)) noteUnread(draft, server.command, ['path', ...READ_LOCAL])
   const pathOf = (text: string): string | undefined => {
     const path = variables.resolved(text)
     return path === undefined ? undefined : resolve(place.workspace, withHome(path, place.environment))

@@ -5,11 +5,11 @@ import { setHeaders, setUrl } from '../secrets.ts'
 import { disabledIn } from './disabled.ts'
 import { type Editor, editorOf, loadedBy, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
 import { readLocal, type Surroundings } from './local.ts'
+import { noteUnread } from './unread.ts'
 
 /** Gemini CLI prefers `httpUrl` to `url`. */
 const URLS = ['httpUrl', 'url', 'serverUrl']
-const READ = ['type', 'transport', 'description', 'disabled', 'enabled', 'source']
-const READ_REMOTE = [...READ, ...URLS, 'headers', 'http_headers', 'env_http_headers', 'bearer_token_env_var']
+const READ_REMOTE = [...URLS, 'headers', 'http_headers', 'env_http_headers', 'bearer_token_env_var']
 
 const isServer = (value: Json | undefined): boolean =>
   isJsonObject(value) && ['command', ...URLS].some((member) => value[member] !== undefined)
@@ -81,7 +81,7 @@ const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings
   setUrl(draft, url, surroundings.variables)
   setHeaders(draft, headersOf(server), surroundings.variables)
   if (/^sse$/i.test(String(server.type ?? server.transport))) draft.members.transport = 'sse'
-  draft.noteUnread(server, READ_REMOTE)
+  noteUnread(draft, server, READ_REMOTE)
 }
 
 const headersOf = (server: JsonObject): JsonObject => {
