@@ -158,6 +158,14 @@ test('--agents starts numbered agents, and the next start lists none of them, ev
   assert.equal(await again.ended, 0)
 })
 
+test('a cluster that has only instances says when they are listed', async () => {
+  const port = await freePortRange(6)
+  const only = startCluster(port, '--nodes', '1', '--agents', '0', '--instances', '2', '--fresh')
+  await only.shown(/^all 2 servers are listed on the node$/m)
+  only.child.kill('SIGINT')
+  assert.equal(await only.ended, 0)
+})
+
 test('the error lists busy ports and options for a second cluster, and --fresh removes only the data of earlier runs', async () => {
   const port = await freePortRange(6)
   const only = startCluster(port, '--nodes', '1', '--agents', '0', '--fresh')

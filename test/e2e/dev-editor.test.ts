@@ -80,6 +80,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
           const { stderr } = await desk.call(['call', `${team}fiels:about`, ...at])
           assert.match(stderr, new RegExp(`entity_not_found: .* did you mean "${team}files:about"\\?`))
         }
+        assert.match((await desk.call(['call', 'fiels:one:two', ...at])).stderr, /did you mean "files:one:two"\?/)
         const refused = await desk.call(['call', 'files', 'about', '--registry', new URL(servers.all.url).origin])
         assert.match(
           refused.stderr,
