@@ -169,17 +169,23 @@ test('a member of a server that has no effect is named, and its value is not', (
       right: { type: 'stdio', command: 'a', args: ['hush'], env: null, cwd: '.', disabledTools: [] },
       typo: { command: 'b', arg: ['hush'], comment: 'hush' },
       shape: { command: 'c', args: '--key hush', env: ['K=hush'] },
-      nested: { command: { path: 'd', envs: { K: 'hush' } }, args: ['hush'] },
-      remote: { url, header: { K: 'hush' }, includeTools: ['a'], excludeTools: 'hush' },
+      nested: { command: { path: 'd', envs: { K: 'hush' }, disabled: true }, args: ['hush'] },
+      list: { command: ['e', 'hush'], args: ['hush'] },
+      twice: { command: 'f', disabledTools: ['a'], excludeTools: [] },
+      bridge: { command: 'npx', args: ['mcp-remote', `${url}/b`], includeTools: ['a'] },
+      remote: { url, header: { K: 'hush' }, http_headers: 'hush', includeTools: ['a'] },
     }
     const { names, report } = await imported(desk, 'f', { mcpServers })
     assert.deepEqual(names, Object.keys(mcpServers))
-    assert.deepEqual(report.match(/\w+: left out (?!its ).*/g), [
+    assert.deepEqual(report.match(/\w+: left out (?!its |mcp-remote).*/g), [
       'typo: left out arg (did you mean "args"?), comment',
       'shape: left out args (it must be a list), env (it must be an object)',
       'nested: left out args',
-      'nested: left out envs (did you mean "env"?)',
-      'remote: left out header (did you mean "headers"?), includeTools, excludeTools (it must be a list)',
+      'nested: left out envs (did you mean "env"?), disabled',
+      'list: left out args',
+      'twice: left out disabledTools (excludeTools is read instead)',
+      'bridge: left out includeTools',
+      'remote: left out header (did you mean "headers"?), http_headers (it must be an object), includeTools',
     ])
   }))
 

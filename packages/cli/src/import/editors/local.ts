@@ -8,7 +8,7 @@ import { setHeaders, setUrl } from '../secrets.ts'
 import { type Variables, withHome } from '../variables.ts'
 import { type Bridge, bridgeIn } from './bridges.ts'
 import { envFileAt, type Place } from './editor.ts'
-import { noteUnread, TOOL_LISTS } from './unread.ts'
+import { noteUnread, READ_ALWAYS, TOOL_LISTS } from './unread.ts'
 
 /** A table of servers, with what its editor defines. */
 export interface Surroundings {
@@ -20,7 +20,7 @@ export interface Surroundings {
 
 export const LEFT_OUT_PROGRAM = 'left out its command, arguments and environment'
 
-const READ_LOCAL = ['command', 'args', 'env', 'environment', 'envFile', 'cwd', ...TOOL_LISTS]
+const SETTINGS = ['env', 'environment', 'envFile', 'cwd']
 
 const withoutCommand = (server: JsonObject): string => {
   const typo = Object.keys(server).find(
@@ -37,8 +37,6 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
     draft.skipped = place.editor === 'zed' ? 'only an extension of Zed knows its command' : withoutCommand(server)
     return
   }
-  noteUnread(draft, server, local === server ? READ_LOCAL : ['command', ...TOOL_LISTS])
-  if (isJsonObject(server.command)) noteUnread(draft, server.command, ['path', ...READ_LOCAL])
   const pathOf = (text: string): string | undefined => {
     const path = variables.resolved(text)
     return path === undefined ? undefined : resolve(place.workspace, withHome(path, place.environment))
@@ -55,6 +53,8 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
     ...Object.fromEntries(table.flatMap(([name, value]) => (value === null ? [[name, undefined]] : []))),
   }
   const bridge = bridgeIn(words, { ...Object.fromEntries(written), ...own })
+  // As with any remote server, the watcher lists all tools of one behind a bridge.
+  noteUnreadOfLocal(draft, server, [...READ_ALWAYS, 'command', ...(bridge === undefined ? TOOL_LISTS : [])])
   if (bridge !== undefined) {
     // A variable of the entry is not one of the watcher, even if its value is unknown.
     readBridge(draft, bridge, variables, { ...own, ...Object.fromEntries(given) })
@@ -79,6 +79,14 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
     )
     draft.program = { command, environment, folder, unset }
   }
+}
+
+const noteUnreadOfLocal = (draft: Draft, server: JsonObject, read: readonly string[]): void => {
+  const { command } = server
+  if (isJsonObject(command)) {
+    noteUnread(draft, server, read)
+    noteUnread(draft, command, ['path', 'args', ...SETTINGS])
+  } else noteUnread(draft, server, [...read, ...SETTINGS, ...(Array.isArray(command) ? [] : ['args'])])
 }
 
 /** OpenCode has one list. Cursor also accepts a whole command line. */

@@ -5,11 +5,11 @@ import { setHeaders, setUrl } from '../secrets.ts'
 import { disabledIn } from './disabled.ts'
 import { type Editor, editorOf, loadedBy, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
 import { readLocal, type Surroundings } from './local.ts'
-import { noteUnread } from './unread.ts'
+import { noteUnread, READ_ALWAYS } from './unread.ts'
 
 /** Gemini CLI prefers `httpUrl` to `url`. */
 const URLS = ['httpUrl', 'url', 'serverUrl']
-const READ_REMOTE = [...URLS, 'headers', 'http_headers', 'env_http_headers', 'bearer_token_env_var']
+const READ_REMOTE = [...READ_ALWAYS, ...URLS, 'headers', 'http_headers', 'env_http_headers', 'bearer_token_env_var']
 
 const isServer = (value: Json | undefined): boolean =>
   isJsonObject(value) && ['command', ...URLS].some((member) => value[member] !== undefined)

@@ -2,27 +2,30 @@
 import { isJsonObject, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
 import type { Draft } from '../found.ts'
 
-/** Those of Gemini CLI, Codex and Windsurf. */
-export const TOOL_LISTS: readonly string[] = [
-  'includeTools',
-  'enabled_tools',
-  'excludeTools',
-  'disabled_tools',
-  'disabledTools',
-]
+/** What is read of a server of any kind. */
+export const READ_ALWAYS: readonly string[] = ['type', 'transport', 'description', 'disabled', 'enabled', 'source']
+
+const SHOWING = ['includeTools', 'enabled_tools']
+const HIDING = ['excludeTools', 'disabled_tools', 'disabledTools']
+export const TOOL_LISTS: readonly string[] = [...SHOWING, ...HIDING]
+
+/** Of each group, only the first that is set is read. */
+const SYNONYMS = [['env', 'environment'], SHOWING, HIDING]
 const LISTS = ['args', ...TOOL_LISTS]
 const OBJECTS = ['env', 'environment', 'headers', 'http_headers', 'env_http_headers']
-const READ_ALWAYS = ['type', 'transport', 'description', 'disabled', 'enabled', 'source']
 
-/** @param members those that are read of this kind of server, besides the ones of every kind. */
-export const noteUnread = (draft: Draft, server: JsonObject, members: readonly string[]): void => {
-  const read = [...members, ...READ_ALWAYS]
+export const noteUnread = (draft: Draft, server: JsonObject, read: readonly string[]): void => {
+  const isSet = (member: string): boolean => (server[member] ?? null) !== null
   const unread = Object.entries(server).flatMap(([member, value]) => {
-    if (value !== null && LISTS.includes(member) && !Array.isArray(value)) return `${member} (it must be a list)`
-    if (value !== null && OBJECTS.includes(member) && !isJsonObject(value)) return `${member} (it must be an object)`
-    if (read.includes(member)) return []
-    const meant = nearestName(member, read)
-    return meant === undefined || meant in server ? member : `${member} (did you mean ${quoteText(meant)}?)`
+    if (!read.includes(member)) {
+      const meant = nearestName(member, read)
+      return meant === undefined || isSet(meant) ? member : `${member} (did you mean ${quoteText(meant)}?)`
+    }
+    if (value === null) return []
+    const first = SYNONYMS.find((group) => group.includes(member))?.find(isSet) ?? member
+    if (first !== member) return `${member} (${first} is read instead)`
+    if (LISTS.includes(member) && !Array.isArray(value)) return `${member} (it must be a list)`
+    return OBJECTS.includes(member) && !isJsonObject(value) ? `${member} (it must be an object)` : []
   })
   if (unread.length > 0) draft.notes.push(`left out ${unread.join(', ')}`)
 }
