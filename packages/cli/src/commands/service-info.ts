@@ -66,7 +66,12 @@ const serviceFacts = (service: ServiceDetail): readonly string[] =>
     ['uptime', typeof service.uptime_percent === 'number' ? `${service.uptime_percent} % in 30 days` : undefined],
     ['tools', service.tools_count ? `${service.tools_count}; rollcall tools lists them` : undefined],
     ['versions', service.versions.join(', ')],
-    ['expiry', service.implied ? undefined : `inactive instances disappear after ${span(service.expire_seconds)}`],
+    [
+      'expiry',
+      service.implied
+        ? undefined
+        : `inactive instances disappear after ${span(service.expire_seconds)}, unless a team's watcher lists them`,
+    ],
     [
       'earlier secrets',
       service.keys.flatMap(({ until }) => (until === undefined ? [] : `valid until ${until}`)).join(', '),

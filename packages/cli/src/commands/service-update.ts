@@ -31,7 +31,9 @@ export const serviceUpdate = (command: Command) => {
       ...(mcpName === undefined ? [] : [`${title} has reserved ${mcpName}; only an earlier claim comes before it`]),
       ...(expire === undefined
         ? []
-        : [`inactive instances of ${title} disappear after ${span(service.expire_seconds)}`]),
+        : [
+            `inactive instances of ${title} disappear after ${span(service.expire_seconds)}, unless a team's watcher lists them`,
+          ]),
     ]
     context.result({ json: service, quiet: [service.service_id], human })
   }

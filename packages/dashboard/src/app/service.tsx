@@ -129,7 +129,10 @@ const Facts = ({ service, nowMs }: { service: ServiceDetail; nowMs: number }) =>
           ['Versions', service.versions.join(', ')],
           ['Protocol', service.protocols.join(', ')],
           ['Earlier secrets end', overlap.map((until) => clockTime(until, nowMs)).join(', ')],
-          ['Ended instances stay', expireSeconds === 0 ? undefined : duration(1_000 * expireSeconds)],
+          [
+            'Ended instances stay',
+            expireSeconds === 0 ? undefined : `${duration(1_000 * expireSeconds)}, unless a team's watcher lists them`,
+          ],
           ['Id', service.service_id],
         ]}
       />
