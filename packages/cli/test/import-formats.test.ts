@@ -180,8 +180,7 @@ test('a member of a server that has no effect is named, and its value is not', (
     assert.deepEqual(report.match(/\w+: left out (?!its |mcp-remote).*/g), [
       'typo: left out arg (did you mean "args"?), comment',
       'shape: left out args (it must be a list), env (it must be an object)',
-      'nested: left out args',
-      'nested: left out envs (did you mean "env"?), disabled',
+      'nested: left out args, envs (did you mean "env"?), disabled',
       'list: left out args',
       'twice: left out disabledTools (excludeTools is read instead)',
       'bridge: left out includeTools',

@@ -68,7 +68,7 @@ const read = (draft: Draft, service: JsonObject, checks: readonly JsonObject[]):
     tags: keptTags.length === 0 ? undefined : keptTags,
     labels: kept.length === 0 ? undefined : Object.fromEntries(kept),
   })
-  draft.noteUnread(service, READ)
+  draft.noteUnread(Object.keys(service).filter((member) => !READ.includes(member)))
   if (ports.length > 1) draft.notes.push(`left out its ports other than ${port}`)
   if (keptTags.length < tags.length)
     draft.notes.push(`left out ${tags.length - keptTags.length} of its tags: secret or too long`)

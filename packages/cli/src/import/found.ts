@@ -89,8 +89,7 @@ export class Draft implements Origin {
     return !this.hiddenTools.includes(tool) && this.onlyTools?.includes(tool) !== false
   }
 
-  noteUnread(source: JsonObject, read: readonly string[]): void {
-    const unread = Object.keys(source).filter((member) => !read.includes(member))
+  noteUnread(unread: readonly string[]): void {
     if (unread.length > 0) this.notes.push(`left out ${unread.join(', ')}`)
   }
 }

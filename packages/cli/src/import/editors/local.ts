@@ -8,7 +8,7 @@ import { setHeaders, setUrl } from '../secrets.ts'
 import { type Variables, withHome } from '../variables.ts'
 import { type Bridge, bridgeIn } from './bridges.ts'
 import { envFileAt, type Place } from './editor.ts'
-import { noteUnread, READ_ALWAYS, TOOL_LISTS } from './unread.ts'
+import { READ_ALWAYS, TOOL_LISTS, unreadIn } from './unread.ts'
 
 /** A table of servers, with what its editor defines. */
 export interface Surroundings {
@@ -54,7 +54,7 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
   }
   const bridge = bridgeIn(words, { ...Object.fromEntries(written), ...own })
   // As with any remote server, the watcher lists all tools of one behind a bridge.
-  noteUnreadOfLocal(draft, server, [...READ_ALWAYS, 'command', ...(bridge === undefined ? TOOL_LISTS : [])])
+  draft.noteUnread(unreadOfLocal(server, [...READ_ALWAYS, 'command', ...(bridge === undefined ? TOOL_LISTS : [])]))
   if (bridge !== undefined) {
     // A variable of the entry is not one of the watcher, even if its value is unknown.
     readBridge(draft, bridge, variables, { ...own, ...Object.fromEntries(given) })
@@ -81,12 +81,10 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
   }
 }
 
-const noteUnreadOfLocal = (draft: Draft, server: JsonObject, read: readonly string[]): void => {
+const unreadOfLocal = (server: JsonObject, read: readonly string[]): readonly string[] => {
   const { command } = server
-  if (isJsonObject(command)) {
-    noteUnread(draft, server, read)
-    noteUnread(draft, command, ['path', 'args', ...SETTINGS])
-  } else noteUnread(draft, server, [...read, ...SETTINGS, ...(Array.isArray(command) ? [] : ['args'])])
+  if (isJsonObject(command)) return [...unreadIn(server, read), ...unreadIn(command, ['path', 'args', ...SETTINGS])]
+  return unreadIn(server, [...read, ...SETTINGS, ...(Array.isArray(command) ? [] : ['args'])])
 }
 
 /** OpenCode has one list. Cursor also accepts a whole command line. */

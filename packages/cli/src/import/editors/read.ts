@@ -5,7 +5,7 @@ import { setHeaders, setUrl } from '../secrets.ts'
 import { disabledIn } from './disabled.ts'
 import { type Editor, editorOf, loadedBy, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
 import { readLocal, type Surroundings } from './local.ts'
-import { noteUnread, READ_ALWAYS } from './unread.ts'
+import { firstSet, HIDING, READ_ALWAYS, SHOWING, unreadIn } from './unread.ts'
 
 /** Gemini CLI prefers `httpUrl` to `url`. */
 const URLS = ['httpUrl', 'url', 'serverUrl']
@@ -69,10 +69,9 @@ const tablesIn = (top: JsonObject, file: string): readonly Table[] => {
 
 const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings): void => {
   Object.assign(draft.members, { protocol: 'mcp', summary: textIn(server.description) })
-  // The members are those of Gemini CLI, Codex and Windsurf.
-  const only = server.includeTools ?? server.enabled_tools
+  const only = firstSet(server, SHOWING)
   draft.onlyTools = Array.isArray(only) ? wordsIn(only) : undefined
-  draft.hiddenTools = wordsIn(server.excludeTools ?? server.disabled_tools ?? server.disabledTools)
+  draft.hiddenTools = wordsIn(firstSet(server, HIDING))
   const url = URLS.map((member) => textIn(server[member])).find((text) => text !== undefined)
   if (url === undefined || (server.type === 'stdio' && server.command !== undefined)) {
     readLocal(draft, server, surroundings)
@@ -81,7 +80,7 @@ const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings
   setUrl(draft, url, surroundings.variables)
   setHeaders(draft, headersOf(server), surroundings.variables)
   if (/^sse$/i.test(String(server.type ?? server.transport))) draft.members.transport = 'sse'
-  noteUnread(draft, server, READ_REMOTE)
+  draft.noteUnread(unreadIn(server, READ_REMOTE))
 }
 
 const headersOf = (server: JsonObject): JsonObject => {

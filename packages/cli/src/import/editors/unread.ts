@@ -1,12 +1,12 @@
 /** Names the members of a server that have no effect. Without its arguments, a server may allow more than its user meant. */
-import { isJsonObject, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
-import type { Draft } from '../found.ts'
+import { isJsonObject, type Json, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
 
 /** What is read of a server of any kind. */
 export const READ_ALWAYS: readonly string[] = ['type', 'transport', 'description', 'disabled', 'enabled', 'source']
 
-const SHOWING = ['includeTools', 'enabled_tools']
-const HIDING = ['excludeTools', 'disabled_tools', 'disabledTools']
+/** The members are those of Gemini CLI, Codex and Windsurf. */
+export const SHOWING: readonly string[] = ['includeTools', 'enabled_tools']
+export const HIDING: readonly string[] = ['excludeTools', 'disabled_tools', 'disabledTools']
 export const TOOL_LISTS: readonly string[] = [...SHOWING, ...HIDING]
 
 /** Of each group, only the first that is set is read. */
@@ -14,9 +14,12 @@ const SYNONYMS = [['env', 'environment'], SHOWING, HIDING]
 const LISTS = ['args', ...TOOL_LISTS]
 const OBJECTS = ['env', 'environment', 'headers', 'http_headers', 'env_http_headers']
 
-export const noteUnread = (draft: Draft, server: JsonObject, read: readonly string[]): void => {
+export const firstSet = (server: JsonObject, group: readonly string[]): Json | undefined =>
+  group.map((member) => server[member]).find((value) => value !== undefined && value !== null)
+
+export const unreadIn = (server: JsonObject, read: readonly string[]): readonly string[] => {
   const isSet = (member: string): boolean => (server[member] ?? null) !== null
-  const unread = Object.entries(server).flatMap(([member, value]) => {
+  return Object.entries(server).flatMap(([member, value]) => {
     if (!read.includes(member)) {
       const meant = nearestName(member, read)
       return meant === undefined || isSet(meant) ? member : `${member} (did you mean ${quoteText(meant)}?)`
@@ -27,5 +30,4 @@ export const noteUnread = (draft: Draft, server: JsonObject, read: readonly stri
     if (LISTS.includes(member) && !Array.isArray(value)) return `${member} (it must be a list)`
     return OBJECTS.includes(member) && !isJsonObject(value) ? `${member} (it must be an object)` : []
   })
-  if (unread.length > 0) draft.notes.push(`left out ${unread.join(', ')}`)
 }
