@@ -18,7 +18,7 @@ import { RollcallError } from './errors.ts'
 import { isService, type Service, servicePath } from './services.ts'
 
 export interface ExpiryOptions extends CallOptions {
-  /** Time after which inactive instances disappear. Default: 10 minutes. */
+  /** Time after which inactive instances disappear, unless a team's watcher lists them. Default: 10 minutes. */
   readonly expireMs?: number
 }
 

@@ -35,7 +35,7 @@ export interface Service extends JsonObject {
   readonly keys: readonly { readonly public_key: string; readonly until?: string }[]
   /** Keys of the latest secrets that were rotated without an overlap. */
   readonly revoked_keys?: readonly string[]
-  /** Time after which inactive instances disappear. */
+  /** Time after which inactive instances disappear, unless a team's watcher lists them. */
   readonly expire_seconds: number
   /** Name in the MCP registry that the owner has reserved. */
   readonly mcp_name?: string

@@ -19,7 +19,11 @@ export const serviceCreate = (command: Command) => {
     command
       .description('create a service and print the secret that starts its instances; creates a missing key')
       .argument('<name>', 'name of a-z, 0-9 and -')
-      .option('--expire <time>', 'time after which inactive instances disappear (default: 10m)', durationMs)
+      .option(
+        '--expire <time>',
+        "time after which inactive instances disappear, unless a team's watcher lists them (default: 10m)",
+        durationMs,
+      )
       .addOption(mcpNameOption()),
   )
   return async (

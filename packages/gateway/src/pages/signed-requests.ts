@@ -48,7 +48,9 @@ const serviceKeys = Type.Array(
   }),
   { maxItems: LIMITS.serviceKeysMax, description: 'Keys that may create instances. Replaces the whole list.' },
 )
-const expireSeconds = optional(Type.Number({ description: 'Time after which inactive instances disappear.' }))
+const expireSeconds = optional(
+  Type.Number({ description: "Time after which inactive instances disappear, unless a team's watcher lists them." }),
+)
 
 /** Members of `body` in the payload. */
 const BODIES: Readonly<Record<OperationKind, TProperties>> = {

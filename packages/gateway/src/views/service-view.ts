@@ -99,7 +99,9 @@ export const ServiceSchema = Type.Object({
   revoked_keys: Type.Optional(
     Type.Array(Type.String(), { description: 'Keys of the latest secrets that were rotated without an overlap.' }),
   ),
-  expire_seconds: Type.Number({ description: 'Time after which inactive instances disappear. 0: never.' }),
+  expire_seconds: Type.Number({
+    description: "Time after which inactive instances disappear, unless a team's watcher lists them. 0: never.",
+  }),
   mcp_name: Type.Optional(Type.String({ description: 'Name in the MCP registry that the owner has reserved.' })),
   created_at: Time,
   updated_at: Time,
