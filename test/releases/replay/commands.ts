@@ -16,11 +16,17 @@ export interface Program {
 const wordsOf = (line: string): string[] =>
   (line.match(/(?:'[^']*'|[^\s'])+/g) ?? []).map((word) => word.replaceAll("'", ''))
 
-export const runCommandLine = async (one: Case, program: Program, desk: Desk): Promise<Outcome> => {
+/** @param kept receives the command if its case leaves it running. The caller ends it. */
+export const runCommandLine = async (
+  one: Case,
+  program: Program,
+  desk: Desk,
+  kept: Running[] = [],
+): Promise<Outcome> => {
   const words = wordsOf(one.action)
   const args = words.slice(words.indexOf('rollcall') + 1)
   const variables = Object.fromEntries(words.slice(0, words.indexOf('rollcall')).map((word) => word.split(/=(.*)/)))
-  const awaited = one.part('until')
+  const awaited = one.part('until') ?? one.part('stays')
   // `run` handles the signals of its process, and hands its streams to the wrapped command.
   if (program.isCurrent && awaited === undefined && args[0] !== 'run') {
     const { code, stdout, stderr } = await within(60_000, one.action, desk.call(args, variables))
@@ -37,6 +43,10 @@ export const runCommandLine = async (one: Case, program: Program, desk: Desk): P
   try {
     if (awaited !== undefined) {
       await until(30_000, awaited, async () => running.hasEnded || new RegExp(awaited).test(output()))
+      if (one.part('stays') !== undefined && !running.hasEnded) {
+        kept.push(running)
+        return { code: 0, output: output() }
+      }
       running.kill('SIGTERM')
     }
     const { code } = await within(60_000, 'exit', running.ended)

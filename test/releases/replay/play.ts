@@ -4,15 +4,16 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { RollcallClient } from '@rollcall/client'
-import { atDesk, type Desk } from '../../../packages/cli/test/command.ts'
+import { atDesk, type Desk, type Running } from '../../../packages/cli/test/command.ts'
 import { freePort } from '../../e2e/support/free-port.ts'
 import { ManyServers } from '../../e2e/support/many-servers.ts'
 import { NodeProcess } from '../../e2e/support/node-process.ts'
+import { until } from '../../e2e/support/wait.ts'
 import { mockEngine } from '../../watcher/support/mock-engine.ts'
 import { Owner } from '../owners.ts'
 import { type Program, runCommandLine } from './commands.ts'
 import { Requests } from './requests.ts'
-import { Case, type Outcome } from './table.ts'
+import { Case, isAccepted, type Outcome } from './table.ts'
 
 export interface Subject extends Program {
   readonly Client: typeof RollcallClient
@@ -27,6 +28,7 @@ export interface Played {
 }
 
 export const STORED: string = fileURLToPath(new URL('stored.tar.gz', import.meta.url))
+const NOTES_SERVER = fileURLToPath(new URL('notes-server.mjs', import.meta.url))
 
 /** Variables, because a release ignores those of later ones. No lease ends and no limit is reached during a run. */
 const settingsOf = (server: string): Record<string, string> => ({
@@ -72,6 +74,18 @@ const judge = (one: Case, { code, output }: Outcome): Played => {
   return { result: `${code}${isExpected ? '' : '?'}`, output }
 }
 
+/** Returns the first outcome that is accepted, or the last one. */
+const repeated = async (one: Case, act: (one: Case) => Promise<Outcome>): Promise<Outcome> => {
+  let outcome = await act(one)
+  const isDone = async (): Promise<boolean> => {
+    if (isAccepted(judge(one, outcome).result)) return true
+    outcome = await act(one)
+    return false
+  }
+  await Promise.allSettled([until(20_000, one.action, isDone)])
+  return outcome
+}
+
 const startNode = async (subject: Subject, desk: Desk, server: string): Promise<[NodeProcess, token: string]> => {
   if (subject.stored === 'read') execFileSync('tar', ['-xzf', STORED, '-C', desk.home])
   const mint = new Case(`rollcall token mint --file ${desk.path('admin-tokens')} --quiet`)
@@ -92,12 +106,13 @@ const playAt = async (desk: Desk, subject: Subject, cases: readonly string[], se
   const [node, token] = await startNode(subject, desk, server)
   const { url, mesh } = node
   const requests = new Requests(url, `${server}/plain`)
-  const values = new Map(Object.entries({ url, mesh, token, server, port: new URL(server).port }))
+  const values = new Map(Object.entries({ url, mesh, token, server, port: new URL(server).port, notes: NOTES_SERVER }))
+  const kept: Running[] = []
   Object.assign(desk.environment, { ROLLCALL_REGISTRY_URL: url })
   const act = async (one: Case): Promise<Outcome> => {
     if (/^[A-Z]+ \//.test(one.action)) return requests.send(one)
     if (one.action.startsWith('ensure ')) return ensure(one, subject, url)
-    if (!one.action.startsWith('write ')) return runCommandLine(one, subject, desk)
+    if (!one.action.startsWith('write ')) return runCommandLine(one, subject, desk, kept)
     writeFileSync(one.action.slice('write '.length), one.body ?? '')
     return { code: '-', output: '' }
   }
@@ -106,7 +121,7 @@ const playAt = async (desk: Desk, subject: Subject, cases: readonly string[], se
     const played = new Map<string, Played>()
     for (const line of cases) {
       const one = new Case(await fill(line, values, desk))
-      const outcome = await act(one)
+      const outcome = await (one.part('repeat') === undefined ? act(one) : repeated(one, act))
       const [name, pattern = ''] = one.part('keep')?.split(' ') ?? []
       if (name !== undefined) values.set(name, new RegExp(pattern).exec(outcome.output)?.at(-1) ?? 'missing')
       played.set(line, judge(one, outcome))
@@ -119,6 +134,8 @@ const playAt = async (desk: Desk, subject: Subject, cases: readonly string[], se
     return played
   } finally {
     requests.close()
+    for (const running of kept) running.kill('SIGTERM')
+    await Promise.all(kept.map(({ ended }) => ended))
     await node.kill()
   }
 }
