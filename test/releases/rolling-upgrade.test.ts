@@ -16,6 +16,7 @@ import { until } from '../e2e/support/wait.ts'
 import { Witness } from '../e2e/support/witness.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
 import { buildRelease } from './build-release.ts'
+import { startCallingTeam } from './calls-in-upgrade.ts'
 import { RELEASES, type Release } from './releases.ts'
 import { SteadyWriter } from './steady-writer.ts'
 import { assertTeamIsCreated, assertTeamIsRefused } from './teams-in-upgrade.ts'
@@ -36,11 +37,13 @@ interface Upgrade {
   /** Agents that beat, with the time from which every node showed them as active. */
   readonly activeSinceMs: Map<string, number>
   readonly beats: Map<string, number>
+  /** Entities of a watcher, which sends their heartbeats itself. */
+  readonly watched: string[]
 }
 
 const newUpgrade = (t: TestContext): Upgrade => {
   const folder = mkdtempSync(join(tmpdir(), 'rollcall-upgrade-'))
-  const upgrade: Upgrade = { folder, nodes: [], sessions: [], activeSinceMs: new Map(), beats: new Map() }
+  const upgrade: Upgrade = { folder, nodes: [], sessions: [], activeSinceMs: new Map(), beats: new Map(), watched: [] }
   t.after(async () => {
     await Promise.all(upgrade.sessions.map((session) => session.stop({ goodbye: false })))
     await Promise.allSettled(upgrade.nodes.map((node) => node.kill()))
@@ -119,11 +122,12 @@ const outlastLeases = async ({ activeSinceMs, beats }: Upgrade): Promise<void> =
 }
 
 /** A second transition to active also counts: it reveals an agent that a restart loaded as inactive. */
-const assertUndisturbed = async ({ activeSinceMs }: Upgrade, node: NodeProcess): Promise<void> => {
+const assertUndisturbed = async ({ activeSinceMs, watched }: Upgrade, node: NodeProcess): Promise<void> => {
   const { body } = await call(`${node.url}/v1/history?type=active,inactive&limit=1000`)
   assert.ok(Array.isArray(body.transitions), JSON.stringify(body))
   const changes = body.transitions.filter(
-    ({ type, at, entity_id }) => type === 'inactive' || Date.parse(at) > (activeSinceMs.get(entity_id) ?? 0),
+    ({ type, at, entity_id }) =>
+      type === 'inactive' || (!watched.includes(entity_id) && Date.parse(at) > (activeSinceMs.get(entity_id) ?? 0)),
   )
   assert.deepEqual(changes, [], `history of ${node.name}`)
   const metrics = await metricsOf(node.url)
@@ -151,9 +155,11 @@ const versionOf = async ({ url }: NodeProcess): Promise<unknown> => (await call(
 
 const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
   const upgrade = newUpgrade(t)
-  const { folder, nodes, activeSinceMs } = upgrade
+  const { folder, nodes, activeSinceMs, watched } = upgrade
   const program = await buildRelease(release.commit, join(folder, 'release'))
   await startCluster(upgrade, program)
+  const team = release.storeFormat < 4 ? undefined : await startCallingTeam(t, nodes, program, folder)
+  watched.push(...(team?.ids ?? []))
   const urls = nodes.map(({ url }) => url)
   const witness = new Witness(nodes)
   t.after(() => witness.stop())
@@ -178,7 +184,7 @@ const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
       else if (node === nodes[0]) await assertTeamIsRefused(nodes)
     }
     // The commands use the time in which the leases run out.
-    await Promise.all([outlastLeases(upgrade), release.name === '0.2.0' && teams()])
+    await Promise.all([outlastLeases(upgrade), release.name === '0.2.0' && teams(), team?.assertWorks(node)])
     assert.ok(writer.acknowledged > acknowledged, 'writes were acknowledged during the stage')
   }
 
@@ -187,7 +193,7 @@ const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
   await until(60_000, 'equal digests', () => areEqual(urls))
   for (const node of nodes) {
     await assertUndisturbed(upgrade, node)
-    const written = [...(await listed(node.url))].filter(([id]) => !activeSinceMs.has(id))
+    const written = [...(await listed(node.url))].filter(([id]) => !activeSinceMs.has(id) && !watched.includes(id))
     assert.deepEqual(new Map(written.map(([id, { summary }]) => [id, summary])), writer.summaries, node.name)
   }
   witness.neverInactive(activeSinceMs.keys())

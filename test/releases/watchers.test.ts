@@ -1,8 +1,8 @@
-/** Each form of `rollcall run` of 0.2.0 is replaced in place by that of this checkout. */
+/** Each form of `rollcall run` of a release is replaced in place by that of this checkout. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { atBuiltDesk, Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
@@ -11,16 +11,17 @@ import { Cluster, killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { mockEngine } from '../watcher/support/mock-engine.ts'
 import { buildRelease } from './build-release.ts'
+import { RELEASES } from './releases.ts'
 
 const LOCAL = `
   import { McpServer } from '@modelcontextprotocol/server'
   import { serveStdio } from '@modelcontextprotocol/server/stdio'
   serveStdio(() => new McpServer({ name: 'local', version: '1' }))`
 
-test('a fleet and single runs keep their ids, records and history, and nothing is listed twice', (t) =>
+const replaceRuns = (t: TestContext, commit: string): Promise<void> =>
   atBuiltDesk(async (desk) => {
     const [release, cluster, servers, engine] = await Promise.all([
-      buildRelease('d1141ed4', desk.path('release')),
+      buildRelease(commit, desk.path('release')),
       Cluster.start(1),
       new ManyServers().start(),
       mockEngine(desk.path('engine.sock')),
@@ -81,4 +82,10 @@ test('a fleet and single runs keep their ids, records and history, and nothing i
       }),
     )
     assert.deepEqual(await listed(commands.map((args) => desk.start(args))), before)
-  }))
+  })
+
+// Earlier releases have no watcher.
+for (const { name, commit } of RELEASES.filter(({ storeFormat }) => storeFormat > 2)) {
+  test(`a fleet and single runs of ${name} keep their ids, records and history, and nothing is listed twice`, (t) =>
+    replaceRuns(t, commit))
+}

@@ -1,0 +1,102 @@
+/** A managed team and the callable MCP server of its watcher, both made by the release from which a cluster is upgraded. */
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { DeveloperClient, Team } from '@rollcall/client'
+import { Running } from '../../packages/cli/test/command.ts'
+import { ManyServers } from '../e2e/support/many-servers.ts'
+import { killWithThisProcess, type NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
+import { until } from '../e2e/support/wait.ts'
+import { get } from './fixture.ts'
+
+const TEAM = 'billing'
+
+export interface CallingTeam {
+  /** Ids of the watcher and of the instance of its server. */
+  readonly ids: readonly string[]
+  /** Expects that the team can write and call, and that its key alone cannot write. `upgraded` has just restarted. */
+  assertWorks(upgraded: NodeProcess): Promise<void>
+}
+
+/** Expects that the first node has the cluster key. */
+export const startCallingTeam = async (
+  t: TestContext,
+  nodes: readonly NodeProcess[],
+  oldProgram: string,
+  folder: string,
+): Promise<CallingTeam> => {
+  const founder = nodes[0] ?? assert.fail('no nodes')
+  const start = (program: string, words: readonly string[], at: readonly NodeProcess[]): Running => {
+    const registries = at.flatMap(({ url }) => ['--registry', url])
+    const env = { PATH: process.env.PATH, HOME: folder }
+    const child = spawn(process.execPath, [program, ...words, ...registries], { env })
+    killWithThisProcess(child)
+    return new Running(child)
+  }
+  const run = async (program: string, words: readonly string[], at: NodeProcess): Promise<string> => {
+    // On a busy machine, a signature can outlive the short clock skew of the test.
+    const { value } = await until(60_000, words.slice(0, 2).join(' '), async () => {
+      const ended = await start(program, words, [at]).ended
+      return !ended.stderr.includes('clock_skew') && ended
+    })
+    assert.equal(value.code, 0, value.stderr)
+    return value.stdout.trim()
+  }
+
+  await until(60_000, 'the feature of teams', () =>
+    run(oldProgram, ['team', 'create', TEAM, '--data', founder.dataDir], founder),
+  )
+  const token = await run(oldProgram, ['team', 'token', TEAM, '--data', founder.dataDir, '--quiet'], founder)
+  const { signer } = Team.ofToken(token) ?? assert.fail('the token has no key')
+
+  const assertCalls = async (): Promise<void> => {
+    const body = JSON.stringify({ id: `${TEAM}/ledger:tide_0` })
+    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
+    for (const { name, url } of nodes) {
+      // The watcher needs a moment to move its tunnel away from a node that has stopped.
+      await until(60_000, `a call through ${name}`, async () => {
+        const response = await fetch(`${url}/v1/calls`, { method: 'POST', headers, body })
+        assert.deepEqual(await response.json(), { result: { content: [] } })
+        return true
+      })
+    }
+  }
+
+  const servers = await new ManyServers().start()
+  const file = join(folder, 'services.yaml')
+  writeFileSync(file, `services:\n  - { name: ledger, url: "${servers.url}/mcp/ledger", callable: true }\n`)
+  const watcher = start(oldProgram, ['run', '--file', file, '--token', token], nodes)
+  t.after(async () => {
+    watcher.kill('SIGKILL')
+    await watcher.ended
+    servers.stop()
+  })
+  await assertCalls()
+
+  const assertWorks = async (upgraded: NodeProcess): Promise<void> => {
+    await assertCalls()
+    // The next node is one of the release, until the last one is upgraded.
+    const next = nodes[nodes.indexOf(upgraded) + 1] ?? founder
+    const names = [`by-old-${upgraded.name}`, `by-new-${upgraded.name}`] as const
+    await run(oldProgram, ['service', 'create', names[0], '--token', token], upgraded)
+    await run(ROLLCALL, ['service', 'create', names[1], '--token', token], next)
+    for (const { name, url } of nodes) {
+      for (const path of names.map((service) => `/v1/services/${TEAM}/${service}`))
+        await until(30_000, `${path} at ${name}`, async () => (await get(url, path)).status === 200)
+      const withoutToken = new DeveloperClient({ registries: [url], signer })
+      await until(30_000, `a refusal at ${name}`, async () => {
+        await assert.rejects(withoutToken.releaseHandle(TEAM), { http: 401 })
+        return true
+      })
+    }
+    assert.equal(watcher.hasEnded, false, watcher.stderr)
+  }
+  const { value: watchers } = await until(30_000, 'the watcher', async () => {
+    const { body } = await get(founder.url, '/v1/watchers')
+    return body.total === 1 && body.watchers
+  })
+  const { instances } = (await get(founder.url, `/v1/services/${TEAM}/ledger`)).body
+  return { ids: [...watchers, ...instances].map(({ entity_id: id }) => id), assertWorks }
+}
