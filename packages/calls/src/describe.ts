@@ -1,5 +1,5 @@
 import { type Principal, type Registry, routable, titleOf } from '@rollcall/core'
-import { safeUrl } from '@rollcall/gateway'
+import { safeUrl } from '@rollcall/http'
 import { isReadOnly, type JsonObject, ok, type Result } from '@rollcall/protocol'
 import { inOrderFor } from './route-call.ts'
 import { idOfTool, parseToolId, providersOf } from './tool-id.ts'

@@ -1,7 +1,6 @@
 /** Why a caller cannot call a tool. Search, description and call all ask here (R8). */
 import { allows, type CatalogService, type EntityView, type Principal, type Registry, titleOf } from '@rollcall/core'
-import { isoTime } from '@rollcall/gateway'
-import { scopeDenial } from '@rollcall/http'
+import { isoTime, scopeDenial } from '@rollcall/http'
 import { type Failure, fail, offerDenial } from '@rollcall/protocol'
 
 const NOT_CALLABLE = fail('forbidden', 'its owner has not made it callable')

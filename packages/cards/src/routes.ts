@@ -9,16 +9,14 @@
 import { createHash } from 'node:crypto'
 import {
   type Call,
-  entityInPath,
   findAnywhere,
   type Located,
   namedEntityInPath,
   protocolsSpokenBy,
-  REGISTRY_FIELD,
   type Route,
   route,
 } from '@rollcall/gateway'
-import { inQuery, jsonAnswer, notModified, type RouteDocs } from '@rollcall/http'
+import { entityInPath, inQuery, jsonAnswer, notModified, REGISTRY_FIELD, type RouteDocs } from '@rollcall/http'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 

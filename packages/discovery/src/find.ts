@@ -1,6 +1,6 @@
 import { type EntityView, impliedKeyOf, instanceKeyOf, type Registry, type SearchAnswerHit } from '@rollcall/core'
-import { type GatewayContext, nextIteration, payForList, withDeadline } from '@rollcall/gateway'
-import { type Field, field } from '@rollcall/http'
+import { type GatewayContext, withDeadline } from '@rollcall/gateway'
+import { type Field, field, nextIteration, payForList } from '@rollcall/http'
 import { ok, type Result, type SearchRequest } from '@rollcall/protocol'
 import { labelOfName } from './instances/labels.ts'
 

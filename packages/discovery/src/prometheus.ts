@@ -6,20 +6,19 @@
 
 import { Readable } from 'node:stream'
 import { type EntityView, mergeObserved } from '@rollcall/core'
+import { type HeldCards, protocolOf, type Route, route } from '@rollcall/gateway'
 import {
   countOf,
-  type HeldCards,
+  filtersInQuery,
+  jsonAnswer,
   jsonText,
   LIST_FILTERS,
   listFilterOf,
   liveEntities,
   pagesOf,
   payForList,
-  protocolOf,
-  type Route,
-  route,
-} from '@rollcall/gateway'
-import { filtersInQuery, jsonAnswer, withoutEmpty } from '@rollcall/http'
+  withoutEmpty,
+} from '@rollcall/http'
 import { formatHostPort, isSelected, parseJsonObject, type Selector } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { endpointOf } from './instances/address.ts'

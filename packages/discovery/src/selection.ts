@@ -1,7 +1,6 @@
 /** Query parameters that select instances by version, labels and tags. They are the same in all views. */
 
-import { SELECTOR_FIELDS, selectorOf } from '@rollcall/gateway'
-import { type Field, field, type Values } from '@rollcall/http'
+import { type Field, field, SELECTOR_FIELDS, selectorOf, type Values } from '@rollcall/http'
 import { fail, LIMITS, ok, type Selector } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 

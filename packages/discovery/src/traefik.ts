@@ -2,11 +2,14 @@
 
 import { Readable } from 'node:stream'
 import { type EntityView, isRouted, type Registry, routable } from '@rollcall/core'
+import { type Route, route } from '@rollcall/gateway'
 import {
   AnyObject,
   countOf,
   type EntityFilter,
   entityPages,
+  filtersInQuery,
+  jsonAnswer,
   jsonText,
   LIST_FILTERS,
   listFilterOf,
@@ -14,10 +17,7 @@ import {
   PAGE,
   pagesOf,
   payForList,
-  type Route,
-  route,
-} from '@rollcall/gateway'
-import { filtersInQuery, jsonAnswer } from '@rollcall/http'
+} from '@rollcall/http'
 import { type EntityId, foldText, isSelected } from '@rollcall/protocol'
 import { domainOf } from './host.ts'
 import { endpointOf } from './instances/address.ts'

@@ -1,6 +1,5 @@
 /** Routes whose handlers get the context of the API. */
 import type { DeclaredRoute, Input as HttpInput, RouteCall } from '@rollcall/http'
-import type { Result } from '@rollcall/protocol'
 import type { GatewayContext } from './context.ts'
 
 export type Route = DeclaredRoute<GatewayContext>
@@ -11,12 +10,3 @@ export type Input<T> = HttpInput<T, GatewayContext>
 export const route = <Params = undefined, Query = undefined, Body = undefined>(
   declared: DeclaredRoute<GatewayContext, Params, Query, Body>,
 ): Route => declared
-
-/** Checks or converts the value of another input. */
-export const converted = <A, B>(base: Input<A>, next: (value: A, context: GatewayContext) => Result<B>): Input<B> => ({
-  ...base,
-  read: (request, context) => {
-    const read = base.read(request, context)
-    return read.ok ? next(read.value, context) : read
-  },
-})

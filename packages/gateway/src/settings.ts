@@ -32,8 +32,6 @@ export type GatewaySettings = NodeConfig & Tuning
 
 /** Maximum page size of `GET /v1/entities`. Zynd's dashboard requests 500. */
 export const LIST_LIMIT_MAX = 500
-/** Maximum offset of a page. Beyond it, clients must use `cursor` or `after`, which cost less. */
-export const OFFSET_MAX = 10_000
 /** Time limit for the hello of a native client. */
 export const HELLO_SECONDS = 10
 /** Interval of the comments in server-sent events. They keep proxies from closing an idle stream. */

@@ -1,6 +1,7 @@
 /**
  * The HTTP frame of a node. A route is declared once, and access, validation, rate limits, forwarding and OpenAPI follow from
- * that. The frame knows no route of its own.
+ * that. The frame knows no route of its own. `requests` and `answers` have the helpers that the routes of the API and of the
+ * modules share.
  */
 export { Authenticator, type TokenSource, UNKNOWN_TOKEN } from './access/authenticator.ts'
 export { challengeOf } from './access/challenge.ts'
@@ -10,13 +11,21 @@ export type { Dialed, Login, RelayResource } from './access/login.ts'
 export { ReadAccess, scopeDenial } from './access/read-access.ts'
 export { addressOf, isLoopbackAddress, isLoopbackHost, limitKeyOf } from './address.ts'
 export { AddressCounts } from './address-counts.ts'
+export * from './answers/entity-pages.ts'
+export * from './answers/iso-time.ts'
+export * from './answers/pages.ts'
+export * from './answers/safe-url.ts'
 export { HTTP_TUNING, type HttpContext, type HttpTuning, type NodeInfo, type RequestLimits } from './context.ts'
 export { Connections } from './forward/connections.ts'
 export { requestHeaders } from './forward/headers.ts'
 export { ListenError, listenAt, listenError, publicUrl, withPort } from './own-address.ts'
 export { requestIdOf } from './request-id.ts'
+export * from './requests/cost.ts'
+export * from './requests/parts.ts'
+export * from './requests/selector.ts'
 export { ACCESS, SECURITY_SCHEMES } from './routing/access.ts'
 export {
+  AnyObject,
   commaSeparated,
   type Field,
   field,
@@ -27,6 +36,7 @@ export {
   withoutEmpty,
 } from './routing/fields.ts'
 export {
+  converted,
   filtersInQuery,
   type Input,
   inBody,

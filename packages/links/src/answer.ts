@@ -1,7 +1,7 @@
 /** Answers the search of a linked registry from this registry alone, so that links are not followed further (X3). */
 import type { SearchAnswer, SearchAnswerHit } from '@rollcall/core'
-import { findLocally, type GatewayContext, nextIteration, payForList, type SearchInput } from '@rollcall/gateway'
-import { withoutEmpty } from '@rollcall/http'
+import { findLocally, type GatewayContext, type SearchInput } from '@rollcall/gateway'
+import { nextIteration, payForList, withoutEmpty } from '@rollcall/http'
 import { ok, type ProfileField, parseEntityId, type Result, type SearchRequest } from '@rollcall/protocol'
 import { ANSWER_BYTES_MAX, type AnswerJson, type HitJson, MATCHED_MAX, type Question } from './wire.ts'
 

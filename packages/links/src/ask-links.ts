@@ -1,6 +1,7 @@
 /** Chooses the links for a search by their filters, and asks them at once (X4). */
 
-import { type GatewayContext, type LinksReport, payForList, type SearchInput } from '@rollcall/gateway'
+import type { GatewayContext, LinksReport, SearchInput } from '@rollcall/gateway'
+import { payForList } from '@rollcall/http'
 import { fail, ok, parseNodeId, type Result, type SearchStatistics } from '@rollcall/protocol'
 import { type WantedTerms, wantedTerms } from '@rollcall/search'
 import { ForeignHit, Source } from './foreign-hit.ts'

@@ -1,13 +1,7 @@
 /** Searches this registry and its links, and merges what can be verified (X5, X6). */
 import type { SearchAnswerHit } from '@rollcall/core'
-import {
-  type FoundHit,
-  findLocally,
-  type GatewayContext,
-  type LinkedAnswer,
-  nextIteration,
-  type SearchInput,
-} from '@rollcall/gateway'
+import { type FoundHit, findLocally, type GatewayContext, type LinkedAnswer, type SearchInput } from '@rollcall/gateway'
+import { nextIteration } from '@rollcall/http'
 import { compareForms, type EntityId, fail, ok, type Result } from '@rollcall/protocol'
 import { type Merged, mergeRankings, type Ranked, SCALE_HITS } from '@rollcall/search'
 import { type Asker, askLinks, type Part, reportOf } from './ask-links.ts'

@@ -1,7 +1,7 @@
 /** `/v1/links`: the links of this node, and what it serves to the nodes that link to it. */
 import type { FilterVersion } from '@rollcall/core'
-import { payForList, type Route, route } from '@rollcall/gateway'
-import { bodyText, field, inQuery, notModified } from '@rollcall/http'
+import { type Route, route } from '@rollcall/gateway'
+import { bodyText, field, inQuery, notModified, payForList } from '@rollcall/http'
 import { fail, ok, parseJsonObject } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { answerLink } from './answer.ts'

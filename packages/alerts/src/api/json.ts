@@ -1,4 +1,4 @@
-import { isoTime } from '@rollcall/gateway'
+import { isoTime } from '@rollcall/http'
 import { type Static, Type } from '@sinclair/typebox'
 import { FORMAT_NAMES } from '../formats/formats.ts'
 import type { DeliveryView, Mute } from './views.ts'

@@ -6,7 +6,7 @@ import {
   serviceIdOfEntity,
   type Vitals,
 } from '@rollcall/core'
-import { safeUrl } from '@rollcall/gateway'
+import { safeUrl } from '@rollcall/http'
 import { cutText, type EntityRecord, ID_LABEL, type ServiceId } from '@rollcall/protocol'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'

@@ -1,7 +1,7 @@
 /** Fields of the requests of ARD. */
 
-import { AnyObject, type Input } from '@rollcall/gateway'
-import { bodyText, type Field, field, unknownNames } from '@rollcall/http'
+import type { Input } from '@rollcall/gateway'
+import { AnyObject, bodyText, type Field, field, unknownNames } from '@rollcall/http'
 import {
   type Failure,
   fail,

@@ -4,8 +4,9 @@
  */
 
 import type { EntityView } from '@rollcall/core'
-import { AnyObject, type Call, type GatewayContext, type Route, route } from '@rollcall/gateway'
+import { type Call, type GatewayContext, type Route, route } from '@rollcall/gateway'
 import {
+  AnyObject,
   field,
   inBody,
   inOpenQuery,

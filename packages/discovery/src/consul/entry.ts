@@ -1,7 +1,8 @@
 /** Entities in the format of Consul. */
 
 import { type EntityView, healthIn } from '@rollcall/core'
-import { type HeldCards, isoTime, protocolOf } from '@rollcall/gateway'
+import { type HeldCards, protocolOf } from '@rollcall/gateway'
+import { isoTime } from '@rollcall/http'
 import { endpointOf } from '../instances/address.ts'
 import { tagsOf } from '../instances/labels.ts'
 

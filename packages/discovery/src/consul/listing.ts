@@ -1,6 +1,6 @@
 /** Chooses the entries of Consul's lists. */
 import { type EntityView, isRouted, mergeObserved } from '@rollcall/core'
-import { nextIteration, PAGE, pagesOf } from '@rollcall/gateway'
+import { nextIteration, PAGE, pagesOf } from '@rollcall/http'
 import { foldText } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
 import type { Service, ServiceCatalog } from '../instances/catalog.ts'

@@ -1,6 +1,17 @@
 import { Readable } from 'node:stream'
-import { AnyObject, type Call, jsonText, pagesOf, payForList, type Route, route } from '@rollcall/gateway'
-import { field, inOpenQuery, inPath, jsonAnswer, type Values, warn } from '@rollcall/http'
+import { type Call, type Route, route } from '@rollcall/gateway'
+import {
+  AnyObject,
+  field,
+  inOpenQuery,
+  inPath,
+  jsonAnswer,
+  jsonText,
+  pagesOf,
+  payForList,
+  type Values,
+  warn,
+} from '@rollcall/http'
 import { isSelected, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { ALL_INSTANCES, ALL_SERVICES, type ServiceCatalog } from '../instances/catalog.ts'

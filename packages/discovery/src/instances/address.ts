@@ -1,5 +1,5 @@
 import type { EntityView } from '@rollcall/core'
-import { safeUrl } from '@rollcall/gateway'
+import { safeUrl } from '@rollcall/http'
 import { type HttpUrl, parseHttpUrl, withoutCredentials } from '@rollcall/protocol'
 
 /** The URL parser takes 0.3 ms to reject such a host, and lists read the addresses of many entities. */

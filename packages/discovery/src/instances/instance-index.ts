@@ -7,7 +7,7 @@
  */
 
 import type { Clock, Entities, EntityView, Events, RegistryEvent } from '@rollcall/core'
-import { nextIteration, PAGE } from '@rollcall/gateway'
+import { nextIteration, PAGE } from '@rollcall/http'
 import type { EntityId } from '@rollcall/protocol'
 import { ServiceCatalog } from './catalog.ts'
 import { Groups, type NameRegistry } from './groups.ts'

@@ -11,13 +11,12 @@ import {
   findAnywhere,
   type GatewayContext,
   type HeldCards,
-  isoTime,
   type LinkCaller,
   type Located,
   protocolOf,
   protocolsSpokenBy,
 } from '@rollcall/gateway'
-import { unknownNames, withoutEmpty } from '@rollcall/http'
+import { isoTime, unknownNames, withoutEmpty } from '@rollcall/http'
 import {
   cutText,
   fail,

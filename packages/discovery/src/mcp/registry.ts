@@ -2,8 +2,8 @@
  * MCP servers in the format of the official MCP registry (API v0.1), for editors that accept its URL.
  */
 
-import { AnyObject, type Call, entityInPath, type GatewayContext, type Route, route } from '@rollcall/gateway'
-import { field, inOpenQuery, inPath, jsonAnswer, type RouteDocs } from '@rollcall/http'
+import { type Call, type GatewayContext, type Route, route } from '@rollcall/gateway'
+import { AnyObject, entityInPath, field, inOpenQuery, inPath, jsonAnswer, type RouteDocs } from '@rollcall/http'
 import { declaredProtocols, fail, foldText, ok, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { PAGE_CURSOR } from '../find.ts'

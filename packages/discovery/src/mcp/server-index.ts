@@ -11,7 +11,7 @@ import {
   type ServiceView,
   serverIdentityOf,
 } from '@rollcall/core'
-import { nextIteration } from '@rollcall/gateway'
+import { nextIteration } from '@rollcall/http'
 import { compareText, type EntityId, foldText, serverNameClaimMs, slugOf } from '@rollcall/protocol'
 import { domainOf, reversed } from '../host.ts'
 import { endpointOf } from '../instances/address.ts'

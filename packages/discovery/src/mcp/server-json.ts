@@ -1,6 +1,6 @@
 /** MCP servers in the format of the MCP registry. */
 import { type EntityView, serverIdentityOf } from '@rollcall/core'
-import { isoTime } from '@rollcall/gateway'
+import { isoTime } from '@rollcall/http'
 import { cutText, type JsonObject, serverJsonIn } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
 import type { DeletedRelease, Release } from './releases.ts'

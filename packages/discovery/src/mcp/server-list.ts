@@ -1,6 +1,7 @@
 /** Chooses the entries of `GET /v0.1/servers`. Pages are in the order of names and versions. */
 import type { EntityView } from '@rollcall/core'
-import { type GatewayContext, nextIteration, payForList } from '@rollcall/gateway'
+import type { GatewayContext } from '@rollcall/gateway'
+import { nextIteration, payForList } from '@rollcall/http'
 import { compareText, type EntityId, foldText, isSelected, ok, type Result, type Selector } from '@rollcall/protocol'
 import { find } from '../find.ts'
 import {

@@ -5,8 +5,9 @@
  * Heartbeats are sampled, because a busy node receives thousands per second.
  */
 import type { Clock, ClusterNodeView, EntityView, Metrics, Registry } from '@rollcall/core'
+import { isoTime } from '@rollcall/http'
 import { cutText, type EntityId, type NodeId, type Status } from '@rollcall/protocol'
-import { isoTime, registryId } from '../views/entity-view.ts'
+import { registryId } from '../views/entity-view.ts'
 import { type ActivityFrame, framesOf } from './activity-frames.ts'
 
 /** Receives a frame as JSON. */

@@ -1,7 +1,8 @@
 /** Converts registry events to frames of the activity socket, with Zynd's names and fields (zynd-wire.md §7). */
 import type { RegistryEvent } from '@rollcall/core'
+import { isoTime } from '@rollcall/http'
 import type { NodeId } from '@rollcall/protocol'
-import { isoTime, registryId } from '../views/entity-view.ts'
+import { registryId } from '../views/entity-view.ts'
 
 export interface ActivityFrame {
   readonly type: string

@@ -1,11 +1,10 @@
 import { Readable } from 'node:stream'
 import type { Deed, NodeView } from '@rollcall/core'
-import { field, inPath } from '@rollcall/http'
+import { field, inPath, loggedCaller, requestContext } from '@rollcall/http'
 import { fail, ok, parseNodeId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayInit } from '../init.ts'
 import { type Route, route } from '../route.ts'
-import { loggedCaller, requestContext } from './request-parts.ts'
 
 const NodeAnswerSchema = Type.Object({ node_id: Type.String(), message: Type.String() })
 const description = 'Requires an admin token in Authorization: Bearer.'

@@ -1,11 +1,10 @@
 /** `GET /v1/audit/log`: who changed what, from the audit chains of all nodes (A2). */
-import { type ChangeFilter, isOperator, type LoggedChange, type Principal, type Registry } from '@rollcall/core'
-import { field, inQuery, scopeDenial } from '@rollcall/http'
-import { base16, fail, foldHandle, ok, quoteText, type Result } from '@rollcall/protocol'
+
+import { isOperator, type LoggedChange, type Principal, type Registry } from '@rollcall/core'
+import { FILTER_CHARS_MAX, field, inQuery, isoTime, pageLimit, scopeDenial, serviceFilter } from '@rollcall/http'
+import { base16, ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
-import { FILTER_CHARS_MAX, pageLimit } from './request-parts.ts'
 
 const NodeSchema = Type.Object({ node_id: Type.String(), name: Type.String() })
 
@@ -64,20 +63,6 @@ export const auditLogRoute: Route = route({
     })
   },
 })
-
-/** Also finds a service that was removed. */
-export const serviceFilter = (
-  { catalog, cluster, names }: Registry,
-  text: string,
-): Result<Pick<ChangeFilter, 'team' | 'name'>> => {
-  const found = catalog.find(text)
-  if (found.ok) return ok({ team: found.value.developerId, name: found.value.name })
-  const [name = '', handle] = text.split('/').reverse()
-  if (handle === undefined) return ok({ name })
-  const wanted = foldHandle(handle)
-  const team = names.holderOf(wanted)?.id ?? cluster.teams.list().find((one) => one.name === wanted)?.id
-  return team === undefined ? fail('not_found', `no team has the name ${quoteText(handle)}`) : ok({ team, name })
-}
 
 const nodeJson = ({ id, name }: LoggedChange['node']): Static<typeof NodeSchema> => ({ node_id: id, name })
 

@@ -1,14 +1,12 @@
 /** Audit chain of this node (A1): `GET /v1/audit` lists its links and `GET /v1/audit/verify` verifies all of it. */
 
 import type { AuditChain, AuditLink, AuditReport, Clock } from '@rollcall/core'
-import { field, inQuery } from '@rollcall/http'
+import { field, inQuery, isoTime, pageLimit } from '@rollcall/http'
 import { base16, ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
 import { deprecated, stampOf } from '../views/deprecated.ts'
-import { isoTime } from '../views/entity-view.ts'
-import { pageLimit } from './request-parts.ts'
 
 const LinkSchema = Type.Object({
   number: Type.Integer({ description: 'Sequence number; the first link has 1.' }),

@@ -2,7 +2,7 @@
  * `GET /v1/cluster` lists the nodes of the cluster, `GET /v1/cluster/differences` the entities on which they differ. `GET /v1/info` describes this node and its settings.
  */
 
-import { isLoopbackAddress, isLoopbackHost } from '@rollcall/http'
+import { AnyObject, isLoopbackAddress, isLoopbackHost } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
@@ -10,7 +10,7 @@ import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
 import { registryId } from '../views/entity-view.ts'
 import { clusterJson, comparisonJson, registeredOn } from '../views/node-view.ts'
-import { AnyObject, ClusterNodeSchema, ComparisonSchema } from '../views/schemas.ts'
+import { ClusterNodeSchema, ComparisonSchema } from '../views/schemas.ts'
 
 const ClusterSchema = Type.Object({
   converged: Type.Boolean({ description: 'True if the reachable nodes agree. Also true on each side of a split.' }),

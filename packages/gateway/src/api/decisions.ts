@@ -1,9 +1,7 @@
-import { type Field, inBody, mapResult } from '@rollcall/http'
+import { type Field, inBody, isoTime, mapResult, requestContext } from '@rollcall/http'
 import { fail, fromBase64, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
-import { requestContext } from './request-parts.ts'
 
 const BANS_MAX = 1_000
 

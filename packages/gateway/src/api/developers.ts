@@ -3,13 +3,28 @@
  * §4.3).
  */
 
-import { bodyText, field, inPath, inQuery, jsonAnswer, mapResult, warn, withWarnings } from '@rollcall/http'
+import {
+  AFTER_ENTITY,
+  bodyText,
+  converted,
+  field,
+  ID_SEGMENT,
+  inPath,
+  inQuery,
+  isoTime,
+  jsonAnswer,
+  mapResult,
+  PAGE_OFFSET,
+  pageLimit,
+  requestContext,
+  warn,
+  withWarnings,
+} from '@rollcall/http'
 import { developerIdOf, developerOf, developerWarnings, ok } from '@rollcall/protocol'
 import { readListPage } from '../paging/list-page.ts'
-import { converted, type Route, route } from '../route.ts'
+import { type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { stampOf } from '../views/deprecated.ts'
-import { isoTime } from '../views/entity-view.ts'
 import {
   DeveloperAnswerSchema,
   DeveloperEntitiesSchema,
@@ -19,7 +34,6 @@ import {
 import { developerJson } from '../views/naming-view.ts'
 import { developerOfPath, signedInBody, signedInHeader } from './developer-operations.ts'
 import { mayRegisterDeveloper } from './registration-policy.ts'
-import { AFTER_ENTITY, ID_SEGMENT, PAGE_OFFSET, pageLimit, requestContext } from './request-parts.ts'
 import { withKeyLimit, withRegistrationLimits } from './write-limits.ts'
 
 const params = inPath({ id: field.convert(ID_SEGMENT, developerOfPath) })

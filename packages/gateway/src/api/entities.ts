@@ -1,11 +1,19 @@
 /** `POST /v1/entities` registers an entity. `GET /v1/entities` lists entities. */
 
 import {
+  AFTER_ENTITY,
   bodyText,
+  FILTER_CHARS_MAX,
   field,
   inQuery,
   jsonAnswer,
+  LIST_FILTERS,
+  listFilterOf,
   mapResult,
+  PAGE_OFFSET,
+  pageLimit,
+  payForOperation,
+  requestContext,
   sendFailure,
   warn,
   withoutEmpty,
@@ -27,7 +35,6 @@ import { Type } from '@sinclair/typebox'
 import type { FastifyReply } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { readListPage } from '../paging/list-page.ts'
-import { payForOperation } from '../request-cost.ts'
 import { type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { withFields } from '../views/entity-view.ts'
@@ -35,15 +42,6 @@ import { EntityRef } from '../views/schemas.ts'
 import { shownEntity } from './entity.ts'
 import { fieldWarnings, zyndSignaturesDisabled } from './entity-operations.ts'
 import { mayRegister } from './registration-policy.ts'
-import {
-  AFTER_ENTITY,
-  FILTER_CHARS_MAX,
-  LIST_FILTERS,
-  listFilterOf,
-  PAGE_OFFSET,
-  pageLimit,
-  requestContext,
-} from './request-parts.ts'
 import { signedInput } from './signed-input.ts'
 import { withRegistrationLimits } from './write-limits.ts'
 

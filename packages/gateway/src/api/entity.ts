@@ -1,7 +1,19 @@
 /** `GET`, `PUT` and `DELETE /v1/entities/{id}`: reads, updates and deregisters one entity. */
 
 import type { EntityView } from '@rollcall/core'
-import { type Field, field, inQuery, mapResult, readDenial, warn } from '@rollcall/http'
+import {
+  entityInPath,
+  type Field,
+  field,
+  inQuery,
+  isoTime,
+  mapResult,
+  payForEntity,
+  REGISTRY_FIELD,
+  readDenial,
+  requestContext,
+  warn,
+} from '@rollcall/http'
 import {
   type EntityId,
   equalBytes,
@@ -14,15 +26,13 @@ import {
 } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { payForEntity } from '../request-cost.ts'
 import { type Call, type Route, route } from '../route.ts'
 import { stampOf, stampSchema } from '../views/deprecated.ts'
-import { entityJson, isoTime, withFields } from '../views/entity-view.ts'
+import { entityJson, withFields } from '../views/entity-view.ts'
 import { ForeignSchema, foreignJson } from '../views/foreign-view.ts'
 import { type EntityJson, EntityRef } from '../views/schemas.ts'
 import { entityOperations, fieldWarnings, tryOperations } from './entity-operations.ts'
-import { findAnywhere, REGISTRY_FIELD } from './find-anywhere.ts'
-import { entityInPath, requestContext } from './request-parts.ts'
+import { findAnywhere } from './find-anywhere.ts'
 import { withKeyLimit } from './write-limits.ts'
 
 const signedBody = 'Body: a native signed request {payload, signature}; or Authorization: Bearer with'

@@ -1,9 +1,17 @@
-import { type Field, field, parseFields, queryOf, schemaOfFields, type UnreadBytes, type Values } from '@rollcall/http'
+import {
+  type Field,
+  field,
+  parseFields,
+  queryOf,
+  requestContext,
+  schemaOfFields,
+  type UnreadBytes,
+  type Values,
+} from '@rollcall/http'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { EventFeeds } from '../feeds/event-feeds.ts'
 import { type Input, type Route, route } from '../route.ts'
-import { requestContext } from './request-parts.ts'
 
 const CURSOR_CHARS_MAX = 256
 

@@ -1,11 +1,6 @@
-/** Finds an entity by its id, here or in the linked registries (X9). */
-import { field } from '@rollcall/http'
 import { type EntityId, fail, ok, quoteText, type Result } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
 import type { LinkCaller, Located } from '../ports/links.ts'
-
-/** Chooses among the copies of an entity that several registries have. */
-export const REGISTRY_FIELD = field.text(300, { description: 'Name of a linked registry. Looks only there.' })
 
 /** Looks in this registry and then in the links, or only in the link that `registry` names. */
 export const findAnywhere = async (

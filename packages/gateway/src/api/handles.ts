@@ -3,7 +3,20 @@
  */
 
 import type { DeveloperView } from '@rollcall/core'
-import { bodyText, field, inPath, inQuery, mapResult, readyOr503 } from '@rollcall/http'
+import {
+  AnyObject,
+  bodyText,
+  converted,
+  field,
+  HANDLE_SEGMENT,
+  inPath,
+  inQuery,
+  mapResult,
+  PAGE_OFFSET,
+  pageLimit,
+  readyOr503,
+  requestContext,
+} from '@rollcall/http'
 import {
   cutText,
   developerIdOf,
@@ -19,14 +32,12 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { type Call, converted, type Route, route } from '../route.ts'
+import { type Call, type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { BindingRef, HandleAnswerSchema, HandleAvailableSchema, HandleSchema } from '../views/naming-schemas.ts'
 import { handleJson } from '../views/naming-view.ts'
-import { AnyObject } from '../views/schemas.ts'
 import { developerOfBody, signatureInHeader, signedInBody, signedInHeader } from './developer-operations.ts'
 import { namesUnder } from './names-under.ts'
-import { HANDLE_SEGMENT, PAGE_OFFSET, pageLimit, requestContext } from './request-parts.ts'
 import { withKeyLimit } from './write-limits.ts'
 
 const params = inPath({ handle: HANDLE_SEGMENT })
@@ -151,7 +162,7 @@ export const handlesRoutes: readonly Route[] = [
     access: 'zynd_signed',
     cost: 'write',
     served: 'forwarded',
-    params: converted(params, ({ handle }, context) => holderOf(context, handle)),
+    params: converted(params, ({ handle }, context: GatewayContext) => holderOf(context, handle)),
     body: { schema: () => AnyObject, read: (request, context) => signatureInHeader(context, request) },
     docs: {
       summary: 'Verify a handle by external evidence',

@@ -9,6 +9,9 @@ import {
   inPath,
   inQuery,
   invalidField,
+  isoTime,
+  nextIteration,
+  PAGE,
   withoutEmpty,
 } from '@rollcall/http'
 import {
@@ -22,9 +25,7 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { nextIteration, PAGE } from '../paging/pages.ts'
 import { type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
 import { UptimeSchema, uptimeJson } from '../views/uptime-view.ts'
 
 const LIMIT_DEFAULT = 100

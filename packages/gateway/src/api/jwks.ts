@@ -5,10 +5,10 @@
  * The set of a deregistered entity is empty. Verifiers then drop its key, whereas they keep it after a 404.
  */
 
+import { entityInPath } from '@rollcall/http'
 import { ok, webKeyOf } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
-import { entityInPath } from './request-parts.ts'
 
 const KeySchema = Type.Object({
   kty: Type.Literal('OKP'),

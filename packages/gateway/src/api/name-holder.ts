@@ -1,11 +1,9 @@
 /** Finds who holds a name under a handle. Services and bound names share one namespace (O6). */
 import type { CatalogService, EntityView, ServiceView } from '@rollcall/core'
-import { field, inPath } from '@rollcall/http'
+import { converted, field, HANDLE_SEGMENT, inPath } from '@rollcall/http'
 import { cutText, fail, foldText, ok, type Result } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
-import { converted } from '../route.ts'
 import { holderOf } from './handles.ts'
-import { HANDLE_SEGMENT } from './request-parts.ts'
 
 type Named = { readonly handle: string; readonly name: string } & (
   | { readonly entity: EntityView; readonly fqan: string; readonly service?: undefined }
@@ -38,7 +36,7 @@ interface Reached {
 }
 
 /** Also reaches the implied services of a team. */
-export const namedInPath = converted(nameInPath, (path, context): Result<Reached> => {
+export const namedInPath = converted(nameInPath, (path, context: GatewayContext): Result<Reached> => {
   const [holder, name] = [holderOfName(path, context), `${path.handle}/${path.name}`]
   const services = context.registry.catalog.named(name).filter(({ developerId }) => developerId !== undefined)
   return holder.ok || services.length > 0

@@ -1,7 +1,7 @@
 /** `/v1/names`: fully qualified names of entities and services under their developers (N3, O6). */
 
 import type { EntityView } from '@rollcall/core'
-import { field, inPath, mapResult, warn } from '@rollcall/http'
+import { converted, field, HANDLE_SEGMENT, inPath, mapResult, payForEntity, requestContext, warn } from '@rollcall/http'
 import {
   cutText,
   type EntityId,
@@ -18,8 +18,7 @@ import {
   releaseText,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { payForEntity } from '../request-cost.ts'
-import { type Call, converted, type Route, route } from '../route.ts'
+import { type Call, type Route, route } from '../route.ts'
 import {
   BindingAnswerSchema,
   BindingRef,
@@ -32,7 +31,6 @@ import { type ParsedOperation, signedInBody, signedInHeader } from './developer-
 import { holderOf, holdsHandle } from './handles.ts'
 import { anyInstance, firstInstance, noInstance } from './instances.ts'
 import { holderInPath } from './name-holder.ts'
-import { HANDLE_SEGMENT, requestContext } from './request-parts.ts'
 import { resolveRoutes } from './resolve.ts'
 import { withKeyLimit } from './write-limits.ts'
 

@@ -5,10 +5,14 @@
 
 import {
   bodyText,
+  developerHandle,
+  entityType,
   field,
   mapResult,
   noJsonObject,
+  PAGE_OFFSET,
   parseFields,
+  SELECTOR_FIELDS,
   schemaOfFields,
   type Values,
   withoutEmpty,
@@ -30,8 +34,6 @@ import {
 import { Type } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
 import type { Input } from '../route.ts'
-import { developerHandle, entityType, PAGE_OFFSET } from './request-parts.ts'
-import { SELECTOR_FIELDS } from './selector.ts'
 
 export type SearchInput =
   /** Lookup by entity id, with any status. */

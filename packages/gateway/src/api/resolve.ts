@@ -1,6 +1,6 @@
 /** `/v1/resolve`: the entity to which a name sends its caller (N3, O6, U1). */
 import { type CatalogService, type EntityView, isRouted, routable } from '@rollcall/core'
-import { field, filtersInQuery, inPath, inQuery, warn } from '@rollcall/http'
+import { field, filtersInQuery, inPath, inQuery, payForList, SELECTOR_FIELDS, selectorOf, warn } from '@rollcall/http'
 import {
   compareText,
   fail,
@@ -12,13 +12,11 @@ import {
   type Selector,
 } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
-import { payForList } from '../request-cost.ts'
 import { type Route, route } from '../route.ts'
 import { ResolvedSchema } from '../views/naming-schemas.ts'
 import { resolvedJson } from '../views/naming-view.ts'
 import { inTurn, noInstance, titleOf } from './instances.ts'
 import { namedInPath } from './name-holder.ts'
-import { SELECTOR_FIELDS, selectorOf } from './selector.ts'
 
 type Resolved = Result<ReturnType<typeof resolvedJson>>
 

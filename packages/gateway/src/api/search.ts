@@ -1,14 +1,14 @@
 /** `POST /v1/search` and `GET /v1/search`. */
 
 import type { SearchAnswer, SearchAnswerHit } from '@rollcall/core'
-import { bodyText, queryOf, type RouteDocs, unknownNames, warn } from '@rollcall/http'
+import { bodyText, isoTime, queryOf, type RouteDocs, unknownNames, warn } from '@rollcall/http'
 import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import type { CardResult } from '../ports/cards.ts'
 import type { FoundHit, LinkedAnswer } from '../ports/links.ts'
 import { type Route, route } from '../route.ts'
-import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
+import { listedEntityJson, withFields } from '../views/entity-view.ts'
 import { foreignJson, unansweredIn } from '../views/foreign-view.ts'
 import { GroupedAnswerSchema, type SearchAnswerJson } from '../views/search-schemas.ts'
 import { findLocally } from './find.ts'

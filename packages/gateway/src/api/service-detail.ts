@@ -1,6 +1,6 @@
 /** One service with its instances, and who observes each. */
 import { type CatalogService, type EntityView, healthIn, type Instance } from '@rollcall/core'
-import { field, type Values } from '@rollcall/http'
+import { field, isoTime, SELECTOR_FIELDS, selectorOf, type Values } from '@rollcall/http'
 import {
   type EntityId,
   fail,
@@ -13,10 +13,9 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { isoTime, listedEntityJson, withFields } from '../views/entity-view.ts'
+import { listedEntityJson, withFields } from '../views/entity-view.ts'
 import { EntityRef } from '../views/schemas.ts'
 import { readService, ServiceSchema } from '../views/service-view.ts'
-import { SELECTOR_FIELDS, selectorOf } from './selector.ts'
 
 const WORST: readonly InstanceState[] = [
   'suspect',

@@ -1,10 +1,9 @@
 /** Lists services. The catalog serves the usual filters and orders; the others read all services first. */
 import { type CatalogQuery, type CatalogService, type Registry, titleOf } from '@rollcall/core'
-import { field, type Values } from '@rollcall/http'
+import { field, pagesOf, type Values } from '@rollcall/http'
 import { compareText, foldText, LIMITS, SERVICE_STATES, type ServiceState } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { pagesOf } from '../paging/pages.ts'
 import { readService, SERVICE_STATUSES, type ServiceJson, ServiceSchema } from '../views/service-view.ts'
 
 type Order = (a: ServiceJson, b: ServiceJson) => number

@@ -1,6 +1,17 @@
 /** `/v1/services`: declared and implied services, and their instances (O1, H1). */
 import type { CatalogService, ServiceView } from '@rollcall/core'
-import { bodyText, field, filtersInQuery, inPath, mapResult, type Values, warn } from '@rollcall/http'
+import {
+  bodyText,
+  field,
+  filtersInQuery,
+  inPath,
+  isoTime,
+  mapResult,
+  payForLookup,
+  requestContext,
+  type Values,
+  warn,
+} from '@rollcall/http'
 import {
   developerIdOf,
   fail,
@@ -15,13 +26,10 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { payForLookup } from '../request-cost.ts'
 import { type Call, type Input, type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
 import { readService, type ServiceJson, ServiceSchema } from '../views/service-view.ts'
 import { holdsHandle } from './handles.ts'
 import { mayCreateService } from './registration-policy.ts'
-import { requestContext } from './request-parts.ts'
 import { DETAIL_FIELDS, ServiceDetailSchema, serviceDetail } from './service-detail.ts'
 import { LIST_FIELDS, listServices, ServiceListSchema } from './service-list.ts'
 import { signedInput } from './signed-input.ts'

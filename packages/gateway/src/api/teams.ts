@@ -1,10 +1,10 @@
 /** `GET /v1/teams` lists the managed teams. A decision makes a developer one (P6). */
 import type { ManagedTeam } from '@rollcall/core'
+import { isoTime } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
 
 const TeamSchema = Type.Object({
   name: Type.String(),

@@ -1,10 +1,10 @@
 /** `GET /v1/cluster/tokens` lists the tokens of the cluster. Decisions create and revoke them. */
 import type { ClusterToken } from '@rollcall/core'
+import { isoTime } from '@rollcall/http'
 import { ok, SCOPES } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
 
 const TokenSchema = Type.Object({
   id: Type.String(),

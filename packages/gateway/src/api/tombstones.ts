@@ -1,11 +1,9 @@
 /** `GET /v1/tombstones`: deregistered entities and developers. They use capacity until an operator removes them. */
 
-import { type Field, inQuery, invalidField } from '@rollcall/http'
+import { type Field, inQuery, invalidField, isoTime, pageLimit } from '@rollcall/http'
 import { type EntityId, ok, parseEntryId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
-import { pageLimit } from './request-parts.ts'
 
 const LIMIT_MAX = 1_000
 

@@ -1,6 +1,16 @@
 /** `/v1/tools`: the tools of an entity or a service, their versions, and what changed between two of them. */
 import { type EntityView, isRouted, mergeObserved, NO_TOOLS, type ToolSet, type ToolVersion } from '@rollcall/core'
-import { field, filtersInQuery, inPath } from '@rollcall/http'
+import {
+  AnyObject,
+  field,
+  filtersInQuery,
+  ID_SEGMENT,
+  idOfPath,
+  inPath,
+  isoTime,
+  payForList,
+  REGISTRY_FIELD,
+} from '@rollcall/http'
 import {
   type EntityId,
   fail,
@@ -18,14 +28,10 @@ import {
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import type { LinkCaller } from '../ports/links.ts'
-import { payForList } from '../request-cost.ts'
 import { type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
 import { omittedOf } from '../views/foreign-view.ts'
-import { AnyObject } from '../views/schemas.ts'
 import { diffTools, ToolChangeSchema } from '../views/tools-diff.ts'
-import { findAnywhere, REGISTRY_FIELD } from './find-anywhere.ts'
-import { ID_SEGMENT, idOfPath } from './request-parts.ts'
+import { findAnywhere } from './find-anywhere.ts'
 
 /** Variants of a service, and instances of a variant, in an answer. */
 const SHOWN_MAX = 20

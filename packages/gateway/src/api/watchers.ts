@@ -1,10 +1,9 @@
 /** `/v1/watchers`: the programs that keep instances listed (H6). */
 import type { WatcherView } from '@rollcall/core'
-import { field, inQuery } from '@rollcall/http'
+import { field, inQuery, isoTime } from '@rollcall/http'
 import { foldText, ID_LABEL, LIMITS, ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
-import { isoTime } from '../views/entity-view.ts'
 
 const Time = Type.String({ format: 'date-time' })
 

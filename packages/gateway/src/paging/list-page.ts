@@ -1,8 +1,8 @@
 import type { ListFilter } from '@rollcall/core'
+import { nextIteration } from '@rollcall/http'
 import type { EntityId } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
 import { listedEntityJson } from '../views/entity-view.ts'
-import { nextIteration } from './pages.ts'
 
 /** Entities read and converted between two iterations of the event loop. The longest texts take a millisecond each. */
 const PART = 25

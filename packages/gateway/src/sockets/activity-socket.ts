@@ -1,6 +1,8 @@
 /** `WS /v1/ws/activity`: streams registry events and node activity in Zynd's format (zynd-wire.md §7). */
+
+import { isoTime } from '@rollcall/http'
 import type { EventFeeds } from '../feeds/event-feeds.ts'
-import { isoTime, registryId } from '../views/entity-view.ts'
+import { registryId } from '../views/entity-view.ts'
 import type { GatewaySocket } from './gateway-socket.ts'
 import { type Caller, ServerSocket, type SocketContext } from './server-socket.ts'
 

@@ -6,8 +6,8 @@
  * behind the registry port.
  */
 import type { BeatAnswer, BeatSource, EntityView, RevocationReason, Session, SessionInit } from '@rollcall/core'
+import { payForLookup } from '@rollcall/http'
 import type { Beat, BeatOutcome, EntityId, ErrorCode, Failure, JsonObject, Result } from '@rollcall/protocol'
-import { payForLookup } from '../request-cost.ts'
 import type { GatewaySocket } from './gateway-socket.ts'
 import { type Caller, ServerSocket, type SocketContext } from './server-socket.ts'
 

@@ -10,6 +10,7 @@ import type { Duplex } from 'node:stream'
 import type { Principal } from '@rollcall/core'
 import {
   addressOf,
+  idOfPath,
   limitKeyOf,
   listenForErrors,
   mapResult,
@@ -24,7 +25,6 @@ import {
 import { type EntityId, ERRORS, type Failure, fail, ok, type Result } from '@rollcall/protocol'
 import { type Server as SocketServer, WebSocketServer } from 'ws'
 import { zyndSignaturesDisabled } from '../api/entity-operations.ts'
-import { idOfPath } from '../api/request-parts.ts'
 import type { GatewayContext } from '../context.ts'
 import type { EventFeeds } from '../feeds/event-feeds.ts'
 import type { Route } from '../route.ts'

@@ -3,7 +3,7 @@
  * (api.md).
  */
 import { type BeatRejection, type EntityView, healthIn } from '@rollcall/core'
-import { reasonText } from '@rollcall/http'
+import { isoTime, reasonText, safeUrl } from '@rollcall/http'
 import {
   type DeveloperProof,
   type EntityRecord,
@@ -23,8 +23,6 @@ import {
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { stampOf } from './deprecated.ts'
-import { isoTime } from './iso-time.ts'
-import { safeUrl } from './safe-url.ts'
 import type { EntityJson } from './schemas.ts'
 
 /** Options of the conversion. `nodeId` is this node, which is the home of entities that never sent a heartbeat. */
@@ -182,5 +180,3 @@ const registryIds = new LruMap<NodeId, string>(1_024)
 /** Returns the id of a node in Zynd's format. */
 export const registryId = (node: NodeId): string =>
   registryIds.getOrCompute(node, () => registryIdOf(nodePublicKey(node)))
-
-export { isoTime }

@@ -1,6 +1,6 @@
 /** Converts registry events to JSON for server-sent events. `activity/` has the format of Zynd's activity socket. */
 import type { RegistryEvent } from '@rollcall/core'
-import { isoTime } from './entity-view.ts'
+import { isoTime } from '@rollcall/http'
 import type { EventJson } from './schemas.ts'
 
 export const eventJson = (event: RegistryEvent): EventJson => ({

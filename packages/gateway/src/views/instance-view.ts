@@ -1,9 +1,9 @@
 /** Lists the instances to which callers are sent, in the answers of search and resolve. */
 import type { EntityView } from '@rollcall/core'
+import { safeUrl } from '@rollcall/http'
 import { formatKey } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { RelayUrl } from './relay-view.ts'
-import { safeUrl } from './safe-url.ts'
 
 const InstanceSchema = Type.Object({
   entity_id: Type.String(),

@@ -1,5 +1,6 @@
 /** Converts developers, handles and names to JSON with the fields that Zynd's clients read (zynd-wire.md §4.3). */
 import { type DeveloperView, type EntityView, healthIn, type ServiceView } from '@rollcall/core'
+import { isoTime, safeUrl } from '@rollcall/http'
 import {
   type Fqan,
   formatKey,
@@ -11,11 +12,10 @@ import {
   registrationSignature,
 } from '@rollcall/protocol'
 import { stampOf } from './deprecated.ts'
-import { isoTime, registryId } from './entity-view.ts'
+import { registryId } from './entity-view.ts'
 import { routesJson } from './instance-view.ts'
 import { type BindingJson, type DeveloperJson, RESOLVED_INSTANCES_MAX, type VersionJson } from './naming-schemas.ts'
 import { sharedRelayJson } from './relay-view.ts'
-import { safeUrl } from './safe-url.ts'
 
 /** Handles are proven only by the developer key. */
 const VERIFICATION = { verified: false, method: 'none' } as const

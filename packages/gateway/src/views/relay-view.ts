@@ -1,6 +1,6 @@
 import type { EntityView } from '@rollcall/core'
+import { safeUrl } from '@rollcall/http'
 import { Type } from '@sinclair/typebox'
-import { safeUrl } from './safe-url.ts'
 
 export const RelayUrl = Type.Optional(
   Type.String({

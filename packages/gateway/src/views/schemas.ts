@@ -289,6 +289,3 @@ export type ComparisonJson = Static<typeof ComparisonSchema>
 
 /** All outcomes of a heartbeat, for the descriptions of the sockets. */
 export const OUTCOMES_TEXT: string = BEAT_OUTCOMES.join(', ')
-
-/** An object whose members are not described. */
-export const AnyObject = Type.Object({}, { additionalProperties: true })

@@ -11,11 +11,10 @@ import {
   type ServiceView,
   titleOf,
 } from '@rollcall/core'
+import { isoTime, safeUrl } from '@rollcall/http'
 import { formatKey, protocolsOf, SERVICE_STATES, type ServiceState } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
-import { isoTime } from './entity-view.ts'
 import { RelayUrl, sharedRelayJson } from './relay-view.ts'
-import { safeUrl } from './safe-url.ts'
 import { percentOf, UptimePercent } from './uptime-view.ts'
 
 const Time = Type.String({ format: 'date-time' })

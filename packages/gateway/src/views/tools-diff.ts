@@ -1,8 +1,8 @@
 /** Compares two versions of tools, word by word. */
 import type { ToolSet } from '@rollcall/core'
+import { nextIteration } from '@rollcall/http'
 import { canonicalJson, isJsonObject, type Json, normalTool, type Tool } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
-import { nextIteration } from '../paging/pages.ts'
 
 const CHANGE = Type.Union([Type.Literal('added'), Type.Literal('removed'), Type.Literal('changed')])
 const PartSchema = Type.Object({

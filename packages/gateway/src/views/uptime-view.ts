@@ -1,7 +1,7 @@
 /** Converts the periods of an entity or a service to JSON. */
 import { type Period, type Uptime, uptimeOf } from '@rollcall/core'
+import { isoTime } from '@rollcall/http'
 import { type Static, Type } from '@sinclair/typebox'
-import { isoTime } from './entity-view.ts'
 
 const Time = Type.String({ format: 'date-time' })
 

@@ -3,10 +3,9 @@
  * approved. The key is encrypted for the program that waits for it (zynd-wire.md §4.4).
  */
 
-import { field, inBody } from '@rollcall/http'
+import { field, inBody, requestContext } from '@rollcall/http'
 import { formatKey, LIMITS, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { requestContext } from '../api/request-parts.ts'
 import { type Route, route } from '../route.ts'
 import { makeDeveloperKey, sealKey } from './developer-key.ts'
 import { LOGIN_STATE } from './onboarding-request.ts'

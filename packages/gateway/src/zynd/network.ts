@@ -2,11 +2,11 @@
 
 import type { ClusterNodeView, Registry } from '@rollcall/core'
 import type { RouteDocs } from '@rollcall/http'
+import { AnyObject } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
 import { type Route, route } from '../route.ts'
 import { registryId } from '../views/entity-view.ts'
 import { peerJson, registeredOn } from '../views/node-view.ts'
-import { AnyObject } from '../views/schemas.ts'
 
 const docsOf = (summary: string): RouteDocs => ({ summary, tag: 'node', responses: { 200: AnyObject } })
 

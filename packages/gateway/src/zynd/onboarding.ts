@@ -6,11 +6,11 @@
  * privileges: developers with their own keys are accepted too.
  */
 
+import { requestContext } from '@rollcall/http'
 import { ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
 import { mayRegisterDeveloper } from '../api/registration-policy.ts'
-import { requestContext } from '../api/request-parts.ts'
 import { withRegistrationLimits } from '../api/write-limits.ts'
 import type { GatewayContext } from '../context.ts'
 import { assetRoute, loadAsset } from '../pages/asset.ts'

@@ -1,9 +1,8 @@
 /** `POST /v1/network/peers`: makes this node dial another one until it stops. Requires an admin token. */
 
-import { field, inBody } from '@rollcall/http'
+import { field, inBody, requestContext } from '@rollcall/http'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { requestContext } from '../api/request-parts.ts'
 import type { GatewayInit } from '../init.ts'
 import { type Route, route } from '../route.ts'
 

@@ -4,9 +4,8 @@
  */
 
 import type { Clock, Registry } from '@rollcall/core'
+import { entityPages, nextIteration } from '@rollcall/http'
 import { compareText, foldText } from '@rollcall/protocol'
-import { entityPages } from '../paging/entity-pages.ts'
-import { nextIteration } from '../paging/pages.ts'
 
 const CACHE_MS = 30_000
 /** Names in an answer. Anyone can register twenty new tags with each entity. */

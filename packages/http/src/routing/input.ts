@@ -67,3 +67,15 @@ export const inBody = <F extends Fields>(fields: F, other: 'fails' | 'empty' = '
     return other === 'empty' && text.trim() !== '' ? [`the body was ignored: ${jsonObjectProblem(text)}`] : []
   },
 })
+
+/** Checks or converts the value of another input. */
+export const converted = <A, B, Context>(
+  base: Input<A, Context>,
+  next: (value: A, context: Context) => Result<B>,
+): Input<B, Context> => ({
+  ...base,
+  read: (request, context) => {
+    const read = base.read(request, context)
+    return read.ok ? next(read.value, context) : read
+  },
+})

@@ -1,6 +1,6 @@
 /** Chooses the entity that a call goes to, among those that allow the caller (R2, R7). Needs a full node. */
 import { ANONYMOUS, allows, type EntityView, type Principal, type Registry, routable } from '@rollcall/core'
-import { isoTime } from '@rollcall/gateway'
+import { isoTime } from '@rollcall/http'
 import {
   type EntityId,
   exposedPathOf,

@@ -1,7 +1,6 @@
 /** Parts that the requests of several routes have in common. */
 
-import type { RequestContext } from '@rollcall/core'
-import { type Field, field, inPath, invalidField, type Values, withoutEmpty } from '@rollcall/http'
+import type { ChangeFilter, Registry, RequestContext } from '@rollcall/core'
 import {
   copyOf,
   cutText,
@@ -11,12 +10,14 @@ import {
   foldHandle,
   ok,
   parseEntityId,
+  quoteText,
   type Result,
 } from '@rollcall/protocol'
 import type { SchemaOptions } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
-import type { EntityFilter } from '../paging/entity-pages.ts'
-import { OFFSET_MAX } from '../settings.ts'
+import type { EntityFilter } from '../answers/entity-pages.ts'
+import { type Field, field, invalidField, type Values, withoutEmpty } from '../routing/fields.ts'
+import { inPath } from '../routing/input.ts'
 
 export const requestContext = (request: FastifyRequest): RequestContext => ({
   requestId: request.id,
@@ -48,8 +49,14 @@ export const HANDLE_SEGMENT: Field<string> = field.convert(field.segment(), (tex
 
 export const entityInPath = inPath({ id: field.convert(ID_SEGMENT, idOfPath) })
 
+/** Chooses among the copies of an entity that several registries have. */
+export const REGISTRY_FIELD = field.text(300, { description: 'Name of a linked registry. Looks only there.' })
+
 export const pageLimit = (standard: number, maximum: number): Field<number> =>
   field.alias(field.limit(standard, maximum), 'max_results')
+
+/** Maximum offset of a page. Beyond it, clients must use `cursor` or `after`, which cost less. */
+export const OFFSET_MAX = 10_000
 
 export const PAGE_OFFSET: Field<number> = field.convert(field.count(), (offset, name) =>
   offset <= OFFSET_MAX
@@ -90,3 +97,17 @@ export const listFilterOf = (filters: Values<typeof LIST_FILTERS>): EntityFilter
     developerId: filters.developer_id,
     developerHandle: filters.developer_handle,
   })
+
+/** Also finds a service that was removed. */
+export const serviceFilter = (
+  { catalog, cluster, names }: Registry,
+  text: string,
+): Result<Pick<ChangeFilter, 'team' | 'name'>> => {
+  const found = catalog.find(text)
+  if (found.ok) return ok({ team: found.value.developerId, name: found.value.name })
+  const [name = '', handle] = text.split('/').reverse()
+  if (handle === undefined) return ok({ name })
+  const wanted = foldHandle(handle)
+  const team = names.holderOf(wanted)?.id ?? cluster.teams.list().find((one) => one.name === wanted)?.id
+  return team === undefined ? fail('not_found', `no team has the name ${quoteText(handle)}`) : ok({ team, name })
+}

@@ -1,8 +1,10 @@
 /** Counts requests that take longer than others several times, so that the limits of an address bound the work of a node. */
 
-import { limitKeyOf, rateLimited } from '@rollcall/http'
+import type { Registry } from '@rollcall/core'
 import { type EntityId, type Operation, ok, type Result } from '@rollcall/protocol'
-import type { GatewayContext } from './context.ts'
+import { limitKeyOf } from '../address.ts'
+import type { HttpContext } from '../context.ts'
+import { rateLimited } from '../server/errors.ts'
 
 /** Reading 50 entities of a list takes about as long as another request. */
 const ENTITIES_PER_READ = 50
@@ -11,7 +13,7 @@ const BYTES_PER_WRITE = 4 * 1024
 /** Contents are hashed and parsed once, and a signed text at every later change. */
 const CONTENT_BYTES_PER_WRITE = 128 * 1024
 
-type Limited = Pick<GatewayContext, 'limits' | 'metrics'>
+type Limited = Pick<HttpContext, 'limits' | 'metrics'>
 
 /** Counts the entities of a list as reads of the caller. Fails if they exceed the limit of the address. */
 export const payForList = (context: Limited, address: string, entities: number): Result<undefined> =>
@@ -27,7 +29,7 @@ export const payForOperation = (context: Limited, address: string, operation: Op
 
 /** Counts the texts of an entity before a write. Each write parses all of them again. */
 export const payForEntity = async (
-  context: GatewayContext,
+  context: Limited & { readonly registry: Registry },
   address: string,
   id: EntityId,
   operation?: Operation,

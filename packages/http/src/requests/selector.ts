@@ -1,6 +1,5 @@
 /** Parameters that select instances by version, labels and tags (O7). */
 
-import { type Field, field, invalidField, type Values } from '@rollcall/http'
 import {
   isJsonObject,
   type Json,
@@ -12,6 +11,7 @@ import {
   type Selector,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import { type Field, field, invalidField, type Values } from '../routing/fields.ts'
 
 /** A comma separates labels only before another key and value, because values may contain commas. */
 const BETWEEN_LABELS = /,(?=\s*[^\s,:=]+\s*[:=])/

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isoTime } from '../src/views/iso-time.ts'
+import { isoTime } from '../src/index.ts'
 
 test('a time is written as Date writes it', () => {
   const spread = Array.from({ length: 10_000 }, (_, at) => at * 179_999_993)
