@@ -9,8 +9,8 @@
  * own cards.
  */
 import type { EntityView } from '@rollcall/core'
-import type { CardResult, Cards } from '@rollcall/gateway'
 import { limitKeyOf } from '@rollcall/http'
+import type { CardResult, Cards } from '@rollcall/module'
 import { isPublicAddress, type Resolve } from '@rollcall/outbound'
 import {
   type CardPlace,

@@ -8,15 +8,15 @@
 
 import { createHash } from 'node:crypto'
 import {
-  type Call,
-  findAnywhere,
-  type Located,
-  namedEntityInPath,
-  protocolsSpokenBy,
-  type Route,
-  route,
-} from '@rollcall/gateway'
-import { entityInPath, inQuery, jsonAnswer, notModified, REGISTRY_FIELD, type RouteDocs } from '@rollcall/http'
+  entityInPath,
+  inQuery,
+  jsonAnswer,
+  nameInPath,
+  notModified,
+  REGISTRY_FIELD,
+  type RouteDocs,
+} from '@rollcall/http'
+import { type Call, type Located, protocolsSpokenBy, type Route, route } from '@rollcall/module'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 
@@ -43,7 +43,7 @@ const inRegistry = inQuery({ registry: REGISTRY_FIELD })
 const sendCardOfId = async (
   call: Call<{ readonly id: EntityId }, { readonly registry: string }>,
 ): Promise<Result<unknown>> => {
-  const found = await findAnywhere(call.context, call.context.links.callerOf(call.request), call.params.id, call.query)
+  const found = await call.context.finder.entity(call, call.params.id, { ...call.query, federated: true })
   return found.ok ? sendCard(call, found.value) : found
 }
 
@@ -86,8 +86,8 @@ export const cardRoutes: readonly Route[] = [
       responses: { 200: CheckSchema },
     },
     handler: async ({ context, request, params, query }) => {
-      const { cards } = context
-      const located = await findAnywhere(context, context.links.callerOf(request), params.id, query)
+      const { cards } = context.ports
+      const located = await context.finder.entity({ context, request }, params.id, { ...query, federated: true })
       if (!located.ok) return located
       const { entity } = located.value
       const found = await cards.get(entity, request.callerAddress)
@@ -103,14 +103,17 @@ export const cardRoutes: readonly Route[] = [
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
-    params: namedEntityInPath,
+    params: nameInPath,
     docs: docsOf('Get the card of a named entity, for clients that are given /a2a/{handle}/{name}/'),
-    handler: (call) => sendCard(call, call.params),
+    handler: (call) => {
+      const found = call.context.finder.named(call.params)
+      return found.ok ? sendCard(call, { entity: found.value }) : found
+    },
   }),
 ]
 
 const sendCard = async ({ context, request, reply }: Call, { entity, origin }: Located): Promise<Result<unknown>> => {
-  const found = await context.cards.get(entity, request.callerAddress)
+  const found = await context.ports.cards.get(entity, request.callerAddress)
   if (!found.ok) return found
 
   const { text, signature, ageSeconds, maxAgeSeconds, isStale } = found.value

@@ -6,7 +6,6 @@
 
 import { Readable } from 'node:stream'
 import { type EntityView, mergeObserved } from '@rollcall/core'
-import { type HeldCards, protocolOf, type Route, route } from '@rollcall/gateway'
 import {
   countOf,
   filtersInQuery,
@@ -19,6 +18,7 @@ import {
   payForList,
   withoutEmpty,
 } from '@rollcall/http'
+import { type HeldCards, protocolOf, type Route, route } from '@rollcall/module'
 import { formatHostPort, isSelected, parseJsonObject, type Selector } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { endpointOf } from './instances/address.ts'
@@ -48,7 +48,7 @@ export const prometheusRoutes: readonly Route[] = [
       if (!paid.ok) return paid
       const pages = selected(liveEntities(context.registry, listFilterOf(query)), selectorIn(query))
       const text = jsonText('[]', pages, (entities) =>
-        entities.flatMap((entity) => targetOf(entity, context.cards) ?? []).map((group) => JSON.stringify(group)),
+        entities.flatMap((entity) => targetOf(entity, context.ports.cards) ?? []).map((group) => JSON.stringify(group)),
       )
       // Prometheus accepts only this spelling.
       return jsonAnswer(reply, Readable.from(text), 'application/json; charset=utf-8')

@@ -15,6 +15,11 @@ export const repeated = (description: string): Field<readonly string[]> => ({
   },
 })
 
+const CURSOR_CHARS_MAX = 2048
+
+/** The cursor of the previous page. Offsets would skip entities when others leave. */
+export const PAGE_CURSOR: Field<string> = field.text(CURSOR_CHARS_MAX)
+
 export const SELECTION = {
   ...SELECTOR_FIELDS,
   // As in Consul, a repeated tag narrows the answer.

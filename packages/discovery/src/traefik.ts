@@ -2,7 +2,6 @@
 
 import { Readable } from 'node:stream'
 import { type EntityView, isRouted, type Registry, routable } from '@rollcall/core'
-import { type Route, route } from '@rollcall/gateway'
 import {
   AnyObject,
   countOf,
@@ -18,6 +17,7 @@ import {
   pagesOf,
   payForList,
 } from '@rollcall/http'
+import { type Route, route } from '@rollcall/module'
 import { type EntityId, foldText, isSelected } from '@rollcall/protocol'
 import { domainOf } from './host.ts'
 import { endpointOf } from './instances/address.ts'

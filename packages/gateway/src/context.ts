@@ -1,11 +1,11 @@
 /** Dependencies of the routes and sockets of the API. */
+
 import type { Registry } from '@rollcall/core'
 import type { HttpContext } from '@rollcall/http'
+import type { Cards, Finder } from '@rollcall/module'
 import type { ActivityBus } from './activity/activity-bus.ts'
-import type { Lookup } from './api/lookup.ts'
+import type { Lookup } from './finder/lookup.ts'
 import type { HourlyCount } from './hourly-count.ts'
-import type { Cards } from './ports/cards.ts'
-import type { Links } from './ports/links.ts'
 import type { GatewaySettings } from './settings.ts'
 
 export interface GatewayContext extends HttpContext {
@@ -14,6 +14,9 @@ export interface GatewayContext extends HttpContext {
   readonly lookup: Lookup
   readonly activity: ActivityBus
   readonly cards: Cards
-  readonly links: Links
+  readonly finder: Finder
   readonly hourly: { readonly searches: HourlyCount; readonly transitions: HourlyCount }
 }
+
+/** What the finder of this registry is made from. */
+export type LocalContext = Omit<GatewayContext, 'finder'>

@@ -1,13 +1,14 @@
 /** Puts the routes, heartbeat sockets and event feeds of the registry into the HTTP frame. All call the `Registry` port. */
 
+import type { DeclaredRoute } from '@rollcall/http'
 import { HttpServer, type LongConnections } from '@rollcall/http'
 import { ActivityBus } from './activity/activity-bus.ts'
-import { Lookup } from './api/lookup.ts'
 import type { GatewayContext } from './context.ts'
 import { EventFeeds } from './feeds/event-feeds.ts'
+import { localFinder } from './finder/finder.ts'
+import { Lookup } from './finder/lookup.ts'
 import { HourlyCount } from './hourly-count.ts'
 import type { Gateway, GatewayInit } from './init.ts'
-import type { Route } from './route.ts'
 import { gatewayRoutes } from './routes.ts'
 import { TUNING } from './settings.ts'
 import { NativeSocket } from './sockets/native-socket.ts'
@@ -16,26 +17,28 @@ import { Sweeper } from './sockets/sweeper.ts'
 import { UpgradeHandler } from './sockets/upgrade-handler.ts'
 
 export const createGateway = (init: GatewayInit): Gateway => {
-  const { registry, clock, log, metrics, cards, links } = init
+  const { registry, clock, log, metrics, cards, modules } = init
   const settings = { ...TUNING, ...init.tuning, ...init.config }
   const server = new HttpServer({ ...init, settings })
   const { transport, app } = server
-  const shared: GatewayContext = {
+  const local = {
     ...server.context,
     registry,
     settings,
     cards,
-    links,
     lookup: new Lookup(registry, clock),
     activity: new ActivityBus({ clock, registry, metrics }),
     hourly: { searches: new HourlyCount(clock), transitions: new HourlyCount(clock) },
   }
+  const finder = init.widen(localFinder(local))
+  const shared: GatewayContext = { ...local, finder }
   const table = new SocketTable(metrics, settings.limits.socketsPerAddress)
   const sweeper = new Sweeper(clock, table, settings)
   const feeds = new EventFeeds(shared)
   const own = gatewayRoutes({ init, shared, feeds, unread: transport.unread, allRoutes: () => routes })
-  const routes: readonly Route[] = [...own, ...init.routes]
-  server.serve(shared, routes)
+  const routes: readonly DeclaredRoute<never>[] = [...own, ...modules.flatMap((module) => module.routes)]
+  server.serve(shared, own)
+  for (const module of modules) server.serve({ ...server.context, ...module.host, finder }, module.routes)
   const upgrades = new UpgradeHandler({ ...transport, ...shared, routes, feeds, table, sweeper }, app.server)
 
   const connections: LongConnections = {

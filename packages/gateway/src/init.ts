@@ -1,25 +1,17 @@
 /** Dependencies of a gateway, and its interface to the node. */
 
 import type { Registry } from '@rollcall/core'
-import type { HttpServerInit } from '@rollcall/http'
+import type { HttpServerInit, RouteRules } from '@rollcall/http'
+import type { Plugged } from '@rollcall/module'
 import type { HostPort, NodeId, Result } from '@rollcall/protocol'
 import type { NodeConfig } from '@rollcall/settings'
 import type { InjectOptions, LightMyRequestResponse } from 'fastify'
-import type { Cards } from './ports/cards.ts'
-import type { Links } from './ports/links.ts'
-import type { Route } from './route.ts'
 import type { Tuning } from './settings.ts'
 
-export interface GatewayInit extends Omit<HttpServerInit, 'settings'> {
+export interface GatewayInit extends Omit<HttpServerInit, 'settings' | 'login'>, Plugged {
   readonly registry: Registry
   readonly config: NodeConfig
   readonly tuning?: Partial<Tuning>
-  readonly cards: Cards
-  readonly links: Links
-  /** Routes of the modules. */
-  readonly routes: readonly Route[]
-  /** Ends the requests that wait in these routes, at a stop. */
-  readonly endRequests: () => void
   /** Returns the metrics in Prometheus text format. If absent, `GET /metrics` returns 404. */
   readonly metricsText?: () => Promise<string>
   /** Makes the node dial this multiaddr until it stops. If absent, `POST /v1/network/peers` returns 404. */
@@ -34,7 +26,7 @@ export interface GatewayInit extends Omit<HttpServerInit, 'settings'> {
 
 export interface Gateway {
   /** All routes that it serves. */
-  readonly routes: readonly Route[]
+  readonly routes: readonly RouteRules[]
   /**
    * Starts listening and resolves with the bound address. Port 0 selects a free port. Rejects if the address is
    * unavailable.

@@ -1,5 +1,6 @@
 /** The routes of the registry. A new route belongs in the list of its file. */
 
+import type { DeclaredRoute } from '@rollcall/http'
 import { inView, type UnreadBytes } from '@rollcall/http'
 import { adminRoutes, drainRoutes } from './api/admin.ts'
 import { auditRoutes } from './api/audit.ts'
@@ -42,7 +43,7 @@ export interface RoutesInit {
   readonly feeds: EventFeeds
   readonly unread: UnreadBytes
   /** Includes those of the modules. */
-  readonly allRoutes: () => readonly Route[]
+  readonly allRoutes: () => readonly DeclaredRoute<never>[]
 }
 
 export const gatewayRoutes = ({ init, shared, feeds, unread, allRoutes }: RoutesInit): readonly Route[] => [

@@ -56,6 +56,7 @@ export {
   pathOfRoute,
   type RouteCall,
   type RouteDocs,
+  type RouteRules,
 } from './routing/route.ts'
 export { unknownNames, warn, withWarnings } from './routing/warnings.ts'
 export { bodyText, encodingOf } from './server/body.ts'

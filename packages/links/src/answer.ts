@@ -1,7 +1,8 @@
 /** Answers the search of a linked registry from this registry alone, so that links are not followed further (X3). */
+
 import type { SearchAnswer, SearchAnswerHit } from '@rollcall/core'
-import { findLocally, type GatewayContext, type SearchInput } from '@rollcall/gateway'
 import { nextIteration, payForList, withoutEmpty } from '@rollcall/http'
+import type { Call, SearchInput } from '@rollcall/module'
 import { ok, type ProfileField, parseEntityId, type Result, type SearchRequest } from '@rollcall/protocol'
 import { ANSWER_BYTES_MAX, type AnswerJson, type HitJson, MATCHED_MAX, type Question } from './wire.ts'
 
@@ -16,16 +17,15 @@ const HITS_AT_ONCE = 50
 const BYTES_PER_ENTITY = 2_048
 
 export const answerLink = async (
-  context: GatewayContext,
+  call: Pick<Call, 'context' | 'request'>,
   question: Question,
-  address: string,
 ): Promise<Result<AnswerJson>> => {
-  context.hourly.searches.add()
-  const found = await findLocally(context, inputOf(question))
+  const { context, request } = call
+  const found = await context.finder.search(call, inputOf(question))
   if (!found.ok) return found
   const { totalFound: total, inactiveFound: inactive, statistics } = found.value
   const { bytes, ...listed } = await listOf(found.value, 'search' in question ? DETAIL_BYTES_MAX : HITS_BYTES_MAX)
-  const paid = payForList(context, address, bytes / BYTES_PER_ENTITY)
+  const paid = payForList(context, request.callerAddress, bytes / BYTES_PER_ENTITY)
   if (!paid.ok) return paid
   return ok({
     node_id: context.registry.cluster.nodeId,

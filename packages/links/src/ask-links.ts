@@ -1,7 +1,7 @@
 /** Chooses the links for a search by their filters, and asks them at once (X4). */
 
-import type { GatewayContext, LinksReport, SearchInput } from '@rollcall/gateway'
 import { payForList } from '@rollcall/http'
+import type { Asker, LinksReport, SearchInput } from '@rollcall/module'
 import { fail, ok, parseNodeId, type Result, type SearchStatistics } from '@rollcall/protocol'
 import { type WantedTerms, wantedTerms } from '@rollcall/search'
 import { ForeignHit, Source } from './foreign-hit.ts'
@@ -11,9 +11,8 @@ import type { LinkSet } from './links.ts'
 import type { Question } from './wire.ts'
 
 /** A caller with the links that it may use. */
-export interface Asker {
+export interface LinkAsker extends Asker {
   readonly links: readonly Link[]
-  readonly address: string
   readonly set: Pick<LinkSet, 'verify' | 'noteShown'>
 }
 
@@ -38,8 +37,7 @@ export interface Asked {
 const HITS_PER_REQUEST = 10
 
 export const askLinks = async (
-  context: GatewayContext,
-  { links, address }: Asker,
+  { context, request, links }: LinkAsker,
   input: SearchInput,
   depth: number,
 ): Promise<Result<Asked>> => {
@@ -49,7 +47,7 @@ export const askLinks = async (
   const chosen = promises
     .flatMap(({ link, promise }) => (promise === undefined ? [] : { link, promise }))
     .sort((a, b) => b.promise - a.promise)
-  const paid = payForList(context, address, chosen.length * (depth + HITS_PER_REQUEST))
+  const paid = payForList(context, request.callerAddress, chosen.length * (depth + HITS_PER_REQUEST))
   if (!paid.ok) return paid
   if (context.isStopping()) return fail('node_not_ready', 'the node is stopping')
   const parts = question === undefined ? [] : await Promise.all(chosen.map(({ link }) => ask(link, question, depth)))

@@ -1,6 +1,6 @@
 /** Turns a hit of a linked registry into an entity. Its texts come from the signed record, and not from the answer (X6). */
 import type { EntityView } from '@rollcall/core'
-import type { FoundHit, Origin } from '@rollcall/gateway'
+import type { FoundHit, Origin } from '@rollcall/module'
 import {
   Content,
   cutText,

@@ -1,10 +1,11 @@
 /** Searches this registry and its links, and merges what can be verified (X5, X6). */
+
 import type { SearchAnswerHit } from '@rollcall/core'
-import { type FoundHit, findLocally, type GatewayContext, type LinkedAnswer, type SearchInput } from '@rollcall/gateway'
 import { nextIteration } from '@rollcall/http'
+import type { Finder, FoundHit, LinkedAnswer, SearchInput } from '@rollcall/module'
 import { compareForms, type EntityId, fail, ok, type Result } from '@rollcall/protocol'
 import { type Merged, mergeRankings, type Ranked, SCALE_HITS } from '@rollcall/search'
-import { type Asker, askLinks, type Part, reportOf } from './ask-links.ts'
+import { askLinks, type LinkAsker, type Part, reportOf } from './ask-links.ts'
 import type { ForeignHit } from './foreign-hit.ts'
 import { failed } from './link-client.ts'
 import { DEPTH_MAX } from './wire.ts'
@@ -14,8 +15,8 @@ type Hit = ForeignHit | (Ranked & { readonly found: FoundHit })
 const CURSOR = /^links\.(\d{1,9})$/
 
 export const searchWithLinks = async (
-  context: GatewayContext,
-  caller: Asker,
+  finder: Finder,
+  caller: LinkAsker,
   input: SearchInput,
 ): Promise<Result<LinkedAnswer>> => {
   const page = pageOf(input, caller)
@@ -23,8 +24,8 @@ export const searchWithLinks = async (
   const { start, end } = page.value
   const depth = input.kind === 'search' ? Math.max(end, SCALE_HITS) : 1
   const [local, asked] = await Promise.all([
-    findLocally(context, fromStart(input, depth)),
-    askLinks(context, caller, input, depth),
+    finder.search(caller, fromStart(input, depth)),
+    askLinks(caller, input, depth),
   ])
   if (!local.ok) return local
   if (!asked.ok) return asked
@@ -41,7 +42,8 @@ export const searchWithLinks = async (
 
   const copies = copiesOf([own, ...parts].flatMap(({ hits }): readonly Hit[] => hits))
   const hits = merged.hits.slice(start, end).flatMap(({ hit, score }) => shown(copies.get(hit.id) ?? [], score))
-  for (const { origin, entity } of hits) if (origin !== undefined) caller.set.noteShown(caller.address, entity.id)
+  for (const { origin, entity } of hits)
+    if (origin !== undefined) caller.set.noteShown(caller.request.callerAddress, entity.id)
   const repeated = [...copies.values()].reduce((sum, { length }) => sum + length - 1, 0)
   const totalFound = parts.reduce((sum, { total }) => sum + total, local.value.totalFound - repeated)
   const inactiveFound = parts.reduce((sum, { inactive }) => sum + inactive, local.value.inactiveFound ?? 0)
@@ -60,7 +62,7 @@ export const searchWithLinks = async (
 }
 
 /** Each page asks for all results up to its end, because no registry knows how many of them earlier pages took. */
-const pageOf = (input: SearchInput, { links }: Asker): Result<{ readonly start: number; readonly end: number }> => {
+const pageOf = (input: SearchInput, { links }: LinkAsker): Result<{ readonly start: number; readonly end: number }> => {
   if (input.kind !== 'search') return ok({ start: input.offset, end: links.length + 1 })
   const { cursor = 'links.0', offset, limit } = input.request
   const start = Number(CURSOR.exec(cursor)?.[1]) + offset
@@ -87,7 +89,7 @@ const ranked = (found: SearchAnswerHit): Hit => {
  * Merges until all copies of the chosen entities are verified. Only those are read, of up to a thousand hits per link. A link
  * that fails in two rounds loses all hits that are not verified yet, so that it cannot cause many rounds.
  */
-const verified = async ({ set }: Asker, parts: readonly Part[], merge: () => Merged<Hit>): Promise<Merged<Hit>> => {
+const verified = async ({ set }: LinkAsker, parts: readonly Part[], merge: () => Merged<Hit>): Promise<Merged<Hit>> => {
   const warned = new Set<Part>()
   for (;;) {
     const merged = merge()
@@ -113,7 +115,7 @@ const verified = async ({ set }: Asker, parts: readonly Part[], merge: () => Mer
 /** Hits that are read before other work runs. */
 const BATCH = 20
 
-const rejectedOf = async (set: Asker['set'], hits: readonly ForeignHit[]): Promise<Set<ForeignHit>> => {
+const rejectedOf = async (set: LinkAsker['set'], hits: readonly ForeignHit[]): Promise<Set<ForeignHit>> => {
   const rejected = new Set<ForeignHit>()
   for (let start = 0; start < hits.length; start += BATCH) {
     if (start > 0) await nextIteration()

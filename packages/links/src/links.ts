@@ -1,27 +1,16 @@
 /** The linked registries of this node, and what it remembers of their answers. */
 import { createHash } from 'node:crypto'
 import type { Principal } from '@rollcall/core'
-import type { GatewayContext, LinkCaller, LinkedAnswer, Links, Located, SearchInput } from '@rollcall/gateway'
-import {
-  type EntityId,
-  type EntityRecord,
-  type Failure,
-  type Result,
-  recordChecks,
-  type SignatureCheck,
-} from '@rollcall/protocol'
+import { type EntityId, type EntityRecord, recordChecks, type SignatureCheck } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import type { Asker } from './ask-links.ts'
 import { Link } from './link.ts'
-import { searchWithLinks } from './linked-search.ts'
-import { findInLinks } from './look-up.ts'
 import type { LinksHost } from './part.ts'
 
 const VERIFIED_MAX = 20_000
 const SHOWN_MAX = 50_000
 const SHOWN_FOR_MS = 600_000
 
-export class LinkSet implements Links {
+export class LinkSet {
   readonly #all: readonly Link[]
   readonly #init: LinksHost
   /** Hashes of records whose signatures are valid. */
@@ -36,18 +25,6 @@ export class LinkSet implements Links {
 
   openTo(principal: Principal): readonly Link[] {
     return this.#all.filter((link) => link.isOpenTo(principal))
-  }
-
-  callerOf({ principal, callerAddress }: Parameters<Links['callerOf']>[0]): LinkCaller {
-    return { links: this.openTo(principal).map(({ name }) => name), address: callerAddress }
-  }
-
-  search(context: GatewayContext, caller: LinkCaller, input: SearchInput): Promise<Result<LinkedAnswer>> {
-    return searchWithLinks(context, this.#askerOf(caller), input)
-  }
-
-  find(context: GatewayContext, caller: LinkCaller, id: EntityId, absent: Failure): Promise<Result<Located>> {
-    return findInLinks(context, this.#askerOf(caller), id, absent)
   }
 
   start(): void {
@@ -76,10 +53,6 @@ export class LinkSet implements Links {
   wasShown(address: string, id: EntityId): boolean {
     if (this.#shownUntilMs.size === 0) return false
     return (this.#shownUntilMs.peek(`${address} ${id}`) ?? 0) > this.#init.clock.monotonicMs()
-  }
-
-  #askerOf({ links, address }: LinkCaller): Asker {
-    return { links: this.#all.filter(({ name }) => links.includes(name)), address, set: this }
   }
 
   async #passes({ publicKey, messages, signature }: SignatureCheck): Promise<boolean> {

@@ -1,17 +1,12 @@
 /** Finds an entity by its id in the linked registries (X9). */
-import { type GatewayContext, type Located, unansweredIn } from '@rollcall/gateway'
+import { type Located, unansweredIn } from '@rollcall/module'
 import { type EntityId, type Failure, fail, ok, type Result } from '@rollcall/protocol'
-import { type Asker, askLinks, reportOf } from './ask-links.ts'
+import { askLinks, type LinkAsker, reportOf } from './ask-links.ts'
 import { failed } from './link-client.ts'
 import { bestCopies } from './linked-search.ts'
 
-export const findInLinks = async (
-  context: GatewayContext,
-  asker: Asker,
-  id: EntityId,
-  absent: Failure,
-): Promise<Result<Located>> => {
-  const asked = await askLinks(context, asker, { kind: 'id', id, offset: 0 }, 1)
+export const findInLinks = async (asker: LinkAsker, id: EntityId, absent: Failure): Promise<Result<Located>> => {
+  const asked = await askLinks(asker, { kind: 'id', id, offset: 0 }, 1)
   if (!asked.ok) return asked
   const { parts } = asked.value
   for (const part of parts)

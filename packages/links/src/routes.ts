@@ -1,7 +1,7 @@
 /** `/v1/links`: the links of this node, and what it serves to the nodes that link to it. */
 import type { FilterVersion } from '@rollcall/core'
-import { type Route, route } from '@rollcall/gateway'
 import { bodyText, field, inQuery, notModified, payForList } from '@rollcall/http'
+import { type Route, route } from '@rollcall/module'
 import { fail, ok, parseJsonObject } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { answerLink } from './answer.ts'
@@ -88,7 +88,7 @@ export const linkRoutes = (links: LinkSet): readonly Route[] => [
       const question = await conforming(QuestionSchema, body)
       return question === undefined
         ? fail('validation_failed', 'invalid body: expected id, handle and name, or a search with known filters')
-        : answerLink(context, question, request.callerAddress)
+        : answerLink({ context, request }, question)
     },
   }),
 ]

@@ -1,7 +1,7 @@
 /** Finds the developers that hold the handles in grants and claims. An edge node has no claims, and asks a full node. */
 import { type Clock, holder, type Log } from '@rollcall/core'
-import { type Route, route } from '@rollcall/gateway'
 import { Connections, field, inQuery, requestHeaders, statementWriter } from '@rollcall/http'
+import { type Route, route } from '@rollcall/module'
 import { readUpTo } from '@rollcall/outbound'
 import {
   type DeveloperId,

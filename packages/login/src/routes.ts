@@ -1,7 +1,7 @@
 /** What a login needs. These routes are open at every node, and edge nodes answer them themselves. */
 import type { Principal, Registry } from '@rollcall/core'
-import { type Route, route } from '@rollcall/gateway'
 import { isoTime, readDenial } from '@rollcall/http'
+import { type Route, route } from '@rollcall/module'
 import { ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { holdersRoute } from './holders.ts'

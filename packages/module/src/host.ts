@@ -2,10 +2,10 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import type { Clock, Log, LogFields, MetricSpecs, MetricsWith, Random, Registry, RequestOptions } from '@rollcall/core'
-import type { Cards, Links } from '@rollcall/gateway'
 import type { Authenticator, Login, NodeInfo, TlsSource } from '@rollcall/http'
 import type { EntityId, NodeId, RelayAddress, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { ConfigOf, NodeConfig, Setting } from '@rollcall/settings'
+import type { Cards } from './cards.ts'
 import type { CallTunnels, Tools } from './tools.ts'
 
 export interface Host<Settings extends readonly Setting[], Own extends MetricSpecs = Record<never, never>> {
@@ -15,7 +15,7 @@ export interface Host<Settings extends readonly Setting[], Own extends MetricSpe
   readonly peers: Peers
   readonly rows: Rows
   /** Has those of the modules before this one in `create`, and all of them afterwards. */
-  readonly ports: Partial<Ports>
+  readonly ports: Ports
   readonly info: NodeInfo
   readonly authenticator: Authenticator
   /** Absent without TLS. */
@@ -52,11 +52,10 @@ export interface Rows {
 
 export interface Ports {
   readonly cards: Cards
-  readonly links: Links
-  readonly login: Login
-  readonly relay: RelayPort
-  readonly tunnels: CallTunnels
-  readonly tools: Tools
+  readonly login?: Login
+  readonly relay?: RelayPort
+  readonly tunnels?: CallTunnels
+  readonly tools?: Tools
 }
 
 /** The address of the relay, and the way to the cards of exposed agents. */

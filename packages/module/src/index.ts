@@ -8,8 +8,11 @@
  *   create: async (host) => (await import('./part.ts')).createPart(host),
  * })
  */
+export * from './cards.ts'
+export * from './finder.ts'
 export type * from './host.ts'
 export * from './module.ts'
 export * from './parts.ts'
+export * from './route.ts'
 export * from './rows.ts'
 export * from './tools.ts'

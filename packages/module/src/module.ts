@@ -1,9 +1,10 @@
 /** The declaration of a module. Every command loads all declarations, so they import their code only in `create`. */
 import type { MetricSpec } from '@rollcall/core'
-import type { Route } from '@rollcall/gateway'
 import type { NodeId } from '@rollcall/protocol'
 import type { ConfigOf, NodeConfig, Setting } from '@rollcall/settings'
+import type { Finder } from './finder.ts'
 import type { Host, Ports } from './host.ts'
+import type { Route } from './route.ts'
 
 export interface Module<
   Settings extends readonly Setting[] = readonly Setting[],
@@ -30,6 +31,8 @@ export interface Part {
   readonly routes: readonly Route[]
   /** What it offers to the API and to other modules. */
   readonly ports?: Partial<Ports>
+  /** Returns a finder that reaches further than the given one. All routes then use it. */
+  widen?(finder: Finder): Finder
   /** Answers the request of a peer. Undefined becomes an empty answer. If it throws, the peer receives `rejected`. */
   answer?(body: Uint8Array, from: NodeId): Promise<Uint8Array> | Uint8Array | undefined
   /** Runs once the API listens. @param indexed resolves when the registry can list and search. */

@@ -1,11 +1,12 @@
 /** Runs the modules of one node. */
 import type { Duplex } from 'node:stream'
 import type { Mesh, MetricSpecs, ModuleProtocol, Store } from '@rollcall/core'
-import type { GatewayInit } from '@rollcall/gateway'
 import type { NodeId } from '@rollcall/protocol'
 import type { Setting } from '@rollcall/settings'
+import type { Finder } from './finder.ts'
 import type { Host, Peers, Ports } from './host.ts'
 import type { Module, Part } from './module.ts'
+import type { Route } from './route.ts'
 import { rowsOf } from './rows.ts'
 
 export interface PartsInit extends Omit<Host<readonly Setting[], MetricSpecs>, 'peers' | 'rows' | 'ports'> {
@@ -20,11 +21,18 @@ interface Streams {
   accept(protocol: string, readAheadBytes: number, onStream: (stream: Duplex, peer: NodeId) => void): Promise<void>
 }
 
-type Plugged = Pick<GatewayInit, 'routes' | 'endRequests' | 'cards' | 'links' | 'login'>
+/** What the gateway needs of the modules. */
+export interface Plugged extends Pick<Ports, 'cards' | 'login'> {
+  /** The routes of each module, with the host that they see. */
+  readonly modules: readonly { readonly host: Host<readonly []>; readonly routes: readonly Route[] }[]
+  widen(finder: Finder): Finder
+  /** Ends the requests that wait in these routes, at a stop. */
+  endRequests(): void
+}
 
 export class Parts {
   /** Grows while the parts are created. */
-  readonly ports: Partial<Ports> = {}
+  readonly ports: Ports = {} as Ports
   readonly #modules: readonly Module[]
   readonly #parts = new Map<Module, Part>()
 
@@ -37,27 +45,27 @@ export class Parts {
     return this.#modules.flatMap(({ requestProtocol }) => requestProtocol ?? []) as ModuleProtocol[]
   }
 
-  /** Creates the parts in the order of the list. Returns what the gateway needs of them. */
-  async create({ store, mesh, atStop, ...host }: PartsInit): Promise<Plugged> {
+  /** Creates the parts in the order of the list. */
+  async create({ store, mesh, atStop, ...common }: PartsInit): Promise<Plugged> {
     const { ports } = this
+    const modules: Plugged['modules'][number][] = []
     for (const module of this.#modules) {
-      const part = await module.create({
-        ...host,
-        ports,
-        peers: peersOf(mesh, module),
-        rows: rowsOf(store, module.name),
-      })
+      const host = { ...common, ports, peers: peersOf(mesh, module), rows: rowsOf(store, module.name) }
+      const part = await module.create(host)
       atStop(module.name, () => part.stop?.())
       this.#parts.set(module, part)
+      modules.push({ host, routes: part.routes })
       Object.assign(ports, part.ports)
     }
-    const { cards, links, login } = ports
-    if (cards === undefined || links === undefined) throw new Error('the API needs the modules cards and links')
     const parts = [...this.#parts.values()]
-    const endRequests = (): void => {
-      for (const part of parts) part.endRequests?.()
+    return {
+      ...ports,
+      modules,
+      widen: (own) => parts.reduce((finder, part) => part.widen?.(finder) ?? finder, own),
+      endRequests() {
+        for (const part of parts) part.endRequests?.()
+      },
     }
-    return { routes: parts.flatMap(({ routes }) => routes), endRequests, cards, links, login }
   }
 
   /** Starts the parts in the order of the list. They drain in the reverse order. */

@@ -4,7 +4,6 @@ import { fromUtf8, utf8 } from '@rollcall/protocol'
 import { MemoryStore } from '@rollcall/testkit'
 import { defineModule, Parts, rowsOf } from '../src/index.ts'
 
-const PORTS = { cards: {}, links: {} }
 const moduleOf = (name, create, more = {}) => defineModule({ name, settings: [], create, ...more })
 
 test('parts start in the order of the list, and drain and stop in reverse, also after a failed start', async () => {
@@ -12,7 +11,6 @@ test('parts start in the order of the list, and drain and stop in reverse, also 
   const noting = (name) =>
     moduleOf(name, async () => ({
       routes: [],
-      ports: PORTS,
       start: () => (name === 'b' ? Promise.reject(new Error('in use')) : calls.push(`start ${name}`)),
       drain: () => calls.push(`drain ${name}`),
       stop: () => calls.push(`stop ${name}`),
@@ -32,7 +30,7 @@ test('a module sends and answers only on the protocol that it has declared', asy
       name,
       async (host) => {
         hosts.set(name, host)
-        return { routes: [], ports: PORTS, answer: () => name }
+        return { routes: [], answer: () => name }
       },
       more,
     )

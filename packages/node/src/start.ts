@@ -11,7 +11,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Log, Registry, Store } from '@rollcall/core'
 import { backupHeader, createStore, encodeBackup, KEY_FILE } from '@rollcall/data'
-import { createGateway, type Route } from '@rollcall/gateway'
+import { createGateway, type Gateway } from '@rollcall/gateway'
 import { Authenticator, listenAt, publicUrl, type TokenSource, withPort } from '@rollcall/http'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import { Parts } from '@rollcall/module'
@@ -51,7 +51,7 @@ export interface RunningNode {
   readonly http: HostPort
   /** Multiaddrs of the mesh, `/p2p/<id>` included. */
   readonly meshAddresses: readonly string[]
-  readonly routes: readonly Route[]
+  readonly routes: Gateway['routes']
   readonly log: Log
   /** Drains and stops the node in the order above. Resolves with false if any part failed to close. Safe to repeat. */
   stop(): Promise<boolean>

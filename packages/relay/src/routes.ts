@@ -1,6 +1,6 @@
 /** The routes of the API for the relay: its address, and the sockets for tunnels. */
 
-import { type Call, type Route, route } from '@rollcall/gateway'
+import { type Call, type Route, route } from '@rollcall/module'
 import { type Failure, fail, ok, type RelayAddress } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Relay } from './relay.ts'

@@ -1,8 +1,8 @@
 /** `/v1/alerts`: deliveries, mutes and test messages. */
 
 import { allows, writesFor } from '@rollcall/core'
-import { type Call, type Route, route } from '@rollcall/gateway'
 import { field, inBody, inPath, inQuery, invalidField, loggedCaller, requestContext, warn } from '@rollcall/http'
+import { type Call, type Route, route } from '@rollcall/module'
 import { fail, foldText, ok, parseDeveloperId, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { AlertsSchema, DeliverySchema, deliveryJson, MuteSchema, muteJson } from './json.ts'

@@ -1,8 +1,8 @@
 /** `POST /v1/calls`: calls a tool. */
 import { PassThrough } from 'node:stream'
-import { type Route, route } from '@rollcall/gateway'
 import { AnyObject, type Field, field, inBody, invalidField, jsonAnswer } from '@rollcall/http'
 import type { Tools } from '@rollcall/module'
+import { type Route, route } from '@rollcall/module'
 import { CALL_BROKE, CALL_LIMITS, formatCallLine, isJsonObject, type JsonObject, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { TOOL_ID } from './tools.ts'

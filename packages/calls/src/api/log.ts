@@ -1,7 +1,7 @@
 /** `GET /v1/audit/calls`: who called which tool, from the logs of all nodes. */
 import { ANONYMOUS, isOperator, type Registry } from '@rollcall/core'
-import { type Route, route } from '@rollcall/gateway'
 import { field, inQuery, isoTime, scopeDenial, serviceFilter, withoutEmpty } from '@rollcall/http'
+import { type Route, route } from '@rollcall/module'
 import { ok, parseDeveloperId } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { type Filter, PAGE_MAX } from '../log/line.ts'

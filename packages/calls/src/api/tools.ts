@@ -1,8 +1,7 @@
 /** The routes that find and describe single tools. */
 
-import { type Route, route } from '@rollcall/gateway'
 import { AnyObject, type Field, field, inQuery } from '@rollcall/http'
-import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type Tools } from '@rollcall/module'
+import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type Route, route, type Tools } from '@rollcall/module'
 import { LIMITS } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { ID_CHARS_MAX } from '../tool-id.ts'

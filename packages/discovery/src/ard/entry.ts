@@ -1,8 +1,8 @@
 /** Entities as entries of a catalog (ARD 0.91). */
 
 import type { EntityView } from '@rollcall/core'
-import { type Cards, type EntityProtocol, type HeldCards, protocolOf } from '@rollcall/gateway'
 import { isoTime } from '@rollcall/http'
+import { type Cards, type EntityProtocol, type HeldCards, protocolOf } from '@rollcall/module'
 import {
   type EntityId,
   entityTypeOf,

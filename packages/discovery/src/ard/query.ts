@@ -1,6 +1,6 @@
 /** Fields of the requests of ARD. */
 
-import type { Input } from '@rollcall/gateway'
+import type { Input } from '@rollcall/http'
 import { AnyObject, bodyText, type Field, field, unknownNames } from '@rollcall/http'
 import {
   type Failure,
@@ -19,7 +19,7 @@ import {
   type Status,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { PAGE_CURSOR } from '../find.ts'
+import { PAGE_CURSOR } from '../selection.ts'
 import { parseListFilter } from './list-filter.ts'
 
 const TEXT = field.text(1_000)

@@ -4,7 +4,6 @@
  */
 
 import type { EntityView } from '@rollcall/core'
-import { type Call, type GatewayContext, type Route, route } from '@rollcall/gateway'
 import {
   AnyObject,
   field,
@@ -17,6 +16,8 @@ import {
   warn,
   withoutEmpty,
 } from '@rollcall/http'
+import type { RouteContext } from '@rollcall/module'
+import { type Call, type Route, route } from '@rollcall/module'
 import {
   ERRORS,
   fail,
@@ -30,7 +31,6 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { find } from '../find.ts'
 import { domainOf } from '../host.ts'
 import { type Catalog, entryOf, idOfEntry } from './entry.ts'
 import { CATALOG_EXPLORATION, CATALOG_LIST, CATALOG_SEARCH, textsOf, withInnerWarnings } from './query.ts'
@@ -67,7 +67,7 @@ const docsOf = (summary: string): RouteDocs => ({
   error: ArdError,
 })
 
-const catalogOf = ({ info, settings, cards }: GatewayContext): Catalog => ({
+const catalogOf = ({ info, settings, ports: { cards } }: RouteContext): Catalog => ({
   url: info.url.replace(/\/$/, ''),
   domain: domainOf(settings.node.registryHost),
   cards,
@@ -121,7 +121,7 @@ export const ardRoutes: readonly Route[] = [
       const clauses = query.filter.ok ? query.filter.value : []
       const checks = clauses.map((clause) => (typeof clause === 'function' ? clause : matches(clause, catalog)))
       const accepts = (entity: EntityView): boolean => checks.every((check) => check(entity))
-      const found = await find(context, request.callerAddress, { text: '', ...pageOf(query) }, accepts)
+      const found = await context.finder.routes({ context, request }, { text: '', ...pageOf(query) }, accepts)
       return mapResult(found, ({ hits, total, next }) => ({
         items: hits.map(({ entity }) => entryOf(entity, catalog)),
         ...(checks.length === 0 ? { total } : {}),
@@ -135,8 +135,10 @@ export const ardRoutes: readonly Route[] = [
     ...RULES,
     params: inPath({ identifier: IDENTIFIER }),
     docs: docsOf('Get an entry of the catalog (ARD)'),
-    handler: async ({ context, params }) =>
-      mapResult(await context.lookup.find(params.identifier, 'local'), (entity) => entryOf(entity, catalogOf(context))),
+    handler: async (call) =>
+      mapResult(await call.context.finder.entity(call, call.params.identifier), ({ entity }) =>
+        entryOf(entity, catalogOf(call.context)),
+      ),
   }),
 ]
 
@@ -162,9 +164,8 @@ const search = async ({
 }: Call<undefined, undefined, Values<typeof CATALOG_SEARCH>>): Promise<Result<object>> => {
   const catalog = catalogOf(context)
   const { query } = body
-  const found = await find(
-    context,
-    request.callerAddress,
+  const found = await context.finder.routes(
+    { context, request },
     { ...query, ...pageOf(body) },
     matches(query.filter, catalog),
   )
@@ -185,9 +186,8 @@ const explore = async ({
   body: { query, resultType: facets },
 }: Call<undefined, undefined, Values<typeof CATALOG_EXPLORATION>>): Promise<Result<object>> => {
   const catalog = catalogOf(context)
-  const found = await find(
-    context,
-    request.callerAddress,
+  const found = await context.finder.routes(
+    { context, request },
     { ...query, limit: EXPLORED_MAX },
     matches(query.filter, catalog),
   )

@@ -1,7 +1,7 @@
 /** Answers that Consul's clients need before they read services, and the rejection of their registrations. */
 
-import { type Route, route } from '@rollcall/gateway'
 import { jsonAnswer } from '@rollcall/http'
+import { type Route, route } from '@rollcall/module'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { DATACENTER } from './entry.ts'

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http'
-import type { GatewayContext } from '@rollcall/gateway'
 import { AddressCounts, rateLimited } from '@rollcall/http'
+import type { RouteContext } from '@rollcall/module'
 import type { Failure } from '@rollcall/protocol'
 import type { ServiceCatalog } from '../instances/catalog.ts'
 
@@ -14,7 +14,7 @@ const PAUSE_MS = 100
 /** Additional time per entry of the answer. Bounds the work for clients that wait for long answers. */
 const PAUSE_PER_ENTRY_MS = 0.05
 
-type QueriesContext = Pick<GatewayContext, 'clock' | 'random' | 'metrics'>
+type QueriesContext = Pick<RouteContext, 'clock' | 'random' | 'metrics'>
 
 export interface BlockingQuery {
   readonly catalog: ServiceCatalog

@@ -1,8 +1,8 @@
 /** Entities in the format of Consul. */
 
 import { type EntityView, healthIn } from '@rollcall/core'
-import { type HeldCards, protocolOf } from '@rollcall/gateway'
 import { isoTime } from '@rollcall/http'
+import { type HeldCards, protocolOf } from '@rollcall/module'
 import { endpointOf } from '../instances/address.ts'
 import { tagsOf } from '../instances/labels.ts'
 

@@ -1,5 +1,4 @@
 import { Readable } from 'node:stream'
-import { type Call, type Route, route } from '@rollcall/gateway'
 import {
   AnyObject,
   field,
@@ -12,6 +11,7 @@ import {
   type Values,
   warn,
 } from '@rollcall/http'
+import { type Call, type Route, route } from '@rollcall/module'
 import { isSelected, ok, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { ALL_INSTANCES, ALL_SERVICES, type ServiceCatalog } from '../instances/catalog.ts'
@@ -116,7 +116,7 @@ export const consulRoutes = (instanceIndex: InstanceIndex, queries: BlockingQuer
     handler: (call) => {
       const { context, query } = call
       const isAll = query.filter === undefined && selectsAll(selectorIn(query))
-      const accepts = isAll ? undefined : acceptsOf(query, (shown) => catalogEntry(shown, context.cards))
+      const accepts = isAll ? undefined : acceptsOf(query, (shown) => catalogEntry(shown, context.ports.cards))
       const watched = (): string => (isAll ? ALL_SERVICES : ALL_INSTANCES)
       return answer(call, { watched, brackets: '{}', members: (catalog) => servicesOf(catalog, accepts) })
     },
@@ -131,7 +131,7 @@ export const consulRoutes = (instanceIndex: InstanceIndex, queries: BlockingQuer
       docs: listDocs(summary),
       handler: (call) => {
         const { context, params, query } = call
-        const entry = (shown: Shown): object => entryOf(shown, context.cards)
+        const entry = (shown: Shown): object => entryOf(shown, context.ports.cards)
         const isWanted = acceptsOf(query, entry)
         const accepts: Accepts = (shown) =>
           (shown.state === 'passing' || (hasState && !query.passing)) && isWanted(shown)
@@ -162,7 +162,7 @@ export const consulRoutes = (instanceIndex: InstanceIndex, queries: BlockingQuer
           for await (const page of allInstances(catalog)) {
             const found = page.filter(({ state }) => state === (params.state ?? state))
             yield textsOf(
-              found.map((shown) => checkEntry(shown, context.cards)),
+              found.map((shown) => checkEntry(shown, context.ports.cards)),
               query.filter,
             )
           }

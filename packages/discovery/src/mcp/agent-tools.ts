@@ -7,16 +7,10 @@
 
 import type { McpServer } from '@modelcontextprotocol/server'
 import { type EntityView, healthIn, mergeObserved, routable, type ServiceHealth, titleOf } from '@rollcall/core'
-import {
-  findAnywhere,
-  type GatewayContext,
-  type HeldCards,
-  type LinkCaller,
-  type Located,
-  protocolOf,
-  protocolsSpokenBy,
-} from '@rollcall/gateway'
-import { isoTime, unknownNames, withoutEmpty } from '@rollcall/http'
+import { isoTime, mapResult, unknownNames, withoutEmpty } from '@rollcall/http'
+import type { Call, FoundRoutes, RouteContext } from '@rollcall/module'
+import { type HeldCards, type Located, protocolOf, protocolsSpokenBy, unansweredIn } from '@rollcall/module'
+import type { SearchRequest } from '@rollcall/protocol'
 import {
   cutText,
   fail,
@@ -36,9 +30,7 @@ import {
   toolsIn,
 } from '@rollcall/protocol'
 import { z } from 'zod'
-import { find } from '../find.ts'
 import { publicUrl } from '../instances/address.ts'
-import { findWithLinks, originJson } from './links.ts'
 import { resultOf } from './result.ts'
 
 const SUMMARY_CHARS_MAX = 500
@@ -49,6 +41,8 @@ const CARD_CHARS_MAX = 64 * 1024
 const INSTANCES_MAX = 20
 const TOOLS_MAX = 50
 const TOOL_SUMMARY_CHARS_MAX = 100
+/** Hits that are read for a filter that linked registries cannot apply. */
+const LINKED_READ_MAX = 100
 const WEAK_NOTE = 'No agent fits this query well. Those listed are only the nearest, and may be unable to do the task.'
 
 const texts = (description: string) =>
@@ -100,7 +94,9 @@ const SearchInput = z.looseObject({ ...FirstInput.shape, ...UNCHECKED }).transfo
 })
 const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, a name, or team/name.') })
 
-export const addAgentTools = (server: McpServer, context: GatewayContext, caller: LinkCaller): void => {
+export type McpAsker = Pick<Call, 'context' | 'request'>
+
+export const addAgentTools = (server: McpServer, asker: McpAsker): void => {
   server.registerTool(
     'search_agents',
     {
@@ -110,7 +106,7 @@ export const addAgentTools = (server: McpServer, context: GatewayContext, caller
       inputSchema: SearchInput,
       annotations: { readOnlyHint: true },
     },
-    async (input) => resultOf(await search(context, caller, input)),
+    async (input) => resultOf(await search(asker, input)),
   )
   server.registerTool(
     'get_agent',
@@ -120,28 +116,25 @@ export const addAgentTools = (server: McpServer, context: GatewayContext, caller
       inputSchema: GetInput,
       annotations: { readOnlyHint: true },
     },
-    async ({ id }) => resultOf(await get(context, id, caller)),
+    async ({ id }) => resultOf(await get(asker, id)),
   )
 }
 
-const search = async (
-  context: GatewayContext,
-  caller: LinkCaller,
-  input: z.infer<typeof SearchInput>,
-): Promise<Result<object>> => {
+const search = async (asker: McpAsker, input: z.infer<typeof SearchInput>): Promise<Result<object>> => {
+  const { context } = asker
   const { query: text, limit, include_inactive: isAny, protocol, name, tool } = input
   const selector = selectorOf(input)
   if (!selector.ok) return selector
   const accepts = (entity: EntityView): boolean =>
     isSelected(entity.record.profile, selector.value) &&
-    (protocol === undefined || protocolsSpokenBy(entity, context.cards).includes(protocol))
+    (protocol === undefined || protocolsSpokenBy(entity, context.ports.cards).includes(protocol))
   const { anyTags: tags, ...selected } = selector.value
   const request = { text, status: isAny ? 'any' : 'active', limit, group: 'service' } as const
   const filtered = { ...request, ...withoutEmpty({ ...selected, tags, name, tool }) }
-  const isLinked = input.federated && caller.links.length > 0
-  const found: Awaited<ReturnType<typeof findWithLinks>> = await (isLinked
-    ? findWithLinks(context, caller, filtered, { accepts, isSelective: protocol !== undefined })
-    : find(context, caller.address, filtered, accepts))
+  const hasLinks = context.finder.hasLinks(asker)
+  const found: Result<Found> = await (hasLinks && input.federated
+    ? findWithLinks(asker, filtered, accepts, protocol === undefined ? limit : LINKED_READ_MAX)
+    : context.finder.routes(asker, filtered, accepts))
   if (!found.ok) return found
   const { hits, total, weak, partial, report } = found.value
   const agents = hits.map(({ entity, origin, matchedTools }) => {
@@ -151,12 +144,12 @@ const search = async (
     const shown = routes.some(({ id }) => id === entity.id) ? entity : (routes[0] ?? entity)
     const tools = matchedTools?.() ?? []
     return {
-      ...agentJson(shown, context.cards),
+      ...agentJson(shown, context.ports.cards),
       ...(tools.length === 0 ? {} : { matched_tools: tools }),
       ...(origin === undefined ? serviceJson(service) : originJson(origin)),
     }
   })
-  const mayTryLinks = !isLinked && caller.links.length > 0 && (weak || agents.length === 0)
+  const mayTryLinks = hasLinks && !input.federated && (weak || agents.length === 0)
   const { warnings } = input
   return ok({
     ...(warnings.length === 0 ? {} : { warnings }),
@@ -168,6 +161,33 @@ const search = async (
     ...report,
   })
 }
+
+/** `report` has members for the result of the tool. */
+type Found = FoundRoutes & { readonly report?: object }
+
+const findWithLinks = async (
+  asker: McpAsker,
+  request: Omit<SearchRequest, 'offset'>,
+  accepts: (entity: EntityView) => boolean,
+  readMax: number,
+): Promise<Result<Found>> => {
+  const input = { kind: 'search', request: { ...request, limit: readMax, offset: 0 } } as const
+  return mapResult(
+    await asker.context.finder.search(asker, input, true),
+    ({ hits, totalFound, weak, partial, links }) => ({
+      hits: hits.filter(({ entity }) => accepts(entity)).slice(0, request.limit),
+      total: totalFound,
+      weak: weak === true,
+      partial: partial === true,
+      report: { complete: !partial && unansweredIn(links).length === 0, links },
+    }),
+  )
+}
+
+const originJson = ({ name }: NonNullable<Located['origin']>) => ({
+  registry: name,
+  registry_note: 'This agent is in a linked registry. Its status is the word of that registry.',
+})
 
 const selectorOf = ({ version, labels: texts, all_tags, tags }: z.infer<typeof SearchInput>): Result<Selector> => {
   const labels: Label[] = []
@@ -188,7 +208,7 @@ interface Shown {
 
 /** Returns undefined for an entity that neither an owner nor a watcher has joined with others. */
 const serviceOf = (
-  { registry: { catalog } }: GatewayContext,
+  { registry: { catalog } }: RouteContext,
   { id, record }: EntityView,
   accepts: (entity: EntityView) => boolean = () => true,
 ): Shown | undefined => {
@@ -198,15 +218,16 @@ const serviceOf = (
   return { title: titleOf(service), health: catalog.health(service.id), routes }
 }
 
-const get = async (context: GatewayContext, text: string, caller: LinkCaller): Promise<Result<object>> => {
-  const found = await entityNamed(context, caller, text.trim())
+const get = async (asker: McpAsker, text: string): Promise<Result<object>> => {
+  const { context, request } = asker
+  const found = await entityNamed(asker, text.trim())
   if (!found.ok) return found
   const { entity, origin } = found.value
-  const fetched = await context.cards.get(entity, caller.address)
+  const fetched = await context.ports.cards.get(entity, request.callerAddress)
   const isTooLarge = fetched.ok && fetched.value.text.length > CARD_CHARS_MAX
   const card = fetched.ok && !isTooLarge ? parseJsonObject(fetched.value.text) : undefined
   return ok({
-    ...agentJson(entity, context.cards),
+    ...agentJson(entity, context.ports.cards),
     ...(origin === undefined ? serviceJson(serviceOf(context, entity)) : originJson(origin)),
     ...toolsJson(entity),
     // Strict readers reject the whole answer for half a character.
@@ -215,10 +236,10 @@ const get = async (context: GatewayContext, text: string, caller: LinkCaller): P
   })
 }
 
-const entityNamed = async (context: GatewayContext, caller: LinkCaller, text: string): Promise<Result<Located>> => {
-  const { registry } = context
+const entityNamed = async (asker: McpAsker, text: string): Promise<Result<Located>> => {
+  const { registry, finder } = asker.context
   const id = parseEntityId(text)
-  if (id !== undefined) return findAnywhere(context, caller, id, { consistency: 'fresh' })
+  if (id !== undefined) return finder.entity(asker, id, { consistency: 'fresh', federated: true })
   const name = parseFqan(text)
   const bound = name && registry.names.resolve(name)
   if (bound !== undefined) return ok({ entity: bound })

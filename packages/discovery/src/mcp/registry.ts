@@ -2,12 +2,12 @@
  * MCP servers in the format of the official MCP registry (API v0.1), for editors that accept its URL.
  */
 
-import { type Call, type GatewayContext, type Route, route } from '@rollcall/gateway'
 import { AnyObject, entityInPath, field, inOpenQuery, inPath, jsonAnswer, type RouteDocs } from '@rollcall/http'
+import type { RouteContext } from '@rollcall/module'
+import { type Call, type Route, route } from '@rollcall/module'
 import { declaredProtocols, fail, foldText, ok, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { PAGE_CURSOR } from '../find.ts'
-import { SELECTION, selectorIn } from '../selection.ts'
+import { PAGE_CURSOR, SELECTION, selectorIn } from '../selection.ts'
 import { deletedOf, hasVersion, listedOf, releasesOf, removedByName } from './releases.ts'
 import type { LazyServerIndex } from './server-index.ts'
 import { itemOf, serverOf } from './server-json.ts'
@@ -65,9 +65,8 @@ export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] =>
     query: inOpenQuery(LIST_FIELDS),
     docs: docsOf('List MCP servers, as the MCP registry does'),
     handler: async ({ context, request, reply, query }) => {
-      const page = await listServers(context, await servers.get(), {
+      const page = await listServers({ context, request }, await servers.get(), {
         ...query,
-        caller: request.callerAddress,
         selector: { ...selectorIn(query), version: undefined },
         sinceMs: query.updated_since,
         withDeleted: query.include_deleted || !Number.isNaN(query.updated_since),
@@ -113,11 +112,12 @@ export const mcpRegistryRoutes = (servers: LazyServerIndex): readonly Route[] =>
     served: 'forwarded',
     params: entityInPath,
     docs: { ...docsOf('Get the card of an MCP server'), tag: 'entities' },
-    handler: async ({ context, reply, params }) => {
-      const entity = await context.lookup.find(params.id, 'local')
-      if (!entity.ok) return entity
-      if (!declaredProtocols(entity.value.record.profile).includes('mcp')) return notFound(reply)
-      const [release] = releasesOf([entity.value], await servers.get())
+    handler: async ({ context, request, reply, params }) => {
+      const found = await context.finder.entity({ context, request }, params.id)
+      if (!found.ok) return found
+      const { entity } = found.value
+      if (!declaredProtocols(entity.record.profile).includes('mcp')) return notFound(reply)
+      const [release] = releasesOf([entity], await servers.get())
       const card = { ...(release && serverOf(release, context.settings.node.registryHost)), $schema: CARD_SCHEMA }
       return jsonAnswer(reply, JSON.stringify(card), 'application/mcp-server-card+json')
     },
@@ -132,7 +132,7 @@ const notFound = (reply: Call['reply']): Result<object> => {
 
 const named = async (
   servers: LazyServerIndex,
-  context: GatewayContext,
+  context: RouteContext,
   asked: { readonly name: string; readonly include_deleted: boolean },
 ) => {
   const [index, name] = [await servers.get(), foldText(asked.name)]

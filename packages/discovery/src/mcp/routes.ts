@@ -3,9 +3,9 @@
 import { randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { ANONYMOUS, allows } from '@rollcall/core'
-import { type Call, type Input, type Route, route } from '@rollcall/gateway'
-import { bodyText, scopeDenial } from '@rollcall/http'
+import { bodyText, type Input, scopeDenial } from '@rollcall/http'
 import type { Tools } from '@rollcall/module'
+import { type Call, type Route, route } from '@rollcall/module'
 import { fail, isJsonObject, type Json, type JsonObject, ok, parseCallJson, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { ServeMcp } from './server.ts'
@@ -82,7 +82,7 @@ const answer = async (call: McpCall, serve: ServeMcp, tools: Tools | undefined):
   const headers = new Headers({ 'content-type': 'application/json' })
   for (const [name, value] of Object.entries(request.headers))
     if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
-  const asker = { ...context.links.callerOf(request), caller, address, tag, signal: leaving.signal }
+  const asker = { context, request, caller, address, tag, signal: leaving.signal }
   const response = await serve(new Request(ENDPOINT, { method: 'POST', headers }), message, asker)
   const type = response.headers.get('content-type')
   if (type !== null) reply.type(type)

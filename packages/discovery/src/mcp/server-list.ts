@@ -1,9 +1,9 @@
 /** Chooses the entries of `GET /v0.1/servers`. Pages are in the order of names and versions. */
+
 import type { EntityView } from '@rollcall/core'
-import type { GatewayContext } from '@rollcall/gateway'
 import { nextIteration, payForList } from '@rollcall/http'
+import type { Call, RouteContext } from '@rollcall/module'
 import { compareText, type EntityId, foldText, isSelected, ok, type Result, type Selector } from '@rollcall/protocol'
-import { find } from '../find.ts'
 import {
   compareVersions,
   type DeletedRelease,
@@ -27,7 +27,6 @@ const READ = { page: 100, max: 2_000 } as const
 const PAGE_CHARS_MAX = 2 * 1024 * 1024
 
 export interface ListRequest {
-  readonly caller: string
   readonly search: string
   /** Empty, or the folded name and the version of the previous entry, with a colon between them. */
   readonly cursor: string
@@ -43,10 +42,11 @@ type Removed = ReadonlyMap<string, readonly DeletedRelease[]>
 
 /** Returns the JSON text of a page. */
 export const listServers = async (
-  context: GatewayContext,
+  call: Pick<Call, 'context' | 'request'>,
   index: ServerIndex,
   request: ListRequest,
 ): Promise<Result<string>> => {
+  const { context } = call
   const { registry, settings } = context
   const { cursor, version, sinceMs } = request
   const gone = request.withDeleted ? registry.tools.removedServers() : []
@@ -54,7 +54,7 @@ export const listServers = async (
     gone.filter(({ removedAtMs }) => Number.isNaN(sinceMs) || removedAtMs >= sinceMs),
     settings.node.registryHost,
   )
-  const names = await namesToRead(context, { index, removed }, request)
+  const names = await namesToRead(call, { index, removed }, request)
   if (!names.ok) return names
   const changed = await changedSince(context, sinceMs)
   const isChanged = (id: EntityId): boolean => changed?.has(id) !== false
@@ -71,7 +71,7 @@ export const listServers = async (
   for (const name of names.value) {
     if (!removed.has(name) && !index.idsOf(name).some(isChanged)) continue
     if (++read % READ.page === 0) {
-      const paid = payForList(context, request.caller, READ.page)
+      const paid = payForList(context, call.request.callerAddress, READ.page)
       if (!paid.ok) return paid
       await nextIteration()
     }
@@ -116,9 +116,9 @@ const spared = (index: ServerIndex, isWanted: (entity: EntityView) => boolean): 
  * active servers by their words, best first.
  */
 const namesToRead = async (
-  context: GatewayContext,
+  call: Pick<Call, 'context' | 'request'>,
   { index, removed }: { readonly index: ServerIndex; readonly removed: Removed },
-  { search, cursor, caller }: ListRequest,
+  { search, cursor }: ListRequest,
 ): Promise<Result<readonly string[]>> => {
   const [text, [first = '']] = [foldText(search), cursor.split(':')]
   const sorted = (names: Iterable<string>): Result<readonly string[]> => {
@@ -126,7 +126,7 @@ const namesToRead = async (
     return ok([...all].filter((name) => name >= first).sort(compareText))
   }
   if (text === '') return removed.size === 0 ? ok(index.names().filter((name) => name >= first)) : sorted(index.names())
-  const found = await find(context, caller, { text: search, tags: ['mcp'], limit: READ.page })
+  const found = await call.context.finder.routes(call, { text: search, tags: ['mcp'], limit: READ.page })
   if (!found.ok) return found
   const hits = found.value.hits.map(({ entity }) => entity)
   const namesOf = (entities: readonly EntityView[]): string[] => entities.flatMap(({ id }) => index.nameOf(id) ?? [])
@@ -142,7 +142,7 @@ const namesToRead = async (
  * have become active later, or the update may have arrived later. Undefined stands for all, if the history does not reach back.
  */
 const changedSince = async (
-  { registry }: GatewayContext,
+  { registry }: RouteContext,
   sinceMs: number,
 ): Promise<ReadonlySet<EntityId> | undefined> => {
   if (Number.isNaN(sinceMs)) return undefined

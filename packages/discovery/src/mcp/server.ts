@@ -1,19 +1,19 @@
 /** The MCP server of a node. Requests are independent of each other, so any node can answer. */
+
 import { createMcpHandler, type McpRequestContext, McpServer } from '@modelcontextprotocol/server'
-import type { GatewayContext, LinkCaller } from '@rollcall/gateway'
-import type { Tools } from '@rollcall/module'
+import type { RouteContext, Tools } from '@rollcall/module'
 import { CALL_LIMITS, type JsonObject } from '@rollcall/protocol'
-import { addAgentTools } from './agent-tools.ts'
+import { addAgentTools, type McpAsker } from './agent-tools.ts'
 import { addCallTools, type ToolCaller } from './call-tools.ts'
 
-export type Asker = ToolCaller & LinkCaller
+export type Asker = ToolCaller & McpAsker
 export type ServeMcp = (request: Request, message: JsonObject | undefined, asker: Asker) => Promise<Response>
 
-export const createMcp = (context: GatewayContext, tools: Tools | undefined): ServeMcp => {
+export const createMcp = (context: RouteContext, tools: Tools | undefined): ServeMcp => {
   const serverFor = ({ authInfo }: McpRequestContext): McpServer => {
     const asker = authInfo?.extra?.asker as Asker
     const server = new McpServer({ name: 'rollcall', version: context.info.version })
-    addAgentTools(server, context, asker)
+    addAgentTools(server, asker)
     if (tools !== undefined) addCallTools(server, tools, asker)
     return server
   }

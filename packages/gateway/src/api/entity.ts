@@ -14,6 +14,7 @@ import {
   requestContext,
   warn,
 } from '@rollcall/http'
+import type { Where } from '@rollcall/module'
 import {
   type EntityId,
   equalBytes,
@@ -32,7 +33,6 @@ import { entityJson, withFields } from '../views/entity-view.ts'
 import { ForeignSchema, foreignJson } from '../views/foreign-view.ts'
 import { type EntityJson, EntityRef } from '../views/schemas.ts'
 import { entityOperations, fieldWarnings, tryOperations } from './entity-operations.ts'
-import { findAnywhere } from './find-anywhere.ts'
 import { withKeyLimit } from './write-limits.ts'
 
 const signedBody = 'Body: a native signed request {payload, signature}; or Authorization: Bearer with'
@@ -101,22 +101,21 @@ export const entityRoutes: readonly Route[] = [
       const owner = held.ok ? ownerOf(held.value.record.profile) : undefined
       return owner !== undefined && equalBytes(owner.publicKey, key)
     },
-    handler: async ({ context, request, params: { id }, query }) => {
-      const { consistency, federated, registry } = query
+    handler: async (call) => {
+      const { context, request, params, query } = call
+      const { consistency, registry } = query
       const shown = (view: EntityView): EntityJson =>
         query.field_times ? withFields(shownEntity(context, view), fieldTimesJson(view)) : shownEntity(context, view)
-      // Clients register only if they get 404, so an entity that moves here must not be found in its old registry (X9).
-      const isLinked = federated ?? (consistency === 'fresh' && context.links.wasShown(request.callerAddress, id))
       // In a private registry, an owner gets here without the right to read.
-      if ((isLinked || registry !== '') && readDenial(context, request) === undefined) {
-        const located = await findAnywhere(context, context.links.callerOf(request), id, { registry, consistency })
-        return mapResult(located, ({ entity, origin }) =>
-          origin === undefined ? shown(entity) : withFields(entityJson(entity, origin), foreignJson(entity, origin)),
-        )
-      }
-      const found =
-        consistency === 'local' ? context.registry.entities.get(id, 'local') : context.lookup.find(id, 'fresh')
-      return mapResult(await found, shown)
+      const mayLeave = readDenial(context, request) === undefined
+      if (consistency === 'local' && !(mayLeave && (query.federated || registry !== '')))
+        return mapResult(await context.registry.entities.get(params.id, 'local'), shown)
+      // Clients register only if they get 404, so an entity that moves here must not be found in its old registry (X9).
+      const federated = query.federated ?? 'if_shown'
+      const where: Where = mayLeave ? { consistency, federated, registry } : { consistency }
+      return mapResult(await context.finder.entity(call, params.id, where), ({ entity, origin }) =>
+        origin === undefined ? shown(entity) : withFields(entityJson(entity, origin), foreignJson(entity, origin)),
+      )
     },
   }),
   route({

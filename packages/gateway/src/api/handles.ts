@@ -31,7 +31,7 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext, LocalContext } from '../context.ts'
 import { type Call, type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { BindingRef, HandleAnswerSchema, HandleAvailableSchema, HandleSchema } from '../views/naming-schemas.ts'
@@ -44,7 +44,7 @@ const params = inPath({ handle: HANDLE_SEGMENT })
 const tag = 'developers'
 
 /** Returns the developer that holds a handle. */
-export const holderOf = (context: GatewayContext, handle: string): Result<DeveloperView> => {
+export const holderOf = (context: LocalContext, handle: string): Result<DeveloperView> => {
   const ready = readyOr503(context)
   if (!ready.ok) return ready
   const holder = context.registry.names.holderOf(handle)

@@ -1,8 +1,9 @@
 /** Finds who holds a name under a handle. Services and bound names share one namespace (O6). */
+
 import type { CatalogService, EntityView, ServiceView } from '@rollcall/core'
-import { converted, field, HANDLE_SEGMENT, inPath } from '@rollcall/http'
-import { cutText, fail, foldText, ok, type Result } from '@rollcall/protocol'
-import type { GatewayContext } from '../context.ts'
+import { converted, nameInPath } from '@rollcall/http'
+import { cutText, fail, ok, type Result } from '@rollcall/protocol'
+import type { GatewayContext, LocalContext } from '../context.ts'
 import { holderOf } from './handles.ts'
 
 type Named = { readonly handle: string; readonly name: string } & (
@@ -10,12 +11,10 @@ type Named = { readonly handle: string; readonly name: string } & (
   | { readonly service: ServiceView; readonly entity?: undefined }
 )
 
-const nameInPath = inPath({
-  handle: HANDLE_SEGMENT,
-  name: field.convert(field.segment(), (text) => ok(foldText(text))),
-})
-
-const holderOfName = ({ handle, name }: Pick<Named, 'handle' | 'name'>, context: GatewayContext): Result<Named> => {
+export const holderOfName = (
+  { handle, name }: Pick<Named, 'handle' | 'name'>,
+  context: LocalContext,
+): Result<Named> => {
   const holder = holderOf(context, handle)
   if (!holder.ok) return holder
   const entity = context.registry.names.resolve({ handle, name })

@@ -29,7 +29,7 @@ import {
 import { bindingJson, serviceBindingJson, serviceVersionsJson, versionsJson } from '../views/naming-view.ts'
 import { type ParsedOperation, signedInBody, signedInHeader } from './developer-operations.ts'
 import { holderOf, holdsHandle } from './handles.ts'
-import { anyInstance, firstInstance, noInstance } from './instances.ts'
+import { firstInstance } from './instances.ts'
 import { holderInPath } from './name-holder.ts'
 import { resolveRoutes } from './resolve.ts'
 import { withKeyLimit } from './write-limits.ts'
@@ -45,16 +45,6 @@ const boundEntityInPath = converted(holderInPath, (named) => {
   const why = `${named.handle}/${named.name} is the name of a service; it goes when the service is removed`
   return fail('conflict_duplicate_name', why, { holder: named.service.id })
 })
-
-/** Adds the entity that holds the name in the path, or the next instance of the service that does. */
-export const namedEntityInPath = converted(
-  holderInPath,
-  ({ entity, service }, context): Result<{ readonly entity: EntityView }> => {
-    if (service === undefined) return ok({ entity })
-    const instance = anyInstance(context, service)
-    return instance === undefined ? noInstance(service) : ok({ entity: instance })
-  },
-)
 
 export const namesRoutes: readonly Route[] = [
   route({

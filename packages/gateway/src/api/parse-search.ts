@@ -17,10 +17,10 @@ import {
   type Values,
   withoutEmpty,
 } from '@rollcall/http'
+import type { SearchInput } from '@rollcall/module'
 import {
   copyOf,
   cutText,
-  type EntityId,
   type JsonObject,
   LIMITS,
   ok,
@@ -34,15 +34,6 @@ import {
 import { Type } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
 import type { Input } from '../route.ts'
-
-export type SearchInput =
-  /** Lookup by entity id, with any status. */
-  | { readonly kind: 'id'; readonly id: EntityId; readonly offset: number }
-  /** Lookup by fully qualified name, with any status. */
-  | { readonly kind: 'name'; readonly handle: string; readonly name: string; readonly offset: number }
-  /** Invalid name, which matches no entity. */
-  | { readonly kind: 'nothing'; readonly offset: number }
-  | { readonly kind: 'search'; readonly request: SearchRequest }
 
 export interface SearchCaps {
   readonly defaultLimit: number

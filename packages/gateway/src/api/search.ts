@@ -2,17 +2,16 @@
 
 import type { SearchAnswer, SearchAnswerHit } from '@rollcall/core'
 import { bodyText, isoTime, queryOf, type RouteDocs, unknownNames, warn } from '@rollcall/http'
+import type { CardResult, FoundHit, LinkedAnswer } from '@rollcall/module'
+import { type SearchInput, unansweredIn } from '@rollcall/module'
 import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
-import type { CardResult } from '../ports/cards.ts'
-import type { FoundHit, LinkedAnswer } from '../ports/links.ts'
 import { type Route, route } from '../route.ts'
 import { listedEntityJson, withFields } from '../views/entity-view.ts'
-import { foreignJson, unansweredIn } from '../views/foreign-view.ts'
+import { foreignJson } from '../views/foreign-view.ts'
 import { GroupedAnswerSchema, type SearchAnswerJson } from '../views/search-schemas.ts'
-import { findLocally } from './find.ts'
-import { type ParsedSearch, SEARCH_FIELDS, type SearchInput, searchIn } from './parse-search.ts'
+import { type ParsedSearch, SEARCH_FIELDS, searchIn } from './parse-search.ts'
 import { groupsOf, REPEATED } from './search-groups.ts'
 
 /** Maximum total length of the cards in one response, characters. */
@@ -74,15 +73,11 @@ const search = async (
   { input, hasCards, isFederated, groupsImplied, ignored, warnings }: ParsedSearch,
   reply: FastifyReply,
 ): Promise<Result<SearchAnswerJson>> => {
-  const { clock, hourly } = context
+  const { clock, finder } = context
   const { request } = reply
   warn(reply, warnings)
   const startedMs = clock.monotonicMs()
-  hourly.searches.add()
-  const caller = isFederated ? context.links.callerOf(request) : undefined
-  const found: Result<LinkedAnswer> = await (caller === undefined || caller.links.length === 0
-    ? findLocally(context, input)
-    : context.links.search(context, caller, input))
+  const found = await finder.search({ context, request }, input, isFederated)
   if (!found.ok) return found
   const latencyMs = clock.monotonicMs() - startedMs
   // Those who read the feed may not be allowed to use the links.

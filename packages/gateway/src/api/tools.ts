@@ -27,11 +27,9 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import type { LinkCaller } from '../ports/links.ts'
-import { type Route, route } from '../route.ts'
+import { type Call, type Route, route } from '../route.ts'
 import { omittedOf } from '../views/foreign-view.ts'
 import { diffTools, ToolChangeSchema } from '../views/tools-diff.ts'
-import { findAnywhere } from './find-anywhere.ts'
 
 /** Variants of a service, and instances of a variant, in an answer. */
 const SHOWN_MAX = 20
@@ -89,7 +87,7 @@ export const toolRoutes: readonly Route[] = [
       responses: { 200: ToolsSchema },
     },
     handler: async ({ context, request, params: { id }, query }) => {
-      const subject = await subjectOf(context, id, context.links.callerOf(request), query.registry)
+      const subject = await subjectOf({ context, request }, id, query.registry)
       if (!subject.ok) return subject
       const { name, versions, variants } = subject.value
       const shown = await open(context, subject.value, query.hash)
@@ -124,7 +122,7 @@ export const toolRoutes: readonly Route[] = [
       responses: { 200: DiffSchema },
     },
     handler: async ({ context, request, params: { id }, query }) => {
-      const subject = await subjectOf(context, id, context.links.callerOf(request), query.registry)
+      const subject = await subjectOf({ context, request }, id, query.registry)
       if (!subject.ok) return subject
       const to = await open(context, subject.value, query.to)
       if (!to.ok) return to
@@ -164,15 +162,14 @@ interface Subject {
 }
 
 const subjectOf = async (
-  context: GatewayContext,
+  call: Pick<Call, 'context' | 'request'>,
   id: EntityId,
-  asker: LinkCaller,
   link: string,
 ): Promise<Result<Subject>> => {
-  const { registry } = context
+  const { registry, finder } = call.context
   const serviceId = parseServiceId(id)
   if (serviceId === undefined) {
-    const found = await findAnywhere(context, asker, id, { registry: link })
+    const found = await finder.entity(call, id, { federated: true, registry: link })
     if (!found.ok) return found
     const { entity, origin } = found.value
     if (origin !== undefined && omittedOf(entity).some((name) => name === 'tools' || name === 'instructions'))
@@ -184,7 +181,7 @@ const subjectOf = async (
   const service = registry.catalog.get(serviceId)
   if (service === undefined) return fail('service_not_found', `the service ${id} does not exist`)
   const instances = registry.catalog.entities(serviceId)
-  const paid = payForList(context, asker.address, instances.length)
+  const paid = payForList(call.context, call.request.callerAddress, instances.length)
   if (!paid.ok) return paid
   // An instance without tools may not have read them yet.
   const equipped = instances.filter(({ record: { profile } }) => (profile.tools ?? profile.instructions) !== undefined)

@@ -3,6 +3,7 @@
  * paths `/swagger/` and `/swagger/doc.json`.
  */
 
+import type { DeclaredRoute } from '@rollcall/http'
 import { pathOfRoute, SECURITY_SCHEMES } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
 import Fastify from 'fastify'
@@ -14,7 +15,7 @@ import { assetRoute } from './asset.ts'
 import { describeRoute } from './describe-route.ts'
 
 /** The generator reads the routes of an application. It gets one of its own, because most nodes never need to load it. */
-const describeRoutes = async (routes: readonly Route[], context: GatewayContext): Promise<unknown> => {
+const describeRoutes = async (routes: readonly DeclaredRoute<never>[], context: GatewayContext): Promise<unknown> => {
   const app = Fastify()
   app.addSchema(EntitySchema)
   app.addSchema(ErrorSchema)
@@ -55,7 +56,7 @@ const describeRoutes = async (routes: readonly Route[], context: GatewayContext)
   return app.swagger()
 }
 
-export const openapiRoutes = (allRoutes: () => readonly Route[]): readonly Route[] => {
+export const openapiRoutes = (allRoutes: () => readonly DeclaredRoute<never>[]): readonly Route[] => {
   let document: Promise<unknown> | undefined
   return [
     ...(['GET /openapi.json', 'GET /swagger/doc.json'] as const).map((endpoint) =>

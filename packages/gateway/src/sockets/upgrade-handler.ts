@@ -8,6 +8,7 @@
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Principal } from '@rollcall/core'
+import type { RouteRules } from '@rollcall/http'
 import {
   addressOf,
   idOfPath,
@@ -44,7 +45,7 @@ interface UpgradeContext
   extends GatewayContext,
     Pick<Transport, 'order' | 'unread'>,
     Pick<SocketContext, 'table' | 'sweeper'> {
-  readonly routes: readonly Route[]
+  readonly routes: readonly RouteRules[]
   readonly feeds: EventFeeds
 }
 

@@ -1,8 +1,8 @@
 /** What answers say about links: which were asked, and where a foreign entity comes from. */
 import type { EntityView } from '@rollcall/core'
+import type { Origin } from '@rollcall/module'
 import { formatSignature, OPTIONAL_FIELDS, operationsOf } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
-import type { Origin } from '../ports/links.ts'
 
 const names = (description: string) => Type.Array(Type.String(), { description })
 
@@ -17,11 +17,6 @@ export const LinksReportSchema = Type.Object(
   },
   { description: 'Present with federated=true if the caller may use any link.' },
 )
-export type LinksReport = Static<typeof LinksReportSchema>
-
-/** Returns the links whose results may be missing. */
-export const unansweredIn = (report: LinksReport | undefined): string[] =>
-  report === undefined ? [] : [...report.late, ...report.failed.map(({ name }) => name)]
 
 export const ForeignSchema = Type.Object({
   registry: Type.Optional(

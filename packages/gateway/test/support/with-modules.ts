@@ -37,7 +37,12 @@ export const startWithModules = async ({ routes = [], ...given }, settings = {})
   await store.open()
   const atStop = stack.push.bind(stack)
   const plugged = await parts.create({ store, ...init, atStop })
-  const gateway = createGateway({ ...init, ...plugged, routes: [...plugged.routes, ...routes], tuning: pick(true) })
+  const gateway = createGateway({
+    ...init,
+    ...plugged,
+    modules: [...plugged.modules, { host: init, routes }],
+    tuning: pick(true),
+  })
   stack.push('API', () => gateway.stop())
   const { port } = await gateway.start({ host: '127.0.0.1', port: 0 })
   await parts.start(atStop, async () => undefined)

@@ -8,6 +8,7 @@ import {
   type EntityType,
   fail,
   foldHandle,
+  foldText,
   ok,
   parseEntityId,
   quoteText,
@@ -46,6 +47,11 @@ export const idOfPath = (text: string): Result<EntityId> => {
 export const ID_SEGMENT: Field<string> = field.segment({ description: 'Colons may be percent-encoded.' })
 
 export const HANDLE_SEGMENT: Field<string> = field.convert(field.segment(), (text) => ok(foldHandle(text)))
+
+export const nameInPath = inPath({
+  handle: HANDLE_SEGMENT,
+  name: field.convert(field.segment(), (text) => ok(foldText(text))),
+})
 
 export const entityInPath = inPath({ id: field.convert(ID_SEGMENT, idOfPath) })
 

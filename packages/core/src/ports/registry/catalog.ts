@@ -41,6 +41,12 @@ export interface Catalog {
   subscribe(listener: (id: EntityId) => void): () => void
 }
 
+/** The two parts of `TEAM/NAME`. */
+export interface FullName {
+  readonly handle: string
+  readonly name: string
+}
+
 export interface CatalogService {
   readonly id: ServiceId
   readonly name: string

@@ -1,16 +1,34 @@
-/** Runs a parsed search in this registry. */
+/** Finds entities in this registry. */
 import { type EntityView, isRouted, type SearchAnswer } from '@rollcall/core'
-import { readyOr503 } from '@rollcall/http'
+import { mapResult, readyOr503 } from '@rollcall/http'
+import type { Finder, SearchInput } from '@rollcall/module'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
-import type { GatewayContext } from '../context.ts'
-import { withDeadline } from '../deadline.ts'
-import { anyInstance } from './instances.ts'
-import type { SearchInput } from './parse-search.ts'
+import { anyInstance, noInstance } from '../api/instances.ts'
+import { holderOfName } from '../api/name-holder.ts'
+import type { LocalContext } from '../context.ts'
+import { withDeadline } from './deadline.ts'
+import { findRoutes } from './routes.ts'
 
-export const findLocally = (context: GatewayContext, input: SearchInput): Promise<Result<SearchAnswer>> =>
-  withDeadline(context.clock, context.settings.search.timeoutMs, find(context, input))
+export const localFinder = (context: LocalContext): Finder => ({
+  search(_, input) {
+    context.hourly.searches.add()
+    return withDeadline(context.clock, context.settings.search.timeoutMs, find(context, input))
+  },
+  routes: ({ request: { callerAddress } }, request, accepts) => findRoutes(context, callerAddress, request, accepts),
+  entity: async (_, id, where) =>
+    mapResult(await context.lookup.find(id, where?.consistency ?? 'local'), (entity) => ({ entity })),
+  named(name) {
+    const holder = holderOfName(name, context)
+    if (!holder.ok) return holder
+    const { entity, service } = holder.value
+    if (service === undefined) return ok(entity)
+    const instance = anyInstance(context, service)
+    return instance === undefined ? noInstance(service) : ok(instance)
+  },
+  hasLinks: () => false,
+})
 
-const find = async (context: GatewayContext, input: SearchInput): Promise<Result<SearchAnswer>> => {
+const find = async (context: LocalContext, input: SearchInput): Promise<Result<SearchAnswer>> => {
   if (input.kind === 'search') return context.registry.search.query(input.request)
   if (input.kind === 'name' && input.offset === 0) return findByName(context, input)
   if (input.kind === 'id' && input.offset === 0) return findById(context, input.id)
@@ -19,7 +37,7 @@ const find = async (context: GatewayContext, input: SearchInput): Promise<Result
 }
 
 const findByName = (
-  context: GatewayContext,
+  context: LocalContext,
   of: { readonly handle: string; readonly name: string },
 ): Result<SearchAnswer> => {
   const ready = readyOr503(context)
@@ -35,7 +53,7 @@ const findByName = (
 }
 
 const ofImplied = (
-  { registry: { catalog } }: GatewayContext,
+  { registry: { catalog } }: LocalContext,
   { handle, name }: { readonly handle: string; readonly name: string },
 ): EntityView | undefined =>
   catalog
@@ -43,21 +61,21 @@ const ofImplied = (
     .flatMap(({ id }) => catalog.entities(id))
     .find(isRouted)
 
-const only = (context: GatewayContext, entity: EntityView): SearchAnswer => ({
+const only = (context: LocalContext, entity: EntityView): SearchAnswer => ({
   ...nothing(context),
   hits: [{ entity, score: 1, breakdown: { text_relevance: 1 } }],
   totalFound: 1,
   asOfMs: entity.asOfMs,
 })
 
-const findById = async (context: GatewayContext, id: EntityId): Promise<Result<SearchAnswer>> => {
+const findById = async (context: LocalContext, id: EntityId): Promise<Result<SearchAnswer>> => {
   const found = await context.lookup.find(id, 'local')
   if (found.ok) return ok(only(context, found.value))
   const isUnknown = found.code === 'entity_not_found' || found.code === 'entity_deregistered'
   return isUnknown ? ok(nothing(context)) : found
 }
 
-const nothing = (context: GatewayContext): SearchAnswer => ({
+const nothing = (context: LocalContext): SearchAnswer => ({
   hits: [],
   totalFound: 0,
   nextCursor: undefined,

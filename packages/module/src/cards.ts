@@ -1,4 +1,4 @@
-/** What the API knows of the cards of agents. The module `cards` implements it. */
+/** What a node knows of the cards of agents. The module `cards` implements it. */
 
 import type { EntityView } from '@rollcall/core'
 import { A2A_CARD_PATH, declaredProtocols, type EntityId, type Result } from '@rollcall/protocol'

@@ -1,42 +1,33 @@
-import { type EntityView, impliedKeyOf, instanceKeyOf, type Registry, type SearchAnswerHit } from '@rollcall/core'
-import { type GatewayContext, withDeadline } from '@rollcall/gateway'
-import { type Field, field, nextIteration, payForList } from '@rollcall/http'
-import { ok, type Result, type SearchRequest } from '@rollcall/protocol'
-import { labelOfName } from './instances/labels.ts'
+import {
+  type EntityView,
+  impliedKeyOf,
+  instanceKeyOf,
+  plainName,
+  type Registry,
+  type SearchAnswerHit,
+} from '@rollcall/core'
+import { nextIteration, payForList } from '@rollcall/http'
+import type { FoundRoutes, RoutesRequest } from '@rollcall/module'
+import { ok, type Result } from '@rollcall/protocol'
+import type { LocalContext } from '../context.ts'
+import { withDeadline } from './deadline.ts'
 
 const PAGE = 100
 /** Hits read for one response. Bounds the work for filters that match little. */
 const READ_MAX = 1_000
 
-const CURSOR_CHARS_MAX = 2048
-
-/** The cursor of the previous page. Offsets would skip entities when others leave. */
-export const PAGE_CURSOR: Field<string> = field.text(CURSOR_CHARS_MAX)
-
 type Accepts = (entity: EntityView) => boolean
-
-export interface Found {
-  readonly hits: readonly SearchAnswerHit[]
-  /** Number of matches, including those that `accepts` rejects. */
-  readonly total: number
-  /** True if nothing fits the text well, whatever `accepts` says. */
-  readonly weak: boolean
-  /** True if the node has not yet indexed all tools. */
-  readonly partial: boolean
-  /** Cursor of the next page, or undefined at the end. */
-  readonly next: string | undefined
-}
 
 /**
  * Searches active entities until `limit` of them pass `accepts`. `caller` is the address that asks. A suspect is left out
  * if a healthy instance of its service passes.
  */
-export const find = async (
-  context: GatewayContext,
+export const findRoutes = async (
+  context: LocalContext,
   caller: string,
-  request: Pick<SearchRequest, 'text'> & Partial<SearchRequest> & { readonly limit: number },
+  request: RoutesRequest,
   accepts: Accepts = () => true,
-): Promise<Result<Found>> => {
+): Promise<Result<FoundRoutes>> => {
   const { clock, registry, settings, hourly } = context
   hourly.searches.add()
   const hits: SearchAnswerHit[] = []
@@ -117,4 +108,4 @@ class Spares {
   }
 }
 
-const keyOf = ({ record }: EntityView): string => record.service?.id ?? labelOfName(record.name)
+const keyOf = ({ record }: EntityView): string => record.service?.id ?? plainName(record.name)
