@@ -16,7 +16,7 @@ const QUICK = [
   'test/e2e/main-job.test.ts',
   'packages/calls/test/nodes/calls.test.ts',
   'packages/links/test/nodes/search.test.ts',
-  'packages/relay/test/nodes/calls.test.ts',
+  'packages/calls/test/nodes/relay/calls.test.ts',
 ]
 
 /** Beginnings of the other paths that are too slow for `npm test`. */

@@ -1,14 +1,15 @@
 /** The calls that entered at this node: their limits, their early end, and their lines in the log. */
 import { ANONYMOUS } from '@rollcall/core'
 import { rateLimited } from '@rollcall/http'
-import type { CallTunnels, ToolCall } from '@rollcall/module'
 import { CALL_LIMITS, cutText, type Failure, fail, type JsonObject, type Result } from '@rollcall/protocol'
 import { Dispatcher } from './dispatch.ts'
 import type { CallsHost } from './host.ts'
 import type { CallLog } from './log/call-log.ts'
 import { NAME_CHARS_MAX } from './log/line.ts'
 import { callerDenial } from './refusals.ts'
+import type { Relay } from './relay/relay.ts'
 import { type NamedTool, parseToolId } from './tool-id.ts'
+import type { ToolCall } from './tools.ts'
 
 const { argumentsBytesMax, durationMsMax } = CALL_LIMITS
 /** Of the arguments of all open calls. */
@@ -34,9 +35,9 @@ export class Calls {
   readonly #open = new Map<ToolCall, AbortController>()
   #heldBytes = 0
 
-  constructor(host: CallsHost, tunnels: CallTunnels, log: CallLog) {
+  constructor(host: CallsHost, relay: Relay, log: CallLog) {
     this.#host = host
-    this.#dispatcher = new Dispatcher(host, tunnels)
+    this.#dispatcher = new Dispatcher(host, relay)
     this.#log = log
   }
 

@@ -1,7 +1,6 @@
 /** Sends one call, at most once. It goes to another instance only if the last one provably did not run it (R10). */
 import type { Readable } from 'node:stream'
 import { type EntityView, healthIn, isRouted } from '@rollcall/core'
-import type { CallTunnels, ToolCall } from '@rollcall/module'
 import {
   callTunnelId,
   type DeveloperId,
@@ -16,8 +15,10 @@ import {
 } from '@rollcall/protocol'
 import type { CallsHost } from './host.ts'
 import { offline, teamsOf } from './refusals.ts'
+import type { Relay } from './relay/relay.ts'
 import { inOrderFor } from './route-call.ts'
 import { type NamedTool, type Provider, providersOf } from './tool-id.ts'
+import type { ToolCall } from './tools.ts'
 
 /** Time for a watcher that has just started, or lost its node, to open its tunnel. */
 const TUNNEL_WAIT_MS = 2_000
@@ -33,12 +34,12 @@ const tunnelOf = ({ id, record }: EntityView): EntityId =>
 
 export class Dispatcher {
   readonly #host: CallsHost
-  readonly #tunnels: CallTunnels
+  readonly #relay: Relay
   #heldChars = 0
 
-  constructor(host: CallsHost, tunnels: CallTunnels) {
+  constructor(host: CallsHost, relay: Relay) {
     this.#host = host
-    this.#tunnels = tunnels
+    this.#relay = relay
   }
 
   /** The reason of `call.signal` must be a failure. */
@@ -54,7 +55,7 @@ export class Dispatcher {
       const left = allowed.value.filter(
         ({ entity }) => isRouted(entity) && !tried.has(entity.id) && tried.size < TRIES_MAX,
       )
-      const next = left.find(({ entity }) => this.#tunnels.has(tunnelOf(entity)))
+      const next = left.find(({ entity }) => this.#relay.has(tunnelOf(entity)))
       if (next !== undefined) {
         tried.add(next.entity.id)
         const result = await this.#send(call, next)
@@ -83,7 +84,7 @@ export class Dispatcher {
       definition: meaningOfTool(tool),
       arguments: call.arguments,
     }
-    const answer = await this.#tunnels.send(tunnelOf(entity), request, call.signal)
+    const answer = await this.#relay.send(tunnelOf(entity), request, call.signal)
     const result = answer.ok ? await readCallAnswer(this.#textOf(answer.value), call.onProgress) : answer
     if (result.ok || !['validation_failed', 'agent_error'].includes(result.code)) return result
     return fail(result.code, result.message, { input_schema: tool.inputSchema ?? {} })

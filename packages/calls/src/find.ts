@@ -8,12 +8,12 @@ import {
   type ToolMatch,
   titleOf,
 } from '@rollcall/core'
-import type { FoundTool, FoundTools, ToolQuery } from '@rollcall/module'
 import { compareText, type EntityId, firstSentence, isReadOnly, ok, type Result } from '@rollcall/protocol'
 import { callDenial } from './refusals.ts'
 import { inOrderFor } from './route-call.ts'
 import { signatureOf } from './signature.ts'
 import { idOfTool, type NamedTool, toolsOf } from './tool-id.ts'
+import type { FoundTool, FoundTools, ToolQuery } from './tools.ts'
 
 const SUMMARY_CHARS_MAX = 100
 /** Scores within this factor count as equal: a word more in a description changes them as much. */

@@ -1,4 +1,14 @@
+import type { Principal } from '@rollcall/core'
 import type { Host } from '@rollcall/module'
+import type { RelayAddress } from '@rollcall/protocol'
+import type { CALL_SETTINGS } from '../../calls/src/settings.ts'
 import type { METRICS } from './metrics.ts'
 
-export type CallsHost = Host<readonly [], typeof METRICS>
+export type CallsHost = Host<typeof CALL_SETTINGS, typeof METRICS>
+
+export interface RelayInit extends CallsHost {
+  /** Undefined without `relay.listen`. The node then passes on only calls of tools. */
+  readonly address: RelayAddress | undefined
+  /** Returns true if the principal may learn which entities exist. */
+  readonly mayRead: (principal: Principal) => boolean
+}

@@ -1,4 +1,6 @@
-import type { Part, Tools } from '@rollcall/module'
+import { listenAt, publicUrl, ReadAccess, withPort } from '@rollcall/http'
+import type { Part } from '@rollcall/module'
+import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/protocol'
 import { callRoute } from './api/call.ts'
 import { logRoute } from './api/log.ts'
 import { toolRoutes } from './api/tools.ts'
@@ -7,13 +9,20 @@ import { describeTool } from './describe.ts'
 import { findTools } from './find.ts'
 import type { CallsHost } from './host.ts'
 import { CallLog } from './log/call-log.ts'
+import { mcpRoute } from './mcp/routes.ts'
 import { answerPeer, cancelAtPeers, findEverywhere } from './peers.ts'
+import { Relay } from './relay/relay.ts'
+import { relayRoutes } from './relay/routes.ts'
+import type { Tools } from './tools.ts'
 
 export const createPart = async (host: CallsHost): Promise<Part> => {
-  const { tunnels } = host.ports
-  if (tunnels === undefined) throw new Error('the module calls needs the module relay before it')
+  const { listen } = host.config.relay
+  const at = listen === '' ? undefined : await listenAt('relay.listen', listen, withPort)
+  const address = at && addressOf(host, at)
+  const access = new ReadAccess(host.config.access)
+  const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
   const log = await CallLog.open(host)
-  const calls = new Calls(host, tunnels, log)
+  const calls = new Calls(host, relay, log)
   const tools: Tools = {
     find: (query, caller) => findTools(host.registry, query, caller),
     describe: (id, caller) => describeTool(host.registry, id, caller),
@@ -21,9 +30,26 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     cancel: (tag, { subject }) => calls.cancel(tag, subject) || cancelAtPeers(host, tag, subject),
   }
   return {
-    routes: [...toolRoutes(tools), callRoute(tools), logRoute((filter) => findEverywhere(host, log, filter))],
-    ports: { tools },
+    routes: [
+      ...relayRoutes(relay, address),
+      ...toolRoutes(tools),
+      callRoute(tools),
+      logRoute((filter) => findEverywhere(host, log, filter)),
+      ...(host.config.http.mcp ? [mcpRoute(tools)] : []),
+    ],
+    ...(address && { ports: { relay: { address, requestCard: (...card) => relay.requestCard(address, ...card) } } }),
+    async start() {
+      if (at && address) await listenAt('relay.listen', listen, () => relay.listen(at, address))
+      await relay.start()
+    },
+    drain: () => relay.stop(),
     answer: (body) => answerPeer(body, log, calls),
     stop: () => log.stop(),
   }
+}
+
+const addressOf = ({ config: { relay, http }, info }: CallsHost, at: HostPort): RelayAddress => {
+  const host = isUnspecified(at.host) ? new URL(info.url).hostname.replace(/^\[|\]$/g, '') : at.host
+  const url = publicUrl(relay.publicUrl, { host, port: at.port }, http.tlsKeyFile === '' ? 'http' : 'https')
+  return { url, domain: relay.domain }
 }

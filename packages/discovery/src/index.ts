@@ -1,4 +1,4 @@
-/** Active entities in the formats of other tools: DNS, Consul, Traefik, Prometheus, ARD and MCP. */
+/** Active entities in the formats of other tools: DNS, Consul, Traefik, Prometheus, ARD and the MCP registry. */
 import { defineModule } from '@rollcall/module'
 import { METRICS } from './metrics.ts'
 import { DISCOVERY_SETTINGS, discoveryProblems } from './settings.ts'

@@ -9,7 +9,6 @@ import { type DnsServer, startDns } from './dns/server.ts'
 import { domainOf } from './host.ts'
 import { InstanceIndex } from './instances/instance-index.ts'
 import { mcpRegistryRoutes } from './mcp/registry.ts'
-import { mcpRoutes } from './mcp/routes.ts'
 import { LazyServerIndex } from './mcp/server-index.ts'
 import type { METRICS } from './metrics.ts'
 import { prometheusRoutes } from './prometheus.ts'
@@ -19,7 +18,7 @@ import { traefikRoutes } from './traefik.ts'
 export type DiscoveryHost = Host<typeof DISCOVERY_SETTINGS, typeof METRICS>
 
 export const createPart = (host: DiscoveryHost): Part => {
-  const { config, registry, clock, ports } = host
+  const { config, registry, clock } = host
   const instances = new InstanceIndex(registry, clock)
   const queries = new BlockingQueries(host)
   const servers = new LazyServerIndex(registry, config.node.registryHost)
@@ -29,7 +28,6 @@ export const createPart = (host: DiscoveryHost): Part => {
     ...inView('consul', [...consulRoutes(instances, queries), ...consulAgentRoutes]),
     ...inView('mcp_registry', mcpRegistryRoutes(servers)),
     ...inView('ard', ardRoutes),
-    ...(config.http.mcp ? inView('mcp', mcpRoutes(ports.tools)) : []),
   ]
   let dns: DnsServer | undefined
   return {

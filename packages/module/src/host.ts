@@ -6,7 +6,6 @@ import type { Authenticator, Login, NodeInfo, TlsSource } from '@rollcall/http'
 import type { EntityId, NodeId, RelayAddress, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { ConfigOf, NodeConfig, Setting } from '@rollcall/settings'
 import type { Cards } from './cards.ts'
-import type { CallTunnels, Tools } from './tools.ts'
 
 export interface Host<Settings extends readonly Setting[], Own extends MetricSpecs = Record<never, never>> {
   readonly config: NodeConfig & ConfigOf<Settings>
@@ -54,8 +53,6 @@ export interface Ports {
   readonly cards: Cards
   readonly login?: Login
   readonly relay?: RelayPort
-  readonly tunnels?: CallTunnels
-  readonly tools?: Tools
 }
 
 /** The address of the relay, and the way to the cards of exposed agents. */

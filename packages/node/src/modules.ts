@@ -4,7 +4,6 @@ import { cards } from '@rollcall/cards'
 import { discovery } from '@rollcall/discovery'
 import { links } from '@rollcall/links'
 import { login } from '@rollcall/login'
-import { relay } from '@rollcall/relay'
 
 /** In the order of their start. */
-export const MODULES = [alerts, login, links, cards, relay, calls, discovery] as const
+export const MODULES = [alerts, login, links, cards, calls, discovery] as const

@@ -1,10 +1,10 @@
 /** `POST /v1/calls`: calls a tool. */
 import { PassThrough } from 'node:stream'
 import { AnyObject, type Field, field, inBody, invalidField, jsonAnswer } from '@rollcall/http'
-import type { Tools } from '@rollcall/module'
 import { type Route, route } from '@rollcall/module'
 import { CALL_BROKE, CALL_LIMITS, formatCallLine, isJsonObject, type JsonObject, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import type { Tools } from '../tools.ts'
 import { TOOL_ID } from './tools.ts'
 
 const ARGUMENTS: Field<JsonObject> = {

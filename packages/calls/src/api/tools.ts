@@ -1,10 +1,11 @@
 /** The routes that find and describe single tools. */
 
 import { AnyObject, type Field, field, inQuery } from '@rollcall/http'
-import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type Route, route, type Tools } from '@rollcall/module'
+import { type Route, route } from '@rollcall/module'
 import { LIMITS } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { ID_CHARS_MAX } from '../tool-id.ts'
+import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type Tools } from '../tools.ts'
 
 export const TOOL_ID: Field<string> = field.text(ID_CHARS_MAX, {
   description: 'Such as payments/ledger:list_invoices.',

@@ -1,7 +1,7 @@
 /** Entities as entries of a catalog (ARD 0.91). */
 
 import type { EntityView } from '@rollcall/core'
-import { isoTime } from '@rollcall/http'
+import { isoTime, safeUrl } from '@rollcall/http'
 import { type Cards, type EntityProtocol, type HeldCards, protocolOf } from '@rollcall/module'
 import {
   type EntityId,
@@ -11,7 +11,7 @@ import {
   parseEntityId,
   parseJsonObject,
 } from '@rollcall/protocol'
-import { endpointOf, publicUrl } from '../instances/address.ts'
+import { endpointOf } from '../instances/address.ts'
 import { tagsOf } from '../instances/labels.ts'
 
 export interface Catalog {
@@ -71,8 +71,8 @@ const contentOf = ({ id, record }: EntityView, protocol: EntityProtocol, url: st
   const { name, summary, openapiUrl } = record.profile
   if (protocol === 'a2a') return { url: `${url}/v1/entities/${id}/card` }
   if (protocol === 'mcp') return { url: `${url}/v1/entities/${id}/server-card` }
-  if (protocol === 'api') return { url: publicUrl(openapiUrl ?? '') }
-  return { data: { name, description: summary, url: publicUrl(record.profile.url) } }
+  if (protocol === 'api') return { url: safeUrl(openapiUrl ?? '') }
+  return { data: { name, description: summary, url: safeUrl(record.profile.url) } }
 }
 
 /** Returns the skills that a capability summary names, as texts or as objects with a name. */

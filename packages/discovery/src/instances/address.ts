@@ -1,5 +1,4 @@
 import type { EntityView } from '@rollcall/core'
-import { safeUrl } from '@rollcall/http'
 import { type HttpUrl, parseHttpUrl, withoutCredentials } from '@rollcall/protocol'
 
 /** The URL parser takes 0.3 ms to reject such a host, and lists read the addresses of many entities. */
@@ -16,6 +15,3 @@ export const endpointOf = ({ record: { profile } }: EntityView): HttpUrl | undef
   const normalized = LONG_HOST.test(text) || !URL.canParse(text) ? url : parseHttpUrl(new URL(text).href, AS_REGISTERED)
   return normalized.ok ? normalized.value : undefined
 }
-
-/** Returns a registered URL as others may see it. */
-export const publicUrl = (text: string): string => safeUrl(withoutCredentials(text))

@@ -1,0 +1,103 @@
+/** Tools with which a language model finds and calls the tools of others. Their list is fixed, because clients keep it. */
+import type { CallToolResult, McpServer, ServerContext } from '@modelcontextprotocol/server'
+import { type CallProgress, fail, isJsonObject, type Json, LIMITS, parseJsonObject } from '@rollcall/protocol'
+import { z } from 'zod'
+import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type ToolCall, type Tools } from '../tools.ts'
+import { resultOf } from './result.ts'
+
+export type ToolCaller = Pick<ToolCall, 'caller' | 'address' | 'signal' | 'tag'>
+
+const FindInput = z.object({
+  query: z
+    .string()
+    .max(LIMITS.queryCharsMax)
+    .describe('One step of the task, in plain words. Empty lists the tools.')
+    .default(''),
+  limit: z.number().int().min(1).max(FOUND_TOOLS_MAX).default(FOUND_TOOLS_DEFAULT),
+  service: z.string().max(1_500).optional().describe('Returns only tools of this service, such as payments/ledger.'),
+})
+const Id = z.string().max(1_500).describe('An id from find_tools, such as payments/ledger:list_invoices.')
+const DescribeInput = z.object({ id: Id })
+/** Strict, because arguments that a model puts beside the id would otherwise be dropped in silence. */
+const CallInput = z.strictObject({
+  id: Id,
+  arguments: z
+    .unknown()
+    .optional()
+    .meta({ type: 'object', additionalProperties: true, description: 'The arguments of the tool, by name.' }),
+})
+
+export const addCallTools = (server: McpServer, tools: Tools, asker: ToolCaller): void => {
+  const calling =
+    (onlyReads: boolean) =>
+    async ({ id, arguments: given }: z.infer<typeof CallInput>, context: ServerContext): Promise<CallToolResult> => {
+      // Some models write the object as a text.
+      const values = typeof given === 'string' ? parseJsonObject(given) : ((given ?? {}) as Json)
+      if (!isJsonObject(values)) return resultOf(fail('validation_failed', 'invalid arguments: expected an object'))
+      const result = await tools.call({ ...asker, id, arguments: values, onlyReads, onProgress: progressTo(context) })
+      return result.ok ? (result.value as CallToolResult) : resultOf(result)
+    }
+  server.registerTool(
+    'find_tools',
+    {
+      title: 'Find tools',
+      description:
+        'Finds tools for a task among all servers that run now, best first. Pass the id of a callable one to call_tool or read_tool. describe_tool has the arguments that a signature omits (…). weak: true means that no tool fits well.',
+      inputSchema: FindInput,
+      annotations: { readOnlyHint: true },
+    },
+    (query) => {
+      // Structured content would put the answer into the context of a model twice.
+      const { structuredContent: _, ...result } = resultOf(tools.find(query, asker.caller))
+      return result
+    },
+  )
+  server.registerTool(
+    'describe_tool',
+    {
+      title: 'Describe a tool',
+      description:
+        'Returns the whole definition of a tool, with the schema of its arguments. For one that is not callable, also the reason and the address of its server.',
+      inputSchema: DescribeInput,
+      annotations: { readOnlyHint: true },
+    },
+    ({ id }) => resultOf(tools.describe(id, asker.caller)),
+  )
+  server.registerTool(
+    'read_tool',
+    {
+      title: 'Call a read-only tool',
+      description: 'Like call_tool, but only for tools with read_only: true. Prefer it for those.',
+      inputSchema: CallInput,
+      annotations: { readOnlyHint: true },
+    },
+    calling(true),
+  )
+  server.registerTool(
+    'call_tool',
+    {
+      title: 'Call a tool',
+      description:
+        'Calls a callable tool once and returns its own result. Wrong arguments return its schema. If an error says that the call may have run, check that before you repeat it.',
+      inputSchema: CallInput,
+      annotations: { readOnlyHint: false, destructiveHint: true },
+    },
+    calling(false),
+  )
+}
+
+/** The library buffers what a client does not read. */
+const NOTICES_MAX = 10_000
+
+const progressTo = ({ mcpReq }: ServerContext): ToolCall['onProgress'] => {
+  const progressToken = mcpReq._meta?.progressToken
+  if (progressToken === undefined) return undefined
+  let notices = 0
+  return (progress: CallProgress) => {
+    if (notices++ >= NOTICES_MAX) return
+    // It fails only if the client has left, which also cancels the call.
+    void Promise.allSettled([
+      mcpReq.notify({ method: 'notifications/progress', params: { ...progress, progressToken } }),
+    ])
+  }
+}

@@ -1,0 +1,109 @@
+/** `POST /mcp`: tools with which language models find agents and call tools (Model Context Protocol over HTTP). */
+
+import { randomUUID } from 'node:crypto'
+import { Readable } from 'node:stream'
+import { ANONYMOUS, allows } from '@rollcall/core'
+import { bodyText, type Input, scopeDenial } from '@rollcall/http'
+import { type Call, type Route, route } from '@rollcall/module'
+import { fail, isJsonObject, type Json, type JsonObject, ok, parseCallJson, type Result } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import type { Tools } from '../tools.ts'
+import type { ServeMcp } from './server.ts'
+
+type McpCall = Call<undefined, undefined, string>
+
+const SESSION = 'mcp-session-id'
+const TAG_CHARS_MAX = 500
+
+/** The library needs an absolute URL and does not use its host. */
+const ENDPOINT = 'http://localhost/mcp'
+
+const message = Type.Object({}, { additionalProperties: true, description: 'A JSON-RPC message.' })
+const JsonRpcError = Type.Object({
+  jsonrpc: Type.String(),
+  error: Type.Object({ code: Type.Integer(), message: Type.String() }),
+})
+const oneMessage: Input<string> = {
+  schema: () => message,
+  read: (request) => {
+    const body = bodyText(request)
+    // The library never completes some batches. Current clients do not send them.
+    return body.trimStart().startsWith('[')
+      ? fail('malformed', 'invalid body: expected one JSON-RPC message')
+      : ok(body)
+  },
+}
+
+export const mcpRoute = (tools: Tools): Route => {
+  let serve: ServeMcp | undefined
+  return route({
+    id: 'answerMcp',
+    endpoint: 'POST /mcp',
+    access: 'everyone',
+    view: 'mcp',
+    isForeign: true,
+    cost: 'read',
+    served: 'forwarded',
+    needsReady: true,
+    checksOrigin: true,
+    isCall: (body) => isCall(parseCallJson(body)),
+    body: oneMessage,
+    docs: {
+      summary: 'Find agents, and find and call tools, with the Model Context Protocol',
+      description:
+        'Tools: find_tools, describe_tool, read_tool, call_tool, search_agents and get_agent. Without sessions, so any node can answer any request.',
+      tag: 'search',
+      responses: { 200: message },
+      error: JsonRpcError,
+    },
+    handler: async (call) => {
+      // Most nodes never get such a request, and the library needs several MB.
+      serve ??= (await import('./server.ts')).createMcp(call.context, tools)
+      return answer(call, serve, tools)
+    },
+  })
+}
+
+const isCall = (message: JsonObject | undefined): boolean =>
+  message?.method === 'tools/call' &&
+  isJsonObject(message.params) &&
+  (message.params.name === 'call_tool' || message.params.name === 'read_tool')
+
+const answer = async (call: McpCall, serve: ServeMcp, tools: Tools): Promise<Result<unknown>> => {
+  const { context, request, reply, body } = call
+  const { principal: caller, callerAddress: address } = request
+  const message = parseCallJson(body)
+  // Only this status makes a client log in, or renew its token.
+  if (isCall(message) && caller.id === ANONYMOUS.id && context.login !== undefined)
+    return scopeDenial(caller, 'call', 'every call of a tool needs one')
+  const tag = message && allows(caller, 'call') ? followCancellation(call, message, tools) : undefined
+  const leaving = new AbortController()
+  reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
+  const headers = new Headers({ 'content-type': 'application/json' })
+  for (const [name, value] of Object.entries(request.headers))
+    if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
+  const asker = { context, request, caller, address, tag, signal: leaving.signal }
+  const response = await serve(new Request(ENDPOINT, { method: 'POST', headers }), message, asker)
+  const type = response.headers.get('content-type')
+  if (type !== null) reply.type(type)
+  reply.code(response.status)
+  if (!isCall(message) || response.body === null || !type?.startsWith('text/event-stream'))
+    return ok(await response.text())
+  reply.header('x-accel-buffering', 'no')
+  return ok(Readable.from(response.body, { objectMode: false }))
+}
+
+/**
+ * Before revision 2026-07-28, a client cancels with a request of its own, which has only the number of the call. The id of a
+ * session tells two clients with one token apart. No node stores it. Returns the tag for this request.
+ */
+const followCancellation = ({ request, reply }: McpCall, message: JsonObject, tools: Tools): string | undefined => {
+  const { method, params, id } = message
+  if (method === 'initialize') reply.header(SESSION, randomUUID())
+  const session = request.headers[SESSION]
+  if (session === undefined) return undefined
+  const tagOf = (number: Json | undefined): string => JSON.stringify([session, number]).slice(0, TAG_CHARS_MAX)
+  if (method === 'notifications/cancelled' && isJsonObject(params))
+    tools.cancel(tagOf(params.requestId), request.principal)
+  return tagOf(id)
+}

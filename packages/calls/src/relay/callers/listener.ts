@@ -1,0 +1,91 @@
+/** The HTTP server of the relay. */
+import { createServer, IncomingMessage, type RequestListener, type Server, ServerResponse } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
+import type { Socket } from 'node:net'
+import { AddressCounts, requestIdOf, writeFailure } from '@rollcall/http'
+import { fail, parseIp } from '@rollcall/protocol'
+import { HEADER, ignoreError } from '@rollcall/tunnel'
+import type { RelayInit } from '../../host.ts'
+import { Exchange } from './exchange.ts'
+
+const HEADERS_MS = 10_000
+/** Longer than load balancers keep idle connections, so that they never send a request on one that is closing. */
+const KEEP_ALIVE_MS = 72_000
+/** Connections per open call. The others are idle, or still send their headers. */
+const CONNECTIONS_PER_CALL = 4
+
+/** Some clients offer an upgrade to HTTP/2 with every request. Node.js would treat those like WebSockets, without a body. */
+class CallerMessage extends IncomingMessage {
+  declare offersUpgrade: boolean
+
+  get upgrade(): boolean {
+    return this.offersUpgrade && this.method === 'GET' && this.headers.upgrade?.toLowerCase() === 'websocket'
+  }
+
+  set upgrade(value: boolean) {
+    this.offersUpgrade = value
+  }
+}
+
+export const createListener = (init: RelayInit, onExchange: (exchange: Exchange) => void): Server => {
+  const { random, clock, config, tls } = init
+  const options = {
+    IncomingMessage: CallerMessage,
+    // Uploads may take long. The idle time of calls bounds them.
+    requestTimeout: 0,
+    headersTimeout: HEADERS_MS,
+    connectionsCheckingInterval: 1_000,
+    keepAliveTimeout: KEEP_ALIVE_MS,
+  }
+  const onRequest: RequestListener = (request, response) =>
+    onExchange(new Exchange(request, response, { requestId: requestIdOf(request, random), isUpgrade: false }))
+  const server: Server =
+    tls?.credentials === undefined
+      ? createServer(options, onRequest)
+      : createTlsServer({ ...options, ...tls.credentials, handshakeTimeout: HEADERS_MS }, onRequest)
+  server.maxConnections = CONNECTIONS_PER_CALL * config.relay.openCalls
+  if (!config.http.trustProxy) limitPerAddress(server, server.maxConnections / 2)
+  server.on('checkContinue', (request, response) =>
+    onExchange(
+      new Exchange(request, response, {
+        requestId: requestIdOf(request, random),
+        isUpgrade: false,
+        expectsContinue: true,
+      }),
+    ),
+  )
+  server.on('upgrade', (request, socket: Socket, head) => {
+    socket.on('error', ignoreError)
+    // An earlier answer on this connection is still running.
+    if (Reflect.get(socket, '_httpMessage')) return void socket.destroy()
+    socket.unshift(head)
+    const response = new ServerResponse(request)
+    response.shouldKeepAlive = false
+    response.assignSocket(socket)
+    response.once('finish', () => socket.destroySoon())
+    socket.on('drain', () => response.emit('drain'))
+    onExchange(new Exchange(request, response, { requestId: requestIdOf(request, random), isUpgrade: true }))
+  })
+  server.on('clientError', (error: Error & { code?: string; reason?: string }, socket) => {
+    const running: ServerResponse | undefined = Reflect.get(socket, '_httpMessage')
+    if (!socket.writable || running?.headersSent || error.code === 'ECONNRESET') return void socket.destroy()
+    const failure =
+      error.code === 'ERR_HTTP_REQUEST_TIMEOUT'
+        ? fail('timeout', `the headers did not arrive within ${HEADERS_MS / 1000} s`)
+        : fail('malformed', `invalid HTTP request: ${error.reason ?? error.code}`)
+    const answer = { requestId: 'none', nowMs: clock.wallMs(), headers: { [HEADER.error]: failure.code } }
+    writeFailure(socket, failure, answer)
+  })
+  return server
+}
+
+/** Keeps one address from taking all connections with idle ones. */
+const limitPerAddress = (server: Server, max: number): void => {
+  const counts = new AddressCounts()
+  server.on('connection', (socket: Socket) => {
+    const address = parseIp(socket.remoteAddress ?? '')?.address ?? ''
+    if (counts.of(address) >= max) return void socket.destroy()
+    counts.add(address, 1)
+    socket.once('close', () => counts.add(address, -1))
+  })
+}
