@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { readRepo, repoRoot } from '../scripts/repo.ts'
 import { checkPackage, checkTable, type Package, readPackage, readTable } from './tidy/architecture.ts'
+import { describeFindings } from './tidy/finding.ts'
 import { checkLockfile } from './tidy/lockfile.ts'
+import { checkModules } from './tidy/modules.ts'
 
 const files = readRepo((path) => /^packages\/[^/]+\/|^[^/]+$/.test(path) && /\.(?:ts|tsx|js|mjs|json|md)$/.test(path))
 const textOf = (path: string): string => files.find((file) => file.path === path)?.text ?? ''
@@ -22,6 +24,36 @@ test('every package imports what it declares, declares what it imports, and buil
   const { devDependencies }: { devDependencies: object } = JSON.parse(textOf('package.json'))
   const faults = packages.flatMap((one) => checkPackage(one, Object.keys(devDependencies)))
   assert.equal(faults.join('\n'), '')
+})
+
+test('no module imports the gateway, or reads the raw status or suspect of an entity', () => {
+  assert.equal(describeFindings(checkModules(files)), '')
+})
+
+test('the check of modules fires on each way to do so, in every module', () => {
+  const faultsOf = (module, text) =>
+    checkModules([
+      ...files.filter(({ path }) => path.endsWith('/src/index.ts')),
+      { path: `packages/${module}/src/a.ts`, text },
+    ]).length
+  for (const module of ['alerts', 'calls', 'cards', 'discovery', 'links', 'login'])
+    assert.equal(faultsOf(module, "import type { Route } from '@rollcall/gateway'"), 1, module)
+  for (const bad of [
+    "await import('../../gateway/src/index.ts')",
+    "entity.status === 'active'",
+    'hits[0]?.entity?.suspect',
+    "view['status']",
+    'const { id, status } = entity',
+    'const { suspect: isDoubted, record: { profile } } = entity',
+    'all.filter(({ status }) => status)',
+    'all.map(({ entity: { suspect }, score }, at) => suspect)',
+    'for (const { status } of entities) count(status)',
+    'const isUp = ({ status }: EntityView): boolean => true',
+  ])
+    assert.equal(faultsOf('discovery', bad), 1, bad)
+  for (const good of ['response.status', 'const { status } = answer', "search({ status: 'any' })", '// entity.status'])
+    assert.equal(faultsOf('discovery', good), 0, good)
+  assert.equal(faultsOf('gateway', 'entity.status'), 0)
 })
 
 test('the build at the root knows every package', () => {

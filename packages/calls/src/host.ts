@@ -1,8 +1,8 @@
 import type { Principal } from '@rollcall/core'
 import type { Host } from '@rollcall/module'
 import type { RelayAddress } from '@rollcall/protocol'
-import type { CALL_SETTINGS } from '../../calls/src/settings.ts'
 import type { METRICS } from './metrics.ts'
+import type { CALL_SETTINGS } from './settings.ts'
 
 export type CallsHost = Host<typeof CALL_SETTINGS, typeof METRICS>
 

@@ -1,15 +1,14 @@
 /** Chooses the instances to which a call may go, and their order (R10). */
+
 import { createHash } from 'node:crypto'
-import { type EntityView, isRouted, type Principal, type Registry, titleOf } from '@rollcall/core'
+import { type EntityView, isRouted, type Principal, type Registry, routeRankOf, titleOf } from '@rollcall/core'
 import { compareText, fail, ok, type Result } from '@rollcall/protocol'
 import { callDenial } from './refusals.ts'
 import type { NamedTool, Provider } from './tool-id.ts'
 
 /** Rendezvous hashing: every node sends a caller to the same instance, and only the callers of a lost one move. */
 const rankOf = ({ subject }: Principal, entity: EntityView): string =>
-  isRouted(entity)
-    ? `${Number(entity.suspect === true)}${createHash('sha256').update(`${entity.id} ${subject}`).digest('hex')}`
-    : '2'
+  routeRankOf(entity) + (isRouted(entity) ? createHash('sha256').update(`${entity.id} ${subject}`).digest('hex') : '')
 
 /** Returns the providers that allow the caller: healthy ones, then suspects, then those that get no calls. */
 export const inOrderFor = (

@@ -1,5 +1,5 @@
 /** The id of a tool, `TEAM/SERVICE:TOOL`, and the instances that have that tool. */
-import { type CatalogService, type EntityView, healthIn, type Registry, titleOf } from '@rollcall/core'
+import { type CatalogService, type EntityView, healthIn, isRouted, type Registry, titleOf } from '@rollcall/core'
 import { fail, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { offline } from './refusals.ts'
@@ -65,7 +65,7 @@ export const providersOf = (
   { service, name }: NamedTool,
 ): Result<readonly [Provider, ...Provider[]]> => {
   const all = catalog.entities(service.id).toSorted((one, other) => (other.lastBeatMs ?? 0) - (one.lastBeatMs ?? 0))
-  const active = all.filter(({ status }) => status === 'active')
+  const active = all.filter(isRouted)
   const entities = active.length > 0 ? active : all
   const [first, ...others] = entities.flatMap((entity) => {
     const tool = toolsOf(entity).get(name)

@@ -8,7 +8,9 @@
  * are limited in total, per agent host and per caller, so that unresponsive agents delay only the requests for their
  * own cards.
  */
+
 import type { EntityView } from '@rollcall/core'
+import { isRouted } from '@rollcall/core'
 import { limitKeyOf } from '@rollcall/http'
 import type { CardResult, Cards } from '@rollcall/module'
 import { isPublicAddress, type Resolve } from '@rollcall/outbound'
@@ -92,7 +94,7 @@ export class CardFetcher implements Cards {
       if (cached !== undefined) found.set(entity.id, { ...this.#toResult(cached), isStale: !isFresh })
       if (isFresh) continue
       // Inactive agents rarely respond, and the caller would wait for the timeout.
-      if (entity.status !== 'active') continue
+      if (!isRouted(entity)) continue
       const fetch = this.get(entity, caller).then((card) => {
         if (card.ok) found.set(entity.id, card.value)
       })

@@ -5,7 +5,7 @@
  */
 
 import { Readable } from 'node:stream'
-import { type EntityView, mergeObserved } from '@rollcall/core'
+import { type EntityView, isFallback, onePerInstance } from '@rollcall/core'
 import {
   countOf,
   filtersInQuery,
@@ -58,15 +58,15 @@ export const prometheusRoutes: readonly Route[] = [
 
 type Pages = AsyncIterable<readonly EntityView[]>
 
-/** Yields the observed entities last, because the watchers of one endpoint are on different pages. */
+/** Yields the entities of several watchers last, because those of one instance are on different pages. */
 async function* selected(pages: Pages, selector: Selector): Pages {
   const observed: EntityView[] = []
   for await (const page of pages) {
     const found = page.filter(({ record }) => isSelected(record.profile, selector))
-    observed.push(...found.filter(({ record }) => record.profile.observedBy !== undefined))
-    yield found.filter(({ record }) => record.profile.observedBy === undefined)
+    observed.push(...found.filter(({ coObservers }) => coObservers !== undefined))
+    yield found.filter(({ coObservers }) => coObservers === undefined)
   }
-  yield* pagesOf(mergeObserved(observed))
+  yield* pagesOf(onePerInstance(observed))
 }
 
 /** Returns the target for an entity, or undefined if it has no HTTP address. */
@@ -89,7 +89,7 @@ const targetOf = (entity: EntityView, cards: HeldCards) => {
       __meta_rollcall_tags: profile.tags.length === 0 ? '' : `,${profile.tags.join(',')},`,
       // Prometheus treats a missing label as empty.
       ...withoutEmpty({
-        __meta_rollcall_suspect: entity.suspect ? 'true' : '',
+        __meta_rollcall_suspect: isFallback(entity) ? 'true' : '',
         __meta_rollcall_version: profile.version,
         __meta_rollcall_service: entity.record.service?.name,
         __meta_rollcall_developer_handle: entity.developerHandle,

@@ -82,6 +82,7 @@ test('two watchers give an endpoint one share, which stays if one of them is los
   const { add, registry, json, reached, resolver } = await startViews(t)
   const seen = { name: 'one', url: 'http://127.0.0.1:7/', tags: ['mcp'] }
   const [first, second] = [add(1, { ...seen, observedBy: 'a' }), add(2, { ...seen, observedBy: 'b' })]
+  for (const id of [first, second]) change(registry, id, { coObservers: () => [first, second] })
   add(3, { name: 'one' })
   const views = async () => ({
     routes: await reached('one'),

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib'
 import { isWellFormedJson, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { type Route, route } from '../src/index.ts'
+import { type Route, route } from '../src/route.ts'
 import { startAgent } from './support/agent.ts'
 import { addEntity, postJson, registration, startGateway } from './support/harness.ts'
 

@@ -1,7 +1,7 @@
 /** Answers the search of a linked registry from this registry alone, so that links are not followed further (X3). */
 
 import type { SearchAnswer, SearchAnswerHit } from '@rollcall/core'
-import { nextIteration, payForList, withoutEmpty } from '@rollcall/http'
+import { nextIteration, payForList, statusJson, withoutEmpty } from '@rollcall/http'
 import type { Call, SearchInput } from '@rollcall/module'
 import { ok, type ProfileField, parseEntityId, type Result, type SearchRequest } from '@rollcall/protocol'
 import { ANSWER_BYTES_MAX, type AnswerJson, type HitJson, MATCHED_MAX, type Question } from './wire.ts'
@@ -76,8 +76,8 @@ const hitJson = ({ entity, evidence, matched, matchedTools }: SearchAnswerHit): 
   record: Buffer.from(entity.record.bytes).toString('base64'),
   registered_at_ms: entity.record.registeredAtMs,
   has_developer: entity.record.developerId !== undefined,
-  status: entity.status,
-  suspect: entity.suspect === true,
+  suspect: false,
+  ...statusJson(entity),
   as_of_ms: Math.round(entity.asOfMs),
   matched: (matched?.() ?? []).slice(0, MATCHED_MAX),
   matched_tools: (matchedTools?.() ?? []).map(({ name }) => name),

@@ -1,6 +1,7 @@
 /** Searches this registry and its links, and merges what can be verified (X5, X6). */
 
 import type { SearchAnswerHit } from '@rollcall/core'
+import { isFallback, isRouted } from '@rollcall/core'
 import { nextIteration } from '@rollcall/http'
 import type { Finder, FoundHit, LinkedAnswer, SearchInput } from '@rollcall/module'
 import { compareForms, type EntityId, fail, ok, type Result } from '@rollcall/protocol'
@@ -79,10 +80,17 @@ const fromStart = (input: SearchInput, limit: number): SearchInput => {
 }
 
 const ranked = (found: SearchAnswerHit): Hit => {
-  const { id, record, suspect } = found.entity
+  const { id, record } = found.entity
   const { registeredAtMs, developerId } = record
   const { evidence } = found
-  return { id, evidence, registeredAtMs, hasDeveloper: developerId !== undefined, isSuspect: suspect === true, found }
+  return {
+    id,
+    evidence,
+    registeredAtMs,
+    hasDeveloper: developerId !== undefined,
+    isSuspect: isFallback(found.entity),
+    found,
+  }
 }
 
 /**
@@ -140,7 +148,7 @@ export const bestCopies = (copies: readonly Hit[]): FoundHit[] =>
         Number(a.origin !== undefined) - Number(b.origin !== undefined) ||
         compareForms(b.entity.record.form, a.entity.record.form) ||
         b.entity.record.updatedAtMs - a.entity.record.updatedAtMs ||
-        Number(b.entity.status === 'active') - Number(a.entity.status === 'active'),
+        Number(isRouted(b.entity)) - Number(isRouted(a.entity)),
     )
 
 const shown = (copies: readonly Hit[], score: number): FoundHit[] => {

@@ -111,7 +111,7 @@ test('N1, M1: after both sides of a partition claim one handle and one name, all
     for (const node of cluster.nodes) {
       const loser = value(await node.registry.developers.get(second.id))
       assert.deepEqual([loser.handle, loser.handleConflict], [undefined, { handle: 'same', holder: first.id }])
-      assert.equal(node.registry.names.resolve({ handle: 'owner', name: 'stocks' })?.id, early.id)
+      assert.equal(node.registry.catalog.resolve({ handle: 'owner', name: 'stocks' }).bound?.id, early.id)
       assert.equal((await node.view(early))?.fqan, 'rollcall/owner/stocks')
       const view = await node.view(late)
       assert.equal(view?.fqan, undefined)
@@ -354,7 +354,7 @@ test('N3c: a name is bound by the registration or by the developer, with a versi
     await cluster.pass(1_000)
     for (const node of cluster.nodes) {
       // After the first entity releases the name, it passes to the second, which requested it at registration.
-      assert.equal(node.registry.names.resolve({ handle: 'alice', name: 'stocks' })?.id, second.id)
+      assert.equal(node.registry.catalog.resolve({ handle: 'alice', name: 'stocks' }).bound?.id, second.id)
       assert.equal((await node.view(first))?.fqan, undefined)
     }
   })

@@ -37,7 +37,7 @@ const on = (cluster: TestCluster, node: TestNode) => {
   }
 }
 
-const instancesOn = (node: TestNode): string[] => node.registry.services.instances(checkout.id).map(({ id }) => id)
+const instancesOn = (node: TestNode): string[] => node.registry.catalog.entities(checkout.id).map(({ id }) => id)
 const idsOf = (...agents: readonly Agent[]): string[] => agents.map(({ id }) => id).sort()
 const digests = ({ nodes }: TestCluster): number =>
   new Set(nodes.map((node) => node.registry.cluster.self().digest)).size
@@ -109,7 +109,7 @@ test('O3: instances of a rotated key stay for the overlap, and no member brings 
     assert.equal(await a.remove(checkout.removal(node.nowMs())), 'ok')
     await cluster.pass(500)
     for (const one of cluster.nodes)
-      assert.deepEqual([instancesOn(one), one.registry.services.get(checkout.id)], [[], undefined])
+      assert.deepEqual([instancesOn(one), one.registry.catalog.get(checkout.id)], [[], undefined])
     assert.equal(await a.apply(checkout.creation(node.nowMs(), first)), 'ok')
     assert.equal(digests(cluster), 1)
   })
@@ -233,7 +233,7 @@ test('O1: a restarted node and an empty one have the service and all its instanc
       if (isWiped) other.store = new MemoryStore()
       await cluster.until(other.start())
       for (let i = 0; i < 2_000 && !other.isReady; i++) await cluster.pass(5)
-      const active = other.registry.services.instances(checkout.id).filter(({ status }) => status === 'active')
+      const active = other.registry.catalog.entities(checkout.id).filter(({ status }) => status === 'active')
       assert.deepEqual([other.isReady, active.length, digests(cluster)], [true, agents.length, 1])
     }
   })
@@ -246,20 +246,23 @@ test('O5, O6: the earliest claim holds the bare name, and the entities of a deve
     const [own, stranger] = [new Agent(1), new Agent(2)]
     const theirs = new Service(rivals, 'checkout')
     const holders = (handle?: string) =>
-      cluster.nodes.map((one) => one.registry.services.find({ handle, name: 'Checkout' })?.id)
+      cluster.nodes.map(
+        (one) =>
+          one.registry.catalog.resolve(handle ? { handle, name: 'Checkout' } : 'Checkout').services[0]?.declared?.id,
+      )
     await a.handle(shop, 'shop')
     await a.register(own, { name: 'Checkout', ...shop.proofOf(own) })
     assert.equal(await a.bind(shop, own, 'checkout'), 'ok')
     await a.register(stranger, { name: 'checkout' })
     await a.apply(theirs.creation(node.nowMs(), second))
     assert.deepEqual(holders(), [undefined, undefined])
-    assert.equal(node.registry.services.get(theirs.id)?.rival?.id, own.id)
+    assert.equal(node.registry.catalog.get(theirs.id)?.declared.rival?.id, own.id)
 
     await a.apply(checkout.creation(node.nowMs(), first))
     assert.deepEqual([...holders(), ...holders('shop')], Array(4).fill(checkout.id))
-    assert.equal(node.registry.names.resolve({ handle: 'shop', name: 'checkout' }), undefined)
+    assert.equal(node.registry.catalog.resolve({ handle: 'shop', name: 'checkout' }).bound, undefined)
     assert.equal(await a.bind(shop, own, 'checkout'), 'conflict_duplicate_name')
-    const view = node.registry.services.get(checkout.id)
+    const view = node.registry.catalog.get(checkout.id)?.declared
     assert.deepEqual([view?.holdsName, view?.rival?.id, view?.fqan], [true, stranger.id, 'rollcall/shop/checkout'])
 
     await node.deregister(own)

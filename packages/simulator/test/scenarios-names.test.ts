@@ -88,7 +88,7 @@ test('N3: a name bound on both sides of a partition belongs to one entity, and a
   await scene.pass(MINUTE)
   const named = () =>
     scene.world.nodes.map(
-      ({ runtime }) => runtime?.registry.names.resolve({ handle: 'globex', name: 'helper' })?.record.id,
+      ({ runtime }) => runtime?.registry.catalog.resolve({ handle: 'globex', name: 'helper' }).bound?.record.id,
     )
   assert.deepEqual(named(), [one.id, one.id])
   assert.equal(await one.deregister(1), 'ok')

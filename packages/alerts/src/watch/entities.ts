@@ -1,9 +1,10 @@
 /** Decides when an entity is down, and when it is up again (W1, W2). */
+
 import type { EntityId } from '@rollcall/protocol'
 import { isOpen } from '../event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Condition, Failing } from './conditions.ts'
-import { closing, describeEntity, type Finding, recoveryMs, type Scene, type Verdict } from './finding.ts'
+import { closing, describeEntity, type Finding, instancesIn, recoveryMs, type Scene, type Verdict } from './finding.ts'
 
 /** Time from the loss of a connection to its report (U2). */
 const REPORT_MS = 2_000
@@ -94,8 +95,11 @@ const holdMs = (scene: Scene, failing: Failing, latest: AlertEvent | undefined):
   return failing.reason === 'check_failed' ? CAUSE_MS : 0
 }
 
-const replacesFailed = ({ vitals, ledger }: Scene, { record }: Failing): boolean => {
-  for (const other of record.service === undefined ? [] : vitals.instances(record.service.id)) {
+const replacesFailed = (scene: Scene, { record }: Failing): boolean => {
+  const { ledger } = scene
+  for (const other of record.service === undefined
+    ? []
+    : instancesIn(scene, record.service.id).flatMap(({ entityIds }) => entityIds)) {
     const event = ledger.latest(other)
     if (isOpen(event) && (event?.sinceMs ?? Infinity) < record.registeredAtMs) return true
   }

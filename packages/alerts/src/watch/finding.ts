@@ -73,6 +73,13 @@ export const recoveryMs = ({ ledger, upAfterMs, clock }: Scene, subject: string)
   return upAfterMs * 2 ** Math.min(recoveries.length, DOUBLINGS_MAX)
 }
 
+/** Reads the instances of a service once in a tick, because a thousand of them can fail together. */
+export const instancesIn = ({ registry, instances }: Scene, id: ServiceId): readonly Instance[] => {
+  const all = instances.get(id) ?? registry.catalog.instances(id)
+  instances.set(id, all)
+  return all
+}
+
 export const labelsOf = (records: readonly EntityRecord[]): Labels => {
   const all = records.flatMap(({ profile }) => Object.entries(profile.labels ?? {}))
   let chars = 0

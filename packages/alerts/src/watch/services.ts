@@ -1,6 +1,11 @@
-/** Derives the state of a service from the events of its instances, so that nodes agree on it (W1). */
+/**
+ * Decides when the state that the catalog gives a service becomes an alert (W1). A failure counts once its instance has an
+ * alert, so that it has lasted and the peers have confirmed it.
+ */
+
 import type { CatalogService } from '@rollcall/core'
-import type { EntityRecord, ServiceId, ServiceRecord } from '@rollcall/protocol'
+import { isFailing, type ServiceHealth } from '@rollcall/core'
+import type { EntityRecord, ServiceId, ServiceRecord, ServiceState } from '@rollcall/protocol'
 import { isOpen } from '../event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { hasReturned, isNews } from './entities.ts'
@@ -8,6 +13,7 @@ import {
   closing,
   type Description,
   type Finding,
+  instancesIn,
   labelsOf,
   ownership,
   recoveryMs,
@@ -25,40 +31,53 @@ export interface Loss {
   readonly labels?: AlertEvent['labels']
 }
 
-interface Census {
+/** What the alerts of its instances say about a service. */
+interface Evidence {
   readonly records: EntityRecord[]
-  healthy: number
   readonly failed: Loss[]
-  /** Failed instances without a replacement. */
-  missing: number
   readonly stopped: Loss[]
-  /** Instances that fail and have no event yet. */
-  unclear: number
+  /** Instances with an open alert and without a replacement. */
+  open: number
+  /** Some instance has a state that may still turn out either way. */
+  isPending: boolean
 }
 
+const TYPES: Readonly<Record<ServiceState, AlertEvent['type'] | undefined>> = {
+  down: 'service.down',
+  stopped: 'service.down',
+  degraded: 'service.degraded',
+  healthy: 'service.up',
+  not_checked: 'service.up',
+  unknown: undefined,
+}
 const PLANNED: ReadonlySet<string> = new Set(['stopped', 'revoked'])
 const SEVERITY: Readonly<Record<string, number>> = { 'service.degraded': 1, 'service.down': 2 }
 
 /** @param removed an instance that has just left the registry */
 export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefined): Verdict => {
-  const { vitals, ledger, floorMs, lastLabels } = scene
-  const [service, latest] = [vitals.service(id), ledger.latest(id)]
-  if (service === undefined) {
+  const { registry, ledger, floorMs, lastLabels } = scene
+  const [service, health, latest] = [
+    registry.catalog.get(id)?.declared?.record,
+    registry.catalog.health(id),
+    ledger.latest(id),
+  ]
+  if (service === undefined || health === undefined) {
     lastLabels.delete(id)
     return latest !== undefined && isOpen(latest) ? closing(latest, scene.upAfterMs) : undefined
   }
-  const census = censusOf(scene, id)
-  if (census.records.length > 0) lastLabels.set(id, labelsOf(census.records))
+  const { records, failed, stopped, open, isPending } = evidenceOf(scene, id)
+  if (records.length > 0) lastLabels.set(id, labelsOf(records))
+  const healthy = health.counts.healthy + health.counts.not_checked
   const before = SEVERITY[latest?.type ?? ''] ?? 0
-  const type = stateOf(census, before)
-  if (type === undefined) return 'unclear'
+  // An instance that failed and is now starting or unobserved has not recovered.
+  const type = TYPES[health.is] === 'service.up' && before > 0 && open > 0 ? 'service.degraded' : TYPES[health.is]
+  if (type === undefined || (healthy === 0 && isPending)) return 'unclear'
   const severity = SEVERITY[type] ?? 0
-  if (severity === before) return census.unclear > 0 ? 'unclear' : undefined
-  const losses =
-    type === 'service.down' ? [...census.failed, ...census.stopped, ...(removed ? [removed] : [])] : census.failed
+  if (severity === before || (severity > before && healthy > 0 && open === 0)) return isPending ? 'unclear' : undefined
+  const losses = type === 'service.down' ? [...failed, ...stopped, ...(removed ? [removed] : [])] : failed
   const known = severity > before ? losses.sort((a, b) => a.atMs - b.atMs).at(-1) : undefined
   // An instance without a heartbeat has the time 0.
-  const recalled = severity > before && !known?.atMs ? recordedStop(scene, service) : undefined
+  const recalled = severity > before && !known?.atMs ? recordedStop(health, service) : undefined
   const cause = recalled ?? known
   const labels = cause?.labels ?? lastLabels.get(id)
   const finding = (holdMs: number): Finding => ({
@@ -67,9 +86,9 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
     evidence: [latest?.id ?? '', cause?.id ?? ''],
     describe: () => ({
       ...(labels !== undefined && labels.length > 0 && { labels }),
-      ...describeService(scene, service, census.records),
-      healthy: census.healthy,
-      failed: census.missing,
+      ...describeService(scene, service, records),
+      healthy,
+      failed: Math.max(open, health.counts.failed + health.counts.suspect),
       ...(cause && { reason: cause.reason, sinceMs: cause.atMs }),
       ...(cause?.cause !== undefined && { cause: cause.cause }),
     }),
@@ -85,8 +104,7 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
 }
 
 /** A restart forgets which instance left last, but the history of its service has the time. */
-const recordedStop = ({ registry }: Scene, { id, registeredAtMs }: ServiceRecord): Loss | undefined => {
-  const last = registry.catalog.health(id)?.last
+const recordedStop = ({ last }: ServiceHealth, { registeredAtMs }: ServiceRecord): Loss | undefined => {
   // The history may be that of a removed service with the same name.
   if (last?.state !== 'stopped' || last.fromMs < registeredAtMs) return undefined
   return { id: String(last.fromMs), atMs: last.fromMs, reason: last.reason ?? 'stopped' }
@@ -102,32 +120,27 @@ export const describeService = (
   ...ownership(scene, service.developerId, records),
 })
 
-const stateOf = ({ healthy, missing, unclear }: Census, before: number): string | undefined => {
-  if (healthy === 0) return unclear > 0 ? undefined : 'service.down'
-  return (unclear > 0 && before > 0) || missing > 0 ? 'service.degraded' : 'service.up'
-}
-
-const censusOf = (scene: Scene, id: ServiceId): Census => {
-  const census: Census = { records: [], healthy: 0, failed: [], missing: 0, stopped: [], unclear: 0 }
-  let starting = 0
-  for (const { entityIds, health } of scene.registry.catalog.instances(id)) {
+const evidenceOf = (scene: Scene, id: ServiceId): Evidence => {
+  const evidence: Evidence = { records: [], failed: [], stopped: [], open: 0, isPending: false }
+  let isStarting = false
+  for (const { entityIds, health } of instancesIn(scene, id)) {
     const [instance] = entityIds
     const condition = scene.conditions.of(instance)
     const latest = entityIds.map((one) => scene.ledger.latest(one)).find(isOpen) ?? scene.ledger.latest(instance)
-    if (condition.is === 'gone') continue
-    census.records.push(condition.record)
-    if (condition.is === 'stopped' || (condition.is === 'unknown' && health.is === 'stopped'))
-      census.stopped.push({ id: instance, atMs: condition.lastBeatMs, reason: 'stopped' })
+    if (condition.is !== 'gone') evidence.records.push(condition.record)
+    // The peers know of an end that this node has missed. Sync will bring it.
+    if (condition.is === 'gone' || (condition.is === 'stopped' && isFailing(health))) evidence.isPending = true
+    else if (condition.is === 'stopped' || (condition.is === 'unknown' && health.is === 'stopped'))
+      evidence.stopped.push({ id: instance, atMs: condition.lastBeatMs, reason: 'stopped' })
     else if (latest !== undefined && isOpen(latest) && !hasReturned(condition, latest)) {
-      census.failed.push(lossOf(latest))
-      if (health.reason !== 'replaced') census.missing++
-    } else if (condition.is === 'healthy') census.healthy++
-    else if (condition.is === 'starting') starting++
-    else if (condition.is === 'unknown' || isNews(scene, condition, latest)) census.unclear++
+      evidence.failed.push(lossOf(latest))
+      if (health.reason !== 'replaced') evidence.open++
+    } else if (condition.is === 'starting') isStarting = true
+    else if (condition.is === 'unknown' || isNews(scene, condition, latest)) evidence.isPending = true
   }
   // After a planned stop, the next instance has its time to start.
-  if (census.healthy + census.failed.length === 0) census.unclear += starting
-  return census
+  evidence.isPending ||= isStarting && evidence.failed.length === 0
+  return evidence
 }
 
 export const lossOf = ({ subject, sinceMs, atMs, reason, cause, labels }: AlertEvent): Loss => ({

@@ -1,7 +1,8 @@
 /** Finds the changes in this node's history of tools that the ledger lacks. */
+
 import type { ToolVersion } from '@rollcall/core'
 import { type EntityId, isServiceId } from '@rollcall/protocol'
-import { type Description, describeEntity, type Scene, type Verdict } from './finding.ts'
+import { type Description, describeEntity, instancesIn, type Scene, type Verdict } from './finding.ts'
 import { describeService } from './services.ts'
 
 /** From the third change within this time, tools count as flapping. */
@@ -39,12 +40,11 @@ export const judgeTools = (scene: Scene, id: EntityId): Verdict => {
 }
 
 /** Entities with one name that report on themselves have a history each. One event tells a change that they share. */
-const isToldByOther = ({ registry, ledger, instances }: Scene, id: EntityId, { hash, atMs }: ToolVersion): boolean => {
+const isToldByOther = (scene: Scene, id: EntityId, { hash, atMs }: ToolVersion): boolean => {
+  const { registry, ledger } = scene
   const service = isServiceId(id) ? undefined : registry.catalog.of(id)
   if (service === undefined) return false
-  const all = instances.get(service.id) ?? registry.catalog.instances(service.id)
-  instances.set(service.id, all)
-  return all.some(({ entityIds: [other] }) => {
+  return instancesIn(scene, service.id).some(({ entityIds: [other] }) => {
     const told = other === id ? undefined : ledger.chain(other, 'tools').at(-1)
     return told?.toolsHash === hash && Math.abs((told.sinceMs ?? 0) - atMs) < SHARED_WITHIN_MS
   })

@@ -146,13 +146,13 @@ export class Watcher {
   }
 
   #continueScan(): void {
-    const { vitals, tools } = this.#init.registry
+    const { vitals, catalog, tools } = this.#init.registry
     for (let count = 0; count < SCANNED_MAX && this.#scan !== undefined; count++) {
       const { done, value: id } = this.#scan.next()
       if (done === true) this.#scan = undefined
       else {
         const entity = vitals.entity(id)
-        if (isServiceId(id) && vitals.service(id) !== undefined) this.#watch(id, 'service')
+        if (isServiceId(id) && catalog.get(id) !== undefined) this.#watch(id, 'service')
         else if (entity !== undefined && !isUp(entity.health)) this.#watch(id, 'entity')
         const implied = entity?.observed && serviceIdOfEntity(entity.record)
         for (const one of implied ? [id, implied] : [id]) if (tools.versions(one).length > 1) this.#watch(one, 'tools')

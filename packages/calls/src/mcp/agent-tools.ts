@@ -6,8 +6,8 @@
  */
 
 import type { McpServer } from '@modelcontextprotocol/server'
-import { type EntityView, healthIn, mergeObserved, routable, type ServiceHealth, titleOf } from '@rollcall/core'
-import { isoTime, mapResult, safeUrl, unknownNames, withoutEmpty } from '@rollcall/http'
+import { type EntityView, healthIn, routable, routableOrAll, type ServiceHealth, titleOf } from '@rollcall/core'
+import { isoTime, mapResult, safeUrl, statusJson, unknownNames, withoutEmpty } from '@rollcall/http'
 import type { Call, FoundRoutes, RouteContext } from '@rollcall/module'
 import { type HeldCards, type Located, protocolOf, protocolsSpokenBy, unansweredIn } from '@rollcall/module'
 import type { SearchRequest } from '@rollcall/protocol'
@@ -240,7 +240,7 @@ const entityNamed = async (asker: McpAsker, text: string): Promise<Result<Locate
   const id = parseEntityId(text)
   if (id !== undefined) return finder.entity(asker, id, { consistency: 'fresh', federated: true })
   const name = parseFqan(text)
-  const bound = name && registry.names.resolve(name)
+  const bound = name && registry.catalog.resolve(name).bound
   if (bound !== undefined) return ok({ entity: bound })
   const service = registry.catalog.find(text)
   if (!service.ok)
@@ -252,7 +252,7 @@ const entityNamed = async (asker: McpAsker, text: string): Promise<Result<Locate
     const ids = routes.slice(0, INSTANCES_MAX).map((one) => one.id)
     return fail('ambiguous', `agents at different addresses have this name; use ${ids.join(' or ')}`)
   }
-  const entity = routes[0] ?? mergeObserved(selected)[0]
+  const entity = routableOrAll(selected)[0]
   return entity === undefined ? fail('entity_not_found', 'the service has no such instance') : ok({ entity })
 }
 
@@ -290,9 +290,8 @@ const agentJson = (entity: EntityView, cards: HeldCards) => {
     url: safeUrl(serviceEndpoint ?? url),
     protocol: protocolOf(entity, cards),
     tags: tags.slice(0, TAGS_MAX),
-    status: entity.status,
+    ...statusJson(entity),
     ...withoutEmpty({ state: health.is, cause: health.cause }),
-    ...(entity.suspect ? { suspect: true } : {}),
     last_heartbeat: entity.lastBeatMs === undefined ? null : isoTime(entity.lastBeatMs),
   }
 }

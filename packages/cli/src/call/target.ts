@@ -1,12 +1,14 @@
 /** Chooses the instance that a call goes to, and the way to it. */
+
 import type { Entity, ServiceDetail } from '@rollcall/client'
+import { routable } from '@rollcall/core'
 import { compareText, isJsonObject, parseEntityId } from '@rollcall/protocol'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { ago } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { ambiguous } from '../remote/find-entity.ts'
-import { anyRoute, type Named, routesOf } from '../remote/find-service.ts'
+import { anyRoute, type Named } from '../remote/find-service.ts'
 import { getAnywhere } from '../remote/get-anywhere.ts'
 
 export interface Target {
@@ -51,7 +53,7 @@ const instanceOf = (service: ServiceDetail): Entity | undefined => {
   if (contested === true)
     throw ambiguous(
       `anybody can join the name ${name}, and it runs at several addresses: pass one of these ids`,
-      routesOf(service),
+      routable(instances),
     )
   return (
     anyRoute(service) ??

@@ -1,5 +1,6 @@
 import { constants } from 'node:os'
 import type { ServiceDetail } from '@rollcall/client'
+import { routableOrAll } from '@rollcall/core'
 import { isJsonObject } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
@@ -12,7 +13,7 @@ import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
-import { findNamed, type Named, routesOf } from '../remote/find-service.ts'
+import { findNamed, type Named } from '../remote/find-service.ts'
 
 interface Options {
   readonly data?: string
@@ -86,7 +87,7 @@ const calleeOf = async (
 
 /** Stopped instances count only if none runs, so that an owner can take an offer back. */
 const isCallable = (service: ServiceDetail): boolean =>
-  (routesOf(service).length > 0 ? routesOf(service) : service.instances).some(({ callable }) => isJsonObject(callable))
+  routableOrAll(service.instances).some(({ callable }) => isJsonObject(callable))
 
 const method = (text: string): string => {
   if (/^(?!connect$)[a-z]+$/i.test(text)) return text.toUpperCase()

@@ -1,4 +1,7 @@
-/** Finds the entity that an argument names: by id, by the start of an id, by name, or the entity of the current key. */
+/**
+ * Finds the entity that an argument names: by id, by the start of an id, as the only one of a service, or by the current key.
+ * The catalog of the node says which service a name means.
+ */
 import { type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
 import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
 import {
@@ -37,13 +40,19 @@ const CANDIDATES_MAX = 10
  * Returns the id of the entity that `text` names, or that of the current key if `text` is undefined. A complete id needs
  * no request. @throws AmbiguousError if several entities match, CommandError if none does.
  */
-export const findEntity = async (context: Context, text: string | undefined): Promise<EntityId> => {
+export const findEntity = async (
+  context: Context,
+  text: string | undefined,
+  withNamesakes = false,
+): Promise<EntityId> => {
   if (text === undefined) return ownEntity(context)
   const id = parseEntityId(foldText(text))
   if (id !== undefined) return id
   const client = context.client()
   // Tables show shortened ids with an ellipsis.
-  const asked = matches(client, text.trim().replace(/…$/, '')).catch((error: unknown) => ownMatch(context, text, error))
+  const asked = matches(client, text.trim().replace(/…$/, ''), withNamesakes).catch((error: unknown) =>
+    ownMatch(context, text, error),
+  )
   const found = await context.progress(`looking for ${text}`, asked)
   const [first, second] = found
   const only = second === undefined ? parseEntityId(String(first?.entity_id)) : undefined
@@ -60,9 +69,12 @@ export const findEntity = async (context: Context, text: string | undefined): Pr
   })
 }
 
-/** Like `findEntity`, but also accepts the complete id of a developer or a node. */
+/**
+ * Like `findEntity`, but also accepts the complete id of a developer or a node. For removals, so it refuses a name that an
+ * entity of another service has too: the operator may mean the dead one.
+ */
 export const findSubjects = (context: Context, texts: readonly string[]): Promise<readonly Subject[]> =>
-  Promise.all(texts.map(async (text) => parseSubject(text.trim()) ?? findEntity(context, text)))
+  Promise.all(texts.map(async (text) => parseSubject(text.trim()) ?? findEntity(context, text, true)))
 
 /** Returns the agent or service of the current key, whichever is registered; the agent if neither is. */
 const ownEntity = async (context: Context): Promise<EntityId> => {
@@ -108,14 +120,34 @@ const isRegistered = async (client: RollcallClient, id: EntityId): Promise<boole
   }
 }
 
-const matches = async (client: RollcallClient, text: string): Promise<readonly JsonObject[]> => {
+const matches = async (
+  client: RollcallClient,
+  text: string,
+  withNamesakes: boolean,
+): Promise<readonly JsonObject[]> => {
+  const [own, prefixed] = await Promise.all([ofService(client, text), byPrefix(client, text)])
   const fqan = parseFqan(text)
-  if (fqan !== undefined) return [await resolveOrSuggest(client, fqan)]
-  const [named, prefixed] = await Promise.all([byName(client, text), byPrefix(client, text)])
-  return [...new Map([...named, ...prefixed].map((entity) => [entity.entity_id, entity])).values()]
+  // Among several instances, the node chooses the one whose turn it is.
+  if (fqan !== undefined) return own.length === 1 && !fqan.version ? own : [await resolveOrSuggest(client, fqan)]
+  const others = own.length === 0 || withNamesakes ? await namesakes(client, text) : []
+  return [...new Map([...own, ...others, ...prefixed].map((entity) => [entity.entity_id, entity])).values()]
 }
 
-const byName = async (client: RollcallClient, name: string): Promise<readonly Entity[]> => {
+/** Returns none if the name means several services or none, or if the node is too old to have a catalog. */
+const ofService = async (client: RollcallClient, name: string): Promise<readonly JsonObject[]> => {
+  try {
+    const { instances } = await client.service(name, { limit: NAMES_MAX })
+    return instances.flatMap((instance) => {
+      const observers = Array.isArray(instance.observers) ? instance.observers : []
+      return observers.length === 0 ? instance : observers.map(({ entity_id }) => ({ ...instance, entity_id }))
+    })
+  } catch (error) {
+    if (error instanceof RollcallError && error.http !== undefined && error.http < 500) return []
+    throw error
+  }
+}
+
+const namesakes = async (client: RollcallClient, name: string): Promise<readonly Entity[]> => {
   const { results } = await client.search({ name, status: 'any', limit: NAMES_MAX })
   return results.filter((hit) => foldText(hit.name ?? '') === foldText(name))
 }

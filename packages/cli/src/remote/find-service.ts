@@ -1,8 +1,9 @@
 /** Finds what a name means. The node decides that, by the same rule as for all its other answers. */
+
 import { randomInt } from 'node:crypto'
 import { type Entity, type RollcallClient, RollcallError, type ServiceDetail } from '@rollcall/client'
+import { routable } from '@rollcall/core'
 import { type EntityId, foldText, parseEntityId, parseFqan, parseServiceId } from '@rollcall/protocol'
-import { healthIn } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import { AmbiguousError } from '../program/failure.ts'
 import { findEntity } from './find-entity.ts'
@@ -59,15 +60,8 @@ export const mutedId = async (client: RollcallClient, text: string): Promise<str
   }
 }
 
-/** Returns the instances to which callers are sent. */
-export const routesOf = ({ instances }: ServiceDetail): readonly Entity[] => {
-  const routed = instances.filter(({ status }) => status === 'active')
-  const up = routed.filter((instance) => ['healthy', 'not_checked'].includes(healthIn(instance).is))
-  return up.length > 0 ? up : routed
-}
-
 /** Chooses at random, so that callers spread over the instances. */
 export const anyRoute = (service: ServiceDetail): Entity | undefined => {
-  const routes = routesOf(service)
+  const routes = routable(service.instances)
   return routes[randomInt(Math.max(1, routes.length))]
 }

@@ -2,6 +2,7 @@
  * Decides to which service an entity belongs (H1). Entities without a declared service form an implied one by their developer and
  * their name. It has no entry, and one slot in a map.
  */
+
 import {
   base16,
   type EntityRecord,
@@ -14,6 +15,7 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import { LruMap, WideMap } from '@rollcall/utils'
+import { earliest } from '../services/claims.ts'
 
 /** The members that the entities of an implied service have in common. */
 export type Named = Pick<EntityRecord, 'name' | 'developerId'>
@@ -21,6 +23,7 @@ export type Named = Pick<EntityRecord, 'name' | 'developerId'>
 const PREFIX = 'zns:service:'
 const SLOT_DIGITS = 8
 const HASH_BYTES = 12
+const NOT_ASCII = /\P{ASCII}/u
 const NONE: readonly never[] = []
 
 /** Names that differ only in case, spaces or Unicode form are one name. */
@@ -68,9 +71,14 @@ export class ImpliedServices {
   readonly #slots = new WideMap<number, Namesakes | Map<string, Namesakes>>((slot) => slot >>> 14)
   /** Keys of the services that share a slot. Thousands of developers can have one name. */
   readonly #keys = new Map<ServiceId, string>()
+  /** Entities by their DNS label, if their plain name has another one. `Straße` has `stra-e`, and its plain name `strasse`. */
+  readonly #respelled = new Map<string, Set<EntityRecord>>()
+  /** Holders of the labels that several services claim. Finding one reads all their entities. */
+  readonly #holders = new Map<string, EntityRecord>()
 
   add(entry: Entry): void {
     if (!isImplied(entry)) return
+    this.#noteLabel(entry, 'add')
     const slot = slotOf(entry.name)
     const known = this.#slots.get(slot)
     if (known === undefined) return this.#slots.set(slot, entry)
@@ -89,6 +97,7 @@ export class ImpliedServices {
 
   remove(entry: Entry): void {
     if (!isImplied(entry)) return
+    this.#noteLabel(entry, 'delete')
     const slot = slotOf(entry.name)
     const known = this.#slots.get(slot)
     if (known instanceof Map) {
@@ -96,6 +105,31 @@ export class ImpliedServices {
       if (isEmptied(known.get(key), entry) && known.delete(key)) this.#keys.delete(impliedIdOf(entry))
     }
     if (known instanceof Map ? known.size === 0 : isEmptied(known, entry)) this.#slots.delete(slot)
+  }
+
+  #noteLabel(record: EntityRecord, change: 'add' | 'delete'): void {
+    if (this.#holders.size > 0) this.#holders.delete(slugOf(record.name))
+    if (!NOT_ASCII.test(record.name)) return
+    const label = slugOf(record.name)
+    if (label === '' || label === slugOf(plainName(record.name))) return
+    const records = this.#respelled.get(label) ?? new Set()
+    records[change](record)
+    if (records.size > 0) this.#respelled.set(label, records)
+    else this.#respelled.delete(label)
+  }
+
+  /** Returns an entity with the name that has the earliest claim to a DNS label, among those of one or all developers (O6). */
+  holderOf(label: string, team?: Named['developerId']): EntityRecord | undefined {
+    const [known, respelled] = [this.#slots.get(slotOf(label)), this.#respelled.get(label)]
+    const claims = ({ name, developerId }: Named): boolean =>
+      (team ?? developerId) === developerId && slugOf(name) === label
+    const only = known instanceof Map || respelled !== undefined ? undefined : known && firstOf(known)
+    if (only !== undefined && claims(only)) return only
+    const find = () => earliest([...servicesIn(known), respelled].flatMap(allOf).filter(claims))
+    if (team !== undefined) return find()
+    const holder = this.#holders.get(label) ?? find()
+    if (holder !== undefined) this.#holders.set(label, holder)
+    return holder
   }
 
   /** Returns the members of the service with this developer and name. */
@@ -114,13 +148,13 @@ export class ImpliedServices {
     return known && impliedIdOf(firstOf(known)) === id ? known : undefined
   }
 
-  /** Returns the services of one or all developers that have this name, or have it as their DNS label. */
-  named(name: string, team?: Named['developerId']): readonly Namesakes[] {
+  /** Returns one member of each service with this name, of one or all developers. */
+  named(name: string, team?: Named['developerId']): readonly EntityRecord[] {
+    if (team !== undefined) return [this.of({ name, developerId: team }) ?? []].flat().map(firstOf)
     const wanted = plainName(name)
-    return servicesIn(this.#slots.get(slotOf(name))).filter((members) => {
-      const { name: own, developerId } = firstOf(members)
-      return (team ?? developerId) === developerId && (plainName(own) === wanted || slugOf(own) === wanted)
-    })
+    return servicesIn(this.#slots.get(slotOf(name)))
+      .map(firstOf)
+      .filter((one) => plainName(one.name) === wanted)
   }
 
   /** Yields one member of each service. */

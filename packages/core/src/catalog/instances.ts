@@ -69,10 +69,16 @@ const amongEquals = (a: Seen, b: Seen): number =>
   a.record.registeredAtMs - b.record.registeredAtMs ||
   compareText(a.record.id, b.record.id)
 
+/** Returns the instance of an entity. It reads only the observers of that instance, and so never finds it replaced. */
+export const instanceOf = (state: RegistryState, id: EntityId, nowMs: number): Instance | undefined => {
+  const { watches } = state.services
+  const key = watches.get(id)?.key
+  return instancesOf(state, key === undefined ? [id] : watches.observersAt(key), nowMs)[0]
+}
+
 /** Returns true if the last that another observer knew of the instance of an entity is that it is not up. */
 export const isOverruled = (state: RegistryState, id: EntityId, nowMs: number): boolean => {
-  const { watches } = state.services
-  const [instance] = instancesOf(state, watches.observersAt(watches.get(id)?.key), nowMs)
+  const instance = instanceOf(state, id, nowMs)
   if (instance === undefined || isUp(instance.health)) return false
   const last = state.entities.get(instance.entityIds[0])?.live
   return instance.health.is !== 'unknown' || (last !== undefined && beatOfUse(last)?.status === 'inactive')

@@ -2,11 +2,10 @@
  * Decides who is reached under the name of a service without a handle: one service, or the entities without a service whose
  * names give the same DNS label (O6). The result depends only on the entries.
  */
-import { compareText, type EntityRecord, type Entry, type ServiceRecord, slugOf } from '@rollcall/protocol'
+import { type Entry, slugOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 import { isImplied } from '../catalog/implied.ts'
-
-export type Claimant = ServiceRecord | EntityRecord
+import { type Claimant, compareClaims, earliest } from './claims.ts'
 
 export interface Contest {
   /** The service that holds the name, or the earliest of the entities that do. */
@@ -58,16 +57,6 @@ export class BareNames {
 }
 
 const isClaimant = (entry: Entry): entry is Claimant => entry.kind === 'service' || isImplied(entry)
-
-const claimMs = (one: Claimant): number => (one.kind === 'service' ? one.registeredAtMs : one.nameClaimMs)
-
-const compareClaims = (a: Claimant, b: Claimant): number => claimMs(a) - claimMs(b) || compareText(a.id, b.id)
-
-const earliest = (claimants: readonly Claimant[]): Claimant | undefined =>
-  claimants.reduce<Claimant | undefined>(
-    (first, one) => (first && compareClaims(first, one) < 0 ? first : one),
-    undefined,
-  )
 
 const decide = (claimants: readonly Claimant[]): Contest | undefined => {
   const first = earliest(claimants)

@@ -1,7 +1,7 @@
 /** Entities as entries of a catalog (ARD 0.91). */
 
 import type { EntityView } from '@rollcall/core'
-import { isoTime, safeUrl } from '@rollcall/http'
+import { isoTime, safeUrl, statusJson } from '@rollcall/http'
 import { type Cards, type EntityProtocol, type HeldCards, protocolOf } from '@rollcall/module'
 import {
   type EntityId,
@@ -32,7 +32,7 @@ const MEDIA_TYPES: Readonly<Record<EntityProtocol, string>> = {
 }
 
 export const entryOf = (entity: EntityView, { url, domain, cards }: Catalog): JsonObject => {
-  const { id, record, status, lastBeatMs } = entity
+  const { id, record, lastBeatMs } = entity
   const { name, summary, version, labels, capabilitySummary } = record.profile
   const protocol = protocolOf(entity, cards)
   const examples = cards.examplesOf(entity)
@@ -53,8 +53,7 @@ export const entryOf = (entity: EntityView, { url, domain, cards }: Catalog): Js
     metadata: {
       entityId: id,
       endpoint: endpointOf(entity)?.href ?? '',
-      status,
-      ...(entity.suspect ? { suspect: true } : {}),
+      ...statusJson(entity),
       ...(lastBeatMs === undefined ? {} : { lastHeartbeat: isoTime(lastBeatMs) }),
     },
   }

@@ -80,11 +80,12 @@ const traefikTagsOf = (service: string): readonly string[] => {
 }
 
 const outputOf = (entity: EntityView): string => {
-  const { status, suspect, lastBeatMs } = entity
+  const { lastBeatMs } = entity
   const { is, cause } = healthIn(entity)
   if (is === 'not_checked') return 'not checked'
   if (is === 'unknown') return `unknown: ${cause}`
-  if (status === 'active') return suspect ? 'suspect: its connection is lost' : 'sends heartbeats'
+  if (is === 'healthy') return 'sends heartbeats'
+  if (is === 'suspect') return 'suspect: its connection is lost'
   return lastBeatMs === undefined ? 'no heartbeat yet' : `no heartbeat since ${isoTime(lastBeatMs)}`
 }
 

@@ -1,12 +1,12 @@
 /** Chooses the entries of Consul's lists. */
-import { type EntityView, isRouted, mergeObserved } from '@rollcall/core'
-import { nextIteration, PAGE, pagesOf } from '@rollcall/http'
+import { type EntityView, isFallback, isRouted, onePerInstance, preferHealthy } from '@rollcall/core'
+import { PAGE, pagesOf } from '@rollcall/http'
 import { foldText } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
 import type { Service, ServiceCatalog } from '../instances/catalog.ts'
 import { isOwnGroup } from '../instances/groups.ts'
 import { isIdLabel, tagsOf } from '../instances/labels.ts'
-import { nodeEntry, type Shown } from './entry.ts'
+import { type CheckState, nodeEntry, type Shown } from './entry.ts'
 
 /** Tags listed per service. */
 const TAGS_MAX = 1_000
@@ -18,25 +18,21 @@ export type Accepts = (shown: Shown) => boolean
  * `/v1/catalog/service`, which has only the first, with `/v1/health/service` by position.
  */
 export const instancesOf = async (found: Service | undefined, service: string, accepts: Accepts): Promise<Shown[]> => {
-  const healthy: Shown[] = []
-  const inactive: Shown[] = []
-  const suspects: EntityView[] = []
-  let read = 0
-  for (const entity of found?.entities.values() ?? []) {
-    const isActive = isRouted(entity)
-    const shown: Shown = { entity, service, state: isActive ? 'passing' : 'critical' }
-    if (isActive && entity.suspect) suspects.push(entity)
-    else if (accepts(shown)) (isActive ? healthy : inactive).push(shown)
-    if (++read % PAGE === 0) await nextIteration()
+  const entities = [...(found?.entities.values() ?? [])]
+  const inState = async (state: CheckState, fits: (entity: EntityView) => boolean): Promise<EntityView[]> => {
+    const accepted: EntityView[] = []
+    for await (const page of pagesOf(entities.filter(fits)))
+      accepted.push(...page.filter((entity) => accepts({ entity, service, state })))
+    return accepted
   }
-  // A false suspicion must never empty a service.
-  const states = healthy.length === 0 ? (['passing', 'warning'] as const) : (['warning'] as const)
-  const doubtful: Shown[] = []
-  for await (const page of pagesOf(suspects))
-    doubtful.push(...page.flatMap((entity) => states.map((state) => ({ entity, service, state })).find(accepts) ?? []))
-  const all = [...healthy, ...doubtful, ...inactive]
-  const kept = new Set(mergeObserved(all.map(({ entity }) => entity)))
-  return all.filter(({ entity }) => kept.has(entity))
+  const passing = new Set(preferHealthy(await inState('passing', isRouted)))
+  const warning = await inState('warning', (entity) => isFallback(entity) && !passing.has(entity))
+  const critical = await inState('critical', (entity) => !isRouted(entity))
+  return onePerInstance([...passing, ...warning, ...critical]).map((entity) => ({
+    entity,
+    service,
+    state: passing.has(entity) ? 'passing' : isRouted(entity) ? 'warning' : 'critical',
+  }))
 }
 
 /** Yields the instances of all services. Each appears once, under the shortest name of its service. */

@@ -1,8 +1,7 @@
 /** DNS records of active entities. */
 
 import { isIP } from 'node:net'
-import { type EntityView, instanceKeyOf } from '@rollcall/core'
-import type { EntityId } from '@rollcall/protocol'
+import { type EntityView, routable } from '@rollcall/core'
 import { endpointOf } from '../instances/address.ts'
 import { labelOfId } from '../instances/labels.ts'
 import type { Reply, ResourceRecord } from './message.ts'
@@ -21,10 +20,7 @@ export type RecordType = 'A' | 'AAAA' | 'SRV' | 'TXT'
 
 /** What answers need of an entity. */
 export interface Instance {
-  readonly id: EntityId
-  /** Equal for the entities of one observed endpoint. */
-  readonly key: string
-  readonly suspect: boolean
+  readonly entity: EntityView
   selectors(): readonly string[]
   /** Undefined if it has no valid URL. */
   readonly target: Target | undefined
@@ -47,29 +43,22 @@ export const instanceOf = (entity: EntityView): Instance => {
     known ??= selectorsOf(entity)
     return known
   }
-  return {
-    id: entity.id,
-    key: instanceKeyOf(entity.record) ?? entity.id,
-    suspect: entity.suspect === true,
-    selectors,
-    target,
-  }
+  return { entity, selectors, target }
 }
 
-/** Returns one instance for each record of a type, without suspects if others have such a record. */
+/** Returns one instance for each record of a type, of the routes among those that have such a record. */
 export const withRecord = (instances: readonly Instance[], type: RecordType): readonly Instance[] => {
   const able = instances.filter(({ target }) => type === 'TXT' || (type === 'SRV' ? target : target?.type === type))
-  const healthy = able.filter(({ suspect }) => !suspect)
-  const served = healthy.length > 0 ? healthy : able
+  const routes = new Set(routable(able.map(({ entity }) => entity)))
   // Several agents can have one address, and equal records are not allowed.
   const seen = new Set<string>()
-  return served.filter((instance) => seen.size < seen.add(dataOf(instance, type)).size)
+  return able.filter((instance) => routes.has(instance.entity) && seen.size < seen.add(dataOf(instance, type)).size)
 }
 
-const dataOf = ({ key, target }: Instance, type: RecordType): string => {
-  if (target === undefined || type === 'TXT') return key
+const dataOf = ({ entity: { id }, target }: Instance, type: RecordType): string => {
+  if (target === undefined || type === 'TXT') return id
   if (type !== 'SRV') return target.host
-  return target.type === undefined ? `${target.host}:${target.port}` : key
+  return target.type === undefined ? `${target.host}:${target.port}` : id
 }
 
 /** Returns the records of instances, and the addresses of those targets that are in this zone. */
@@ -80,7 +69,10 @@ export const recordsOf = (
   const answers: ResourceRecord[] = []
   const additionals: ResourceRecord[] = []
   const ttl = TTL_SECONDS
-  for (const { id, target } of instances) {
+  for (const {
+    entity: { id },
+    target,
+  } of instances) {
     if (type === 'TXT') {
       const texts = [`id=${id}`, ...(target === undefined ? [] : [`url=${target.href}`]), 'status=active']
       answers.push({ type, name, ttl, data: texts.filter((text) => Buffer.byteLength(text) <= TEXT_BYTES_MAX) })

@@ -43,7 +43,7 @@ export class Rotation {
     pool.first = (first + step) % instances.length
     const tail = instances.slice(first, first + limit)
     const chosen = [...tail, ...instances.slice(0, Math.min(first, limit - tail.length))]
-    return chosen.filter(({ id }) => isActive(this.#index.entity(id)))
+    return chosen.filter(({ entity }) => isActive(this.#index.entity(entity.id)))
   }
 
   #poolOfId(asked: Asked, type: RecordType): Pool {

@@ -15,7 +15,7 @@ const RECORD_BYTES = { A: 16, AAAA: 28, SRV: 21, TXT: 64 } as const
 
 /** Parts of the registry port that the DNS server uses. */
 export interface DnsRegistry extends InstanceRegistry {
-  readonly names: Pick<Names, 'resolve' | 'holderOf'>
+  readonly names: Pick<Names, 'handleOf' | 'holderOf'>
   readonly cluster: Pick<Cluster, 'readiness'>
 }
 

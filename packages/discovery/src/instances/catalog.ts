@@ -1,4 +1,4 @@
-import { type Clock, type EntityView, isRouted } from '@rollcall/core'
+import { type Clock, type EntityView, isRouted, routeRankOf } from '@rollcall/core'
 import { type EntityId, foldText } from '@rollcall/protocol'
 import { healthEntry } from '../consul/entry.ts'
 import { endpointOf } from './address.ts'
@@ -149,10 +149,9 @@ export class ServiceCatalog {
 }
 
 const areAlike = ({ entity: a, groups }: Placed, { entity: b, groups: others }: Placed): boolean =>
-  a.status === b.status &&
-  a.suspect === b.suspect &&
   a.state?.is === b.state?.is &&
-  isRouted(a) === isRouted(b) &&
+  routeRankOf(a) === routeRankOf(b) &&
+  (a.coObservers === undefined) === (b.coObservers === undefined) &&
   String(groups) === String(others) &&
   (a.record === b.record || textOf(a) === textOf(b))
 

@@ -1,28 +1,15 @@
 /**
- * Decides which entities a name reaches in DNS, Consul and Traefik.
+ * Keeps the catalog's answers about names at hand, because DNS, Consul and Traefik ask for them at a high rate.
  *
- * A group is a set of entities that share requests: the instances of a service, the other entities with one display name,
- * or a single entity with a bound name. Its key never changes. Short names, such as `checkout` and `checkout.shop`, point
- * to one group each. They follow from the records alone, so all nodes agree.
+ * A group is a set of entities that share requests: the instances of a declared service, the other entities with one display
+ * name, those of them that one team owns, or a single entity with a bound name. Its key never changes. Short names, such as
+ * `checkout` and `checkout.shop`, point to one group each.
  */
-import {
-  type Catalog,
-  type Claim,
-  ClaimIndex,
-  type EntityView,
-  isRouted,
-  type Names,
-  type Services,
-} from '@rollcall/core'
+import { type Catalog, type EntityView, isRouted } from '@rollcall/core'
 import { type EntityId, slugOf } from '@rollcall/protocol'
 import { idsOfLabel, isIdLabel, labelOfId, labelOfName, labelOfService } from './labels.ts'
 
-/** Parts of the registry port that know the holders of names. */
-export interface NameRegistry {
-  readonly names: Pick<Names, 'resolve'>
-  readonly services: Pick<Services, 'find'>
-  readonly catalog: Pick<Catalog, 'named' | 'instances' | 'subscribe'>
-}
+export type NameCatalog = Pick<Catalog, 'resolve' | 'holderOf' | 'subscribe'>
 
 /** The place of an entity. Each change of the entity replaces it. */
 export interface Member {
@@ -35,8 +22,8 @@ export interface Member {
   readonly claimMs: number
   /** Other short names that may point to one of its groups. */
   readonly names: readonly string[]
-  /** True if it is also a group of its own. */
-  readonly isNamed: boolean
+  /** Keys of its further groups. */
+  readonly ownGroups: readonly string[]
 }
 
 export interface ActiveGroup {
@@ -51,17 +38,16 @@ export type OnMoved = (name: string, from: string | undefined, to: string | unde
 const NONE: readonly never[] = []
 
 export class Groups {
-  readonly #registry: NameRegistry
+  readonly #catalog: NameCatalog
   readonly #onMoved: OnMoved
   readonly #members = new Map<EntityId, Member>()
   readonly #active = new Map<string, ActiveGroup>()
-  readonly #claims = new ClaimIndex()
   readonly #targets = new Map<string, string>()
   readonly #shortNames = new Map<string, readonly string[]>()
   #version = 0
 
-  constructor(registry: NameRegistry, onMoved: OnMoved) {
-    this.#registry = registry
+  constructor(catalog: NameCatalog, onMoved: OnMoved) {
+    this.#catalog = catalog
     this.#onMoved = onMoved
   }
 
@@ -93,10 +79,6 @@ export class Groups {
     else this.#members.set(id, after)
     const isSameClaim =
       before?.group === after?.group && before?.slug === after?.slug && before?.claimMs === after?.claimMs
-    if (!isSameClaim) {
-      this.#claims.remove(id, claimsOf(before))
-      this.#claims.add(id, claimsOf(after))
-    }
     const active = entity !== undefined && isRouted(entity) ? after : undefined
     const kept = groupsOf(active)
     for (const group of groupsOf(before)) if (!kept.includes(group)) this.#deactivate(group, id)
@@ -109,8 +91,12 @@ export class Groups {
   }
 
   /** Notes that a service was created, changed or removed. It can hold its name without any instance. */
-  setService(service: { readonly id: string; readonly name: string }): void {
-    for (const name of [service.name, ...(this.#shortNames.get(labelOfService(service)) ?? NONE)]) this.#review(name)
+  setService(service: { readonly id: string; readonly name: string }, handle: string | undefined): void {
+    for (const name of [
+      ...namesOfService(service.name, handle),
+      ...(this.#shortNames.get(labelOfService(service)) ?? NONE),
+    ])
+      this.#review(name)
   }
 
   /** Looks up the holder of a short name again. */
@@ -131,21 +117,18 @@ export class Groups {
   }
 
   #holderOf(shortName: string): string | undefined {
-    const { catalog, services, names } = this.#registry
     const [name = '', handle] = shortName.includes('.') ? shortName.split('.') : [shortName]
     if (isIdLabel(shortName) && this.#ownerOfIdLabel(name) !== undefined) return ownGroup(name)
     if (handle === undefined) {
-      // The catalog would also collect the implied services of all developers, for each of their entities.
-      const declared = services.find({ name })
-      if (declared !== undefined) return labelOfService(declared.record)
-      const holder = this.#claims.holder(name)
-      return holder && this.#members.get(holder)?.group
+      const holder = this.#catalog.holderOf(name)
+      if (holder?.kind === 'service') return labelOfService(holder)
+      const member = holder && this.#members.get(holder.id)
+      return member?.name === holder?.name ? member?.group : holder && labelOfName(holder.name)
     }
-    const [service] = catalog.named(`${handle}/${name}`)
-    if (service?.declared !== undefined) return labelOfService(service)
-    // A name is unique below its developer, so such an implied service has one entity.
-    const id = names.resolve({ handle, name })?.id ?? (service && catalog.instances(service.id)[0]?.entityIds[0])
-    return id && ownGroup(labelOfId(id))
+    const { services, bound } = this.#catalog.resolve({ handle, name })
+    if (bound !== undefined) return ownGroup(labelOfId(bound.id))
+    const [service] = services
+    return service && (service.declared ? labelOfService(service) : teamGroup(labelOfName(service.name), handle))
   }
 
   #ownerOfIdLabel(label: string): Member | undefined {
@@ -173,35 +156,35 @@ const memberOf = ({ id, record, developerHandle: handle }: EntityView, before: M
   const { service, bindings, nameClaimMs: claimMs } = record
   const known = service === undefined && before?.name === record.name && before.slug !== '' ? before : undefined
   const slug = known?.slug ?? (service === undefined ? slugOf(record.name) : '')
-  const below = new Set(
-    handle === undefined ? NONE : [...bindings.map(({ name }) => name), ...(slug === '' ? NONE : [slug])],
-  )
-  const bound = below.size === 0 ? NONE : [...below].map((name) => `${name}.${handle}`)
-  // An entity whose name has no ASCII letter or digit is also reached by its id.
-  const own = service === undefined && slug === '' ? [...bound, labelOfId(id)] : bound
-  const shared =
-    service === undefined ? NONE : [service.name, ...(handle === undefined ? NONE : [`${service.name}.${handle}`])]
-  const names = own.length + shared.length === 0 ? NONE : [...shared, ...own]
   const group = known?.group ?? (service === undefined ? labelOfName(record.name) : labelOfService(service))
-  return { id, name: record.name, group, slug, claimMs, names, isNamed: own.length > 0 }
+  const member = { id, name: record.name, group, slug, claimMs, names: NONE, ownGroups: NONE }
+  if (service !== undefined) return { ...member, names: namesOfService(service.name, handle) }
+  if (handle === undefined && slug !== '') return member
+  const labels = handle === undefined ? NONE : [...bindings.map(({ name }) => name), slug]
+  const names = [...new Set(labels)].flatMap((label) => (label === '' ? [] : `${label}.${handle}`))
+  // An entity whose name has no ASCII letter or digit is also reached by its id.
+  if (slug === '') names.push(labelOfId(id))
+  const ownGroups = [
+    ...(handle === undefined ? NONE : [teamGroup(group, handle)]),
+    ...(slug === '' || bindings.length > 0 ? [ownGroup(labelOfId(id))] : NONE),
+  ]
+  return { ...member, names, ownGroups }
 }
 
+const namesOfService = (name: string, handle: string | undefined): readonly string[] =>
+  handle === undefined ? [name] : [name, `${name}.${handle}`]
+
 /** A colon is in no name, so only short names reach such a group. */
-const ownGroup = (idLabel: string): string => `:${idLabel}`
+const ownGroup = (key: string): string => `:${key}`
+
+const teamGroup = (group: string, handle: string): string => ownGroup(`${group}.${handle}`)
 
 export const isOwnGroup = (group: string): boolean => group.startsWith(':')
 
-const groupsOf = (member: Member | undefined): readonly string[] => {
-  if (member === undefined) return NONE
-  return member.isNamed ? [member.group, ownGroup(labelOfId(member.id))] : [member.group]
-}
+const groupsOf = (member: Member | undefined): readonly string[] =>
+  member === undefined ? NONE : [member.group, ...member.ownGroups]
 
 const shortNamesOf = (member: Member | undefined): readonly string[] =>
   member === undefined || member.slug === '' ? (member?.names ?? NONE) : [member.slug, ...member.names]
-
-const claimsOf = (member: Member | undefined): readonly Claim[] =>
-  member === undefined || member.slug === ''
-    ? NONE
-    : [{ kind: 'name', developer: undefined, text: member.slug, timeMs: member.claimMs, key: member.slug }]
 
 const byLength = (a: string, b: string): number => a.length - b.length || (a < b ? -1 : 1)

@@ -1,19 +1,21 @@
 /**
- * The index of live instances, for DNS, Consul and Traefik. The registry has no lookup by name, so the index reads all
- * entities once and then follows the events. It is built on first use.
+ * The index of live instances, for DNS, Consul and Traefik. Asking the catalog for each query would be too slow, so the
+ * index reads all entities once and then follows the events. It is built on first use.
  *
  * It always has the groups with the ids of their members. The catalog with addresses and tags needs the profiles in
  * memory, so it exists only while clients ask for it.
  */
 
-import type { Clock, Entities, EntityView, Events, RegistryEvent } from '@rollcall/core'
+import type { Clock, Entities, EntityView, Events, Names, RegistryEvent } from '@rollcall/core'
 import { nextIteration, PAGE } from '@rollcall/http'
 import type { EntityId } from '@rollcall/protocol'
 import { ServiceCatalog } from './catalog.ts'
-import { Groups, type NameRegistry } from './groups.ts'
+import { Groups, type NameCatalog } from './groups.ts'
 
 /** Parts of the registry port that the index uses. */
-export interface InstanceRegistry extends NameRegistry {
+export interface InstanceRegistry {
+  readonly catalog: NameCatalog
+  readonly names: Pick<Names, 'handleOf'>
   readonly entities: Pick<Entities, 'list'>
   readonly events: Pick<Events, 'subscribe'>
 }
@@ -75,7 +77,7 @@ export class InstanceIndex {
   }
 
   #noGroups(): Groups {
-    return new Groups(this.#registry, (name, from, to) => this.#catalog?.value.moved(name, from, to))
+    return new Groups(this.#registry.catalog, (name, from, to) => this.#catalog?.value.moved(name, from, to))
   }
 
   async #read(limit: number): Promise<void> {
@@ -117,7 +119,7 @@ export class InstanceIndex {
       for (const entity of owned.entities) this.#set(entity.id, entity)
     }
     if (type.startsWith('service_') && serviceId !== undefined && name !== undefined)
-      this.#groups.setService({ id: serviceId, name })
+      this.#groups.setService({ id: serviceId, name }, developerId && this.#registry.names.handleOf(developerId))
   }
 
   #set(id: EntityId, entity: EntityView | undefined): void {

@@ -1,5 +1,5 @@
 /** The versions of MCP servers. The format has each name and version once, so instances share it. */
-import { type EntityView, isRouted, mergeObserved, type RemovedServer, routable } from '@rollcall/core'
+import { type EntityView, isRouted, preferHealthy, type RemovedServer, routableOrAll } from '@rollcall/core'
 import { foldText, foldVersion, type ServerJson, serverJsonIn } from '@rollcall/protocol'
 import { derivedName, type ServerIndex } from './server-index.ts'
 
@@ -50,8 +50,7 @@ export const releasesOf = (entities: readonly EntityView[], index: ServerIndex):
   const sorted = [...byVersion].sort(([a], [b]) => compareVersions(a, b))
   const active = sorted.findIndex(([, all]) => all.some(isRouted))
   return sorted.flatMap(([version, all], at) => {
-    const routes = routable(all)
-    const instances = routes.length > 0 ? routes : mergeObserved(all)
+    const instances = routableOrAll(all)
     const isLatest = at === Math.max(0, active)
     return instances
       .slice(0, 1)
@@ -61,10 +60,8 @@ export const releasesOf = (entities: readonly EntityView[], index: ServerIndex):
 
 /** Returns the releases that a list shows: those to which callers are sent, and all that a `server_json` describes. */
 export const listedOf = (releases: readonly Release[]): readonly Release[] => {
-  const active = releases.filter(({ entity }) => isRouted(entity))
-  const healthy = active.filter(({ entity }) => entity.suspect !== true)
-  const served = new Set(healthy.length > 0 ? healthy : active)
-  return releases.filter((release) => release.written !== undefined || served.has(release))
+  const routes = new Set(preferHealthy(releases.map(({ entity }) => entity).filter(isRouted)))
+  return releases.filter(({ written, entity }) => written !== undefined || routes.has(entity))
 }
 
 /** Groups removed servers by their folded names. */

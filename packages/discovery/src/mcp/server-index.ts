@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto'
 import {
+  type CatalogService,
   type EntityView,
   type Registry,
   type RegistryEvent,
   type ServerIdentity,
-  type ServiceView,
   serverIdentityOf,
 } from '@rollcall/core'
 import { nextIteration } from '@rollcall/http'
@@ -46,9 +46,9 @@ interface Reservation {
   readonly claimMs: number
 }
 
-const reservedNames = (services: readonly ServiceView[]): ReadonlyMap<string, Reservation> => {
-  const claims = services.flatMap(({ record: { mcpName, developerId } }) =>
-    mcpName ? { ...mcpName, developerId } : [],
+const reservedNames = (services: readonly CatalogService[]): ReadonlyMap<string, Reservation> => {
+  const claims = services.flatMap(({ declared }) =>
+    declared?.record.mcpName ? { ...declared.record.mcpName, developerId: declared.record.developerId } : [],
   )
   // The earliest is set last.
   return new Map(claims.sort((a, b) => b.claimMs - a.claimMs).map((claim) => [foldText(claim.name), claim]))
@@ -61,7 +61,6 @@ export class ServerIndex {
   /** Entries by their derived and their declared names. */
   readonly #claimants = new Map<string, Set<Entry>>()
   readonly #holders = new Map<string, Entry | undefined>()
-  readonly #titled = new Map<string, Set<EntityId>>()
   #sorted: readonly string[] | undefined
   #reserved: ReadonlyMap<string, Reservation> | undefined
   readonly built: Promise<void>
@@ -87,11 +86,6 @@ export class ServerIndex {
 
   entitiesOf(name: string): readonly EntityView[] {
     return this.idsOf(name).flatMap((id) => this.#entity(id) ?? [])
-  }
-
-  /** Returns the servers whose entities have the same name as this one. */
-  namesakesOf({ record }: EntityView): readonly EntityView[] {
-    return [...(this.#titled.get(foldText(record.name)) ?? [])].flatMap((id) => this.#entity(id) ?? [])
   }
 
   /** Returns the folded name of an entity. */
@@ -143,11 +137,11 @@ export class ServerIndex {
 
   /** Returns the developer who alone may have a name: by its handle, or by a service that has reserved it first (H8). */
   #ownerOf(name: string): string | undefined {
-    const { names, services } = this.#registry
+    const { names, catalog } = this.#registry
     const space = `${foldText(reversed(domainOf(this.#registryHost)))}.`
     const team = name.startsWith(space) ? names.holderOf(name.slice(space.length).replace(/[./].*/s, '')) : undefined
     if (team !== undefined) return team.id
-    this.#reserved ??= reservedNames(services.list({ limit: Number.MAX_SAFE_INTEGER, offset: 0 }).services)
+    this.#reserved ??= reservedNames(catalog.declared({ limit: Number.MAX_SAFE_INTEGER, offset: 0 }).services)
     const reserved = this.#reserved.get(name)
     if (reserved === undefined) return undefined
     const earlier = [...(this.#claimants.get(name) ?? [])].filter(
@@ -190,10 +184,6 @@ export class ServerIndex {
     const after = entity && this.#entryOf(entity)
     if (after === undefined) this.#entries.delete(id)
     else this.#entries.set(id, after)
-    const namesakes = before && this.#titled.get(before.title)
-    if (before !== undefined && namesakes?.delete(id) && namesakes.size === 0) this.#titled.delete(before.title)
-    if (after !== undefined)
-      this.#titled.set(after.title, (this.#titled.get(after.title) ?? new Set<EntityId>()).add(id))
     for (const name of new Set([before?.derived, before?.declared, after?.derived, after?.declared])) {
       if (name === undefined) continue
       const claimants = this.#claimants.get(name) ?? new Set<Entry>()

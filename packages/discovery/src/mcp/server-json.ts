@@ -1,6 +1,7 @@
 /** MCP servers in the format of the MCP registry. */
+
 import { type EntityView, serverIdentityOf } from '@rollcall/core'
-import { isoTime } from '@rollcall/http'
+import { isoTime, statusJson } from '@rollcall/http'
 import { cutText, type JsonObject, serverJsonIn } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
 import type { DeletedRelease, Release } from './releases.ts'
@@ -50,7 +51,7 @@ export const itemOf = (release: Release | DeletedRelease, registryHost: string):
         isLatest,
       },
       'internal.rollcall/liveness': {
-        status: entity.status,
+        ...statusJson(entity),
         lastHeartbeat: entity.lastBeatMs === undefined ? null : isoTime(entity.lastBeatMs),
         asOf: isoTime(entity.asOfMs),
       },

@@ -1,8 +1,10 @@
 /** Chooses the entries of `GET /v0.1/servers`. Pages are in the order of names and versions. */
 
 import type { EntityView } from '@rollcall/core'
+import { type Catalog, isFallback, preferHealthy } from '@rollcall/core'
 import { nextIteration, payForList } from '@rollcall/http'
 import type { Call, RouteContext } from '@rollcall/module'
+import type { ServiceId } from '@rollcall/protocol'
 import { compareText, type EntityId, foldText, isSelected, ok, type Result, type Selector } from '@rollcall/protocol'
 import {
   compareVersions,
@@ -60,8 +62,11 @@ export const listServers = async (
   const isChanged = (id: EntityId): boolean => changed?.has(id) !== false
   const isWanted = ({ record }: EntityView): boolean => isSelected(record.profile, request.selector)
   const isSpared = spared(
-    index,
-    (one) => isWanted(one) && (version === '' || version === 'latest' || isSelected(one.record.profile, { version })),
+    registry.catalog,
+    (one) =>
+      index.nameOf(one.id) !== undefined &&
+      isWanted(one) &&
+      (version === '' || version === 'latest' || isSelected(one.record.profile, { version })),
   )
   const [, lastName, lastVersion] = /^([^:]*):(.+)$/s.exec(cursor) ?? [cursor, cursor]
   const items: string[] = []
@@ -97,17 +102,15 @@ export const listServers = async (
   return page()
 }
 
-/** Returns a check for a suspect whose service or name has a wanted healthy entity, which is listed under another name. */
-const spared = (index: ServerIndex, isWanted: (entity: EntityView) => boolean): ((release: Release) => boolean) => {
-  const known = new Map<string, boolean>()
-  const groupOf = ({ record }: EntityView): string => record.service?.id ?? foldText(record.name)
+/** Returns a check for a fallback whose service has a wanted healthy server, which is listed under another name. */
+const spared = (catalog: Catalog, isWanted: (entity: EntityView) => boolean): ((release: Release) => boolean) => {
+  const routes = new Map<ServiceId, ReadonlySet<EntityId>>()
   return ({ entity, written }) => {
-    if (entity.suspect !== true || written !== undefined) return false
-    const group = groupOf(entity)
-    const isSpare = (one: EntityView): boolean =>
-      one.status === 'active' && one.suspect !== true && groupOf(one) === group && isWanted(one)
-    known.set(group, known.get(group) ?? index.namesakesOf(entity).some(isSpare))
-    return known.get(group) === true
+    const service = isFallback(entity) && written === undefined ? catalog.of(entity.id)?.id : undefined
+    if (service === undefined) return false
+    if (!routes.has(service))
+      routes.set(service, new Set(preferHealthy(catalog.entities(service).filter(isWanted)).map(({ id }) => id)))
+    return routes.get(service)?.has(entity.id) === false
   }
 }
 

@@ -1,9 +1,11 @@
 /** Registry with a few entities, and a DNS server in front of it. */
+
 import type { TestContext } from 'node:test'
 import type { EntityView, Log, RegistryEvent } from '@rollcall/core'
 import { type EntityId, type EntityType, entityIdOf, type Profile, type Status } from '@rollcall/protocol'
 import { CountingMetrics, ManualClock } from '@rollcall/testkit'
 import { decode, encode, type Packet, type Question } from 'dns-packet'
+import { KnownViews, scriptedCatalog } from '../../../gateway/test/support/scripted-catalog.ts'
 import { startDns } from '../../src/dns/server.ts'
 import type { DnsRegistry } from '../../src/dns/zone.ts'
 import { InstanceIndex } from '../../src/instances/instance-index.ts'
@@ -16,7 +18,7 @@ export class FakeRegistry implements DnsRegistry {
   reads = 0
   /** Largest page that was requested. */
   limitMax = 0
-  readonly #views = new Map<EntityId, EntityView>()
+  readonly #views = new KnownViews()
   readonly #listeners = new Set<(event: RegistryEvent) => void>()
 
   readonly entities: DnsRegistry['entities'] = {
@@ -34,9 +36,8 @@ export class FakeRegistry implements DnsRegistry {
       return () => void this.#listeners.delete(listener)
     },
   }
-  readonly names: DnsRegistry['names'] = { resolve: () => undefined, holderOf: () => undefined }
-  readonly services: DnsRegistry['services'] = { find: () => undefined }
-  readonly catalog: DnsRegistry['catalog'] = { named: () => [], instances: () => [], subscribe: () => () => undefined }
+  readonly names: DnsRegistry['names'] = { handleOf: () => undefined, holderOf: () => undefined }
+  readonly catalog: DnsRegistry['catalog'] = scriptedCatalog(this.#views)
   readonly cluster: DnsRegistry['cluster'] = { readiness: () => this.ready }
 
   get listeners(): number {

@@ -106,7 +106,7 @@ export const entitiesRoutes = ({ settings }: GatewayContext): readonly Route[] =
       )
       return mapResult(written, (view) => {
         warn(reply, fieldWarnings(operation, view.record))
-        const service = view.record.service && context.registry.services.get(view.record.service.id)
+        const service = view.record.service && context.registry.catalog.get(view.record.service.id)?.declared
         const service_keys = service && serviceEvidenceJson(service.record)
         return withFields(shownEntity(context, view), { message: 'registered', service_keys })
       })

@@ -1,6 +1,14 @@
 /** Chooses the instance that answers for a name (U1). */
+
 import { createHash } from 'node:crypto'
-import { type EntityView, routable, type ServiceView } from '@rollcall/core'
+import {
+  type CatalogService,
+  type EntityView,
+  routable,
+  routableOrAll,
+  type ServiceView,
+  titleOf,
+} from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import type { LocalContext } from '../context.ts'
@@ -32,23 +40,16 @@ export const inTurn = (
   return [...routes.slice(at), ...routes.slice(0, at)]
 }
 
-/** Returns the next routable instance, or an inactive one if none is active. */
-export const anyInstance = (context: LocalContext, service: ServiceView): EntityView | undefined => {
-  const instances = context.registry.services.instances(service.id)
-  return inTurn(context, routable(instances), 'lookup')[0] ?? instances[0]
-}
+/** Returns the next of the routes among these entities, or an inactive one if there is none. */
+export const anyInstance = (context: LocalContext, entities: readonly EntityView[]): EntityView | undefined =>
+  inTurn(context, routable(entities), 'lookup')[0] ?? routableOrAll(entities)[0]
 
 /** Like `anyInstance`, but the same for each request. */
-export const firstInstance = (context: LocalContext, service: ServiceView): EntityView | undefined => {
-  const instances = context.registry.services.instances(service.id)
-  return routable(instances)[0] ?? instances[0]
-}
+export const firstInstance = ({ registry }: LocalContext, { id }: ServiceView): EntityView | undefined =>
+  routableOrAll(registry.catalog.entities(id))[0]
 
-export const titleOf = ({ developerHandle, record }: ServiceView): string =>
-  `the service ${developerHandle === undefined ? '' : `${developerHandle}/`}${record.name}`
-
-export const noInstance = (service: ServiceView): Failure =>
-  fail('not_found', `${titleOf(service)} has no active instance`, {
+export const noInstance = (service: CatalogService): Failure =>
+  fail('not_found', `the service ${titleOf(service)} has no active instance`, {
     service_id: service.id,
     reason: 'no_active_instance',
   })

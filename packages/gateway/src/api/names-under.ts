@@ -8,14 +8,14 @@ import { firstInstance } from './instances.ts'
 
 export const namesUnder = (
   context: GatewayContext,
-  { id: developerId, handle }: DeveloperView,
+  { id: developerId }: DeveloperView,
   { after, offset, limit }: { readonly after: string; readonly offset: number; readonly limit: number },
 ): BindingJson[] => {
-  const { names, services } = context.registry
-  const owned = services
-    .list({ developerId, offset: 0, limit: Number.MAX_SAFE_INTEGER })
-    .services.filter(
-      ({ record: { name } }) => compareText(name, after) > 0 && services.find({ handle, name }) !== undefined,
+  const { names, catalog } = context.registry
+  const owned = catalog
+    .declared({ developerId, offset: 0, limit: Number.MAX_SAFE_INTEGER })
+    .services.flatMap(({ name, developerHandle, declared }) =>
+      declared !== undefined && developerHandle !== undefined && compareText(name, after) > 0 ? declared : [],
     )
   // These entities stand before the page wherever the services fall.
   const skipped = Math.max(0, offset - owned.length)

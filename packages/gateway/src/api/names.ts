@@ -1,13 +1,13 @@
 /** `/v1/names`: fully qualified names of entities and services under their developers (N3, O6). */
 
 import type { EntityView } from '@rollcall/core'
+import { isRouted } from '@rollcall/core'
 import { converted, field, HANDLE_SEGMENT, inPath, mapResult, payForEntity, requestContext, warn } from '@rollcall/http'
 import {
   cutText,
   type EntityId,
   fail,
   foldHandle,
-  foldText,
   type JsonObject,
   LIMITS,
   nameProblem,
@@ -106,8 +106,7 @@ export const namesRoutes: readonly Route[] = [
     docs: { summary: 'List the versions of a name, newest first', tag, responses: { 200: Type.Array(VersionSchema) } },
     handler: ({ context, params: { entity, service } }) => {
       if (service === undefined) return ok(versionsJson(entity))
-      const instances = context.registry.services.instances(service.id)
-      return ok(serviceVersionsJson(instances.filter(({ status }) => status === 'active')))
+      return ok(serviceVersionsJson(context.registry.catalog.entities(service.id).filter(isRouted)))
     },
   }),
   ...resolveRoutes,
@@ -123,7 +122,8 @@ export const namesRoutes: readonly Route[] = [
     handler: ({ context, params: { handle, name } }) => {
       const fields = { developer: handle, entity_name: name }
       const holder = holderOf(context, handle)
-      const service = context.registry.services.find({ handle, name })
+      const { services, bound: existing } = context.registry.catalog.resolve({ handle, name })
+      const service = services[0]?.declared
       if (service !== undefined)
         return ok({
           ...fields,
@@ -131,7 +131,6 @@ export const namesRoutes: readonly Route[] = [
           reason: `held by the service ${service.id}`,
           existing_service_id: service.id,
         })
-      const existing = holder.ok ? context.registry.names.resolve({ handle, name: foldText(name) }) : undefined
       const problem = existing === undefined ? nameProblem(name) : undefined
       if (problem !== undefined) return ok({ ...fields, available: false, reason: problem })
       if (!holder.ok)

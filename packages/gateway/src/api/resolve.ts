@@ -1,22 +1,23 @@
 /** `/v1/resolve`: the entity to which a name sends its caller (N3, O6, U1). */
-import { type CatalogService, type EntityView, isRouted, routable } from '@rollcall/core'
-import { field, filtersInQuery, inPath, inQuery, payForList, SELECTOR_FIELDS, selectorOf, warn } from '@rollcall/http'
+import { type EntityView, isRouted, type Resolved as Reached, routable, titleOf } from '@rollcall/core'
 import {
-  compareText,
-  fail,
-  isSelected,
-  ok,
-  parseServiceId,
-  quoteText,
-  type Result,
-  type Selector,
-} from '@rollcall/protocol'
+  field,
+  filtersInQuery,
+  inPath,
+  inQuery,
+  nameInPath,
+  payForList,
+  SELECTOR_FIELDS,
+  selectorOf,
+  warn,
+} from '@rollcall/http'
+import { fail, isSelected, ok, parseServiceId, quoteText, type Result, type Selector } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
 import { ResolvedSchema } from '../views/naming-schemas.ts'
 import { resolvedJson } from '../views/naming-view.ts'
-import { inTurn, noInstance, titleOf } from './instances.ts'
-import { namedInPath } from './name-holder.ts'
+import { inTurn, noInstance } from './instances.ts'
+import { resolveName } from './name-holder.ts'
 
 type Resolved = Result<ReturnType<typeof resolvedJson>>
 
@@ -31,16 +32,21 @@ export const resolveRoutes: readonly Route[] = [
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
-    params: namedInPath,
+    params: nameInPath,
     query: inQuery(SELECTOR_FIELDS),
     docs: {
       summary: 'Resolve a name to its entity',
       description: 'The selected instances of a service answer in turn. A bound name has its entity with any status.',
       ...DOCS,
     },
-    handler: ({ context, request, reply, params: { entity, ...named }, query }) => {
-      const selector = selectorOf(query)
-      if (entity === undefined) return ofServices(context, request.callerAddress, named, selector)
+    handler: ({ context, request, reply, params, query }) => {
+      const [name, selector] = [`${params.handle}/${params.name}`, selectorOf(query)]
+      const found = resolveName(params, context)
+      // If no team has the first part, the slash may belong to the name of a developer's entity.
+      const reached = found.ok ? found.value : context.registry.catalog.resolve(name)
+      if (!found.ok && reached.services.every(({ developerId }) => developerId === undefined)) return found
+      const entity = reached.bound
+      if (entity === undefined) return ofServices(context, request.callerAddress, name, reached, selector)
       if (!isSelected(entity.record.profile, selector))
         warn(reply, ['the name is bound to one entity, which does not have this version, label or tag'])
       context.activity.nameResolved(entity)
@@ -63,10 +69,10 @@ export const resolveRoutes: readonly Route[] = [
       ...DOCS,
     },
     handler: ({ context, request, params: { name }, query }) => {
-      const services = context.registry.catalog.named(name)
-      if (services.length === 0 && parseServiceId(name) !== undefined)
+      const reached = context.registry.catalog.resolve(name)
+      if (reached.services.length === 0 && parseServiceId(name) !== undefined)
         return fail('service_not_found', `the service ${name} does not exist`)
-      return ofServices(context, request.callerAddress, { name, services }, selectorOf(query))
+      return ofServices(context, request.callerAddress, name, reached, selectorOf(query))
     },
   }),
 ]
@@ -74,19 +80,21 @@ export const resolveRoutes: readonly Route[] = [
 const ofServices = (
   context: GatewayContext,
   caller: string,
-  { name, services }: { readonly name: string; readonly services: readonly CatalogService[] },
+  name: string,
+  { services, entities }: Reached,
   selector: Selector,
 ): Resolved => {
-  const declared = services[0]?.declared
-  const all = services.flatMap(({ id }) => context.registry.catalog.entities(id))
-  const active = all.filter(isRouted).sort((a, b) => compareText(a.id, b.id))
+  const declared = services.find((service) => service.declared !== undefined)
+  const all = entities()
+  const active = all.filter(isRouted)
   const paid = all.length > UNPAID_MAX ? payForList(context, caller, all.length - UNPAID_MAX) : undefined
   if (paid?.ok === false) return paid
   if (active.length === 0)
     return declared === undefined
       ? fail('not_found', `no active entity has the name ${quoteText(name)}`, { reason: 'no_active_instance' })
       : noInstance(declared)
-  const which = declared === undefined ? `entity with the name ${quoteText(name)}` : `instance of ${titleOf(declared)}`
+  const which =
+    declared === undefined ? `entity with the name ${quoteText(name)}` : `instance of the service ${titleOf(declared)}`
   const why = `no active ${which} has this version, these labels and these tags`
   const details = { ...(declared && { service_id: declared.id }), reason: 'none_selected' }
   return next(context, active, selector) ?? fail('not_found', why, details)

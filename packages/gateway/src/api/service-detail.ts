@@ -69,8 +69,9 @@ export const serviceDetail = async (
   const selector = selectorOf(query)
   const selected = reading.instances
     .flatMap((instance) => {
-      const view = views.get(instance.entityIds[0])
-      return view !== undefined && isSelected(view.record.profile, selector) ? { instance, view } : []
+      const observers = instance.entityIds.flatMap((id) => views.get(id) ?? [])
+      const [view] = observers
+      return view && observers.some(({ record }) => isSelected(record.profile, selector)) ? { instance, view } : []
     })
     .sort((a, b) => (a.view.id < b.view.id ? -1 : 1))
   const ordered = query.order.flatMap((state) => selected.filter(({ instance }) => instance.health.is === state))

@@ -110,14 +110,8 @@ export const listServices = async (
   if (!query.implied) {
     if (needsAll || q !== '' || (sort ?? state ?? idle) !== undefined)
       return cut(await allServices(context, false), query, developerId, sort)
-    const { services, total } = registry.services.list({ ...query, name: name === '' ? undefined : name, developerId })
-    return {
-      services: await readAll(
-        registry,
-        services.flatMap(({ id }) => registry.catalog.get(id) ?? []),
-      ),
-      total,
-    }
+    const { services, total } = registry.catalog.declared({ ...query, name: name || undefined, developerId })
+    return { services: await readAll(registry, services), total }
   }
   const { counts: states, total: size } = await registry.catalog.list({ order: 'worst', offset: 0, limit: 0 })
   const isServed = !needsAll && [undefined, ORDERS.name, ORDERS.worst].includes(sort)
@@ -215,8 +209,8 @@ const allServices = ({ registry, clock }: GatewayContext, hasImplied: boolean): 
   return services
 }
 
-const declaredServices = async ({ services, catalog }: Registry): Promise<readonly CatalogService[]> =>
-  services.list({ limit: Number.MAX_SAFE_INTEGER, offset: 0 }).services.flatMap(({ id }) => catalog.get(id) ?? [])
+const declaredServices = async ({ catalog }: Registry): Promise<readonly CatalogService[]> =>
+  catalog.declared({ limit: Number.MAX_SAFE_INTEGER, offset: 0 }).services
 
 const worstServices = async ({ catalog }: Registry): Promise<readonly CatalogService[]> => {
   const { services } = await catalog.list({ order: 'worst', offset: 0, limit: READ_MAX })

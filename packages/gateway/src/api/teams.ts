@@ -54,7 +54,7 @@ const teamJson = async (
     name,
     developer_id: id,
     holds_name: registry.names.handleOf(id) === name,
-    services: registry.services.list({ developerId: id, offset: 0, limit: 0 }).total,
+    services: registry.catalog.declared({ developerId: id, offset: 0, limit: 0 }).total,
     entities: developer.ok ? developer.value.entities : 0,
     tokens,
     created_at: isoTime(sinceMs),

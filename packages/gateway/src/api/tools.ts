@@ -1,5 +1,5 @@
 /** `/v1/tools`: the tools of an entity or a service, their versions, and what changed between two of them. */
-import { type EntityView, isRouted, mergeObserved, NO_TOOLS, type ToolSet, type ToolVersion } from '@rollcall/core'
+import { type EntityView, isRouted, NO_TOOLS, onePerInstance, type ToolSet, type ToolVersion } from '@rollcall/core'
 import {
   AnyObject,
   field,
@@ -192,7 +192,7 @@ const subjectOf = async (
       ? equipped.find((one) => registry.tools.versions(one.id).length > 1)
       : undefined
   const kept = older === undefined ? own : registry.tools.versions(older.id)
-  const variants = variantsOf(mergeObserved(equipped.filter(isRouted)))
+  const variants = variantsOf(onePerInstance(equipped.filter(isRouted)))
   const createdMs = (service.declared ?? instances[0])?.record.registeredAtMs ?? 0
   const versions = kept.length > 0 ? kept : [variants[0] ?? held[0] ?? { hash: NO_TOOLS, count: 0, atMs: createdMs }]
   return ok({ id: older?.id ?? id, name: service.name, versions, variants, held })

@@ -1,10 +1,10 @@
 /** Finds entities in this registry. */
-import { type EntityView, isRouted, type SearchAnswer } from '@rollcall/core'
+import type { CatalogService, EntityView, FullName, SearchAnswer } from '@rollcall/core'
 import { mapResult, readyOr503 } from '@rollcall/http'
 import type { Finder, SearchInput } from '@rollcall/module'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
 import { anyInstance, noInstance } from '../api/instances.ts'
-import { holderOfName } from '../api/name-holder.ts'
+import { resolveName } from '../api/name-holder.ts'
 import type { LocalContext } from '../context.ts'
 import { withDeadline } from './deadline.ts'
 import { findRoutes } from './routes.ts'
@@ -18,12 +18,10 @@ export const localFinder = (context: LocalContext): Finder => ({
   entity: async (_, id, where) =>
     mapResult(await context.lookup.find(id, where?.consistency ?? 'local'), (entity) => ({ entity })),
   named(name) {
-    const holder = holderOfName(name, context)
-    if (!holder.ok) return holder
-    const { entity, service } = holder.value
-    if (service === undefined) return ok(entity)
-    const instance = anyInstance(context, service)
-    return instance === undefined ? noInstance(service) : ok(instance)
+    const found = resolveName(name, context)
+    if (!found.ok) return found
+    const instance = anyInstance(context, found.value.entities())
+    return instance === undefined ? noInstance(found.value.services[0] as CatalogService) : ok(instance)
   },
   hasLinks: () => false,
 })
@@ -36,30 +34,14 @@ const find = async (context: LocalContext, input: SearchInput): Promise<Result<S
   return ready.ok ? ok(nothing(context)) : ready
 }
 
-const findByName = (
-  context: LocalContext,
-  of: { readonly handle: string; readonly name: string },
-): Result<SearchAnswer> => {
+const findByName = (context: LocalContext, name: FullName): Result<SearchAnswer> => {
   const ready = readyOr503(context)
   if (!ready.ok) return ready
-  const service = context.registry.services.find(of)
-  const found =
-    service === undefined
-      ? (context.registry.names.resolve(of) ?? ofImplied(context, of))
-      : anyInstance(context, service)
+  const found = anyInstance(context, context.registry.catalog.resolve(name).entities())
   if (found === undefined) return ok(nothing(context))
   context.activity.nameResolved(found)
   return ok(only(context, found))
 }
-
-const ofImplied = (
-  { registry: { catalog } }: LocalContext,
-  { handle, name }: { readonly handle: string; readonly name: string },
-): EntityView | undefined =>
-  catalog
-    .named(`${handle}/${name}`)
-    .flatMap(({ id }) => catalog.entities(id))
-    .find(isRouted)
 
 const only = (context: LocalContext, entity: EntityView): SearchAnswer => ({
   ...nothing(context),

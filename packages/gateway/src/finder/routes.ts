@@ -2,7 +2,10 @@ import {
   type EntityView,
   impliedKeyOf,
   instanceKeyOf,
-  plainName,
+  isFallback,
+  isRouted,
+  onePerInstance,
+  preferHealthy,
   type Registry,
   type SearchAnswerHit,
 } from '@rollcall/core'
@@ -32,8 +35,9 @@ export const findRoutes = async (
   hourly.searches.add()
   const hits: SearchAnswerHit[] = []
   const { limit } = request
-  const spares = new Spares(registry, accepts, request.cursor !== undefined)
-  const observed = new Set<string>()
+  const wantsRoutes = (request.status ?? 'active') === 'active'
+  const accepted: EntityView[] = []
+  const shown = new Set<string>()
   let next = request.cursor
   let partial = false
   for (let read = 0; ; ) {
@@ -47,14 +51,14 @@ export const findRoutes = async (
     const weak = found.value.weak === true
     partial ||= found.value.partial === true
     const last = found.value.hits.at(-1)
-    const accepted = found.value.hits.filter(({ entity }) => accepts(entity))
-    for (const { entity } of accepted) spares.add(entity)
-    for (const hit of accepted) {
-      const { entity } = hit
-      if (entity.suspect && (request.status ?? 'active') === 'active' && spares.exist(entity)) continue
-      if (entity.isOverruled === true && (request.status ?? 'active') === 'active') continue
-      const key = sharedKeyOf(entity, request.group !== undefined)
-      if (key !== undefined && observed.size === observed.add(key).size) continue
+    accepted.push(...found.value.hits.map(({ entity }) => entity).filter(accepts))
+    const others = request.cursor === undefined ? [] : onEarlierPages(registry, accepted).filter(accepts)
+    const kept = new Set(wantsRoutes ? preferHealthy([...accepted, ...others].filter(isRouted), serviceOf) : accepted)
+    const candidates = new Set(onePerInstance(accepted.filter((entity) => kept.has(entity))))
+    for (const hit of found.value.hits) {
+      if (!candidates.has(hit.entity)) continue
+      const key = sharedKeyOf(hit.entity, request.group !== undefined)
+      if (key !== undefined && shown.size === shown.add(key).size) continue
       hits.push(hit)
       if (hits.length === limit)
         return ok({ hits, total, weak, partial, next: hit === last ? nextCursor : hit.cursor?.() })
@@ -73,39 +77,10 @@ const sharedKeyOf = ({ record }: EntityView, isGrouped: boolean): string | undef
     ? impliedKeyOf(record)
     : instanceKeyOf(record)
 
-const isHealthy = ({ status, suspect }: EntityView): boolean => status === 'active' && suspect !== true
+const serviceOf = ({ record }: EntityView): string => record.service?.id ?? impliedKeyOf(record)
 
-/** Knows which services have a healthy instance in an answer. Search ranks those before the suspects. */
-class Spares {
-  readonly #registry: Registry
-  readonly #accepts: Accepts
-  readonly #hasEarlierPages: boolean
-  readonly #unread: EntityView[] = []
-  readonly #isHealthy = new Map<string, boolean>()
-
-  constructor(registry: Registry, accepts: Accepts, hasEarlierPages: boolean) {
-    this.#registry = registry
-    this.#accepts = accepts
-    this.#hasEarlierPages = hasEarlierPages
-  }
-
-  add(entity: EntityView): void {
-    // Most answers have no suspect, and then need no keys.
-    if (isHealthy(entity)) this.#unread.push(entity)
-  }
-
-  exist(suspect: EntityView): boolean {
-    for (const entity of this.#unread.splice(0)) this.#isHealthy.set(keyOf(entity), true)
-    const { service } = suspect.record
-    if (service !== undefined && this.#hasEarlierPages && !this.#isHealthy.has(service.id)) {
-      const instances = this.#registry.services.instances(service.id)
-      this.#isHealthy.set(
-        service.id,
-        instances.some((one) => isHealthy(one) && this.#accepts(one)),
-      )
-    }
-    return this.#isHealthy.get(keyOf(suspect)) === true
-  }
-}
-
-const keyOf = ({ record }: EntityView): string => record.service?.id ?? plainName(record.name)
+/** Search ranks the healthy instances of a service before its fallbacks, so an earlier page may have had them. */
+const onEarlierPages = ({ catalog }: Registry, entities: readonly EntityView[]): readonly EntityView[] =>
+  [...new Set(entities.filter(isFallback).flatMap(({ record }) => record.service?.id ?? []))].flatMap((id) =>
+    catalog.entities(id),
+  )

@@ -3,9 +3,11 @@ import {
   type CatalogService,
   type EntityView,
   type Instance,
+  isRouted,
   isUp,
   type NameClaim,
   type Registry,
+  routableOrAll,
   type ServiceHealth,
   type ServiceSummary,
   type ServiceView,
@@ -184,17 +186,14 @@ const healthJson = (
 })
 
 const offerJson = (entities: readonly EntityView[], instances: readonly Instance[]) => {
-  const active = entities.filter(({ status }) => status === 'active')
-  const those = (fits: (health: Instance['health']) => boolean): readonly EntityView[] => {
-    const ids = new Set(instances.flatMap(({ health, entityIds }) => (fits(health) ? entityIds[0] : [])))
-    return active.filter(({ id }) => ids.has(id))
-  }
-  const running = those((health) => isUp(health) || health.is === 'suspect')
-  const shown = [running, active].find(({ length }) => length > 0) ?? entities
+  const active = entities.filter(isRouted)
+  const ids = new Set(
+    instances.flatMap(({ health, entityIds }) => (isUp(health) || health.is === 'suspect' ? entityIds[0] : [])),
+  )
+  const shown = [active.filter(({ id }) => ids.has(id)), active].find(({ length }) => length > 0) ?? entities
   const newest = shown.toSorted((a, b) => b.record.registeredAtMs - a.record.registeredAtMs)
   const profiles = newest.slice(0, DESCRIBED_MAX).map(({ record }) => record.profile)
-  const up = new Set(those(isUp))
-  const offered = newest.find((entity) => up.has(entity))?.record.profile ?? profiles[0]
+  const offered = routableOrAll(newest)[0]?.record.profile
   const url = offered?.serviceEndpoint ?? offered?.url
   return {
     ...sharedRelayJson(shown.find(({ relayUrl }) => relayUrl !== undefined)),

@@ -2,6 +2,7 @@
  * Registry with scripted results, to test what the gateway passes to the port and returns to clients. `runtime` tests
  * the real registry, and the end-to-end tests cover both.
  */
+
 import {
   type AuditChain,
   type AuditLink,
@@ -47,6 +48,7 @@ import {
   registrant,
   type SearchRequest,
 } from '@rollcall/protocol'
+import { KnownViews, scriptedCatalog } from './scripted-catalog.ts'
 
 export const NODE = nodeIdOf(new Uint8Array(32).fill(11))
 export const OTHER_NODE = nodeIdOf(new Uint8Array(32).fill(12))
@@ -54,7 +56,7 @@ export const WALL_MS = 1_790_000_000_000
 
 export class ScriptedRegistry implements Registry {
   /** Registered entities, developers and names (by `handle/name`). */
-  readonly known = new Map<EntityId, EntityView>()
+  readonly known = new KnownViews()
   readonly knownDevelopers = new Map<DeveloperId, DeveloperView>()
   readonly knownNames = new Map<string, EntityView>()
   /** Every write, in order. */
@@ -153,33 +155,15 @@ export class ScriptedRegistry implements Registry {
   readonly services: Services = {
     apply: async () => fail('service_not_found', 'no such service'),
     remove: async () => fail('service_not_found', 'no such service'),
-    get: () => undefined,
     locate: async () => fail('service_not_found', 'no such service'),
-    find: () => undefined,
-    list: () => ({ services: [], total: 0 }),
-    instances: () => [],
   }
 
-  readonly catalog: Registry['catalog'] = {
-    get: () => undefined,
-    of: () => undefined,
-    find: () => fail('service_not_found', 'no such service'),
-    named: () => [],
-    entities: () => [],
-    instances: () => [],
-    health: () => undefined,
-    isContested: async () => false,
-    list: async () => ({ services: [], total: 0, counts: {} }),
-    watchers: () => [],
-    watcher: () => undefined,
-    subscribe: () => () => undefined,
-  }
+  readonly catalog: Registry['catalog'] = scriptedCatalog(this.known, this.knownNames)
 
   readonly names: Names = {
     apply: async (id, operation, context) =>
       this.#write({ name: 'names.apply', operation, id, context }, () => this.#entity(id)),
     holderOf: (handle) => [...this.knownDevelopers.values()].find((developer) => developer.handle === handle),
-    resolve: ({ handle, name }) => this.knownNames.get(`${handle}/${name}`),
     under: (_, { after, offset, limit }) =>
       [...this.knownNames]
         .flatMap(([name, view]) => ((name.split('/')[1] ?? '') > after ? [view] : []))

@@ -1,4 +1,4 @@
-/** Binds and resolves names of entities under the handles of their developers (N1, N3). */
+/** Binds and lists names of entities under the handles of their developers (N1, N3). */
 import type { DeveloperView, Entities, EntityView, Names, RequestContext } from '@rollcall/core'
 import {
   compareText,
@@ -11,7 +11,6 @@ import {
   operationChecks,
   operationContent,
   type Result,
-  recordIn,
   recordWith,
 } from '@rollcall/protocol'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
@@ -80,13 +79,6 @@ export class NameService implements Names {
 
   handleOf(developer: DeveloperId): string | undefined {
     return this.#init.directory.handleOf(developer)
-  }
-
-  resolve(of: { readonly handle: string; readonly name: string }): EntityView | undefined {
-    const { directory, views } = this.#init
-    const entity = directory.resolve(of)
-    const record = recordIn(entity?.entry)
-    return entity === undefined || record === undefined ? undefined : views.entity(entity, record, of.name)
   }
 
   under(developer: DeveloperId, { after, offset, limit }: Parameters<Names['under']>[1]): readonly EntityView[] {

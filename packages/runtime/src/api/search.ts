@@ -1,4 +1,5 @@
 /** Answers searches from the index of this node. */
+
 import type {
   Clock,
   FilterVersion,
@@ -12,15 +13,16 @@ import type {
 } from '@rollcall/core'
 import {
   fail,
-  foldText,
   ok,
   parseFqan,
   parseServiceId,
   type Result,
   type SearchRequest,
   type ServiceId,
+  serviceIn,
 } from '@rollcall/protocol'
 import type { SearchQuery, SearchResult } from '@rollcall/search'
+import { meaningOf } from '../catalog/names.ts'
 import type { Filters } from '../search/filters.ts'
 import type { Projection } from '../search/projection.ts'
 import type { Directory } from './directory.ts'
@@ -114,19 +116,18 @@ export class SearchService implements Search {
     const resolved = directory.resolveHandle(request)
     if (resolved === undefined) return undefined
     const query = { serviceCreatedMs: (id: ServiceId) => state.services.get(id)?.registeredAtMs, ...resolved }
-    const named = this.#serviceNamed(request.text)
+    // A bare name in the text is a word to search for.
+    const named = (parseFqan(request.text) ?? parseServiceId(request.text.trim())) && this.#declaredNamed(request.text)
     if (service === undefined) return named === undefined ? query : { ...query, text: '', serviceId: named }
-    const holder = state.services.names.contestFor(foldText(service))?.holder
-    const serviceId = this.#serviceNamed(service) ?? (holder?.kind === 'service' ? holder.id : undefined)
+    const serviceId = this.#declaredNamed(service)
     if (serviceId === undefined || (named ?? serviceId) !== serviceId) return undefined
     return { ...query, text: named === undefined ? request.text : '', serviceId }
   }
 
-  /** Returns the service with this id or full name. */
-  #serviceNamed(text: string): ServiceId | undefined {
-    const name = parseFqan(text)
-    const holder = name && this.#init.directory.resolve(name)?.entry
-    return holder?.kind === 'service' ? holder.id : parseServiceId(text.trim())
+  /** The index joins only the instances of declared services. */
+  #declaredNamed(text: string): ServiceId | undefined {
+    const [head] = meaningOf(this.#init.state, this.#init.directory, text).heads
+    return serviceIn(head)?.id ?? parseServiceId(text.trim())
   }
 }
 

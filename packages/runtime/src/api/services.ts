@@ -1,21 +1,17 @@
-/** Applies operations on services, and returns services and their instances (O1, O5, O6). */
+/** Applies operations on services, and describes them to the catalog (O1, O5, O6). */
 import {
   type Claimant,
   type Deregistered,
-  type EntityView,
   expireMsOf,
   type NameClaim,
   type RegistryState,
   type RequestContext,
-  type ServiceFilter,
   type Services,
   type ServiceView,
 } from '@rollcall/core'
 import {
-  compareText,
   developerIdOf,
   fail,
-  foldText,
   type Operation,
   ok,
   operationContent,
@@ -31,7 +27,6 @@ import type { SignatureVerifier } from '../replication/signature-verifier.ts'
 import type { Directory } from './directory.ts'
 import type { EngineClient, Written } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
-import type { Views } from './views.ts'
 
 export interface OwnedServicesInit {
   readonly state: RegistryState
@@ -40,7 +35,6 @@ export interface OwnedServicesInit {
   readonly signatures: SignatureVerifier
   readonly fetcher: Fetcher
   readonly directory: Directory
-  readonly views: Views
 }
 
 export class OwnedServices implements Services {
@@ -54,9 +48,7 @@ export class OwnedServices implements Services {
     const written = await this.#write(operation, context)
     if (!written.ok) return written
     const record = serviceIn(written.value.entry)
-    return record === undefined
-      ? fail('service_not_found', 'the service was removed meanwhile')
-      : ok(this.#view(record))
+    return record === undefined ? fail('service_not_found', 'the service was removed meanwhile') : ok(this.view(record))
   }
 
   async remove(operation: Operation, context: RequestContext): Promise<Result<Deregistered<ServiceId>>> {
@@ -64,42 +56,12 @@ export class OwnedServices implements Services {
     return written.ok ? ok({ id: written.value.id as ServiceId, deregisteredAtMs: written.value.timeMs }) : written
   }
 
-  get(id: ServiceId): ServiceView | undefined {
-    const record = this.#init.state.services.get(id)
-    return record && this.#view(record)
-  }
-
   async locate(id: ServiceId): Promise<Result<ServiceView>> {
-    const { fetcher, readiness } = this.#init
+    const { state, fetcher, readiness } = this.#init
     const isCertain = await fetcher.ensure(id)
-    const view = this.get(id)
-    if (view !== undefined) return ok(view)
+    const record = state.services.get(id)
+    if (record !== undefined) return ok(this.view(record))
     return readiness.rejectsReads({ isCertain }) ?? fail('service_not_found', `the service ${id} does not exist`)
-  }
-
-  find({ handle, name }: Parameters<Services['find']>[0]): ServiceView | undefined {
-    const { state, directory } = this.#init
-    const holder =
-      handle === undefined
-        ? state.services.names.contestFor(foldText(name))?.holder
-        : directory.resolve({ handle: foldText(handle), name: foldText(name) })?.entry
-    return holder?.kind === 'service' ? this.#view(holder) : undefined
-  }
-
-  list({ name, developerId, offset, limit }: ServiceFilter): ReturnType<Services['list']> {
-    const wanted = name === undefined ? undefined : foldText(name)
-    const found = this.#init.state.services
-      .all()
-      .filter((one) => (wanted ?? one.name) === one.name && (developerId ?? one.developerId) === one.developerId)
-    return { services: found.slice(offset, offset + limit).map((record) => this.#view(record)), total: found.length }
-  }
-
-  instances(id: ServiceId): readonly EntityView[] {
-    const { state, views } = this.#init
-    return [...state.services.instances(id)].sort(compareText).flatMap((instance) => {
-      const view = views.find(instance)
-      return view.ok ? [view.value] : []
-    })
   }
 
   async #write(operation: Operation, context: RequestContext): Promise<Written> {
@@ -127,7 +89,7 @@ export class OwnedServices implements Services {
     )
   }
 
-  #view(record: ServiceRecord): ServiceView {
+  view(record: ServiceRecord): ServiceView {
     const { state, directory } = this.#init
     const { id, name, developerId } = record
     const handle = directory.handleOf(developerId)

@@ -9,6 +9,7 @@ import {
   entityHealth,
   inactiveReasonOf,
   initialLiveness,
+  instanceOf,
   isOverruled,
   isSuspect,
   itemOf,
@@ -98,6 +99,8 @@ export class Views {
     const lastBeatMs = lastBeat?.timeMs
     const health = entityHealth(state, entity, nowMs)
     const { developerHandle, fqan, nameProblem } = this.#directory.nameOf(record, name)
+    const { watches } = state.services
+    const isShared = watches.observersAt(watches.get(record.id)?.key).size > 1
     const relay = this.#relayAddress?.()
     const exposedPath = relay && exposedPathOf(record)
     return {
@@ -107,7 +110,8 @@ export class Views {
       suspect: isSuspect(entity.live),
       inactiveReason: isActive ? undefined : inactiveReasonOf(lastBeat),
       state: health,
-      isOverruled: isActive && health.is === 'unknown' && isOverruled(state, record.id, nowMs),
+      isOverruled: isShared && isActive && health.is === 'unknown' && isOverruled(state, record.id, nowMs),
+      coObservers: isShared ? () => instanceOf(state, record.id, this.#clock.wallMs())?.entityIds ?? [] : undefined,
       lastBeatMs,
       // Gossip carries only one heartbeat per renewal period for entities at other nodes.
       asOfMs: home === undefined || home === state.self ? nowMs : Math.min(nowMs, newest?.timeMs ?? nowMs),

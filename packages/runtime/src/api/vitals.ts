@@ -10,7 +10,7 @@ import {
   type RegistryState,
   type Vitals,
 } from '@rollcall/core'
-import { type Beat, type EntityId, type NodeId, recordIn, type ServiceId, type ServiceRecord } from '@rollcall/protocol'
+import { type Beat, type EntityId, type NodeId, recordIn } from '@rollcall/protocol'
 import type { Fetcher } from '../replication/fetcher.ts'
 
 export class VitalsService implements Vitals {
@@ -68,14 +68,6 @@ export class VitalsService implements Vitals {
 
   entriesOf(watcher: EntityId): ReadonlySet<EntityId> {
     return this.#state.services.watches.entriesOf(watcher)
-  }
-
-  service(id: ServiceId): ServiceRecord | undefined {
-    return this.#state.services.get(id)
-  }
-
-  instances(id: ServiceId): Iterable<EntityId> {
-    return this.#state.services.instances(id)
   }
 
   members(): readonly NodeId[] {

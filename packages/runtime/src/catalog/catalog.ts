@@ -10,15 +10,18 @@ import {
   type Effects,
   type EntityView,
   endMsOf,
+  type FullName,
   type Instance,
   impliedIdOf,
+  instanceOf,
   instancesOf,
   isImplied,
   isWatcherGone,
   type RegistryState,
+  type Resolved,
   routable,
+  type ServiceFilter,
   type ServiceHealth,
-  type Services,
   serviceHealth,
   titleOf,
   type WatcherView,
@@ -28,6 +31,7 @@ import {
   type EntityId,
   type EntityRecord,
   fail,
+  foldText,
   isServiceId,
   ok,
   quoteText,
@@ -37,13 +41,14 @@ import {
   watcherProofCheck,
 } from '@rollcall/protocol'
 import type { Directory } from '../api/directory.ts'
+import type { OwnedServices } from '../api/services.ts'
 import type { Views } from '../api/views.ts'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
 import type { RuntimeSettings } from '../settings.ts'
 import type { UptimeRecorder } from '../uptime/recorder.ts'
 import { QuietChanges } from './changes.ts'
 import { headOf, headOfEntity, memberIdsOf } from './members.ts'
-import { liveliest, servicesNamed } from './names.ts'
+import { declaredHolderOf, liveliest, meaningOf } from './names.ts'
 import { Ranking } from './ranking.ts'
 
 export interface CatalogInit {
@@ -53,7 +58,7 @@ export interface CatalogInit {
   readonly signatures: SignatureVerifier
   readonly directory: Directory
   readonly views: Views
-  readonly services: Services
+  readonly services: Pick<OwnedServices, 'view'>
   readonly uptime: Pick<UptimeRecorder, 'lastOf' | 'review'>
 }
 
@@ -82,13 +87,31 @@ export class ServiceCatalog implements Catalog {
     return head && this.#service(head)
   }
 
-  named(text: string): readonly CatalogService[] {
-    return servicesNamed(this.#init.state, this.#init.directory, text).map((head) => this.#service(head))
+  resolve(name: string | FullName): Resolved {
+    const { state, directory, views } = this.#init
+    const { heads, boundName } = meaningOf(state, directory, name)
+    const view = heads[0] && boundName !== undefined ? views.find(heads[0].id, boundName) : undefined
+    const bound = view?.ok ? view.value : undefined
+    const entities = (): readonly EntityView[] => (bound === undefined ? this.#entitiesOf(heads) : [bound])
+    return { services: heads.map((head) => this.#service(head)), bound, entities }
+  }
+
+  holderOf(label: string): Claimant | undefined {
+    const { state } = this.#init
+    return declaredHolderOf(state, label) ?? state.services.implied.holderOf(label)
+  }
+
+  declared({ name, developerId, offset, limit }: ServiceFilter): Omit<CatalogPage, 'counts'> {
+    const wanted = name === undefined ? undefined : foldText(name)
+    const found = this.#init.state.services
+      .all()
+      .filter((one) => (wanted ?? one.name) === one.name && (developerId ?? one.developerId) === one.developerId)
+    return { services: found.slice(offset, offset + limit).map((head) => this.#service(head)), total: found.length }
   }
 
   find(text: string): Result<CatalogService> {
     const { state, directory } = this.#init
-    const found = liveliest(state, servicesNamed(state, directory, text))
+    const found = liveliest(state, meaningOf(state, directory, text).heads)
     const services = found.slice(0, CANDIDATES_MAX).map((head) => this.#service(head))
     const [first] = services
     if (first === undefined) return fail('service_not_found', `no service has the name ${quoteText(text)}`)
@@ -104,11 +127,7 @@ export class ServiceCatalog implements Catalog {
   }
 
   entities(id: ServiceId): readonly EntityView[] {
-    const { state, views } = this.#init
-    return [...memberIdsOf(state, headOf(state, id))].sort(compareText).flatMap((member) => {
-      const view = views.find(member)
-      return view.ok ? [view.value] : []
-    })
+    return this.#entitiesOf([headOf(this.#init.state, id)])
   }
 
   instances(id: ServiceId): readonly Instance[] {
@@ -116,10 +135,7 @@ export class ServiceCatalog implements Catalog {
   }
 
   instanceOf(entity: EntityId): Instance | undefined {
-    const { state, clock } = this.#init
-    const { watches } = state.services
-    const key = watches.get(entity)?.key
-    return instancesOf(state, key === undefined ? [entity] : watches.observersAt(key), clock.wallMs())[0]
+    return instanceOf(this.#init.state, entity, this.#init.clock.wallMs())
   }
 
   health(id: ServiceId): ServiceHealth | undefined {
@@ -231,8 +247,17 @@ export class ServiceCatalog implements Catalog {
       name,
       developerId,
       developerHandle: developerId && directory.handleOf(developerId),
-      declared: head.kind === 'service' ? services.get(head.id) : undefined,
+      declared: head.kind === 'service' ? services.view(head) : undefined,
     }
+  }
+
+  #entitiesOf(heads: readonly (Claimant | undefined)[]): readonly EntityView[] {
+    const { state, views } = this.#init
+    const ids = heads.flatMap((head) => [...memberIdsOf(state, head)])
+    return ids.sort(compareText).flatMap((id) => {
+      const view = views.find(id)
+      return view.ok ? [view.value] : []
+    })
   }
 
   #instancesOf(head: Claimant | undefined): readonly Instance[] {

@@ -3,7 +3,7 @@ import {
   allOf,
   beatOfUse,
   type Claimant,
-  firstOf,
+  type FullName,
   handleKey,
   isSuspect,
   type Namesakes,
@@ -16,49 +16,66 @@ import {
   parseDeveloperId,
   parseFqan,
   parseServiceId,
-  recordIn,
+  type ServiceRecord,
+  serviceIn,
   slugOf,
 } from '@rollcall/protocol'
 import type { Directory } from '../api/directory.ts'
 import { headOf } from './members.ts'
 
-/** Returns the services that have a name. Only implied services of different developers can be several. */
-export const servicesNamed = (state: RegistryState, directory: Directory, text: string): readonly Claimant[] => {
-  const id = parseServiceId(plainName(text))
-  if (id !== undefined) return [headOf(state, id) ?? []].flat()
-  const { team, name } = split(state, text)
-  if (team !== undefined) {
-    const handle = directory.handleOf(team)
-    const holder = handle === undefined ? undefined : directory.resolve({ handle, name })?.entry
-    const declared = holder?.kind === 'service' ? holder : recordIn(holder)
-    if (declared !== undefined) return [declared]
-    const unnamed = handle === undefined ? state.services.all() : []
-    const own = unnamed.find((one) => one.developerId === team && one.name === name)
-    return own === undefined ? implied(state, name, team) : [own]
-  }
-  const label = slugOf(name)
-  const holder = state.services.names.contestFor(label)?.holder
-  // Another spelling must not reach those that lost the name to a declared service.
-  if (holder?.kind === 'service') return name.replace(/[\s_]+/g, '-') === label ? [holder] : []
-  return implied(state, name, undefined)
+export interface Meaning {
+  /** Only implied services of different developers can be several. */
+  readonly heads: readonly Claimant[]
+  /** The owner has bound this name to the entity in `heads`. */
+  readonly boundName?: string
 }
 
-/** A slash divides team and name only if a team has that handle. Many MCP servers have one in their own name. */
-const split = ({ claims }: RegistryState, text: string): { readonly team?: DeveloperId; readonly name: string } => {
-  const whole = plainName(text)
+export const meaningOf = (state: RegistryState, directory: Directory, asked: string | FullName): Meaning => {
+  if (typeof asked !== 'string') {
+    const team = teamWith(state, plainName(asked.handle))
+    return team === undefined ? { heads: [] } : belowTeam(state, directory, team, plainName(asked.name))
+  }
+  const whole = plainName(asked)
+  const id = parseServiceId(whole)
+  if (id !== undefined) return { heads: [headOf(state, id) ?? []].flat() }
+  // A slash divides team and name only if a team has that handle. Many MCP servers have one in their own name.
   const slash = whole.indexOf('/')
-  const { handle, name } = parseFqan(text) ?? {
+  const { handle, name } = parseFqan(asked) ?? {
     handle: whole.slice(0, Math.max(0, slash)),
     name: whole.slice(slash + 1),
   }
-  const team = handle === '' ? undefined : (parseDeveloperId(handle) ?? claims.holder(handleKey(handle)))
-  return team !== undefined && isDeveloperId(team) ? { team, name } : { name: whole }
+  const team = parseDeveloperId(handle) ?? teamWith(state, handle)
+  if (team !== undefined) return belowTeam(state, directory, team, name)
+  const label = slugOf(whole)
+  const holder = declaredHolderOf(state, label)
+  if (holder === undefined) return { heads: implied(state, whole, undefined) }
+  // Another spelling must not reach those that lost the name to a declared service.
+  return { heads: whole.replace(/[\s_]+/g, '-') === label ? [holder] : [] }
 }
 
+export const declaredHolderOf = ({ services }: RegistryState, label: string): ServiceRecord | undefined =>
+  serviceIn(services.names.contestFor(label)?.holder)
+
+const teamWith = ({ claims }: RegistryState, handle: string): DeveloperId | undefined => {
+  const team = handle === '' ? undefined : claims.holder(handleKey(handle))
+  return team !== undefined && isDeveloperId(team) ? team : undefined
+}
+
+const belowTeam = (state: RegistryState, directory: Directory, team: DeveloperId, name: string): Meaning => {
+  const handle = directory.handleOf(team)
+  const holder =
+    handle === undefined
+      ? state.services.all().find((one) => one.developerId === team && one.name === name)
+      : directory.resolve({ handle, name })?.entry
+  if (holder?.kind === 'record') return { heads: [holder], boundName: name }
+  return { heads: holder?.kind === 'service' ? [holder] : implied(state, name, team) }
+}
+
+/** A text that is no name may be the DNS label of several, such as `c-helper`. It then means the one that was first (O6). */
 const implied = ({ services }: RegistryState, name: string, team: DeveloperId | undefined): readonly Claimant[] => {
-  const owned = services.implied.named(name, team).map(firstOf)
-  const exact = owned.filter((record) => plainName(record.name) === name)
-  return exact.length > 0 ? exact : owned
+  const exact = services.implied.named(name, team)
+  const holder = exact.length === 0 ? services.implied.holderOf(name, team) : undefined
+  return holder === undefined ? exact : services.implied.named(holder.name, team)
 }
 
 /** Keeps the services that run, or else the one that ran last. Dead entries thus make no name ambiguous. */

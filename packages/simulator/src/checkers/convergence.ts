@@ -124,7 +124,7 @@ const holdsFuture = (node: SimNode): boolean => {
 
 const namesUnder = (runtime: Runtime | undefined, handle: string): string => {
   const holder = runtime?.registry.names.holderOf(handle)
-  const names = NAMES.map((name) => runtime?.registry.names.resolve({ handle, name })?.record.id ?? 'nobody')
+  const names = NAMES.map((name) => runtime?.registry.catalog.resolve({ handle, name }).bound?.id ?? 'nobody')
   return `${holder?.id ?? 'nobody'} (${names.join(', ')})`
 }
 

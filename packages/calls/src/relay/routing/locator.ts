@@ -1,5 +1,5 @@
 /** Chooses the entity that a call goes to, among those that allow the caller (R2, R7). Needs a full node. */
-import { ANONYMOUS, allows, type EntityView, type Principal, type Registry, routable } from '@rollcall/core'
+import { ANONYMOUS, allows, type EntityView, isRouted, type Principal, type Registry, routable } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import {
   type EntityId,
@@ -69,7 +69,7 @@ export const locator =
     if (isOfService && pinned !== undefined) {
       chosen = allowed.find(({ id }) => id.endsWith(pinned))
       // MCP clients start a new session after a 404.
-      if (chosen === undefined || (chosen.status !== 'active' && !connected.includes(chosen)))
+      if (chosen === undefined || (!isRouted(chosen) && !connected.includes(chosen)))
         return fail('not_found', 'the instance that held this MCP session is gone; start a new session')
     } else if (isOfService) {
       const healthy = routable(connected)
@@ -93,13 +93,15 @@ const newestBeatOf = (entities: readonly EntityView[]): number | undefined =>
   entities.reduce((newest, { lastBeatMs = 0 }) => Math.max(newest, lastBeatMs), 0) || undefined
 
 const namedBy = async (target: Target, registry: Registry, directory: Directory): Promise<Named | undefined> => {
-  const { services, names, entities } = registry
+  const { catalog, entities } = registry
   const ids = !('id' in target) ? [] : target.id.includes(':') ? [target.id] : ID_PREFIXES.map((one) => one + target.id)
-  const [serviceId] = ids.flatMap((id) => parseServiceId(id) ?? [])
-  const service = 'id' in target ? serviceId && services.get(serviceId) : services.find(target)
-  if (service !== undefined)
-    return { id: service.id, name: service.record.name, isOfService: true, entities: services.instances(service.id) }
-  let entity = 'id' in target ? undefined : names.resolve(target)
+  const name = 'id' in target ? ids.find((id) => parseServiceId(id) !== undefined) : target
+  const resolved = name === undefined ? undefined : catalog.resolve(name)
+  const service = resolved?.services[0]
+  let entity = resolved?.bound
+  // Anybody can join a service without an owner, and would then get the calls and tokens of others.
+  if (resolved !== undefined && entity === undefined && service?.developerId !== undefined)
+    return { id: service.id, name: service.name, isOfService: true, entities: resolved.entities() }
   for (const id of ids.flatMap((one) => parseEntityId(one) ?? [])) {
     // The report of a tunnel is faster than the gossip of its registration.
     const found = await (directory.nodeOf(id) === undefined ? entities.get(id, 'local') : entities.locate(id))

@@ -1,4 +1,5 @@
 /** All services, declared and implied, with one name and one health (H1 to H7). */
+import type { EntityRecord, ServiceRecord } from '@rollcall/protocol'
 import {
   type DeveloperId,
   type EntityId,
@@ -11,7 +12,7 @@ import {
 } from '@rollcall/protocol'
 import type { EntityView } from './entities.ts'
 import type { ServiceSummary } from './history.ts'
-import type { ServiceView } from './services.ts'
+import type { ServiceFilter, ServiceView } from './services.ts'
 
 export interface Catalog {
   get(id: ServiceId): CatalogService | undefined
@@ -19,8 +20,12 @@ export interface Catalog {
   of(entity: EntityId): CatalogService | undefined
   /** Returns the service that an id, `NAME` or `TEAM/NAME` means. Fails with `service_not_found` or `ambiguous`. */
   find(text: string): Result<CatalogService>
-  /** Returns the services among which `find` chooses. Those that share a name without a team take turns in routing. */
-  named(text: string): readonly CatalogService[]
+  /** Returns all that a name reaches. A text is an id, `NAME` or `TEAM/NAME`. A `FullName` reaches only its team. */
+  resolve(name: string | FullName): Resolved
+  /** Returns the declared service that a DNS label reaches, or else an entity with the name that it reaches (O6). */
+  holderOf(label: string): ServiceRecord | EntityRecord | undefined
+  /** Returns declared services in ascending order of name, then of id. */
+  declared(filter: ServiceFilter): Omit<CatalogPage, 'counts'>
   /** Returns the entities of a service, of any status, in ascending order of id. */
   entities(id: ServiceId): readonly EntityView[]
   instances(id: ServiceId): readonly Instance[]
@@ -45,6 +50,15 @@ export interface Catalog {
 export interface FullName {
   readonly handle: string
   readonly name: string
+}
+
+export interface Resolved {
+  /** `find` chooses among them. Several can only share a name without a team, and then take turns in routing. */
+  readonly services: readonly CatalogService[]
+  /** The entity to which its owner has bound the name. Callers reach no other. */
+  readonly bound: EntityView | undefined
+  /** Returns the entities that the name reaches, of any status, in ascending order of id. */
+  entities(): readonly EntityView[]
 }
 
 export interface CatalogService {

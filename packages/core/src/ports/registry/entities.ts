@@ -62,6 +62,8 @@ export interface EntityView {
   readonly state?: Health
   /** It is active only by the last word of a watcher that is gone, and another watcher knows that it is not up (H2). */
   readonly isOverruled?: boolean
+  /** Present if several watchers observe its instance. Returns their entities, first the one whose verdict counts (H2). */
+  readonly coObservers?: (() => readonly EntityId[]) | undefined
   /** Time of the newest known beat, in the entity's clock; undefined before the first. */
   readonly lastBeatMs: number | undefined
   /** Wall time up to which `lastBeatMs` is known to be the newest. */

@@ -13,8 +13,6 @@ export interface Names {
   /** Returns the developer that holds a handle. */
   holderOf(handle: string): DeveloperView | undefined
   handleOf(developer: DeveloperId): string | undefined
-  /** Returns the entity that holds a name under a handle. */
-  resolve(of: { readonly handle: string; readonly name: string }): EntityView | undefined
   /** Returns a page of the entities that hold a name under a developer, in ascending order of name, from the first after `after`. */
   under(
     developer: DeveloperId,

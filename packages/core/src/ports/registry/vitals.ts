@@ -2,7 +2,7 @@
  * The evidence behind the status of entities and members, for those who judge a failure. Unlike the other reads, it answers
  * before the node is ready, and builds no views.
  */
-import type { Beat, EntityId, EntityRecord, Health, NodeId, ServiceId, ServiceRecord } from '@rollcall/protocol'
+import type { Beat, EntityId, EntityRecord, Health, NodeId } from '@rollcall/protocol'
 
 export interface Vitals {
   readonly times: LivenessTimes
@@ -14,8 +14,6 @@ export interface Vitals {
   entity(id: EntityId, laterBeat?: Beat): EntityVitals | undefined
   /** Returns the entities for which a watcher vouches. */
   entriesOf(watcher: EntityId): ReadonlySet<EntityId>
-  service(id: ServiceId): ServiceRecord | undefined
-  instances(id: ServiceId): Iterable<EntityId>
   /** Returns the ids of the other nodes. */
   members(): readonly NodeId[]
   member(id: NodeId): MemberVitals | undefined

@@ -19,10 +19,14 @@ let agents = 0
 export const expose = async (
   registries: readonly string[],
   port: number | string,
-  options: { readonly allow?: readonly string[]; readonly token?: string; readonly fields?: EntityFields } = {},
+  options: {
+    readonly allow?: readonly string[]
+    readonly token?: string
+    readonly fields?: EntityFields
+    readonly signer?: ReturnType<typeof newSigner>
+  } = {},
 ) => {
-  const { allow, fields, ...credentials } = options
-  const signer = newSigner()
+  const { allow, fields, signer = newSigner(), ...credentials } = options
   const client = new RollcallClient({ registries, signer, ...credentials })
   const tunnel = await Tunnel.prepare({ registries, signer, expose: port, allow, ...credentials })
   const { entity_id: id } = await client.register({ name: `exposed-${agents++}`, ...tunnel.fields, ...fields })
