@@ -2,6 +2,7 @@
 
 import type { NodeId } from '@rollcall/protocol'
 import type { Alerts, DeliveryView, Mute, ReceiverView } from './api/views.ts'
+import { typeOf } from './event-types.ts'
 import { byImportance, sentenceOf } from './formats/message.ts'
 import type { AlertsInit } from './init.ts'
 import { Exchange, SILENT_MS } from './ledger/exchange.ts'
@@ -181,7 +182,7 @@ export class AlertService implements Alerts {
       eventCount: eventIds.length,
       events: events.map((event) => ({
         id: event.id,
-        type: event.type,
+        type: typeOf(event),
         subject: event.subject,
         text: sentenceOf(event),
       })),

@@ -10,7 +10,18 @@ export const ALERT_TYPES = [
   'tools.changed',
   'node.down',
   'watcher.down',
+  'service.stopped',
 ] as const
+
+/** Reasons for the end of an instance that are no failure. */
+export const PLANNED: ReadonlySet<string | undefined> = new Set(['stopped', 'revoked'])
+
+/**
+ * Returns the type that receivers see. The ledger keeps a stop as `service.down` with its reason, because nodes of 0.3.0 would
+ * not know another row, and would report the stop a second time.
+ */
+export const typeOf = ({ type, reason }: AlertEvent): string =>
+  type === 'service.down' && PLANNED.has(reason) ? 'service.stopped' : type
 
 /** Returns true for an event that lasts until the next one of its subject. */
 export const isOpen = (event: AlertEvent | undefined): boolean =>

@@ -125,15 +125,15 @@ test('W1: a planned sign-off alerts only if it leaves a service empty', async ()
   await world.pass(5)
   await node.deregister(third)
   await world.pass(35)
-  assert.deepEqual(world.take(), ['service.down pay'])
+  assert.deepEqual(world.take(), ['service.stopped pay'])
   const fourth = await world.instance(service, node)
   await world.pass(40)
   await node.deregister(fourth)
   await world.pass(35)
-  assert.deepEqual(world.take(), ['service.up pay', 'service.down pay'])
+  assert.deepEqual(world.take(), ['service.up pay', 'service.stopped pay'])
 })
 
-test('W1: a service is down if its last instance signs off and expires before the alert is due', async () => {
+test('W1: a service is stopped if its last instance signs off and expires before the alert is due', async () => {
   const world = new World(1, [receiver('ops')])
   world.downAfterMs = 700_000
   await world.startAll(10)
@@ -141,7 +141,7 @@ test('W1: a service is down if its last instance signs off and expires before th
   await world.pass(690)
   assert.deepEqual(world.take(), [])
   await world.pass(15)
-  assert.deepEqual(world.take(), ['service.down pay'])
+  assert.deepEqual(world.take(), ['service.stopped pay'])
 })
 
 /** Deregisters the only instance of a service, and restarts all nodes before the alert is due. */
@@ -160,10 +160,10 @@ const emptiedBeforeRestart = async () => {
   return { world, service }
 }
 
-test('W1: a service whose last instance left just before all nodes restarted is down once', async () => {
+test('W1: a service whose last instance left just before all nodes restarted is reported once', async () => {
   const { world } = await emptiedBeforeRestart()
   await world.pass(60)
-  assert.deepEqual(world.take(), ['service.down pay'])
+  assert.deepEqual(world.take(), ['service.stopped pay'])
   for (const node of world.cluster.nodes) await world.crash(node)
   await world.startAll(200)
   assert.deepEqual(world.take(), [])
@@ -189,7 +189,7 @@ test('W1: a degraded service that loses its instances before a restart waits for
   await world.startAll()
   assert.deepEqual(world.take(), [])
   await world.pass(60)
-  assert.deepEqual(world.take(), ['service.down pay'])
+  assert.deepEqual(world.take(), ['service.stopped pay'])
 })
 
 test('W1: the end of an unchecked service survives a restart, however long it ran before the first receiver', async () => {
@@ -207,7 +207,7 @@ test('W1: the end of an unchecked service survives a restart, however long it ra
   world.kill(instance)
   await world.stop(node)
   await world.startAll(120)
-  assert.deepEqual(world.take(), ['service.down pay'])
+  assert.deepEqual(world.take(), ['service.stopped pay'])
 })
 
 test('W1: a node that missed the removal of a service does not report its successor as down', async () => {
@@ -237,7 +237,7 @@ test('W5: a service whose last instance was deregistered still has its labels', 
   await world.node(0).deregister(instance)
   world.kill(instance)
   await world.pass(35)
-  assert.deepEqual(world.take(), ['service.down pay'])
+  assert.deepEqual(world.take(), ['service.stopped pay'])
 })
 
 test('W2: a flapping agent is one message, and so is an instance in a crash loop', async () => {

@@ -41,7 +41,10 @@ test('GET /v1/services sorts and filters all services before it cuts a page', as
     const isFlapping = name === 'b-flapping'
     registry.summaries.set(idOf(name), { ...uptime, isFlapping, last: last && { ...last, fromMs: WALL_MS } })
   }
-  registry.services.list = () => ({ services: rows.map(([name]) => serviceOf(name, 'shop')), total: rows.length })
+  registry.catalog.declared = () => ({
+    services: rows.map(([name]) => registry.catalog.get(idOf(name))),
+    total: rows.length,
+  })
   const rowOf = (id) => rows.find(([name]) => idOf(name) === id) ?? assert.fail(id)
   const instances = (id) =>
     rowOf(id)[1].map((one) => ({ entityIds: [one.id], health: { is: one.suspect ? 'suspect' : 'healthy' } }))
@@ -84,7 +87,14 @@ test('GET /v1/history/ID leaves unknown time out of the uptime, and names what i
   ])
   const read = async (path: string) => (await fetch(`${url}/v1/history/${path}`)).json()
   const { periods, ...totals } = await read(`${id}?since=30d`)
-  assert.deepEqual(totals, { id, uptime_percent: 75, up_seconds: 3, down_seconds: 1, unknown_seconds: 9 })
+  assert.deepEqual(totals, {
+    id,
+    uptime_percent: 75,
+    up_seconds: 3,
+    down_seconds: 1,
+    stopped_seconds: 0,
+    unknown_seconds: 9,
+  })
   assert.equal(periods[0].reason, 'node_away')
   for (const [path, message] of [
     [`${id}?since=30`, /invalid since: expected a duration/],

@@ -150,6 +150,23 @@ test('H5: the list has the worst first, follows changes, and folds away what was
     },
   ))
 
+test('the uptime of an implied service falls while it is down, and not while it is stopped', () =>
+  atNode(async ({ cluster, node, catalog, run, leave }) => {
+    const [failing, last] = [await run('mail'), await run('mail')]
+    const { id } = catalog.of(last.id)
+    const look = async () => {
+      const downMs = async () => (await cluster.until(node.registry.history.summary(id))).downMs
+      const before = await downMs()
+      await cluster.pass(10_000)
+      return [catalog.health(id).is, (await downMs()) > before]
+    }
+    await leave(failing, 'exited')
+    await leave(last, 'stopped')
+    assert.deepEqual(await look(), ['down', true])
+    await leave(await run('mail'), 'stopped')
+    assert.deepEqual(await look(), ['stopped', false])
+  }))
+
 test('the uptime of an implied service outlives its entities, and what is not checked has none', () =>
   atNode(async ({ cluster, node, catalog, run, leave }) => {
     await cluster.pass(2_000)

@@ -1,6 +1,6 @@
 /** Version 2 of the API of Alertmanager. It knows states, so a recovery is the end of an alert and not one of its own. */
 
-import { isOpen } from '../event-types.ts'
+import { isOpen, typeOf } from '../event-types.ts'
 import { byTime, type Ledger } from '../ledger/ledger.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
@@ -14,6 +14,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'entity.down': 'RollcallEntityDown',
   'service.degraded': 'RollcallServiceDegraded',
   'service.down': 'RollcallServiceDown',
+  'service.stopped': 'RollcallServiceStopped',
   'tools.changed': 'RollcallToolsChanged',
   'node.down': 'RollcallNodeDown',
   'watcher.down': 'RollcallWatcherDown',
@@ -31,22 +32,22 @@ const bodyOf = ({ events }: Message, { ledger, isWanted, nowMs, nodeUrl }: Rende
     const chain = ledger.chainOf(event)
     // Two nodes can report one change, and Alertmanager may have either.
     const before = chain.slice(0, Math.max(0, chain.indexOf(event)))
-    const ended = before.slice(before.findLastIndex(({ type }) => type !== before.at(-1)?.type) + 1)
+    const ended = before.slice(before.findLastIndex((one, _, all) => typeOf(one) !== typeOf(all.at(-1) ?? one)) + 1)
     return [...ended.filter(isOpen), event]
   })
   // Alertmanager takes events with equal labels for one alert, and an older one could end it.
   const newest = new Map(
-    withEnded.toSorted(byTime).map((event) => [`${event.type} ${event.subject} ${event.toolsHash}`, event]),
+    withEnded.toSorted(byTime).map((event) => [`${typeOf(event)} ${event.subject} ${event.toolsHash}`, event]),
   )
   const alerts = [...newest.values()]
     .filter((event) => event.type in NAMES && isWanted(event))
     .map((event) => {
-      const end = ledger.endOf(event)
+      const [type, end] = [typeOf(event), ledger.endOf(event)]
       return {
         // No label names the sender or a reason, because different labels would be different alerts.
         labels: {
-          alertname: NAMES[event.type],
-          severity: event.type.endsWith('.down') && event.type !== 'entity.down' ? 'critical' : 'warning',
+          alertname: NAMES[type],
+          severity: type.endsWith('.down') && type !== 'entity.down' ? 'critical' : 'warning',
           subject: event.subject,
           name: event.name,
           service_id: event.serviceId,

@@ -1,5 +1,7 @@
 /** What all formats share. */
+
 import { causeOf, maskControls } from '@rollcall/protocol'
+import { typeOf } from '../event-types.ts'
 import type { PostRequest } from '../init.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 
@@ -16,7 +18,7 @@ export type Rendered = Pick<PostRequest, 'headers' | 'body'>
 export const iso = (ms: number): string => new Date(ms).toISOString()
 
 const EMPTY: Readonly<Record<string, string>> = {
-  stopped: 'its last instance was stopped',
+  stopped: 'its last instance ended as planned',
   revoked: 'the secret of its last instance was revoked',
 }
 
@@ -45,14 +47,15 @@ export const sentenceOf = (event: AlertEvent): string => {
     'entity.down': `${ofInstance(`is down: ${cause ?? 'it failed'}`)}${where}${left}`,
     'entity.up': `${ofInstance('is up again')}${where}${left}`,
     'service.degraded': `Service ${name} is degraded: ${healthy} of ${healthy + failed} instances healthy${why}`,
-    'service.down': `Service ${name} is down: ${EMPTY[reason] ?? `no instance is healthy${why}`}`,
+    'service.down': `Service ${name} is down: no instance is healthy${why}`,
+    'service.stopped': `Service ${name} is stopped: ${EMPTY[reason]}`,
     'service.up': `Service ${name} is up again: ${healthy} healthy`,
     'tools.changed': `${serviceId === subject ? `Service ${name}` : name} has changed its tools${toolsIn(event)}`,
     'node.down': `Node ${name} is down${reason === 'store_failed' ? ': it cannot use its store' : ''}`,
     'watcher.down': `Watcher ${name} is down: ${cause ?? 'it was stopped'}; ${unobservedIn(event)}`,
     test: `Test of alerts from node ${name}`,
   }
-  return maskControls(sentences[type] ?? `The alert about ${name} has ended`)
+  return maskControls(sentences[typeOf(event)] ?? `The alert about ${name} has ended`)
 }
 
 const unobservedIn = ({ unobserved = 0, total = 0 }: AlertEvent): string => {

@@ -1,5 +1,7 @@
 /** Incoming webhooks of Slack. Names are in blocks of plain text, in which Slack reads no markup, link or mention. */
+
 import { cutText } from '@rollcall/protocol'
+import { typeOf } from '../event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
 import { byImportance, linkOf, type Message, sentenceOf, titleIn } from './message.ts'
@@ -26,7 +28,7 @@ const headlineOf = (events: readonly AlertEvent[]): string => {
   const names = [...new Set(events.map(titleIn))]
   const first = names.slice(0, NAMES_MAX).map((name) => cutText(name, NAME_CHARS_MAX))
   const counts = new Map<string, number>()
-  for (const { type } of events) counts.set(type, (counts.get(type) ?? 0) + 1)
+  for (const type of events.map(typeOf)) counts.set(type, (counts.get(type) ?? 0) + 1)
   const more = names.length > first.length ? ` and ${names.length - first.length} more` : ''
   return `${first.join(', ')}${more}: ${[...counts].map(([type, count]) => `${count} × ${type}`).join(', ')}`
 }

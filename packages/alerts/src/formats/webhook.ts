@@ -1,5 +1,7 @@
 /** Standard Webhooks, with signatures of the version `v1`. */
+
 import { createHmac } from 'node:crypto'
+import { typeOf } from '../event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
 import { byImportance, causeIn, iso, linkOf, type Message, type Rendered, sentenceOf } from './message.ts'
@@ -9,10 +11,11 @@ const DESCRIBED_MAX = 50
 
 const render = ({ id, events, isShort }: Message, { secret, nowMs, nodeUrl }: RenderContext): Rendered => {
   const [first] = events
+  const types = new Set(events.map(typeOf))
   const described = new Set(byImportance(events).slice(0, isShort ? DESCRIBED_MAX / 5 : DESCRIBED_MAX))
   const listed = isShort ? events.filter((event) => described.has(event)) : events
   const body = JSON.stringify({
-    type: events.every(({ type }) => type === first?.type) ? first?.type : 'group',
+    type: types.size > 1 ? 'group' : first && typeOf(first),
     timestamp: iso(first?.atMs ?? nowMs),
     data: {
       event_ids: events.map((event) => event.id),
@@ -30,7 +33,12 @@ const render = ({ id, events, isShort }: Message, { secret, nowMs, nodeUrl }: Re
 
 export const webhook: Format = { render }
 
-const inBrief = ({ id, type, subject, name }: AlertEvent): object => ({ id, type, subject, name })
+const inBrief = (event: AlertEvent): object => ({
+  id: event.id,
+  type: typeOf(event),
+  subject: event.subject,
+  name: event.name,
+})
 
 const inFull = (event: AlertEvent, nodeUrl: string): object => ({
   ...inBrief(event),

@@ -1,7 +1,8 @@
 /** What happened, what was delivered and what is muted. Nodes merge their ledgers row by row, in any order (W3). */
+
 import type { Clock } from '@rollcall/core'
 import { compareText } from '@rollcall/protocol'
-import { isOpen } from '../event-types.ts'
+import { isOpen, typeOf } from '../event-types.ts'
 import { type AlertEvent, type Delivery, keyOf, type MutePeriod, type Row, supersedes } from './rows.ts'
 
 /** Time for which an event is retried and its delivery remembered. */
@@ -121,7 +122,7 @@ export class Ledger {
   /** Returns the event that ends an open one. One of the same type does not: two nodes can report one change. */
   endOf(event: AlertEvent): AlertEvent | undefined {
     const chain = isOpen(event) ? this.chainOf(event) : []
-    return chain.slice(placeIn(chain, event) + 1).find(({ type }) => type !== event.type)
+    return chain.slice(placeIn(chain, event) + 1).find((next) => typeOf(next) !== typeOf(event))
   }
 
   chains(): Iterable<readonly AlertEvent[]> {
@@ -156,7 +157,7 @@ export class Ledger {
     const isOver = (event: AlertEvent, next: AlertEvent | undefined): boolean => {
       // Of two reports of one failure, only the first is sent.
       if (next !== undefined)
-        return isOpen(next) && next.type === event.type ? this.isPast(next) : next.atMs < horizonMs
+        return isOpen(next) && typeOf(next) === typeOf(event) ? this.isPast(next) : next.atMs < horizonMs
       return event.type === 'left' ? event.atMs < horizonMs - LEFT_MS : !isOpen(event) && this.isPast(event)
     }
     const old: Row[] = [

@@ -1,7 +1,7 @@
 /** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
 
 import type { Clock } from '@rollcall/core'
-import { ALERT_TYPES, isOpen } from '../event-types.ts'
+import { ALERT_TYPES, isOpen, typeOf } from '../event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
 import { byTime, type Ledger, placeIn } from '../ledger/ledger.ts'
 import { type AlertEvent, type Delivery, isSettled, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
@@ -94,7 +94,8 @@ export class Backlog {
     const told = outage.filter((one) => this.hasSent(one))
     const isMuted = ledger.isMuted(event, this.#clock.wallMs())
     // A receiver that keeps states needs the end of each alert that it has, whatever the filter says.
-    const isEnd = FORMATS[receiver.format].firingIn !== undefined && told.some((one) => wants(receiver, one.type, one))
+    const isEnd =
+      FORMATS[receiver.format].firingIn !== undefined && told.some((one) => wants(receiver, typeOf(one), one))
     if (isEnd && !(isOpen(event) && (isMuted || !this.#isNews(event)))) return 'send'
     if (!SENT_TYPES.has(event.type)) return 'skip'
     if (event.type.endsWith('.up')) {
@@ -103,8 +104,9 @@ export class Backlog {
       return isMuted && told.length === 0 ? 'hold' : 'send'
     }
     // Two nodes can report one change with different evidence.
-    const isTwin = chain[at - 1]?.type === event.type && chain[at - 1]?.toolsHash === event.toolsHash
-    if (isTwin || !this.#isNews(event) || !wants(receiver, event.type, event)) return 'skip'
+    const [previous, type] = [chain[at - 1], typeOf(event)]
+    const isTwin = previous !== undefined && typeOf(previous) === type && previous.toolsHash === event.toolsHash
+    if (isTwin || !this.#isNews(event) || !wants(receiver, type, event)) return 'skip'
     return isMuted ? 'hold' : 'send'
   }
 

@@ -12,8 +12,8 @@ export interface Receiver extends Pick<ReceiverSettings, 'name' | 'url' | 'forma
   readonly filters: readonly Filter[]
 }
 
-/** Before watchers had alerts, their entries were reported in their place. */
-const STOOD_FOR: Readonly<Record<string, string>> = { 'watcher.down': 'entity.down' }
+/** Earlier releases reported these events under another type, and filters for that type still get them. */
+const STOOD_FOR: Readonly<Record<string, string>> = { 'watcher.down': 'entity.down', 'service.stopped': 'service.down' }
 
 type Filter = Pick<ReceiverSettings, 'teams' | 'labels' | 'types'>
 

@@ -1,5 +1,7 @@
 /** Delivers the messages of one receiver, one at a time, when it is this node's turn (W4). No receiver waits for another. */
+
 import { base16, type NodeId } from '@rollcall/protocol'
+import { typeOf } from '../event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
 import type { Message, Rendered } from '../formats/message.ts'
 import { idOf } from '../ids.ts'
@@ -162,7 +164,7 @@ export class Sender {
   #render(message: Message): Rendered {
     const { format, secret } = this.receiver
     const [nowMs, nodeUrl] = [this.#init.clock.wallMs(), this.#init.registry.cluster.self().url]
-    const isWanted = (event: AlertEvent): boolean => event.type === 'test' || wants(this.receiver, event.type, event)
+    const isWanted = (event: AlertEvent): boolean => event.type === 'test' || wants(this.receiver, typeOf(event), event)
     return FORMATS[format].render(message, { secret, ledger: this.#ledger, isWanted, nowMs, nodeUrl })
   }
 

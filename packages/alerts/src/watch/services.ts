@@ -6,7 +6,7 @@
 import type { CatalogService } from '@rollcall/core'
 import { isFailing, type ServiceHealth } from '@rollcall/core'
 import type { EntityRecord, ServiceId, ServiceRecord, ServiceState } from '@rollcall/protocol'
-import { isOpen } from '../event-types.ts'
+import { isOpen, PLANNED, typeOf } from '../event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { hasReturned, isNews } from './entities.ts'
 import {
@@ -44,14 +44,13 @@ interface Evidence {
 
 const TYPES: Readonly<Record<ServiceState, AlertEvent['type'] | undefined>> = {
   down: 'service.down',
-  stopped: 'service.down',
+  stopped: 'service.stopped',
   degraded: 'service.degraded',
   healthy: 'service.up',
   not_checked: 'service.up',
   unknown: undefined,
 }
-const PLANNED: ReadonlySet<string> = new Set(['stopped', 'revoked'])
-const SEVERITY: Readonly<Record<string, number>> = { 'service.degraded': 1, 'service.down': 2 }
+const SEVERITY: Readonly<Record<string, number>> = { 'service.degraded': 1, 'service.stopped': 2, 'service.down': 3 }
 
 /** @param removed an instance that has just left the registry */
 export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefined): Verdict => {
@@ -68,20 +67,26 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   const { records, failed, stopped, open, isPending } = evidenceOf(scene, id)
   if (records.length > 0) lastLabels.set(id, labelsOf(records))
   const healthy = health.counts.healthy + health.counts.not_checked
-  const before = SEVERITY[latest?.type ?? ''] ?? 0
+  const before = SEVERITY[latest === undefined ? '' : typeOf(latest)] ?? 0
   // An instance that failed and is now starting or unobserved has not recovered.
   const type = TYPES[health.is] === 'service.up' && before > 0 && open > 0 ? 'service.degraded' : TYPES[health.is]
   if (type === undefined || (healthy === 0 && isPending)) return 'unclear'
   const severity = SEVERITY[type] ?? 0
-  if (severity === before || (severity > before && healthy > 0 && open === 0)) return isPending ? 'unclear' : undefined
-  const losses = type === 'service.down' ? [...failed, ...stopped, ...(removed ? [removed] : [])] : failed
-  const known = severity > before ? losses.sort((a, b) => a.atMs - b.atMs).at(-1) : undefined
+  const isRecovery = healthy > 0 && severity < before
+  const losses = [...failed, ...(healthy > 0 ? [] : [...stopped, ...(removed ? [removed] : [])])]
+  const known = isRecovery ? undefined : losses.sort((a, b) => a.atMs - b.atMs).at(-1)
+  // Between stopped and down, the histories of nodes can differ. Only a later loss counts, which they all know.
+  const needsLoss = healthy === 0 && latest?.type === 'service.down'
+  const isProven = needsLoss
+    ? (known?.atMs ?? 0) > (latest.sinceMs ?? latest.atMs)
+    : isRecovery || healthy === 0 || open > 0
+  if (severity === before || !isProven) return isPending ? 'unclear' : undefined
   // An instance without a heartbeat has the time 0.
-  const recalled = severity > before && !known?.atMs ? recordedStop(health, service) : undefined
+  const recalled = isRecovery || known?.atMs ? undefined : recordedStop(health, service)
   const cause = recalled ?? known
   const labels = cause?.labels ?? lastLabels.get(id)
   const finding = (holdMs: number): Finding => ({
-    type,
+    type: type === 'service.stopped' ? 'service.down' : type,
     holdMs,
     evidence: [latest?.id ?? '', cause?.id ?? ''],
     describe: () => ({
@@ -89,11 +94,11 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
       ...describeService(scene, service, records),
       healthy,
       failed: Math.max(open, health.counts.failed + health.counts.suspect),
-      ...(cause && { reason: cause.reason, sinceMs: cause.atMs }),
-      ...(cause?.cause !== undefined && { cause: cause.cause }),
+      ...(cause && { sinceMs: cause.atMs }),
+      ...(!isRecovery && explain(health, cause, failed)),
     }),
   })
-  if (severity < before) return finding(recoveryMs(scene, id))
+  if (isRecovery) return finding(recoveryMs(scene, id))
   const isFailure = cause !== undefined && !PLANNED.has(cause.reason)
   // A service that never ran, or that ended before there were alerts.
   if (before === 0 && !isFailure && (cause?.atMs ?? 0) < floorMs) return undefined
@@ -101,6 +106,18 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   if (recalled !== undefined && !scene.hadTimeToReturn(undefined)) return 'unclear'
   // A deployment may stop the last instance before it starts the next.
   return finding(isFailure ? 0 : scene.downAfterMs)
+}
+
+/** The reason tells a stop from an outage, so it follows the catalog. The last instance may stop while another has failed. */
+const explain = (
+  health: ServiceHealth,
+  last: Loss | undefined,
+  failed: readonly Loss[],
+): Pick<Description, 'reason' | 'cause'> => {
+  const isPlanned = last === undefined || PLANNED.has(last.reason)
+  if (isPlanned && health.is === 'stopped') return { reason: last?.reason ?? 'stopped' }
+  const { reason, cause } = (isPlanned ? failed.at(-1) : last) ?? { reason: 'silence', cause: health.cause }
+  return { reason, ...(cause !== undefined && { cause }) }
 }
 
 /** A restart forgets which instance left last, but the history of its service has the time. */

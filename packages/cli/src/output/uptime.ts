@@ -8,6 +8,8 @@ export interface UptimeReport {
   readonly uptime_percent: number | null
   readonly up_seconds: number
   readonly down_seconds: number
+  /** Nodes before 0.4.0 count it as down. */
+  readonly stopped_seconds?: number
   readonly unknown_seconds: number
   readonly periods: readonly Period[]
 }
@@ -33,6 +35,8 @@ const REASONS: Readonly<Record<string, string>> = {
 
 const duration = (seconds: number): string => (seconds > 0 && seconds < 1 ? '<1 s' : span(Math.round(seconds)))
 
+const notCounted = (seconds = 0): string | undefined => (seconds > 0 ? `${duration(seconds)}, not counted` : undefined)
+
 export const percentText = ({ uptime_percent: percent }: UptimeReport): string =>
   percent === null ? 'unknown' : `${percent} %`
 
@@ -40,8 +44,8 @@ const stateText = ({ state, reason }: Period, isService: boolean, style: Style):
   const cause = reason === undefined ? state : (REASONS[reason] ?? reason)
   if (state === 'unknown') return style.dim(`unknown (${cause})`)
   if (state === 'healthy') return style.green(isService ? 'up' : state)
+  if (state === 'stopped') return isService && reason !== undefined ? `stopped: ${cause}` : cause
   const text = isService ? `down: ${cause}` : cause
-  if (state === 'stopped') return text
   return state === 'suspect' ? style.yellow(text) : style.red(text)
 }
 
@@ -63,6 +67,7 @@ export const uptimeLines = (
     ['uptime', style.bold(percentText(report))],
     ['up', duration(report.up_seconds)],
     ['down', duration(report.down_seconds)],
-    ['unknown', report.unknown_seconds > 0 ? `${duration(report.unknown_seconds)}, not counted` : undefined],
+    ['stopped', notCounted(report.stopped_seconds)],
+    ['unknown', notCounted(report.unknown_seconds)],
   ]),
 ]

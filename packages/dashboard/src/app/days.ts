@@ -25,9 +25,9 @@ export const daysOf = (periods: readonly Period[], nowMs: number, count = 30): r
   })
 }
 
-/** A day is `gone` if failures took more than a hundredth of its known time. */
+/** A day is `gone` if failures took more than a hundredth of the time in which it should have run. */
 export const dayTone = ({ upMs, failedMs, stoppedMs }: Day): 'alive' | 'silent' | 'gone' | 'stopped' | 'unknown' => {
-  if (failedMs > 0) return 100 * failedMs > upMs + failedMs + stoppedMs ? 'gone' : 'silent'
+  if (failedMs > 0) return 100 * failedMs > upMs + failedMs ? 'gone' : 'silent'
   if (stoppedMs > 0) return 'stopped'
   return upMs > 0 ? 'alive' : 'unknown'
 }

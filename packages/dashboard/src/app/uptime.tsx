@@ -70,7 +70,7 @@ const Days = ({ report }: { report: UptimeReport }) => {
         <Periods periods={others} nowMs={nowMs} />
         <p class="quiet">
           {start === undefined ? '' : `The history starts at ${start}. `}
-          Unknown time counts neither as up nor as down.
+          Stopped and unknown time counts neither as up nor as down.
         </p>
       </details>
     </>

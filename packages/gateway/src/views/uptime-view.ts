@@ -6,14 +6,15 @@ import { type Static, Type } from '@sinclair/typebox'
 const Time = Type.String({ format: 'date-time' })
 
 export const UptimePercent = Type.Union([Type.Number(), Type.Null()], {
-  description: 'Share of the known time in which it was healthy, by default of 30 days. Null if no time is known.',
+  description: 'Healthy time as a share of up and down time, by default of 30 days. Null if there is neither.',
 })
 
 export const UptimeSchema = Type.Object({
   id: Type.String(),
   uptime_percent: UptimePercent,
   up_seconds: Type.Number(),
-  down_seconds: Type.Number({ description: 'Suspect, failed or stopped.' }),
+  down_seconds: Type.Number({ description: 'Suspect or failed.' }),
+  stopped_seconds: Type.Number({ description: 'Stopped as planned. Like unknown time, it is not in uptime_percent.' }),
   unknown_seconds: Type.Number(),
   periods: Type.Array(
     Type.Object({
@@ -45,6 +46,7 @@ export const uptimeJson = (id: string, periods: readonly Period[]): Static<typeo
     uptime_percent: percentOf(uptime),
     up_seconds: uptime.upMs / 1_000,
     down_seconds: uptime.downMs / 1_000,
+    stopped_seconds: uptime.stoppedMs / 1_000,
     unknown_seconds: uptime.unknownMs / 1_000,
     periods: periods.map(({ fromMs, toMs, state, reason }) => ({
       from: isoTime(fromMs),

@@ -4,7 +4,18 @@
  */
 import { allOf, beatOfUse, impliedIdOf, isImplied, type RegistryState } from '@rollcall/core'
 import { type EntityId, type EntityRecord, recordIn, type ServiceId } from '@rollcall/protocol'
-import { append, changeOf, isDown, lastMarkOf, type Mark, markOf, type Track, timeOf } from './track.ts'
+import {
+  append,
+  changeOf,
+  conditionOf,
+  isDown,
+  isFailure,
+  lastMarkOf,
+  type Mark,
+  markOf,
+  type Track,
+  timeOf,
+} from './track.ts'
 import type { TrackStore } from './track-store.ts'
 
 /** Entities whose tracks are read: those that sent beats last. */
@@ -101,22 +112,32 @@ export class ImpliedTracks {
   }
 }
 
-/** A service is healthy while one entity is. Otherwise it has the mark of the one that it lost last, while that one keeps it. */
+/**
+ * A service is healthy while one entity is. Otherwise it has the mark of the one that it lost last, while that one keeps it. A
+ * stop does not hide a failure, unless a later entity has replaced the failed one (H4).
+ */
 const joinTracks = (tracks: readonly Track[]): Track => {
   const changes = tracks.flatMap((track, member) => track.map((change) => ({ change, member })))
   const joined: Track = []
   /** The member that changed last is last. */
   const marks = new Map<number, Mark>()
+  const [started, unreplaced] = [new Set<number>(), new Map<number, Mark>()]
   let lostLast = -1
   for (const { change, member } of changes.sort((a, b) => a.change - b.change)) {
+    const own = markOf(change)
+    const isStart = conditionOf(own).state !== 'unknown' && started.size < started.add(member).size
+    if (isStart) unreplaced.delete([...unreplaced.keys()][0] ?? -1)
+    if (!isFailure(own)) unreplaced.delete(member)
+    else if (unreplaced.has(member) || !isFailure(marks.get(member) ?? 'no_record')) unreplaced.set(member, own)
     marks.delete(member)
-    if (markOf(change) !== 'not_registered') marks.set(member, markOf(change))
+    if (own !== 'not_registered') marks.set(member, own)
     const [all, before] = [[...marks.values()], lastMarkOf(joined)]
     const up = UP.find((mark) => all.includes(mark))
-    if (up === undefined && isDown(before) && marks.get(lostLast) === before) continue
+    const isKept = up === undefined && isDown(before) && marks.get(lostLast) === before
     if (up !== undefined && isDown(before) && isReturn(joined, timeOf(change))) joined.pop()
-    lostLast = [...marks.keys()].at(-1) ?? -1
-    append(joined, changeOf(timeOf(change), up ?? all.at(-1) ?? 'not_registered'))
+    if (!isKept) lostLast = [...marks.keys()].at(-1) ?? -1
+    const mark = isKept ? before : (up ?? all.at(-1) ?? 'not_registered')
+    append(joined, changeOf(timeOf(change), mark === 'stopped' ? ([...unreplaced.values()].at(-1) ?? mark) : mark))
   }
   return joined
 }

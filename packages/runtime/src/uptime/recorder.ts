@@ -219,7 +219,7 @@ export class UptimeRecorder implements Pick<History, 'periods' | 'summary'> {
 
   #markService(id: ServiceId, cause?: Mark, unknownSinceMs?: number): void {
     const before = lastMarkOf(this.#services.trackOf(id))
-    const mark = this.#services.markOf(id, cause)
+    const mark = this.#services.markOf(id, this.#nowMs(), cause)
     if (mark === before) return
     const lateMs = mark === 'cut_off' && before === 'healthy' ? this.#init.settings.suspectMs : 0
     const doubted = unknownSinceMs === undefined || mark === 'healthy' ? [] : [changeOf(unknownSinceMs, 'node_away')]

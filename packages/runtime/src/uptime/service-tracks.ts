@@ -2,9 +2,20 @@
  * Derives the track of each service from its instances, and keeps it in memory for lists. It changes only with the first and
  * the last healthy instance, so one that flaps beside healthy ones takes no room in it.
  */
-import { beatOfUse, type RegistryState } from '@rollcall/core'
+import { beatOfUse, instancesOf, isFailing, type RegistryState } from '@rollcall/core'
 import type { NodeId, ServiceId } from '@rollcall/protocol'
-import { append, CHANGES_MAX, isDown, isFailure, lastMarkOf, type Mark, markOf, type Track, timeOf } from './track.ts'
+import {
+  append,
+  CHANGES_MAX,
+  conditionOf,
+  isDown,
+  isFailure,
+  lastMarkOf,
+  type Mark,
+  markOf,
+  type Track,
+  timeOf,
+} from './track.ts'
 import type { Witness } from './witness.ts'
 
 /** A service is flapping after this many failures within the time, with a recovery between each two. */
@@ -73,7 +84,20 @@ export class ServiceTracks {
   }
 
   /** Returns the current mark of a service. @param cause new mark of the instance that has just changed */
-  markOf(id: ServiceId, cause?: Mark): Mark {
+  markOf(id: ServiceId, nowMs: number, cause?: Mark): Mark {
+    const mark = this.#markOfLastLoss(id, cause)
+    if (conditionOf(mark).state !== 'stopped') return mark
+    // A stop counts as no outage, so it must not hide an instance that has failed and that nothing has replaced.
+    const failing = instancesOf(this.#state, this.#state.services.instances(id), nowMs).filter(({ health }) =>
+      isFailing(health),
+    )
+    return (
+      failing.map(({ entityIds }) => this.#witness.markOf(this.#state.entities.get(entityIds[0]))).find(isFailure) ??
+      mark
+    )
+  }
+
+  #markOfLastLoss(id: ServiceId, cause: Mark | undefined): Mark {
     const before = lastMarkOf(this.trackOf(id))
     if (this.#state.services.get(id) === undefined) return before === 'no_record' ? before : 'not_registered'
     const followed = this.#followed(id)

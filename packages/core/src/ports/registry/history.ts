@@ -33,6 +33,8 @@ export type Period = Condition & { readonly fromMs: number; readonly toMs: numbe
 export interface Uptime {
   readonly upMs: number
   readonly downMs: number
+  /** A planned stop is no outage, so this time counts neither as up nor as down. */
+  readonly stoppedMs: number
   readonly unknownMs: number
 }
 
@@ -43,12 +45,17 @@ export interface ServiceSummary extends Uptime {
   readonly last: (Condition & { readonly fromMs: number }) | undefined
 }
 
+const COUNTS_AS: Readonly<Record<Period['state'], keyof Uptime>> = {
+  healthy: 'upMs',
+  suspect: 'downMs',
+  failed: 'downMs',
+  stopped: 'stoppedMs',
+  unknown: 'unknownMs',
+}
+
 export const uptimeOf = (periods: readonly Period[]): Uptime => {
-  const uptime = { upMs: 0, downMs: 0, unknownMs: 0 }
-  for (const { state, fromMs, toMs } of periods) {
-    if (state === 'unknown') uptime.unknownMs += toMs - fromMs
-    else uptime[state === 'healthy' ? 'upMs' : 'downMs'] += toMs - fromMs
-  }
+  const uptime = { upMs: 0, downMs: 0, stoppedMs: 0, unknownMs: 0 }
+  for (const { state, fromMs, toMs } of periods) uptime[COUNTS_AS[state]] += toMs - fromMs
   return uptime
 }
 
