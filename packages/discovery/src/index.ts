@@ -7,6 +7,7 @@ export const discovery = defineModule({
   name: 'discovery',
   settings: DISCOVERY_SETTINGS,
   problems: discoveryProblems,
+  requestProtocol: '/rollcall/discovery/1',
   metrics: METRICS,
   create: async (host) => (await import('./part.ts')).createPart(host),
 })

@@ -8,6 +8,7 @@ import { consulRoutes } from './consul/routes.ts'
 import { type DnsServer, startDns } from './dns/server.ts'
 import { domainOf } from './host.ts'
 import { InstanceIndex } from './instances/instance-index.ts'
+import { KeptNames } from './mcp/kept-names.ts'
 import { mcpRegistryRoutes } from './mcp/registry.ts'
 import { LazyServerIndex } from './mcp/server-index.ts'
 import type { METRICS } from './metrics.ts'
@@ -17,11 +18,13 @@ import { traefikRoutes } from './traefik.ts'
 
 export type DiscoveryHost = Host<typeof DISCOVERY_SETTINGS, typeof METRICS>
 
-export const createPart = (host: DiscoveryHost): Part => {
+export const createPart = async (host: DiscoveryHost): Promise<Part> => {
   const { config, registry, clock } = host
   const instances = new InstanceIndex(registry, clock)
   const queries = new BlockingQueries(host)
-  const servers = new LazyServerIndex(registry, config.node.registryHost)
+  const kept = new KeptNames(host)
+  await kept.load()
+  const servers = new LazyServerIndex(registry, config.node.registryHost, kept)
   const routes = [
     ...inView('prometheus', prometheusRoutes),
     ...inView('traefik', traefikRoutes(instances)),
@@ -32,16 +35,18 @@ export const createPart = (host: DiscoveryHost): Part => {
   let dns: DnsServer | undefined
   return {
     routes: routes.map((route) => ({ ...route, isForeign: true })),
+    answer: (body) => kept.answer(body),
     async start(indexed) {
-      if (config.dns.listen === '') return
       await indexed()
-      dns = await openDns(host, instances)
+      if (config.node.mode !== 'edge') kept.start()
+      if (config.dns.listen !== '') dns = await openDns(host, instances)
     },
     endRequests: () => queries.end(),
     async stop() {
       await dns?.stop()
       instances.stop()
       servers.stop()
+      await kept.stop()
     },
   }
 }

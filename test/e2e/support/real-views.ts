@@ -49,6 +49,11 @@ export const startRealViews = async (t: TestContext) => {
     await store.close()
   })
 
+  return { url, registry: runtime.registry, ...ownersAt(url), ...readersOf(url, dnsPortIn(log)) }
+}
+
+/** Returns functions that register teams and entities at a node. */
+export const ownersAt = (url: string) => {
   let lastMs = 0
   /** Each operation is later than the one before. */
   const write = async (by: ZyndAgent, kind: OperationKind, endpoint: string, body: JsonObject): Promise<void> => {
@@ -69,14 +74,15 @@ export const startRealViews = async (t: TestContext) => {
       write(agent, 'update', `PUT /v1/entities/${agent.id}`, { entity_id: agent.id, ...body })
     return { agent, session, deregister, update }
   }
-  const team = async (handle: string) => {
+  const team = async (handle: string, { exists = false } = {}) => {
     const owner = new ZyndAgent(handle)
     const { publicKey: ownerKey } = owner.signer
-    await write(owner, 'register_developer', 'POST /v1/developers', {
-      public_key: formatKey(ownerKey),
-      name: handle,
-      handle,
-    })
+    if (!exists)
+      await write(owner, 'register_developer', 'POST /v1/developers', {
+        public_key: formatKey(ownerKey),
+        name: handle,
+        handle,
+      })
     const [name, secret] = ['checkout', new ZyndAgent(`secret of ${handle}`).signer]
     const service = { name, developer_public_key: formatKey(ownerKey) }
     const claim = (text: string) => ({ developer_id: developerIdOf(ownerKey), handle: text })
@@ -103,5 +109,5 @@ export const startRealViews = async (t: TestContext) => {
       bound: (seed: number, entity_name: string) => owned(seed, `Agent ${seed}`, { entity_name }),
     }
   }
-  return { url, registry: runtime.registry, run, team, ...readersOf(url, dnsPortIn(log)) }
+  return { run, team }
 }

@@ -1,10 +1,11 @@
 /**
  * MCP servers of any status by their names in the MCP registry. The index reads all entities on first use, and then follows the
- * events. Who holds a name follows from the records alone, so all nodes agree.
+ * events. Who holds a name follows from the records and from the claims that the nodes share, so all nodes agree.
  */
+
 import { createHash } from 'node:crypto'
 import {
-  type CatalogService,
+  type Catalog,
   type EntityView,
   type Registry,
   type RegistryEvent,
@@ -15,6 +16,7 @@ import { nextIteration } from '@rollcall/http'
 import { compareText, type EntityId, foldText, serverNameClaimMs, slugOf } from '@rollcall/protocol'
 import { domainOf, reversed } from '../host.ts'
 import { endpointOf } from '../instances/address.ts'
+import type { KeptNames } from './kept-names.ts'
 
 const ID_CHARS = 8
 const READ_PAGE = 200
@@ -46,17 +48,29 @@ interface Reservation {
   readonly claimMs: number
 }
 
-const reservedNames = (services: readonly CatalogService[]): ReadonlyMap<string, Reservation> => {
-  const claims = services.flatMap(({ declared }) =>
-    declared?.record.mcpName ? { ...declared.record.mcpName, developerId: declared.record.developerId } : [],
-  )
+/** A service has a name by the `mcp_name` of its owner, or since one of its instances first had it. */
+const reservedNames = (catalog: Catalog, kept: KeptNames): ReadonlyMap<string, Reservation> => {
+  const claims = [
+    ...catalog
+      .declared({ limit: Number.MAX_SAFE_INTEGER, offset: 0 })
+      .services.flatMap(({ id, declared }) =>
+        declared?.record.mcpName ? { ...declared.record.mcpName, service: id } : [],
+      ),
+    ...kept.all(),
+  ].flatMap(({ service, name, claimMs }) => {
+    const developerId = catalog.get(service)?.developerId
+    return developerId === undefined ? [] : { service, name: foldText(name), claimMs, developerId }
+  })
   // The earliest is set last.
-  return new Map(claims.sort((a, b) => b.claimMs - a.claimMs).map((claim) => [foldText(claim.name), claim]))
+  claims.sort((a, b) => b.claimMs - a.claimMs || compareText(b.service, a.service))
+  return new Map(claims.map((claim) => [claim.name, claim]))
 }
 
 export class ServerIndex {
   readonly #registry: Registry
   readonly #registryHost: string
+  readonly #kept: KeptNames
+  #keptVersion = 0
   readonly #entries = new Map<EntityId, Entry>()
   /** Entries by their derived and their declared names. */
   readonly #claimants = new Map<string, Set<Entry>>()
@@ -66,8 +80,9 @@ export class ServerIndex {
   readonly built: Promise<void>
   readonly stop: () => void
 
-  constructor(registry: Registry, registryHost: string) {
+  constructor(registry: Registry, registryHost: string, kept: KeptNames) {
     this.#registry = registry
+    this.#kept = kept
     this.#registryHost = registryHost
     this.stop = registry.events.subscribe({ listener: (event) => this.#follow(event) })
     this.built = this.#read()
@@ -123,6 +138,7 @@ export class ServerIndex {
 
   /** A derived name belongs to its entity, and one below a handle to that team. Any other belongs to the earliest claim. */
   #holderOf(name: string): Entry | undefined {
+    if (this.#keptVersion !== this.#kept.version) this.#forgetHolders()
     if (!this.#holders.has(name)) {
       const owner = this.#ownerOf(name)
       const all = [...(this.#claimants.get(name) ?? [])].filter(
@@ -141,13 +157,19 @@ export class ServerIndex {
     const space = `${foldText(reversed(domainOf(this.#registryHost)))}.`
     const team = name.startsWith(space) ? names.holderOf(name.slice(space.length).replace(/[./].*/s, '')) : undefined
     if (team !== undefined) return team.id
-    this.#reserved ??= reservedNames(catalog.declared({ limit: Number.MAX_SAFE_INTEGER, offset: 0 }).services)
+    this.#reserved ??= reservedNames(catalog, this.#kept)
     const reserved = this.#reserved.get(name)
     if (reserved === undefined) return undefined
     const earlier = [...(this.#claimants.get(name) ?? [])].filter(
       (one) => one.derived === name || one.claimMs < reserved.claimMs,
     )
     return earlier.length > 0 ? undefined : reserved.developerId
+  }
+
+  #forgetHolders(): void {
+    this.#keptVersion = this.#kept.version
+    this.#reserved = undefined
+    this.#holders.clear()
   }
 
   async #read(): Promise<void> {
@@ -162,10 +184,7 @@ export class ServerIndex {
 
   #follow({ type, entityId, developerId }: RegistryEvent): void {
     if (entityId !== undefined) this.#entity(entityId)
-    if (type.startsWith('service_') || type.startsWith('handle_')) {
-      this.#reserved = undefined
-      this.#holders.clear()
-    }
+    if (type.startsWith('service_') || type.startsWith('handle_')) this.#forgetHolders()
     if (!type.startsWith('handle_') || developerId === undefined) return
     const owned = this.#registry.entities.list({ developerId, limit: Number.MAX_SAFE_INTEGER, offset: 0 })
     for (const entity of owned.entities) this.#set(entity.id, entity)
@@ -222,8 +241,8 @@ export class LazyServerIndex {
   readonly #create: () => ServerIndex
   #index: ServerIndex | undefined
 
-  constructor(registry: Registry, registryHost: string) {
-    this.#create = () => new ServerIndex(registry, registryHost)
+  constructor(registry: Registry, registryHost: string, kept: KeptNames) {
+    this.#create = () => new ServerIndex(registry, registryHost, kept)
   }
 
   async get(): Promise<ServerIndex> {

@@ -36,7 +36,7 @@ export const startWithModules = async ({ routes = [], ...given }, settings = {})
   const store = new MemoryStore()
   await store.open()
   const atStop = stack.push.bind(stack)
-  const plugged = await parts.create({ store, ...init, atStop })
+  const plugged = await parts.create({ store, mesh: { connectedPeers: () => [] }, ...init, atStop })
   const gateway = createGateway({
     ...init,
     ...plugged,
