@@ -1,7 +1,9 @@
 /** Lists the exports of the JavaScript and the Python client. */
+
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { derivedMembers } from './derived.ts'
 
 const read = (path: string): string => readFileSync(path, 'utf8')
 
@@ -32,6 +34,11 @@ const typeNames = (file: string, entry: string, only?: readonly string[]): strin
     .flatMap(([, name, body = '']) =>
       [...body.matchAll(/^ {2}readonly (\w+)/gm)].map(([, member]) => `client member ${name}.${member}`),
     )
+  const interfaces = [...text.matchAll(/^export interface (\w+)/gm)].map(([, name = '']) => name).filter(isExported)
+  if (text.includes("'@rollcall/answers'") && interfaces.length > 0) {
+    const built = file.replace(/src([\\/][^\\/]+)\.ts$/, 'dist$1.d.ts')
+    members.push(...derivedMembers(built, interfaces).map((member) => `client member ${member}`))
+  }
   const passedOn = [...text.matchAll(/^export (?:type )?(?:\*|\{([^}]*)\}) from '(.+)'/gm)].flatMap(
     ([, list, from = '']) => {
       const listed = list?.split(',').flatMap((item) => /\w+$/.exec(item.trim()) ?? [])

@@ -2,14 +2,17 @@
  * Types and parsers of registry responses. Field names equal those of the HTTP API, so that curl and programs see the
  * same. Validates only the fields that the client uses, and keeps unknown fields of newer nodes.
  */
-import {
-  type InstanceState,
-  isJsonObject,
-  type Json,
-  type JsonObject,
-  type Status,
-  type Tool,
-} from '@rollcall/protocol'
+import type {
+  ClusterSchema,
+  EntitySchema,
+  EventSchema,
+  GroupedAnswerSchema,
+  GroupedHitSchema,
+  LinksReportSchema,
+  Members,
+  Received,
+} from '@rollcall/answers'
+import { isJsonObject, type Json, type JsonObject, type Tool } from '@rollcall/protocol'
 import { comparableText } from './comparable-text.ts'
 import { RollcallError } from './errors.ts'
 import type { Answer } from './http/exchange.ts'
@@ -49,42 +52,16 @@ export interface EntityFields {
   readonly callable?: Json
 }
 
+type EntityMembers = Received<typeof EntitySchema>
+type HitMembers = Received<typeof GroupedHitSchema>
+type ClusterMembers = Received<typeof ClusterSchema>
+
 /** Entity as one node returns it. Times are ISO 8601 strings. */
-export interface Entity extends EntityFields, JsonObject {
-  readonly entity_id: string
-  readonly status: Status
+export interface Entity
+  extends EntityFields,
+    JsonObject,
+    Omit<Members<EntityMembers, 'entity_id' | 'status'>, keyof EntityFields | 'entity_type' | 'last_rejection'> {
   readonly entity_type?: string
-  /** Address of an exposed entity at the relay of the answering node. */
-  readonly relay_url?: string
-  readonly public_key?: string
-  readonly last_heartbeat?: string | null
-  /** Time at which `last_heartbeat` was the newest heartbeat. */
-  readonly as_of?: string
-  /** Id of the node that receives the heartbeats of this entity. */
-  readonly home_node?: string | null
-  readonly registered_at?: string
-  readonly updated_at?: string
-  /** @deprecated Use `home_node`. */
-  readonly attendant?: string | null
-  /** @deprecated Use `registered_at`. */
-  readonly incarnation?: string
-  /** @deprecated Use `updated_at`. */
-  readonly stamp?: string
-  readonly duplicate_instance?: boolean
-  /** Present for an instance of a service. */
-  readonly service_id?: string
-  readonly tools_count?: number
-  /** Changes with the tools and the instructions, but not with their order. */
-  readonly tools_hash?: string
-  /** True if the entity is active, but has lost its connection. */
-  readonly suspect?: boolean
-  /** Why the entity is inactive, for example the reason of its goodbye. */
-  readonly inactive_reason?: string
-  /** Absent at nodes of earlier releases. */
-  readonly state?: InstanceState
-  /** Why it is not healthy. */
-  readonly cause?: string
-  readonly health?: JsonObject | null
   /** Last heartbeat that the answering node rejected, while the entity is inactive. */
   readonly last_rejection?: BeatRejection
   /** Present for an entity of a linked registry. */
@@ -93,105 +70,55 @@ export interface Entity extends EntityFields, JsonObject {
   readonly warnings?: readonly string[]
 }
 
-export interface LinkedRegistry extends JsonObject {
-  readonly name: string
-  readonly url: string
-  /** Members of the entity that are the word of that registry, because no signature covers them. */
-  readonly unverified: readonly string[]
-}
+export interface LinkedRegistry extends JsonObject, NonNullable<HitMembers['registry']> {}
 
 /** Names of the links of a search. Those that were late or failed are among the asked ones. */
-export interface LinksReport extends JsonObject {
-  readonly asked: readonly string[]
-  /** Their bloom filters exclude a match. */
-  readonly skipped: readonly string[]
-  readonly late: readonly string[]
-  readonly failed: readonly { readonly name: string; readonly reason: string }[]
-}
+export interface LinksReport extends JsonObject, Received<typeof LinksReportSchema> {}
 
-export interface BeatRejection extends JsonObject {
+export interface BeatRejection extends JsonObject, Omit<NonNullable<EntityMembers['last_rejection']>, 'error'> {
+  /** Later releases may add codes. */
   readonly error: string
-  readonly message: string
-  readonly at: string
-  /** False if anyone may have sent the heartbeat. */
-  readonly signed: boolean
 }
 
-export interface SearchHit extends Entity {
-  readonly score: number
-  /** Words of the entity, as written, that match the query. */
-  readonly matched?: readonly string[]
-  /** Up to three tools or skills that fit the query, best first. Descriptions are cut to 200 characters. */
-  readonly matched_tools?: readonly { readonly name: string; readonly description?: string }[]
+export interface SearchHit
+  extends Entity,
+    Omit<Members<HitMembers, 'score'>, keyof EntityMembers | 'registry' | 'service'> {
   /** In a search with `group`: the service for which this instance stands. */
   readonly service?: Service
-  /** Other linked registries that returned the entity. */
-  readonly also_in?: readonly string[]
 }
 
-export interface SearchPage {
+type PageMembers = Members<Received<typeof GroupedAnswerSchema>, 'total_found' | 'complete'>
+
+export interface SearchPage
+  extends Pick<
+    PageMembers,
+    'total_found' | 'inactive_found' | 'weak' | 'next_cursor' | 'node_id' | 'as_of' | 'complete'
+  > {
   readonly results: readonly SearchHit[]
-  /** Total number of hits on all pages. */
-  readonly total_found: number
-  /** Number of inactive entities that match. Present only if no active entity matches. */
-  readonly inactive_found?: number
-  /** Present and true if nothing fits the query well. The results are only the nearest. */
-  readonly weak?: boolean
-  /** Cursor for the next page. Absent on the last page. */
-  readonly next_cursor?: string
-  readonly node_id?: string
-  readonly as_of?: string
-  /** False if a linked registry that may have results was late or failed. */
-  readonly complete: boolean
   /** Present in a federated search if the caller may use any link. */
   readonly links?: LinksReport
   /** Parts of the request that the node ignored. */
   readonly warnings?: readonly string[]
 }
 
-export interface ClusterNode extends JsonObject {
-  readonly node_id: string
-  readonly name: string
-  /** Public URL of the HTTP API. Empty if there is none. */
-  readonly url: string
-}
+export interface ClusterNode extends JsonObject, Pick<ClusterMembers['nodes'][number], 'node_id' | 'name' | 'url'> {}
 
-export interface ClusterWarning extends JsonObject {
-  /** For example `settings_differ`, `clock_differs` or `duplicate_node`. */
-  readonly kind: string
-  /** Ids of the members that the warning is about. */
-  readonly nodes: readonly string[]
-  /** Cause and remedy. */
-  readonly text: string
-}
+export interface ClusterWarning extends JsonObject, Readonly<ClusterMembers['warnings'][number]> {}
 
 /** For a node before 0.2.0, the client derives these fields from the states of the nodes. */
-export interface ClusterHealth {
+export interface ClusterHealth extends Pick<ClusterMembers, 'missing' | 'whole' | 'healthy'> {
   /** Age of the oldest change that a reachable node may still lack. Null if the node does not report it. */
   readonly lag_seconds: number | null
-  /** Ids of the members from which no status arrives. */
-  readonly missing: readonly string[]
-  /** No member is missing. */
-  readonly whole: boolean
-  /** Converged and whole, and no warning is severe. */
-  readonly healthy: boolean
   readonly warnings: readonly ClusterWarning[]
 }
 
-export interface Cluster {
-  /** The reachable nodes agree. Also true on each side of a split: see `healthy`. */
-  readonly converged: boolean
-  /** Reasons if not converged, one sentence each. */
-  readonly reasons: readonly string[]
+/** `converged` is also true on each side of a split: see `healthy`. */
+export interface Cluster extends Pick<ClusterMembers, 'converged' | 'reasons'> {
   readonly nodes: readonly ClusterNode[]
 }
 
 /** Event of the feed. `gap` means that events before the next one are missing. */
-export interface TransitionEvent extends JsonObject {
-  readonly cursor: string
-  readonly type: string
-  readonly entity_id?: string
-}
+export interface TransitionEvent extends JsonObject, Members<Received<typeof EventSchema>, 'cursor' | 'type'> {}
 
 export const entityOf = ({ body, registry }: Answer): Entity => {
   if (isEntity(body)) return body

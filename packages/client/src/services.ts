@@ -1,60 +1,28 @@
 /** Services as the API returns them, and the requests that read them. */
-import { isJsonObject, type Json, type JsonObject, type ServiceState } from '@rollcall/protocol'
+import type { Members, Received, ServiceDetailSchema, ServiceListSchema, ServiceSchema } from '@rollcall/answers'
+import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import { type Entity, unexpectedAnswer } from './answers.ts'
 import type { Answer } from './http/exchange.ts'
 import { type Selection, selectionParams } from './search.ts'
 
+type DetailMembers = Received<typeof ServiceDetailSchema>
+type Always = 'service_id' | 'name' | 'developer_id' | 'holds_name' | 'status' | 'versions' | 'keys' | 'expire_seconds'
+
 /** A name under which any number of instances run. Times are ISO 8601 strings. Nodes of release 0.2 omit optional members. */
-export interface Service extends JsonObject {
-  readonly service_id: string
-  readonly name: string
-  /** `TEAM/NAME`, or the name if the owner has no handle. */
-  readonly title?: string
-  /** Nobody declared it. It consists of the entities with this developer and name. */
-  readonly implied?: boolean
-  /** Empty for an implied service without a developer. */
-  readonly developer_id: string
-  readonly developer_handle?: string
-  /** True if the name without a handle reaches this service. */
-  readonly holds_name: boolean
-  /** The holder of the name without a handle, or an older claim to it. */
-  readonly name_rival?: { readonly id: string; readonly name: string; readonly developer_handle?: string }
-  readonly state?: ServiceState
-  readonly cause?: string
-  /** Since when it is not healthy. */
-  readonly since?: string
-  /** It has been stopped for more than a day. */
-  readonly idle?: boolean
-  /** The state in three words: stopped and unknown are down, and not checked is healthy. */
-  readonly status: 'healthy' | 'degraded' | 'down'
+export interface Service extends JsonObject, Omit<Members<Received<typeof ServiceSchema>, Always>, 'counts'> {
   /** `total` counts the instances that should run, and no stopped ones. */
-  readonly counts: Readonly<Record<'total' | 'healthy' | 'suspect' | 'failed' | 'stopped', number>> &
-    Readonly<Partial<Record<'not_checked' | 'unknown' | 'starting', number>>>
-  readonly versions: readonly string[]
-  /** Keys of the secrets that may create instances. Those of earlier secrets have an end. */
-  readonly keys: readonly { readonly public_key: string; readonly until?: string }[]
-  /** Keys of the latest secrets that were rotated without an overlap. */
-  readonly revoked_keys?: readonly string[]
-  /** Time after which inactive instances disappear, unless a team's watcher lists them. */
-  readonly expire_seconds: number
-  /** Name in the MCP registry that the owner has reserved. */
-  readonly mcp_name?: string
+  readonly counts: Members<DetailMembers['counts'], 'total' | 'healthy' | 'suspect' | 'failed' | 'stopped'>
 }
 
-export interface ServiceDetail extends Service {
+export interface ServiceDetail
+  extends Service,
+    Pick<Members<DetailMembers, 'instances_total'>, 'instances_total' | 'contested'> {
   /** One page of the selected instances, healthy ones first. */
   readonly instances: readonly Entity[]
-  readonly instances_total: number
-  /** Anybody can join this name, and its instances may have different owners. */
-  readonly contested?: boolean
 }
 
-export interface ServicePage {
+export interface ServicePage extends Pick<Received<typeof ServiceListSchema>, 'total' | 'states'> {
   readonly services: readonly Service[]
-  /** Number of services on all pages. */
-  readonly total: number
-  /** With `implied`: the numbers of all services, whatever the filters. */
-  readonly states?: Readonly<Record<ServiceState | 'idle', number>>
 }
 
 export interface PageQuery {

@@ -1,9 +1,9 @@
 /** `GET /v1/discovery/traefik`: active entities as configuration of Traefik, one host name per service. */
 
 import { Readable } from 'node:stream'
+import { AnyObject } from '@rollcall/answers'
 import { type EntityView, isRouted, type Registry, routable } from '@rollcall/core'
 import {
-  AnyObject,
   countOf,
   type EntityFilter,
   entityPages,

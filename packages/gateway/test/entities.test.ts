@@ -9,7 +9,7 @@ import {
   nodePublicKey,
   registryIdOf,
 } from '@rollcall/protocol'
-import { EntitySchema } from '../src/views/schemas.ts'
+import { EntitySchema } from '../../answers/src/index.ts'
 import { assertConforms } from './support/conforms.ts'
 import { addEntity, postJson, registration, SIGNATURE, startGateway } from './support/harness.ts'
 import { NODE, OTHER_NODE, WALL_MS } from './support/scripted-registry.ts'

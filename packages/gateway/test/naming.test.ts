@@ -10,6 +10,7 @@ import {
   type JsonObject,
   nativePayload,
 } from '@rollcall/protocol'
+import { EntitySchema } from '../../answers/src/index.ts'
 import {
   BindingSchema,
   DeveloperSchema,
@@ -17,7 +18,6 @@ import {
   ResolvedSchema,
   VersionSchema,
 } from '../src/views/naming-schemas.ts'
-import { EntitySchema } from '../src/views/schemas.ts'
 import { assertConforms } from './support/conforms.ts'
 import { addEntity, postJson, SIGNATURE, startGateway } from './support/harness.ts'
 import { type ScriptedRegistry, WALL_MS } from './support/scripted-registry.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ManualClock } from '@rollcall/testkit'
-import { ClusterNodeSchema, ComparisonSchema } from '../src/views/schemas.ts'
+import { ClusterNodeSchema, ComparisonSchema } from '../../answers/src/index.ts'
 import { assertConforms } from './support/conforms.ts'
 import { addEntity, postJson, startGateway } from './support/harness.ts'
 import { NODE, OTHER_NODE, WALL_MS } from './support/scripted-registry.ts'

@@ -26,7 +26,6 @@ export * from './requests/parts.ts'
 export * from './requests/selector.ts'
 export { ACCESS, SECURITY_SCHEMES } from './routing/access.ts'
 export {
-  AnyObject,
   commaSeparated,
   type Field,
   field,

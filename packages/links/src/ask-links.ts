@@ -1,7 +1,8 @@
 /** Chooses the links for a search by their filters, and asks them at once (X4). */
 
+import type { LinksReport } from '@rollcall/answers'
 import { payForList } from '@rollcall/http'
-import type { Asker, LinksReport, SearchInput } from '@rollcall/module'
+import type { Asker, SearchInput } from '@rollcall/module'
 import { fail, ok, parseNodeId, type Result, type SearchStatistics } from '@rollcall/protocol'
 import { type WantedTerms, wantedTerms } from '@rollcall/search'
 import { ForeignHit, Source } from './foreign-hit.ts'

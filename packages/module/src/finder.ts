@@ -2,6 +2,7 @@
  * Finds entities for a caller. The gateway implements it for this registry, and the module `links` wraps that to reach further.
  * Routes ask the result, and so need not know whether a node has links.
  */
+import type { LinksReport } from '@rollcall/answers'
 import type { EntityView, FullName, Principal, SearchAnswer, SearchAnswerHit } from '@rollcall/core'
 import type { HttpContext } from '@rollcall/http'
 import type { EntityId, NodeId, Result, SearchRequest } from '@rollcall/protocol'
@@ -83,14 +84,6 @@ export interface Located {
   readonly entity: EntityView
   /** Absent for an entity of this registry. */
   readonly origin?: Origin | undefined
-}
-
-/** Names of links. */
-export interface LinksReport {
-  asked: string[]
-  skipped: string[]
-  late: string[]
-  failed: { name: string; reason: string }[]
 }
 
 /** Returns the links whose results may be missing. */

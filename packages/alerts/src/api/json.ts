@@ -1,48 +1,7 @@
+import type { DeliverySchema, MuteSchema } from '@rollcall/answers'
 import { isoTime } from '@rollcall/http'
-import { type Static, Type } from '@sinclair/typebox'
-import { FORMAT_NAMES } from '../formats/formats.ts'
+import type { Static } from '@sinclair/typebox'
 import type { DeliveryView, Mute } from './views.ts'
-
-const Time = Type.String({ format: 'date-time' })
-
-export const DeliverySchema = Type.Object({
-  id: Type.String({ description: 'Id of the message, equal in all its attempts.' }),
-  receiver: Type.String(),
-  state: Type.String({ description: 'sending, retrying, delivered or failed.' }),
-  attempts: Type.Integer(),
-  node: Type.String({ description: 'Name of the node that made the last attempt.' }),
-  at: Time,
-  next_attempt_at: Type.Optional(Time),
-  error: Type.Optional(Type.String()),
-  event_count: Type.Integer({ description: '0 for a test.' }),
-  events: Type.Array(
-    Type.Object({ id: Type.String(), type: Type.String(), subject: Type.String(), text: Type.String() }),
-    { description: 'The first five.' },
-  ),
-})
-
-export const MuteSchema = Type.Object({
-  service_id: Type.String(),
-  name: Type.String(),
-  reason: Type.String(),
-  since: Time,
-  until: Time,
-})
-
-export const AlertsSchema = Type.Object({
-  receivers: Type.Array(
-    Type.Object({
-      name: Type.String(),
-      format: Type.String({ description: `${FORMAT_NAMES.join(', ')}.` }),
-      nodes: Type.Array(Type.String(), { description: 'Names of the nodes that can send to it now.' }),
-      teams: Type.Array(Type.String(), { description: 'Ids and handles in its filters.' }),
-      waiting: Type.Integer({ description: 'Events that it has not accepted yet.' }),
-    }),
-    { description: 'Those of the node that answers. Without any, the other lists are empty.' },
-  ),
-  mutes: Type.Array(MuteSchema),
-  deliveries: Type.Array(DeliverySchema, { description: 'Newest first.' }),
-})
 
 export const deliveryJson = (view: DeliveryView): Static<typeof DeliverySchema> => {
   const { atMs, nextAttemptMs, error, eventCount, events, ...same } = view

@@ -1,11 +1,12 @@
 /** `/v1/alerts`: deliveries, mutes and test messages. */
 
+import { AlertsSchema, DeliverySchema, MuteSchema } from '@rollcall/answers'
 import { allows, writesFor } from '@rollcall/core'
 import { field, inBody, inPath, inQuery, invalidField, loggedCaller, requestContext, warn } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import { fail, foldText, ok, parseDeveloperId, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { AlertsSchema, DeliverySchema, deliveryJson, MuteSchema, muteJson } from './json.ts'
+import { deliveryJson, muteJson } from './json.ts'
 import { findMutable, type Mutable, ownerOf } from './mutable.ts'
 import { type Alerts, MUTE_MAX_MS, MUTE_REASON_CHARS_MAX } from './views.ts'
 

@@ -1,6 +1,7 @@
 /** `POST /v1/calls`: calls a tool. */
 import { PassThrough } from 'node:stream'
-import { AnyObject, type Field, field, inBody, invalidField, jsonAnswer } from '@rollcall/http'
+import { AnyObject } from '@rollcall/answers'
+import { type Field, field, inBody, invalidField, jsonAnswer } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { CALL_BROKE, CALL_LIMITS, formatCallLine, isJsonObject, type JsonObject, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'

@@ -1,6 +1,7 @@
 /** The routes that find and describe single tools. */
 
-import { AnyObject, type Field, field, inQuery } from '@rollcall/http'
+import { AnyObject } from '@rollcall/answers'
+import { type Field, field, inQuery } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { LIMITS } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'

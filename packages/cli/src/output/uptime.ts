@@ -1,25 +1,12 @@
 /** Formats the answer of `GET /v1/history/ID`. The dashboard uses the same words. */
+import type { Received, UptimeSchema } from '@rollcall/answers'
 import type { Style } from './style.ts'
 import { facts, table } from './table.ts'
 import { span } from './time.ts'
 import { clockTime } from './timeline.ts'
 
-export interface UptimeReport {
-  readonly uptime_percent: number | null
-  readonly up_seconds: number
-  readonly down_seconds: number
-  /** Nodes before 0.4.0 count it as down. */
-  readonly stopped_seconds?: number
-  readonly unknown_seconds: number
-  readonly periods: readonly Period[]
-}
-
-interface Period {
-  readonly from: string
-  readonly to: string
-  readonly state: string
-  readonly reason?: string
-}
+export type UptimeReport = Received<typeof UptimeSchema>
+type Period = UptimeReport['periods'][number]
 
 const REASONS: Readonly<Record<string, string>> = {
   check_failed: 'check failed',
@@ -35,6 +22,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 const duration = (seconds: number): string => (seconds > 0 && seconds < 1 ? '<1 s' : span(Math.round(seconds)))
 
+/** Nodes before 0.4.0 have no `stopped_seconds`. */
 const notCounted = (seconds = 0): string | undefined => (seconds > 0 ? `${duration(seconds)}, not counted` : undefined)
 
 export const percentText = ({ uptime_percent: percent }: UptimeReport): string =>

@@ -1,34 +1,12 @@
 /** Who is told when something dies, and what they were told. */
+import type { AlertsSchema, Received } from '@rollcall/answers'
 import { useApi } from './api.ts'
 import { Problem, Section, useNow } from './parts.tsx'
 import { agentPath, Link, servicePath } from './router.tsx'
 import { ago, duration, plural } from './words.ts'
 
-interface Delivery {
-  readonly id: string
-  readonly receiver: string
-  readonly state: string
-  readonly attempts: number
-  readonly node: string
-  readonly at: string
-  readonly next_attempt_at?: string
-  readonly error?: string
-  readonly event_count: number
-  readonly events: readonly { readonly id: string; readonly subject: string; readonly text: string }[]
-}
-
-interface Receiver {
-  readonly name: string
-  readonly format: string
-  readonly nodes: readonly string[]
-  readonly waiting: number
-}
-
-export interface Overview {
-  readonly receivers: readonly Receiver[]
-  readonly mutes: readonly Readonly<Record<'service_id' | 'name' | 'reason' | 'until', string>>[]
-  readonly deliveries: readonly Delivery[]
-}
+export type Overview = Received<typeof AlertsSchema>
+type Delivery = Overview['deliveries'][number]
 
 /** Deliveries cause no events of the registry. */
 const RELOAD_MS = 3_000

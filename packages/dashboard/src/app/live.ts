@@ -1,22 +1,13 @@
 /** Follows the event stream of this node, once for the whole page. */
 
+import type { EventSchema, Received } from '@rollcall/answers'
 import { useEffect, useState } from 'preact/hooks'
 import { type Cluster, type ClusterNode, type History, request } from './api.ts'
 import { followEvents } from './event-stream.ts'
 
-export interface RegistryEvent {
-  readonly cursor: string
+export interface RegistryEvent extends Omit<Received<typeof EventSchema>, 'home_node'> {
   /** Cursor of the event before this one. A link with it leads to this event. */
   readonly after?: string
-  readonly type: string
-  readonly at: string
-  readonly entity_id?: string
-  readonly developer_id?: string
-  readonly handle?: string
-  readonly name?: string
-  readonly reason?: string
-  readonly goodbye_reason?: string
-  readonly service_id?: string
 }
 
 export interface Live {

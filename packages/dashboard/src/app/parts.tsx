@@ -65,7 +65,7 @@ export const Phrases = ({ phrases }: { phrases: readonly Phrase[] }) => (
   </>
 )
 
-export const HealthData = ({ health }: Pick<Entity, 'health'> | { health: undefined }) => (
+export const HealthData = ({ health }: Pick<Entity, 'health'>) => (
   <>
     {healthPairs(health).map(([name, text]) => (
       <span key={name} class="pair num">

@@ -1,4 +1,5 @@
 /** The tools of an agent or a service, and how they changed. */
+import type { Received, ToolChangeSchema, ToolsSchema } from '@rollcall/answers'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { type Loaded, useApi } from './api.ts'
@@ -8,29 +9,8 @@ import { agentPath, Link } from './router.tsx'
 import { argumentsOf, type Tool } from './tool-arguments.ts'
 import { ago, clockTime, plural } from './words.ts'
 
-interface Version {
-  readonly hash: string
-  readonly at: string
-  readonly count: number
-}
-
-interface ToolsAnswer {
-  readonly hash: string
-  readonly tools: readonly Tool[]
-  readonly instructions?: string
-  readonly versions: readonly Version[]
-  readonly disagree: boolean
-  readonly variants: readonly (Version & { readonly instances_total: number; readonly instances: readonly string[] })[]
-}
-
-interface Change {
-  readonly tool: string | null
-  readonly change: string
-  readonly fields: readonly {
-    readonly field: string
-    readonly parts: readonly { readonly text: string; readonly change?: 'added' | 'removed' }[]
-  }[]
-}
+type ToolsAnswer = Omit<Received<typeof ToolsSchema>, 'tools'> & { readonly tools: readonly Tool[] }
+type Change = Received<typeof ToolChangeSchema>
 
 /** Items before “Show all”. */
 const FIRST = 12

@@ -1,7 +1,8 @@
 /** Fields of the requests of ARD. */
 
+import { AnyObject } from '@rollcall/answers'
 import type { Input } from '@rollcall/http'
-import { AnyObject, bodyText, type Field, field, unknownNames } from '@rollcall/http'
+import { bodyText, type Field, field, unknownNames } from '@rollcall/http'
 import {
   type Failure,
   fail,

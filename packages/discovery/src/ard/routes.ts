@@ -3,9 +3,9 @@
  * search below `/ard`.
  */
 
+import { AnyObject } from '@rollcall/answers'
 import type { EntityView } from '@rollcall/core'
 import {
-  AnyObject,
   field,
   inBody,
   inOpenQuery,

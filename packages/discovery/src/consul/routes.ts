@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
+import { AnyObject } from '@rollcall/answers'
 import {
-  AnyObject,
   field,
   inOpenQuery,
   inPath,

@@ -2,7 +2,8 @@
  * MCP servers in the format of the official MCP registry (API v0.1), for editors that accept its URL.
  */
 
-import { AnyObject, entityInPath, field, inOpenQuery, inPath, jsonAnswer, type RouteDocs } from '@rollcall/http'
+import { AnyObject } from '@rollcall/answers'
+import { entityInPath, field, inOpenQuery, inPath, jsonAnswer, type RouteDocs } from '@rollcall/http'
 import type { RouteContext } from '@rollcall/module'
 import { type Call, type Route, route } from '@rollcall/module'
 import { declaredProtocols, fail, foldText, ok, quoteText, type Result } from '@rollcall/protocol'

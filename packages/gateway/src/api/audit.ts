@@ -1,12 +1,13 @@
 /** Audit chain of this node (A1): `GET /v1/audit` lists its links and `GET /v1/audit/verify` verifies all of it. */
 
+import { AuditReportSchema, deprecated } from '@rollcall/answers'
 import type { AuditChain, AuditLink, AuditReport, Clock } from '@rollcall/core'
 import { field, inQuery, isoTime, pageLimit } from '@rollcall/http'
 import { base16, ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
-import { deprecated, stampOf } from '../views/deprecated.ts'
+import { stampOf } from '../views/deprecated.ts'
 
 const LinkSchema = Type.Object({
   number: Type.Integer({ description: 'Sequence number; the first link has 1.' }),
@@ -27,16 +28,6 @@ const LinksSchema = Type.Object({
   node_id: Type.String(),
   links: Type.Array(LinkSchema),
   next_after: Type.Optional(Type.Integer({ description: 'Value of after that selects the next page.' })),
-})
-const ReportSchema = Type.Object({
-  node_id: Type.String(),
-  ok: Type.Boolean({ description: 'True if the chain is intact and a peer confirms its head.' }),
-  result: Type.Union([Type.Literal('ok'), Type.Literal('broken'), Type.Literal('tail_unwitnessed')]),
-  length: Type.Integer(),
-  oldest: Type.Integer({ description: 'Number of the oldest stored link; earlier ones were pruned.' }),
-  first_broken_id: Type.Optional(Type.Integer()),
-  reason: Type.Optional(Type.String()),
-  witnesses: Type.Array(Type.String(), { description: 'Nodes that store a signed head of this chain.' }),
 })
 
 /** Time for which a report is reused, in durations of its run. */
@@ -89,7 +80,7 @@ export const auditRoutes = ({ clock }: GatewayContext): readonly Route[] => {
       docs: {
         summary: 'Verify the audit chain, and that peers confirm its head',
         tag: 'node',
-        responses: { 200: ReportSchema },
+        responses: { 200: AuditReportSchema },
       },
       handler: async ({ context: { registry } }) => {
         const { firstBrokenId, ...report } = await verify(registry.audit)

@@ -2,35 +2,15 @@
  * `GET /v1/cluster` lists the nodes of the cluster, `GET /v1/cluster/differences` the entities on which they differ. `GET /v1/info` describes this node and its settings.
  */
 
-import { AnyObject, isLoopbackAddress, isLoopbackHost } from '@rollcall/http'
+import { AnyObject, ClusterSchema, ComparisonSchema } from '@rollcall/answers'
+import { isLoopbackAddress, isLoopbackHost } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
-import { Type } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
 import { registryId } from '../views/entity-view.ts'
 import { clusterJson, comparisonJson, registeredOn } from '../views/node-view.ts'
-import { ClusterNodeSchema, ComparisonSchema } from '../views/schemas.ts'
 
-const ClusterSchema = Type.Object({
-  converged: Type.Boolean({ description: 'True if the reachable nodes agree. Also true on each side of a split.' }),
-  reasons: Type.Array(Type.String()),
-  lag_seconds: Type.Number({
-    description: 'Age of the oldest change that this node or a reachable one may still lack.',
-  }),
-  missing: Type.Array(Type.String(), { description: 'Ids of the members from which no status arrives.' }),
-  whole: Type.Boolean({ description: 'True if no member is missing.' }),
-  healthy: Type.Boolean({ description: 'True if the cluster is converged and whole, and no warning is severe.' }),
-  warnings: Type.Array(
-    Type.Object({
-      kind: Type.String({ description: 'For example duplicate_node, settings_differ or clock_differs.' }),
-      nodes: Type.Array(Type.String(), { description: 'Ids of the members that the warning is about.' }),
-      text: Type.String({ description: 'Cause and remedy.' }),
-    }),
-  ),
-  node_id: Type.String(),
-  nodes: Type.Array(ClusterNodeSchema),
-})
 export const clusterRoutes: readonly Route[] = [
   route({
     id: 'getCluster',

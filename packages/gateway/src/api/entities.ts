@@ -1,5 +1,6 @@
 /** `POST /v1/entities` registers an entity. `GET /v1/entities` lists entities. */
 
+import { EntityRef } from '@rollcall/answers'
 import {
   AFTER_ENTITY,
   bodyText,
@@ -38,7 +39,6 @@ import { readListPage } from '../paging/list-page.ts'
 import { type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
 import { withFields } from '../views/entity-view.ts'
-import { EntityRef } from '../views/schemas.ts'
 import { shownEntity } from './entity.ts'
 import { fieldWarnings, zyndSignaturesDisabled } from './entity-operations.ts'
 import { mayRegister } from './registration-policy.ts'

@@ -1,5 +1,6 @@
 /** `GET`, `PUT` and `DELETE /v1/entities/{id}`: reads, updates and deregisters one entity. */
 
+import { type EntityJson, EntityRef, ForeignSchema, stampSchema } from '@rollcall/answers'
 import type { EntityView } from '@rollcall/core'
 import {
   entityInPath,
@@ -28,10 +29,9 @@ import {
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Call, type Route, route } from '../route.ts'
-import { stampOf, stampSchema } from '../views/deprecated.ts'
+import { stampOf } from '../views/deprecated.ts'
 import { entityJson, withFields } from '../views/entity-view.ts'
-import { ForeignSchema, foreignJson } from '../views/foreign-view.ts'
-import { type EntityJson, EntityRef } from '../views/schemas.ts'
+import { foreignJson } from '../views/foreign-view.ts'
 import { entityOperations, fieldWarnings, tryOperations } from './entity-operations.ts'
 import { withKeyLimit } from './write-limits.ts'
 

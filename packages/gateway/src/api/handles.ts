@@ -2,9 +2,9 @@
  * `/v1/handles`: short names of developers. Only the key of a developer can claim, release and verify its handle (N1).
  */
 
+import { AnyObject } from '@rollcall/answers'
 import type { DeveloperView } from '@rollcall/core'
 import {
-  AnyObject,
   bodyText,
   converted,
   field,

@@ -1,5 +1,6 @@
 /** `/v1/history`: recent transitions, and the uptime of one entity or service. */
 
+import { HistorySchema, UptimeSchema } from '@rollcall/answers'
 import { type EntityView, HISTORY_MS, type Transition } from '@rollcall/core'
 import {
   commaSeparated,
@@ -24,36 +25,13 @@ import {
   quoteText,
   type Result,
 } from '@rollcall/protocol'
-import { Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
-import { UptimeSchema, uptimeJson } from '../views/uptime-view.ts'
+import { uptimeJson } from '../views/uptime-view.ts'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 1_000
 const IDS_MAX = 100
 const LIST_CHARS_MAX = 8_192
-
-const TransitionSchema = Type.Object({
-  at: Type.String({ format: 'date-time' }),
-  type: Type.String({ description: 'registered, updated, active, inactive or deregistered.' }),
-  entity_id: Type.String(),
-  name: Type.String({
-    description: 'Current name, or the last one if the entity is gone. Empty if it was gone when the node started.',
-  }),
-  status: Type.Union([Type.String(), Type.Null()], { description: 'Current status; null if deregistered.' }),
-  from: Type.String(),
-  to: Type.String(),
-  reason: Type.String({ description: 'beat, silence, goodbye, lease_ended, from_future, owner, removed or unused.' }),
-  goodbye_reason: Type.Optional(Type.String({ description: 'stopped, check_failed or exited.' })),
-  service_id: Type.Optional(Type.String({ description: 'Of an instance that still exists.' })),
-  home_node: Type.Union([Type.String(), Type.Null()]),
-  last_heartbeat: Type.String({ format: 'date-time', description: 'Latest heartbeat or operation at that time.' }),
-})
-
-const HistorySchema = Type.Object({
-  complete_since: Type.String({ format: 'date-time' }),
-  transitions: Type.Array(TransitionSchema),
-})
 
 const valueSet = (description: string): Field<ReadonlySet<string> | undefined> =>
   field.convert(field.text(LIST_CHARS_MAX, { description }), (text, name) => {

@@ -1,9 +1,10 @@
 /** Adds their services to the hits of a grouped search. The index joins only the instances of declared services. */
+
+import { HIT_INSTANCES_MAX } from '@rollcall/answers'
 import { type Registry, routable, type SearchAnswerHit, serviceIdOfEntity } from '@rollcall/core'
 import type { FoundHit } from '@rollcall/module'
 import type { EntityId, ServiceId } from '@rollcall/protocol'
 import { routesJson } from '../views/instance-view.ts'
-import { HIT_INSTANCES_MAX } from '../views/search-schemas.ts'
 import { readService } from '../views/service-view.ts'
 
 /** An earlier hit stands for its service. */

@@ -1,5 +1,6 @@
 /** `POST /v1/search` and `GET /v1/search`. */
 
+import { GroupedAnswerSchema, type SearchAnswerJson } from '@rollcall/answers'
 import type { SearchAnswer, SearchAnswerHit } from '@rollcall/core'
 import { bodyText, isoTime, queryOf, type RouteDocs, unknownNames, warn } from '@rollcall/http'
 import type { CardResult, FoundHit, LinkedAnswer } from '@rollcall/module'
@@ -10,7 +11,6 @@ import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
 import { listedEntityJson, withFields } from '../views/entity-view.ts'
 import { foreignJson } from '../views/foreign-view.ts'
-import { GroupedAnswerSchema, type SearchAnswerJson } from '../views/search-schemas.ts'
 import { type ParsedSearch, SEARCH_FIELDS, searchIn } from './parse-search.ts'
 import { groupsOf, REPEATED } from './search-groups.ts'
 

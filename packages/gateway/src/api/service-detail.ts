@@ -11,11 +11,9 @@ import {
   ok,
   type Result,
 } from '@rollcall/protocol'
-import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { listedEntityJson, withFields } from '../views/entity-view.ts'
-import { EntityRef } from '../views/schemas.ts'
-import { readService, ServiceSchema } from '../views/service-view.ts'
+import { readService } from '../views/service-view.ts'
 
 const WORST: readonly InstanceState[] = [
   'suspect',
@@ -33,28 +31,6 @@ const ORDER = field.choice<readonly InstanceState[]>(
 export const DETAIL_FIELDS = { ...SELECTOR_FIELDS, order: ORDER, limit: field.limit(200, 1_000), offset: field.count() }
 
 const OBSERVERS_MAX = 20
-
-const InstanceMembers = Type.Object({
-  since: Type.Optional(Type.String({ format: 'date-time', description: 'Since when it is not healthy.' })),
-  checked_at: Type.Optional(
-    Type.String({ format: 'date-time', description: 'Latest heartbeat that confirmed its state at this node.' }),
-  ),
-  container: Type.Optional(Type.String({ description: 'Name of its container, or the id that its owner gave it.' })),
-  observers: Type.Array(Type.Object({ name: Type.String(), entity_id: Type.String(), state: Type.String() }), {
-    description: 'The watchers, each with its entity and its verdict. Empty if the instance reports on itself.',
-  }),
-})
-
-export const ServiceDetailSchema = Type.Object({
-  ...ServiceSchema.properties,
-  contested: Type.Boolean({
-    description: 'Anybody can join this name, and its instances may have different owners. Call one by its id.',
-  }),
-  instances: Type.Array(Type.Intersect([EntityRef, InstanceMembers]), {
-    description: 'The selected instances, each as the entity whose verdict counts: healthy ones first, then by id.',
-  }),
-  instances_total: Type.Integer({ description: 'Number of selected instances on all pages.' }),
-})
 
 export const serviceDetail = async (
   context: GatewayContext,

@@ -1,16 +1,16 @@
 /** Lists services. The catalog serves the usual filters and orders; the others read all services first. */
+import { CHOICES_MAX, SERVICE_STATUSES, type ServiceJson, type ServiceListSchema } from '@rollcall/answers'
 import { type CatalogQuery, type CatalogService, type Registry, titleOf } from '@rollcall/core'
 import { field, pagesOf, type Values } from '@rollcall/http'
 import { compareText, foldText, LIMITS, SERVICE_STATES, type ServiceState } from '@rollcall/protocol'
-import { type Static, Type } from '@sinclair/typebox'
+import type { Static } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
-import { readService, SERVICE_STATUSES, type ServiceJson, ServiceSchema } from '../views/service-view.ts'
+import { readService } from '../views/service-view.ts'
 
 type Order = (a: ServiceJson, b: ServiceJson) => number
 
 /** Without an event, only uptimes and flapping change. */
 const FRESH_MS = 2_000
-const CHOICES_MAX = 200
 /** Services that are read for a filter or order that the catalog does not serve. */
 const READ_MAX = 10_000
 
@@ -71,31 +71,6 @@ export const LIST_FIELDS = {
 }
 type Query = Values<typeof LIST_FIELDS>
 
-const Choices = Type.Array(Type.String(), { description: `The first ${CHOICES_MAX} in alphabetical order.` })
-
-export const ServiceListSchema = Type.Object({
-  services: Type.Array(ServiceSchema),
-  total: Type.Integer(),
-  states: Type.Optional(
-    Type.Object(Object.fromEntries([...SERVICE_STATES, 'idle'].map((state) => [state, Type.Integer()])), {
-      description: 'Numbers of all services, whatever the filters. Idle ones do not count as stopped.',
-    }),
-  ),
-  overview: Type.Optional(
-    Type.Object(
-      {
-        down: Type.Integer(),
-        degraded: Type.Integer(),
-        healthy: Type.Integer(),
-        flapping: Type.Integer(),
-        owners: Choices,
-        protocols: Choices,
-        versions: Choices,
-      },
-      { description: 'Describes all services, whatever the filters.' },
-    ),
-  ),
-})
 type ServiceList = Static<typeof ServiceListSchema>
 
 export const listServices = async (

@@ -1,4 +1,6 @@
 /** `/v1/services`: declared and implied services, and their instances (O1, H1). */
+
+import { ServiceDetailSchema, type ServiceJson, ServiceListSchema, ServiceSchema } from '@rollcall/answers'
 import type { CatalogService, ServiceView } from '@rollcall/core'
 import {
   bodyText,
@@ -27,11 +29,11 @@ import {
 import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Call, type Input, type Route, route } from '../route.ts'
-import { readService, type ServiceJson, ServiceSchema } from '../views/service-view.ts'
+import { readService } from '../views/service-view.ts'
 import { holdsHandle } from './handles.ts'
 import { mayCreateService } from './registration-policy.ts'
-import { DETAIL_FIELDS, ServiceDetailSchema, serviceDetail } from './service-detail.ts'
-import { LIST_FIELDS, listServices, ServiceListSchema } from './service-list.ts'
+import { DETAIL_FIELDS, serviceDetail } from './service-detail.ts'
+import { LIST_FIELDS, listServices } from './service-list.ts'
 import { signedInput } from './signed-input.ts'
 import { withKeyLimit, withRegistrationLimits } from './write-limits.ts'
 

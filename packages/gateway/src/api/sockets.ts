@@ -3,9 +3,8 @@
  * upgrade requests, with the access that is declared here.
  */
 
-import { CLOSE_CODES, fail } from '@rollcall/protocol'
+import { BEAT_OUTCOMES, CLOSE_CODES, fail } from '@rollcall/protocol'
 import { type Route, route } from '../route.ts'
-import { OUTCOMES_TEXT } from '../views/schemas.ts'
 
 const CLOSES = Object.entries(CLOSE_CODES)
   .map(([reason, { code, meaning }]) => `${code} ${reason}: ${meaning}`)
@@ -48,7 +47,7 @@ const SOCKETS = [
 ] as const
 
 export const socketRoutes: readonly Route[] = SOCKETS.map(({ summary, description, tag, ...rules }) => {
-  const outcomes = tag === 'heartbeat' ? ` Outcomes of a heartbeat: ${OUTCOMES_TEXT}.` : ''
+  const outcomes = tag === 'heartbeat' ? ` Outcomes of a heartbeat: ${BEAT_OUTCOMES.join(', ')}.` : ''
   return route({
     ...rules,
     cost: 'read',

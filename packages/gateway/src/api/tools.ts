@@ -1,7 +1,7 @@
 /** `/v1/tools`: the tools of an entity or a service, their versions, and what changed between two of them. */
+import { ToolsDiffSchema, ToolsSchema } from '@rollcall/answers'
 import { type EntityView, isRouted, NO_TOOLS, onePerInstance, type ToolSet, type ToolVersion } from '@rollcall/core'
 import {
-  AnyObject,
   field,
   filtersInQuery,
   ID_SEGMENT,
@@ -25,38 +25,13 @@ import {
   toolsMeaningOf,
   toolsSetAtMs,
 } from '@rollcall/protocol'
-import { Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Call, type Route, route } from '../route.ts'
 import { omittedOf } from '../views/foreign-view.ts'
-import { diffTools, ToolChangeSchema } from '../views/tools-diff.ts'
+import { diffTools } from '../views/tools-diff.ts'
 
 /** Variants of a service, and instances of a variant, in an answer. */
 const SHOWN_MAX = 20
-
-const VERSION = {
-  hash: Type.String({ description: `The tools_hash, or ${NO_TOOLS}.` }),
-  at: Type.String({ format: 'date-time' }),
-  count: Type.Integer(),
-}
-const ToolsSchema = Type.Object({
-  id: Type.String(),
-  name: Type.String(),
-  hash: VERSION.hash,
-  tools: Type.Array(AnyObject),
-  instructions: Type.Optional(Type.String()),
-  versions: Type.Array(Type.Object(VERSION), { description: 'Those that this node kept, newest first.' }),
-  disagree: Type.Boolean({ description: 'The active instances of the service have different tools.' }),
-  variants: Type.Array(
-    Type.Object({ ...VERSION, instances_total: Type.Integer(), instances: Type.Array(Type.String()) }),
-    { description: 'Tools of the active instances of a service, the most common first.' },
-  ),
-})
-const DiffSchema = Type.Object({
-  from: Type.Union([Type.Object(VERSION), Type.Null()], { description: 'Null if no earlier version is known.' }),
-  to: Type.Object(VERSION),
-  changes: Type.Array(ToolChangeSchema),
-})
 
 const RULES = {
   access: 'everyone',
@@ -119,7 +94,7 @@ export const toolRoutes: readonly Route[] = [
     docs: {
       summary: 'Compare two versions of the tools of an entity or a service',
       tag: 'entities',
-      responses: { 200: DiffSchema },
+      responses: { 200: ToolsDiffSchema },
     },
     handler: async ({ context, request, params: { id }, query }) => {
       const subject = await subjectOf({ context, request }, id, query.registry)

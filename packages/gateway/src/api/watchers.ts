@@ -1,26 +1,10 @@
 /** `/v1/watchers`: the programs that keep instances listed (H6). */
+import { WatcherSchema } from '@rollcall/answers'
 import type { WatcherView } from '@rollcall/core'
 import { field, inQuery, isoTime } from '@rollcall/http'
 import { foldText, ID_LABEL, LIMITS, ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
-
-const Time = Type.String({ format: 'date-time' })
-
-const WatcherSchema = Type.Object({
-  entity_id: Type.String(),
-  name: Type.String(),
-  developer_handle: Type.Optional(Type.String()),
-  version: Type.Optional(Type.String()),
-  sources: Type.String({ description: 'What it reads, such as docker or the name of a file.' }),
-  mark: Type.String({ description: 'Tells watchers with one key and name apart.' }),
-  present: Type.Boolean(),
-  since: Type.Optional(Type.String({ format: 'date-time', description: 'Since when it is gone.' })),
-  last_heartbeat: Type.Optional(Time),
-  home_node: Type.Optional(Type.String()),
-  services: Type.Integer({ description: 'Services in which it has entries.' }),
-  unobserved: Type.Integer({ description: 'Those of them with an instance that nobody observes, while it is gone.' }),
-})
 
 export const watcherRoutes: readonly Route[] = [
   route({

@@ -1,8 +1,8 @@
 /** Describes a declared route in the OpenAPI document. */
 
+import { ErrorRef } from '@rollcall/answers'
 import { ACCESS, type DeclaredRoute, type HttpContext } from '@rollcall/http'
 import type { FastifySchema } from 'fastify'
-import { ErrorRef } from '../views/schemas.ts'
 
 export const describeRoute = (declared: DeclaredRoute<HttpContext> | undefined): FastifySchema => {
   if (declared === undefined || declared.docs === 'unlisted') return { hide: true }

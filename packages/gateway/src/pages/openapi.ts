@@ -3,6 +3,7 @@
  * paths `/swagger/` and `/swagger/doc.json`.
  */
 
+import { EntitySchema, ErrorSchema, EventSchema } from '@rollcall/answers'
 import type { DeclaredRoute } from '@rollcall/http'
 import { pathOfRoute, SECURITY_SCHEMES } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
@@ -10,7 +11,6 @@ import Fastify from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
 import { BindingSchema, DeveloperSchema } from '../views/naming-schemas.ts'
-import { EntitySchema, ErrorSchema, EventSchema } from '../views/schemas.ts'
 import { assetRoute } from './asset.ts'
 import { describeRoute } from './describe-route.ts'
 

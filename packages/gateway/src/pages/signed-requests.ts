@@ -1,4 +1,6 @@
 /** Describes signed requests in the OpenAPI document: the schema of each payload, and an example with a valid signature. */
+
+import { DeveloperProofSchema } from '@rollcall/answers'
 import {
   CONTENTS_MEDIA_TYPE,
   DOMAINS,
@@ -15,7 +17,6 @@ import {
   type OperationKind,
 } from '@rollcall/protocol'
 import { type TObject, type TProperties, Type } from '@sinclair/typebox'
-import { DeveloperProofSchema } from '../views/schemas.ts'
 import { makeDeveloperKey } from '../zynd/developer-key.ts'
 
 const text = (maxLength: number, description?: string) =>

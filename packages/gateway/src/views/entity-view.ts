@@ -2,6 +2,8 @@
  * Converts entities to JSON: the fields of Zynd's record (zynd-wire.md §4.1), then the fields specific to this registry
  * (api.md).
  */
+
+import type { EntityJson } from '@rollcall/answers'
 import { type BeatRejection, type EntityView, healthIn } from '@rollcall/core'
 import { isoTime, reasonText, safeUrl } from '@rollcall/http'
 import {
@@ -23,7 +25,6 @@ import {
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { stampOf } from './deprecated.ts'
-import type { EntityJson } from './schemas.ts'
 
 /** Options of the conversion. `nodeId` is this node, which is the home of entities that never sent a heartbeat. */
 export interface EntityJsonOptions {

@@ -1,7 +1,8 @@
 /** Converts registry events to JSON for server-sent events. `activity/` has the format of Zynd's activity socket. */
+
+import type { EventJson } from '@rollcall/answers'
 import type { RegistryEvent } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
-import type { EventJson } from './schemas.ts'
 
 export const eventJson = (event: RegistryEvent): EventJson => ({
   cursor: event.cursor,

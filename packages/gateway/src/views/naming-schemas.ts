@@ -1,10 +1,7 @@
 /** Response schemas for developers, handles and names (zynd-wire.md §4.3). */
 
+import { EntityRef, RelayUrl, routesSchema, stampSchema } from '@rollcall/answers'
 import { type Static, Type } from '@sinclair/typebox'
-import { stampSchema } from './deprecated.ts'
-import { routesSchema } from './instance-view.ts'
-import { RelayUrl } from './relay-view.ts'
-import { EntityRef } from './schemas.ts'
 
 const Time = Type.String({ format: 'date-time' })
 

@@ -1,9 +1,10 @@
 /** Converts nodes to JSON, in the format of this API (api.md) and in that of Zynd's clients (zynd-wire.md §4.4). */
+
+import type { ClusterNodeJson, ComparisonJson } from '@rollcall/answers'
 import type { Cluster, ClusterNodeView, Comparison, NodeView } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import { base16, formatKey, formatSignature, nodePublicKey } from '@rollcall/protocol'
 import { registryId } from './entity-view.ts'
-import type { ClusterNodeJson, ComparisonJson } from './schemas.ts'
 
 /** Compares names so that `node-2` comes before `node-10`. */
 const { compare } = new Intl.Collator('en', { numeric: true })

@@ -1,13 +1,5 @@
 import type { EntityView } from '@rollcall/core'
 import { safeUrl } from '@rollcall/http'
-import { Type } from '@sinclair/typebox'
-
-export const RelayUrl = Type.Optional(
-  Type.String({
-    description:
-      'Address at the relay of the answering node, if it has one and the agent is exposed. It takes its tokens.',
-  }),
-)
 
 /** Returns the relayed address of the service of this instance, or of the entity itself if it has no service. */
 export const sharedRelayJson = (view: EntityView | undefined): { relay_url?: string } => {

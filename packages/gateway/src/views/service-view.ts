@@ -1,4 +1,5 @@
 /** Converts services to JSON. What a service offers is what its instances registered. */
+import type { SERVICE_STATUSES, ServiceJson } from '@rollcall/answers'
 import {
   type CatalogService,
   type EntityView,
@@ -14,15 +15,9 @@ import {
   titleOf,
 } from '@rollcall/core'
 import { isoTime, safeUrl } from '@rollcall/http'
-import { formatKey, protocolsOf, SERVICE_STATES, type ServiceState } from '@rollcall/protocol'
-import { type Static, Type } from '@sinclair/typebox'
-import { RelayUrl, sharedRelayJson } from './relay-view.ts'
-import { percentOf, UptimePercent } from './uptime-view.ts'
-
-const Time = Type.String({ format: 'date-time' })
-const Count = (description: string) => Type.Integer({ description })
-
-export const SERVICE_STATUSES = ['down', 'degraded', 'healthy'] as const
+import { formatKey, protocolsOf, type ServiceState } from '@rollcall/protocol'
+import { sharedRelayJson } from './relay-view.ts'
+import { percentOf } from './uptime-view.ts'
 
 const STATUS_OF: Readonly<Record<ServiceState, (typeof SERVICE_STATUSES)[number]>> = {
   down: 'down',
@@ -34,80 +29,6 @@ const STATUS_OF: Readonly<Record<ServiceState, (typeof SERVICE_STATUSES)[number]
 }
 /** Instances whose profiles describe a service. */
 const DESCRIBED_MAX = 1_000
-
-export const ServiceSchema = Type.Object({
-  service_id: Type.String({ description: 'Derived from the owner and the name.' }),
-  name: Type.String(),
-  title: Type.String({ description: 'TEAM/NAME, or the name if the owner has no handle.' }),
-  implied: Type.Boolean({ description: 'Nobody declared it. It consists of the entities with this owner and name.' }),
-  developer_id: Type.String({ description: 'Empty for an implied service without a developer.' }),
-  developer_handle: Type.Optional(Type.String()),
-  fqan: Type.Optional(Type.String({ description: 'registry-host/handle/name. Absent if the owner has no handle.' })),
-  relay_url: RelayUrl,
-  holds_name: Type.Boolean({ description: 'True if the name without a handle reaches this service.' }),
-  name_rival: Type.Optional(
-    Type.Object(
-      {
-        id: Type.String({ description: 'Id of a service or of an entity.' }),
-        name: Type.String(),
-        developer_id: Type.Optional(Type.String()),
-        developer_handle: Type.Optional(Type.String()),
-      },
-      {
-        description:
-          'The holder of the name without a handle. If holds_name is true: an older claim, which gets the name when the entities of the owner with this name are gone.',
-      },
-    ),
-  ),
-  state: Type.String({ enum: [...SERVICE_STATES] }),
-  cause: Type.Optional(Type.String({ description: 'Of the latest instance that failed, starts or is unknown.' })),
-  since: Type.Optional(Type.String({ format: 'date-time', description: 'Absent while all is well.' })),
-  idle: Type.Boolean({ description: 'It has been stopped for more than a day.' }),
-  status: Type.String({
-    enum: [...SERVICE_STATUSES],
-    description: 'The state in three words: stopped and unknown are down, and not_checked is healthy.',
-  }),
-  counts: Type.Object({
-    total: Count('Instances that should run: all but the stopped ones.'),
-    healthy: Count('Active and not suspect.'),
-    not_checked: Count('Listed by a watcher that has no check for them.'),
-    suspect: Count('Active, but their connection is lost.'),
-    unknown: Count('Their watchers are gone.'),
-    failed: Count('Inactive after a silence, a failed check or an exit.'),
-    stopped: Count('Signed off as planned, replaced, or not yet started.'),
-    starting: Count('Those of the stopped ones that have not been healthy yet.'),
-  }),
-  down: Type.Optional(
-    Type.Object(
-      {
-        since: Time,
-        state: Type.String({ description: 'suspect, failed, stopped or unknown.' }),
-        reason: Type.Optional(Type.String({ description: 'As in the periods of the history.' })),
-      },
-      { description: 'How a service that is down lost its last instance. Absent if none has run yet.' },
-    ),
-  ),
-  uptime_percent: UptimePercent,
-  flapping: Type.Boolean({ description: 'Instances failed three times in 15 minutes, and came back in between.' }),
-  summary: Type.String({ description: 'Of the newest instance.' }),
-  entity_url: Type.Optional(Type.String({ description: 'Of the newest instance, a healthy one if there is any.' })),
-  tools_count: Count('Of the newest instance.'),
-  versions: Type.Array(Type.String(), { description: 'Of the active instances, or of all if none is active.' }),
-  protocols: Type.Array(Type.String()),
-  keys: Type.Array(Type.Object({ public_key: Type.String(), until: Type.Optional(Time) }), {
-    description: 'Keys of the secrets that may create instances. Those of earlier secrets have an end.',
-  }),
-  revoked_keys: Type.Optional(
-    Type.Array(Type.String(), { description: 'Keys of the latest secrets that were rotated without an overlap.' }),
-  ),
-  expire_seconds: Type.Number({
-    description: "Time after which inactive instances disappear, unless a team's watcher lists them. 0: never.",
-  }),
-  mcp_name: Type.Optional(Type.String({ description: 'Name in the MCP registry that the owner has reserved.' })),
-  created_at: Time,
-  updated_at: Time,
-})
-export type ServiceJson = Static<typeof ServiceSchema>
 
 /** A service as of one moment. */
 export interface ServiceReading {

@@ -1,24 +1,11 @@
 /** Compares two versions of tools, word by word. */
+import type { TextPartSchema, ToolChangeSchema } from '@rollcall/answers'
 import type { ToolSet } from '@rollcall/core'
 import { nextIteration } from '@rollcall/http'
 import { canonicalJson, isJsonObject, type Json, normalTool, type Tool } from '@rollcall/protocol'
-import { type Static, Type } from '@sinclair/typebox'
+import type { Static } from '@sinclair/typebox'
 
-const CHANGE = Type.Union([Type.Literal('added'), Type.Literal('removed'), Type.Literal('changed')])
-const PartSchema = Type.Object({
-  text: Type.String(),
-  change: Type.Optional(Type.String({ enum: ['added', 'removed'], description: 'Absent for text that stays.' })),
-})
-const FieldSchema = Type.Object({
-  field: Type.String({ description: 'Such as description or inputSchema.properties.city.type.' }),
-  parts: Type.Array(PartSchema),
-})
-export const ToolChangeSchema = Type.Object({
-  tool: Type.Union([Type.String(), Type.Null()], { description: 'Null for the instructions of the server.' }),
-  change: CHANGE,
-  fields: Type.Array(FieldSchema),
-})
-type Part = Static<typeof PartSchema>
+type Part = Static<typeof TextPartSchema>
 export type ToolChange = Static<typeof ToolChangeSchema>
 
 /** Limits of the comparison by words, for one text and for all. Beyond them, a text shows as replaced. */
@@ -39,7 +26,7 @@ export const diffTools = async (before: ToolSet, after: ToolSet): Promise<ToolCh
     await nextIteration()
     const words = diffWordsWithSpace(from, to, { maxEditLength: WORDS.edits })
     const parts = words?.map(({ value: text, added, removed }) =>
-      added || removed ? { text, change: added ? 'added' : 'removed' } : { text },
+      added || removed ? { text, change: added ? ('added' as const) : ('removed' as const) } : { text },
     )
     return parts ?? replaced(from, to)
   }
@@ -72,8 +59,8 @@ const replaced = (from: string, to: string): Part[] => {
   while (end > 0 && from.at(-end) !== ' ') end--
   return [
     { text: from.slice(0, start) },
-    { text: from.slice(start, from.length - end), change: 'removed' },
-    { text: to.slice(start, to.length - end), change: 'added' },
+    { text: from.slice(start, from.length - end), change: 'removed' as const },
+    { text: to.slice(start, to.length - end), change: 'added' as const },
     { text: from.slice(from.length - end) },
   ].filter(({ text }) => text !== '')
 }

@@ -1,8 +1,8 @@
 /** `GET /v1/network/*`: this node and its peers in Zynd's format (zynd-wire.md §4.4). */
 
+import { AnyObject } from '@rollcall/answers'
 import type { ClusterNodeView, Registry } from '@rollcall/core'
 import type { RouteDocs } from '@rollcall/http'
-import { AnyObject } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
 import { type Route, route } from '../route.ts'
 import { registryId } from '../views/entity-view.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { FormatRegistry, type TSchema } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
-import { EntitySchema, ErrorSchema } from '../../src/views/schemas.ts'
+import { EntitySchema, ErrorSchema } from '../../../answers/src/index.ts'
 
 FormatRegistry.Set('date-time', (text) => /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/.test(text))
 

@@ -173,6 +173,3 @@ export const withoutEmpty = <T extends object>(values: T): Present<T> => {
   }
   return present as Present<T>
 }
-
-/** An object whose members are not described. */
-export const AnyObject = Type.Object({}, { additionalProperties: true })

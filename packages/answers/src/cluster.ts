@@ -1,0 +1,95 @@
+/** The nodes of a cluster, their differences, and the check of an audit chain. */
+import { type Static, Type } from '@sinclair/typebox'
+import { deprecated, Nullable, Time } from './parts.ts'
+
+export const ClusterNodeSchema = Type.Object({
+  node_id: Type.String(),
+  name: Type.String(),
+  url: Type.String(),
+  mode: Type.String(),
+  version: Type.String(),
+  self: Type.Boolean(),
+  state: Type.Union([Type.Literal('alive'), Type.Literal('suspect'), Type.Literal('dead')]),
+  ready: Type.Boolean(),
+  connected: Type.Boolean(),
+  last_seen: Time,
+  clock_offset_ms: Type.Number(),
+  round_trip_ms: Nullable(Type.Number()),
+  attached_entities: Nullable(Type.Integer(), {
+    description: 'Active entities whose latest heartbeats arrived at this node; null while they are counted.',
+  }),
+  digest: Type.String(),
+  full: Type.Boolean({ description: 'True if the node rejects new registrations.' }),
+  entities: Type.Object({
+    active: Type.Integer(),
+    inactive: Type.Integer(),
+    tombstones: Type.Integer(),
+    dormant: Type.Integer({ description: 'Purged tombstones, which exist only on disk.' }),
+    graves: deprecated(Type.Integer(), 'dormant'),
+  }),
+  audit: Nullable(
+    Type.Object({
+      number: Type.Integer(),
+      hash: Type.String({ description: 'Hexadecimal.' }),
+      signature: Type.Optional(
+        Type.String({ description: 'Signature of the listed node; absent for the responding node.' }),
+      ),
+    }),
+    { description: 'Latest head of the audit chain that the listed node signed for the responding node.' },
+  ),
+})
+export type ClusterNodeJson = Static<typeof ClusterNodeSchema>
+
+export const ComparisonSchema = Type.Object({
+  compared_at: Time,
+  node_ids: Type.Array(Type.String(), { description: 'Compared nodes. The others did not answer.' }),
+  complete: Type.Boolean({ description: 'False if more records may differ than are listed.' }),
+  differences: Type.Array(
+    Type.Object({
+      entity_id: Type.String({ description: 'Id of an entity or a developer.' }),
+      name: Type.String(),
+      replicas: Type.Array(
+        Type.Object({
+          node_id: Type.String(),
+          status: Type.Union(
+            (['active', 'inactive', 'registered', 'deregistered', 'missing'] as const).map((one) => Type.Literal(one)),
+            { description: 'Developers are registered; they have no heartbeats.' },
+          ),
+          changed_at: Nullable(Time, { description: 'Time of the latest update; null if missing.' }),
+        }),
+      ),
+    }),
+  ),
+})
+export type ComparisonJson = Static<typeof ComparisonSchema>
+
+export const ClusterSchema = Type.Object({
+  converged: Type.Boolean({ description: 'True if the reachable nodes agree. Also true on each side of a split.' }),
+  reasons: Type.Array(Type.String()),
+  lag_seconds: Type.Number({
+    description: 'Age of the oldest change that this node or a reachable one may still lack.',
+  }),
+  missing: Type.Array(Type.String(), { description: 'Ids of the members from which no status arrives.' }),
+  whole: Type.Boolean({ description: 'True if no member is missing.' }),
+  healthy: Type.Boolean({ description: 'True if the cluster is converged and whole, and no warning is severe.' }),
+  warnings: Type.Array(
+    Type.Object({
+      kind: Type.String({ description: 'For example duplicate_node, settings_differ or clock_differs.' }),
+      nodes: Type.Array(Type.String(), { description: 'Ids of the members that the warning is about.' }),
+      text: Type.String({ description: 'Cause and remedy.' }),
+    }),
+  ),
+  node_id: Type.String(),
+  nodes: Type.Array(ClusterNodeSchema),
+})
+
+export const AuditReportSchema = Type.Object({
+  node_id: Type.String(),
+  ok: Type.Boolean({ description: 'True if the chain is intact and a peer confirms its head.' }),
+  result: Type.Union([Type.Literal('ok'), Type.Literal('broken'), Type.Literal('tail_unwitnessed')]),
+  length: Type.Integer(),
+  oldest: Type.Integer({ description: 'Number of the oldest stored link; earlier ones were pruned.' }),
+  first_broken_id: Type.Optional(Type.Integer()),
+  reason: Type.Optional(Type.String()),
+  witnesses: Type.Array(Type.String(), { description: 'Nodes that store a signed head of this chain.' }),
+})

@@ -1,0 +1,42 @@
+/** The tools of an entity or a service, and their changes. */
+import { Type } from '@sinclair/typebox'
+import { AnyObject, OneOf } from './parts.ts'
+
+const CHANGE = Type.Union([Type.Literal('added'), Type.Literal('removed'), Type.Literal('changed')])
+export const TextPartSchema = Type.Object({
+  text: Type.String(),
+  change: Type.Optional(OneOf(['added', 'removed'], { description: 'Absent for text that stays.' })),
+})
+const FieldSchema = Type.Object({
+  field: Type.String({ description: 'Such as description or inputSchema.properties.city.type.' }),
+  parts: Type.Array(TextPartSchema),
+})
+export const ToolChangeSchema = Type.Object({
+  tool: Type.Union([Type.String(), Type.Null()], { description: 'Null for the instructions of the server.' }),
+  change: CHANGE,
+  fields: Type.Array(FieldSchema),
+})
+
+const VERSION = {
+  hash: Type.String({ description: `The tools_hash, or none.` }),
+  at: Type.String({ format: 'date-time' }),
+  count: Type.Integer(),
+}
+export const ToolsSchema = Type.Object({
+  id: Type.String(),
+  name: Type.String(),
+  hash: VERSION.hash,
+  tools: Type.Array(AnyObject),
+  instructions: Type.Optional(Type.String()),
+  versions: Type.Array(Type.Object(VERSION), { description: 'Those that this node kept, newest first.' }),
+  disagree: Type.Boolean({ description: 'The active instances of the service have different tools.' }),
+  variants: Type.Array(
+    Type.Object({ ...VERSION, instances_total: Type.Integer(), instances: Type.Array(Type.String()) }),
+    { description: 'Tools of the active instances of a service, the most common first.' },
+  ),
+})
+export const ToolsDiffSchema = Type.Object({
+  from: Type.Union([Type.Object(VERSION), Type.Null()], { description: 'Null if no earlier version is known.' }),
+  to: Type.Object(VERSION),
+  changes: Type.Array(ToolChangeSchema),
+})
