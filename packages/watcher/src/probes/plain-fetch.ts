@@ -54,7 +54,10 @@ export const plainFetch = (url: URL, init: RequestInit & { readonly headers: Hea
 const responseOf = (message: IncomingMessage): Response => {
   const { statusCode: status = 0, headersDistinct } = message
   if (status < 200 || status > 599) throw new EndpointFault(`answered ${status}`)
-  const headers = Object.entries(headersDistinct).map(([name, values]): [string, string] => [name, String(values)])
+  // Cookies cannot be joined, because their dates have commas.
+  const headers = Object.entries(headersDistinct).flatMap(([name, values = []]) =>
+    (name === 'set-cookie' ? values : [String(values)]).map((value): [string, string] => [name, value]),
+  )
   if (WITHOUT_BODY.includes(status)) {
     message.resume()
     return new Response(null, { status, headers })

@@ -1,6 +1,7 @@
 /** What all probes share: the owner's headers, a time limit, and causes that may be published. */
 import { asksForLogin, EndpointFault, type EndpointRequest, reasonOf } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
+import { RedirectCookies } from './cookies.ts'
 import { plainFetch } from './plain-fetch.ts'
 import type { CheckResult, Outcome, ProbeOptions } from './types.ts'
 
@@ -85,15 +86,18 @@ export const probe = async <T extends CheckResult>(
   const send = async (first: string, init: RequestInit, leavesSite: boolean): Promise<Response> => {
     if (performance.now() < refreshUntilMs) timer.refresh()
     const start = new URL(home)
+    const cookies = new RedirectCookies()
     let at = new URL(first)
     for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
       const headers = new Headers(init.headers)
       if (at.origin === start.origin) for (const [name, value] of Object.entries(secrets)) headers.set(name, value)
       else if (Object.keys(secrets).length > 0) warning = `redirects to ${at.origin}, which does not get its headers`
+      await cookies.addTo(at, headers)
       const response = await plainFetch(at, { ...init, headers })
       const next = redirectOf(response, at)
       if (next === undefined || !(leavesSite || isSameSite(start, next))) return response
       await response.body?.cancel()
+      await cookies.keep(at, headers, response)
       at = next
     }
     throw new EndpointFault(`redirects more than ${REDIRECTS_MAX} times`)
