@@ -37,7 +37,8 @@ const install = async (api, release, ...values) => {
   assert.notDeepEqual({ ...metadata.labels, ...selector }, metadata.labels, 'no request to the API reaches the watcher')
   const account = `/api/v1/namespaces/default/serviceaccounts/${spec.serviceAccountName}`
   const { token } = (await api.send('POST', `${account}/token`, { spec: {} })).status
-  return { args: spec.containers[0].args.map((arg) => arg.replace('/data', desk.path(release))), token }
+  const [{ args: own, envFrom }] = spec.containers
+  return { args: own.map((arg) => arg.replace('/data', desk.path(release))), envFrom, token }
 }
 
 const kubeconfig = (name, cluster, user) => {
@@ -134,6 +135,38 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
       })
       assert.equal((await shown('pods', isActive)).entity_url, 'http://pods.default.svc:8080')
       assert.equal((await shown('far', isActive)).entity_url, 'https://far.example:443')
+    })
+
+    await t.test('gives a headless Service the port of its pods', async () => {
+      const unchecked = { 'rollcall.protocol': 'http', 'rollcall.check': 'none' }
+      const at = (name, port, is = isActive) =>
+        shown(name, (entity) => is(entity) && entity.entity_url === `http://${name}.default.svc:${port}`)
+      const two = [
+        { name: 'metrics', port: 9, targetPort: 'stats' },
+        { name: 'api', port: 80, targetPort: 'web' },
+      ]
+      const ofPods = [
+        { name: 'metrics', port: 9090 },
+        { name: 'api', port: 8080 },
+      ]
+      const chosen = { 'by-name': 'api', 'by-number': '80', 'by-target': 'web', undeclared: '7000' }
+      for (const [name, port] of Object.entries(chosen))
+        await services.add(name, { ...unchecked, 'rollcall.port': port }, { clusterIP: 'None', ports: two }, ofPods)
+      // Without a selector, the slices alone say where the pods listen.
+      await services.add('manual', unchecked, { clusterIP: 'None', ports: [{ port: 80 }] }, [{ port: 8081 }])
+      const ports = [{ port: 80, targetPort: 'web' }]
+      await services.add('named', unchecked, { clusterIP: 'None', ports }, [{ port: 8080 }])
+      for (const name of Object.keys(chosen)) await at(name, name === 'undeclared' ? 7000 : 8080)
+      await at('manual', 8081)
+      const { entity_id: id } = await at('named', 8080)
+
+      await services.addSlice('named', 'named-2', [{}, {}], [{ port: 9000 }])
+      await services.addSlice('named', 'named-3', Array(3).fill({ ready: false }), [{ port: 7000 }])
+      assert.equal((await at('named', 9000)).entity_id, id)
+      await watcher.printed(/named\): its pods listen on the ports 9000, 8080, and only the first is listed/)
+
+      for (const slice of ['named-3', 'named', 'named-2']) await services.setEndpoints(slice, [])
+      await at('named', 9000, hasFailed)
     })
 
     await t.test(

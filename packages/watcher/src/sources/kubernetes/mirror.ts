@@ -4,8 +4,9 @@ import type { JsonObject } from '@rollcall/protocol'
 import { objectIn } from '../keys.ts'
 import { type KubernetesApi, type Resource, StatusError } from './api.ts'
 
-export interface MirrorListener {
-  onChange(): void
+export interface MirrorListener<T> {
+  /** @param versions of the one item that has changed, before and after. Undefined after a list. */
+  onChange(versions?: readonly T[]): void
   onError(error: unknown): void
 }
 
@@ -27,7 +28,7 @@ export class Mirror<T> {
     this.#pick = pick
   }
 
-  async follow(listener: MirrorListener, signal: AbortSignal): Promise<void> {
+  async follow(listener: MirrorListener<T>, signal: AbortSignal): Promise<void> {
     for (let failures = 0; !signal.aborted; failures++) {
       try {
         let version = await this.#list(signal)
@@ -60,24 +61,25 @@ export class Mirror<T> {
   }
 
   /** Returns the version of the last event. */
-  async #watch(from: string, listener: MirrorListener, signal: AbortSignal): Promise<string> {
+  async #watch(from: string, listener: MirrorListener<T>, signal: AbortSignal): Promise<string> {
     let version = from
     for await (const event of this.#api.watch(this.#resource, from, signal)) {
       const object = objectIn(event.object)
       version = String(objectIn(object.metadata).resourceVersion ?? version)
       if (event.type === 'BOOKMARK' || this.items === undefined) continue
-      if (put(this.items, object, event.type === 'DELETED' ? undefined : this.#pick(object))) listener.onChange()
+      const versions = put(this.items, object, event.type === 'DELETED' ? undefined : this.#pick(object))
+      if (versions.length > 0) listener.onChange(versions)
     }
     return version
   }
 }
 
-/** Returns true if that has changed anything. */
-const put = <T>(items: Map<string, T>, { metadata }: JsonObject, item: T | undefined): boolean => {
+/** Returns the earlier and the new item, if they differ. */
+const put = <T>(items: Map<string, T>, { metadata }: JsonObject, item: T | undefined): readonly T[] => {
   const { namespace, name } = objectIn(metadata)
   const id = `${namespace}/${name}`
   const before = items.get(id)
   if (item === undefined) items.delete(id)
   else items.set(id, item)
-  return JSON.stringify(before) !== JSON.stringify(item)
+  return JSON.stringify(before) === JSON.stringify(item) ? [] : [before, item].filter((one) => one !== undefined)
 }

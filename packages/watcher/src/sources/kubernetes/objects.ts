@@ -1,12 +1,25 @@
-/** Reads Services and EndpointSlices. */
+/** Reads Services. */
 import type { JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../../input.ts'
 import type { Target } from '../../target.ts'
 import { objectIn, objectsIn, ownKeys, type Place, PREFIX, targetOfKeys } from '../keys.ts'
 import { ServiceError } from '../service.ts'
 
+export interface ValidService {
+  readonly target: Target
+  readonly hasEndpoints: boolean
+  /** Present if its address leads straight to the pods, whose port only the slices know. */
+  readonly headless?: {
+    /** Slices name their ports as the Service does. Empty for a single, unnamed port. */
+    readonly portName: string
+    /** The port in the address of `target`. */
+    readonly port: number
+    targetAt(podPort: number): Target
+  }
+}
+
 export type Service =
-  | { readonly target: Target; readonly hasEndpoints: boolean }
+  | ValidService
   /** Its annotations are invalid. */
   | { readonly problem: string }
 
@@ -17,46 +30,46 @@ export const serviceOf = (object: JsonObject, environment: Environment): Service
   if (keys === undefined) return undefined
   const { network, ...own } = keys
   const spec = objectIn(object.spec)
-  const place: Place = {
+  const placeAt = (podPort?: number): Place => ({
     name: String(name),
     id: `${namespace}/${name}`,
     scope: { name: String(namespace), createdAtMs: Date.parse(String(creationTimestamp)) || 0 },
-    origin: (port) => originOf(spec, `${name}.${namespace}.svc`, port),
+    origin: (port) => originOf(spec, `${name}.${namespace}.svc`, port, podPort),
+  })
+  const idle = network ? [`${PREFIX}network has no effect in Kubernetes`] : []
+  const targetAt = (podPort?: number): Target => {
+    const target = targetOfKeys(own, placeAt(podPort), environment)
+    return { ...target, warnings: [...target.warnings, ...idle] }
   }
   try {
-    const target = targetOfKeys(own, place, environment)
-    const idle = network ? [`${PREFIX}network has no effect in Kubernetes`] : []
-    return {
-      target: { ...target, warnings: [...target.warnings, ...idle] },
-      hasEndpoints: spec.type !== 'ExternalName',
-    }
+    const service = { target: targetAt(), hasEndpoints: spec.type !== 'ExternalName' }
+    const port = spec.clusterIP === 'None' && own.url === undefined ? portOf(spec, own.port) : undefined
+    if (port === undefined || !objectsIn(spec.ports).includes(port)) return service
+    return { ...service, headless: { portName: String(port.name ?? ''), port: likelyPodPort(port), targetAt } }
   } catch (error) {
     if (error instanceof ServiceError) return { problem: error.message }
     throw error
   }
 }
 
-/** Returns `NAMESPACE/NAME` of the Service of a slice, if the slice has a ready endpoint. */
-export const readyServiceOf = ({ metadata, endpoints }: JsonObject): string | undefined => {
-  const { namespace, labels } = objectIn(metadata)
-  const name = objectIn(labels)['kubernetes.io/service-name']
-  return name !== undefined && objectsIn(endpoints).some(isReady) ? `${namespace}/${name}` : undefined
-}
+/** Stands in until a slice tells. */
+const likelyPodPort = ({ port, targetPort }: JsonObject): number =>
+  typeof targetPort === 'number' ? targetPort : Number(port)
 
-/** A missing condition means well. `publishNotReadyAddresses` forces `ready`, and leaves the truth to the others. */
-const isReady = ({ conditions }: JsonObject): boolean => {
-  const { ready, serving, terminating } = objectIn(conditions)
-  return ready !== false && serving !== false && terminating !== true
-}
-
-const originOf = (spec: JsonObject, dnsName: string, wanted: string | undefined): string => {
+const originOf = (
+  spec: JsonObject,
+  dnsName: string,
+  wanted: string | undefined,
+  podPort: number | undefined,
+): string => {
   const { clusterIP: address = '', externalName } = spec
   const isHeadless = address === 'None'
   const host = externalName && spec.type === 'ExternalName' ? externalName : isHeadless || !address ? dnsName : address
-  const { port, targetPort, name, appProtocol } = portOf(spec, wanted)
+  const chosen = portOf(spec, wanted)
+  const { port, name, appProtocol } = chosen
   const isSecure = port === 443 || [name, appProtocol].some((word) => /^https(?:$|-)/i.test(String(word)))
   // The name of a headless Service leads to the pods, with nothing between that would map the port.
-  const number = isHeadless && typeof targetPort === 'number' ? targetPort : port
+  const number = isHeadless ? (podPort ?? likelyPodPort(chosen)) : port
   return `${isSecure ? 'https' : 'http'}://${String(host).includes(':') ? `[${host}]` : host}:${number}`
 }
 
