@@ -135,6 +135,20 @@ const checkLogin = async (desk: Desk, server: ApiServer): Promise<void> => {
   await checkAccounts(desk, server, pod)
 }
 
+test('the chart rejects teams and callable namespaces that could not work', { skip: withoutKubernetes() }, () =>
+  atBuiltDesk(async (desk) => {
+    const problemOf = async (watcher: object): Promise<string> =>
+      (await helm(desk, 'template', CHART, `--set-json=watcher=${JSON.stringify({ enabled: true, ...watcher })}`))
+        .stderr
+    assert.match(await problemOf({ callableIn: ['shop'] }), /need watcher\.secret/)
+    assert.match(await problemOf({ teams: { payments: ['shop'] } }), /need watcher\.secret/)
+    assert.match(await problemOf({ secret: 'tokens', teams: { payments: [] } }), /payments/)
+    assert.match(await problemOf({ secret: 'tokens', callableIn: true }), /callableIn/)
+    assert.equal(await problemOf({ secret: 'tokens', teams: { payments: '*', gone: null }, callableIn: ['*'] }), '')
+    assert.equal(await problemOf({ teams: null, callableIn: null }), '')
+  }),
+)
+
 test('the Helm chart', { skip: withoutKubernetes() }, (t) =>
   atBuiltDesk((desk) =>
     withApiServer(desk.home, async (server) => {

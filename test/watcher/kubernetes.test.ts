@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
+import { LocalCluster } from '../access/local-cluster.ts'
 import { withApiServer, withoutKubernetes } from '../deploy/api-server.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -167,6 +168,37 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
 
       for (const slice of ['named-3', 'named', 'named-2']) await services.setEndpoints(slice, [])
       await at('named', 9000, hasFailed)
+    })
+
+    await t.test('with teams and callable namespaces in its values, takes the calls of tools', async (t) => {
+      const nodes = new LocalCluster()
+      t.after(() => nodes.clear())
+      const node = await nodes.start('a', ['limits.reads_per_address_per_minute=1000000'])
+      const tokens = [await (await nodes.team('payments'))(), await (await nodes.team('support'))()]
+      for (const name of ['shop', 'desk']) {
+        await api.send('POST', '/api/v1/namespaces', { metadata: { name } })
+        const annotations = { 'rollcall.url': `${servers.url}/mcp/${name}`, 'rollcall.callable': 'true' }
+        await servicesOf(api, name).add(`${name}-tools`, annotations)
+      }
+      const values = [
+        'teams.payments={shop,billing}',
+        'teams.support=desk',
+        'callableIn={shop,billing}',
+        'secret=tokens',
+      ]
+      const own = await install(api, 'teams', ...values.map((value) => `watcher.${value}`))
+      assert.deepEqual([args.length, own.envFrom], [3, [{ secretRef: { name: 'tokens' } }]])
+      const variables = { ROLLCALL_REGISTRY_URL: node.url, ROLLCALL_TOKEN: tokens.join() }
+      const teams = desk.start(own.args, { ...asAccount, ...variables })
+      const call = (name) => nodes.command(`call payments/${name} tide_0`, { ROLLCALL_TOKEN: tokens[1] })
+      await teams.printed(/desk-tools\): callable has no effect: start the watcher with --callable-in desk/)
+      await until(60_000, 'a call', async () => (await call('shop-tools')).code === 0)
+      assert.match(
+        (await nodes.command('audit log --calls', { ROLLCALL_TOKEN: await nodes.mint('--scope admin') })).stdout,
+        /tide_0/,
+      )
+      await stop(teams)
+      for (const name of ['shop', 'desk']) await servicesOf(api, name).remove(`${name}-tools`)
     })
 
     await t.test(

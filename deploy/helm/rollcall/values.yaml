@@ -58,6 +58,13 @@ watcher:
   # Secret whose keys become variables of the watcher: ROLLCALL_TOKEN, and CHECK_… for headers. Anybody who can
   # annotate a Service can read the latter.
   secret: ""
+  # By team, the namespaces whose Services may be registered for it, as with --team. "*": all. ROLLCALL_TOKEN in the
+  # secret needs a token of each team, separated by commas. For example:
+  #   payments: [shop, billing]
+  teams: {}
+  # Namespaces in which the annotation rollcall.callable counts, as with --callable-in. "*": all. Needs the token of a
+  # team in the secret. Anybody who can annotate a Service there can send callers to any address that the watcher reaches.
+  callableIn: []
   # Size of the volume for its key, from which the ids of its entries derive.
   storage: 1Gi
   # Enough for 1,000 Services.

@@ -1,5 +1,8 @@
 {{- if (.Values.watcher).enabled }}
 {{- $name := printf "%s-watcher" .Release.Name }}
+{{- if and (or .Values.watcher.teams .Values.watcher.callableIn) (not .Values.watcher.secret) }}
+{{- fail "watcher.teams and watcher.callableIn need watcher.secret, a Secret whose ROLLCALL_TOKEN has the tokens of the teams" }}
+{{- end }}
 {{- $registries := list }}
 {{- /* Its heartbeats must reach the node that has just taken its records, which the Service of the API does not promise. */}}
 {{- range until (min 3 .Values.replicas | int) }}
@@ -39,6 +42,14 @@ spec:
             - run
             - --kubernetes{{ with .Values.watcher.namespace }}={{ . }}{{ end }}
             - --key=/data/key.json
+            {{- range $team, $namespaces := .Values.watcher.teams }}
+            {{- with $namespaces }}
+            - {{ printf "--team=%s=%s" $team (join "," .) | quote }}
+            {{- end }}
+            {{- end }}
+            {{- with .Values.watcher.callableIn }}
+            - {{ printf "--callable-in=%s" (join "," .) | quote }}
+            {{- end }}
           {{- with .Values.watcher.secret }}
           envFrom:
             - secretRef:
