@@ -13,6 +13,8 @@ import { Desk, Running } from '../../packages/cli/test/command.ts'
 import { BYPASSED, INVALID_REGISTRIES, REGISTRIES } from '../../packages/client/test/written-input.ts'
 import { stageProgram } from '../../scripts/pack/program.ts'
 import { repoRoot } from '../../scripts/repo.ts'
+import { ManyServers } from './support/many-servers.ts'
+import { startMappingProxy } from './support/mapping-proxy.ts'
 import { Cluster } from './support/node-process.ts'
 import { runPython, withoutPython } from './support/python-sources.ts'
 import { selfSigned } from './support/self-signed.ts'
@@ -29,16 +31,20 @@ const skip = withoutTinyproxy || (certificate === undefined && 'openssl is not i
 describe('behind a proxy', { skip }, async () => {
   if (certificate === undefined) return
   const proxy = await startTinyproxy(desk.path('tinyproxy.conf'))
-  const tls = createServer(certificate, (socket) => {
-    const plain = connect(Number(node.port), node.hostname).on('error', () => socket.destroy())
-    socket
-      .on('error', () => plain.destroy())
-      .pipe(plain)
-      .pipe(socket)
-  })
-  await new Promise<void>((resolve) => tls.listen(0, '127.0.0.1', resolve))
+  const withTls = async ({ port, hostname }: URL) => {
+    const server = createServer(certificate, (socket) => {
+      const plain = connect(Number(port), hostname).on('error', () => socket.destroy())
+      socket
+        .on('error', () => plain.destroy())
+        .pipe(plain)
+        .pipe(socket)
+    })
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() }
+  }
+  const tls = await withTls(node)
   after(() => Promise.all([proxy.stop(), tls.close()]))
-  const secure = `127.0.0.1:${(tls.address() as AddressInfo).port}`
+  const secure = tls.address
   const variables = (password = 'made-up-word') => ({
     HTTP_PROXY: `ada:${password}@${proxy.address}`,
     https_proxy: `http://ada:${password}@${proxy.address}/`,
@@ -105,19 +111,21 @@ describe('behind a proxy', { skip }, async () => {
     assert.doesNotMatch(stderr, /made-up/)
   })
 
+  const runClient = (env: Record<string, string>) => {
+    const program = `
+      import { generateSeed, HeartbeatSession, nobleSigner, RollcallClient } from '@rollcall/client'
+      const [registries, signer] = [['${node.host}'], nobleSigner(generateSeed())]
+      await new RollcallClient({ registries, signer }).ensure({ name: 'library', entity_url: 'http://a.test' })
+      const session = new HeartbeatSession({ registries, entities: [{ signer }] })
+      session.on('acked', () => session.stop())
+      session.start()`
+    const flags = typeof WebSocket === 'undefined' ? ['--experimental-websocket'] : []
+    const options = { cwd: repoRoot, env, timeout: 60_000 }
+    return promisify(execFile)(process.execPath, [...flags, '--input-type=module', '-e', program], options)
+  }
+
   test('the client for TypeScript needs no option, also with the WebSocket of Node', () =>
-    through(plainRequests, () => {
-      const program = `
-        import { generateSeed, HeartbeatSession, nobleSigner, RollcallClient } from '@rollcall/client'
-        const [registries, signer] = [['${node.host}'], nobleSigner(generateSeed())]
-        await new RollcallClient({ registries, signer }).ensure({ name: 'library', entity_url: 'http://a.test' })
-        const session = new HeartbeatSession({ registries, entities: [{ signer }] })
-        session.on('acked', () => session.stop())
-        session.start()`
-      const flags = typeof WebSocket === 'undefined' ? ['--experimental-websocket'] : []
-      const options = { cwd: repoRoot, env: variables(), timeout: 60_000 }
-      return promisify(execFile)(process.execPath, [...flags, '--input-type=module', '-e', program], options)
-    }))
+    through(plainRequests, () => runClient(variables())))
 
   test('the client for Python uses it, and names it in a refusal', { skip: withoutPython }, () =>
     through([...plainRequests, `CONNECT ${secure}`], async () => {
@@ -135,6 +143,38 @@ for proxy in ["ada:made-up-wrong@${proxy.address}", "http://ada:made-up/word@${p
       assert.doesNotMatch(printed, /made-up/)
     }),
   )
+
+  describe('that answers CONNECT with another 2xx than 200', async () => {
+    const servers = await new ManyServers().start()
+    const agent = await withTls(new URL(servers.url))
+    const ports = Object.fromEntries([secure, node.host, agent.address].map((one) => [one, Number(one.split(':')[1])]))
+    const other = await startMappingProxy(ports, '202 Accepted\r\nContent-Length: 5')
+    after(() => [servers.stop(), agent.close(), other.stop()])
+    const env = { ...variables(), HTTP_PROXY: other.address, https_proxy: other.address }
+
+    test('the command registers, sends heartbeats and calls', async (t) => {
+      const url = `https://${agent.address}`
+      const args = ['--registry', `https://${secure}`, '--key', desk.path('other'), '--name', 'other', '--url', url]
+      const running = desk.start(['run', '--no-detect', ...args], env)
+      t.after(() => running.kill('SIGKILL'))
+      await running.printed(/is active/)
+      const { code, stderr } = await desk.run(['call', 'other', '/web', '--registry', node.origin], env)
+      assert.equal(code, 0, stderr)
+      assert.ok(other.asked.includes(`CONNECT ${agent.address}`))
+    })
+
+    test('the WebSocket of Node connects', () => runClient(env))
+
+    test('the client for Python registers and sends heartbeats', { skip: withoutPython }, async () => {
+      const program = `
+client = Client(["https://${secure}"], Key.generate())
+client.ensure("py-other", entity_url="http://a.test")
+with client.heartbeats() as heartbeats:
+    assert heartbeats.wait_active(30)
+print(outcome(lambda: Client(["https://unmapped.test"]).search()))`
+      assert.match(await runPython(program, env), /502 Bad Gateway \(through the proxy http:/)
+    })
+  })
 })
 
 describe('the Python package', { skip: withoutPython }, () => {

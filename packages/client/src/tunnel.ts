@@ -33,7 +33,7 @@ const tunnel = async (proxy: ProxyChoice, { protocol, hostname, port }: URL): Pr
   const { socket, statusCode } = await client
     .connect({ path: target, headers: { ...proxy.headers(), host: target } })
     .finally(() => client.destroy())
-  if (statusCode !== 200) {
+  if (statusCode < 200 || statusCode > 299) {
     // undici destroys sockets with an error, which repeats this one.
     socket.on('error', () => undefined).destroy()
     throw new Error(`CONNECT ${target} was refused with HTTP ${statusCode}`)

@@ -58,7 +58,7 @@ const tunnel = async ({ Client }: typeof Undici, proxy: ProxyChoice, target: str
   const { socket, statusCode } = await client
     .connect({ path: target, headers: { ...proxy.headers(), host: target } })
     .finally(() => client.destroy())
-  if (statusCode === 200) return socket as Socket
+  if (statusCode >= 200 && statusCode < 300) return socket as Socket
   // undici destroys sockets with an error, which repeats this one.
   socket.on('error', () => undefined).destroy()
   throw withCode(`PROXY_${statusCode}`, `the proxy refused the tunnel with status ${statusCode}`)

@@ -18,13 +18,13 @@ const listen = async (t, answer) => {
 }
 
 /** Notes what it is asked for, and opens tunnels only to this port on loopback. */
-const proxyTo = async (t, port) => {
+const proxyTo = async (t, port, accepted = '200 OK') => {
   const asked = []
   const { server, url } = await listen(t, (request, response) => asked.push(request.url) && response.end('handed over'))
   server.on('connect', (request, socket) => {
     asked.push(`CONNECT ${request.url}`)
     if (request.url !== `127.0.0.1:${port}`) return socket.end('HTTP/1.1 403 Forbidden\r\n\r\n')
-    socket.write('HTTP/1.1 200 OK\r\n\r\n')
+    socket.write(`HTTP/1.1 ${accepted}\r\n\r\n`)
     pipeline(socket, connect(port, '127.0.0.1'), socket, () => undefined)
   })
   return { asked, proxyVariables: { HTTP_PROXY: url, HTTPS_PROXY: url, NO_PROXY: '<-loopback>' } }
@@ -53,6 +53,14 @@ test('without a rule, the proxy looks the name up, and its refusal names it', as
     message: /refused the tunnel with status 403 \(through the proxy http:\S+ of HTTPS_PROXY\)$/,
   })
   assert.deepEqual(asked, ['http://hooks.example/a?b', 'CONNECT hooks.example:443'])
+})
+
+test('any 2xx opens a tunnel, whatever it says about a body', async (t) => {
+  const { port, url } = await listen(t, (_, response) => response.end('through'))
+  for (const accepted of ['201 Created\r\nContent-Length: 5', '204 No Content', '299 Fine']) {
+    const { proxyVariables } = await proxyTo(t, port, accepted)
+    assert.equal(await text((await send({ url, signal, proxyVariables, isAllowed: () => true })).body), 'through')
+  }
 })
 
 test('the rule holds for a request that names a pool', async (t) => {

@@ -5,8 +5,9 @@
 
 import type { Readable } from 'node:stream'
 import { errorOfAnswer, proxyFor, reasonOf } from '@rollcall/client'
+import { proxyAgent } from '@rollcall/client/node'
 import { withoutTeamKey } from '@rollcall/protocol'
-import { Agent, type Dispatcher, ProxyAgent, request } from 'undici'
+import { Agent, type Dispatcher, request } from 'undici'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { VERSION } from '../version.ts'
@@ -42,8 +43,8 @@ export const send = async (call: Call, { url, method, body, ...own }: Sent): Pro
     ...(token && { 'rollcall-authorization': `Bearer ${token}` }),
   }
   const proxy = proxyFor(url)
-  const dispatcher = proxy
-    ? new ProxyAgent({ uri: proxy.origin, headers: proxy.headers(), proxyTunnel: false, ...PATIENT })
+  const dispatcher: Dispatcher = proxy
+    ? ((await proxyAgent(proxy, { proxyTunnel: false, ...PATIENT })) as Dispatcher)
     : new Agent(PATIENT)
   let mayHaveArrived = proxy !== undefined
   dispatcher.on('connect', () => {

@@ -1,4 +1,5 @@
 /** Sends requests of Node's `fetch` and `WebSocket` through a proxy. Loads undici only when one is needed. */
+import type * as Undici from 'undici'
 import type { Dispatcher } from 'undici'
 import { type ProxyChoice, proxyFor } from '../proxy.ts'
 import { proxyError } from './exchange.ts'
@@ -8,13 +9,26 @@ const LIBRARY: string = 'undici'
 
 const agents = new Map<string, Promise<Dispatcher>>()
 
+/** Returns a new `ProxyAgent` of undici with these further options. Unlike the original, it accepts any 2xx for CONNECT. */
+export const proxyAgent = async (proxy: ProxyChoice, options: object): Promise<object> => {
+  const { Pool, ProxyAgent }: typeof Undici = await import(/* webpackIgnore: true */ /* @vite-ignore */ LIBRARY)
+  const clientFactory = (origin: URL, poolOptions: object): Dispatcher => {
+    const pool = new Pool(origin, poolOptions)
+    const connect = pool.connect.bind(pool)
+    return Object.assign(pool, {
+      connect: async (request: Dispatcher.ConnectOptions): Promise<Dispatcher.ConnectData> => {
+        const answer = await connect(request)
+        return answer.statusCode > 200 && answer.statusCode < 300 ? { ...answer, statusCode: 200 } : answer
+      },
+    })
+  }
+  return new ProxyAgent({ ...options, uri: proxy.origin, headers: proxy.headers(), clientFactory })
+}
+
 /** Many proxies allow tunnels only to port 443, so plain HTTP uses none unless it must. */
 const agentOf = (proxy: ProxyChoice, needsTunnel: boolean): Promise<Dispatcher> => {
-  const options = { uri: proxy.origin, headers: proxy.headers(), proxyTunnel: needsTunnel }
-  const key = JSON.stringify(options)
-  const agent =
-    agents.get(key) ??
-    import(/* webpackIgnore: true */ /* @vite-ignore */ LIBRARY).then(({ ProxyAgent }) => new ProxyAgent(options))
+  const key = JSON.stringify([proxy.origin, proxy.headers(), needsTunnel])
+  const agent = agents.get(key) ?? (proxyAgent(proxy, { proxyTunnel: needsTunnel }) as Promise<Dispatcher>)
   agents.set(key, agent)
   return agent
 }

@@ -23,6 +23,7 @@ from .nodes import Nodes
 from .proxy import proxy_for
 from .registry_urls import registry_urls
 from .team import without_team_key
+from .tunnel import TunnelHandler
 
 Entity = dict[str, Any]
 """An entity as the API returns it: `entity_id`, `name`, `entity_url`, `status`, … (docs/api.md)."""
@@ -318,11 +319,14 @@ def _exchange(method: str, url: str, body: bytes, credentials: Mapping[str, str]
     proxy = None
     try:
         proxy = proxy_for(url)
-        if proxy is not None:
+        opener = _opener
+        if proxy is not None and request.type == "https":
+            opener = build_opener(_NoRedirects, ProxyHandler({}), TunnelHandler(proxy))
+        elif proxy is not None:
             request.set_proxy(proxy.address, proxy.scheme)
             for name, value in proxy.headers().items():
                 request.add_header(name, value)
-        with _opener.open(request, timeout=TIMEOUT_SECONDS) as response:
+        with opener.open(request, timeout=TIMEOUT_SECONDS) as response:
             answer = json.load(response)
     except HTTPError as error:
         with error:
