@@ -12,6 +12,7 @@ import { repoRoot } from '../../scripts/repo.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 import { withApiServer, withoutKubernetes } from '../deploy/api-server.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
+import { startMappingProxy } from '../e2e/support/mapping-proxy.ts'
 import { until } from '../e2e/support/wait.ts'
 import { hasFailed, isActive, startRegistry } from './support/registry.ts'
 import { servicesOf } from './support/services.ts'
@@ -230,6 +231,27 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
       const one = desk.start(own.args, byProgram)
       await one.printed(/watches 1 instance of kubernetes at \S+\/namespaces\/wiki/)
       await stop(one)
+    })
+
+    await t.test('reaches a hosted API server through the proxy, and a private one directly', async (t) => {
+      const proxy = await startMappingProxy({ 'api.test:6443': Number(new URL(api.url).port) }, '204 No Content')
+      t.after(proxy.stop)
+      const start = (name, server) =>
+        desk.start(['run', '--kubernetes=wiki', '--key', desk.path(`${name}.json`)], {
+          ...kubeconfig(name, { ...cluster, server, 'tls-server-name': 'kubernetes' }, { token }),
+          HTTPS_PROXY: `http://ada:made-up-word@${proxy.address}`,
+        })
+      const near = start('near', api.url)
+      await near.printed(/watches 1 instance/)
+      await stop(near)
+      assert.deepEqual(proxy.asked, [])
+      const [hosted, lost] = [start('hosted', 'https://api.test:6443'), start('lost', 'https://lost.test')]
+      await hosted.printed(/watches 1 instance/)
+      await servicesOf(api, 'wiki').add('late', { 'rollcall.url': url })
+      await hosted.printed(/registered late/)
+      await lost.printed(/cannot watch .* status 502 \(through the proxy http:\/\/127\S+ of HTTPS_PROXY\)/)
+      assert.doesNotMatch(lost.stderr, /made-up/)
+      await Promise.all([hosted, lost].map(stop))
     })
 
     await t.test(

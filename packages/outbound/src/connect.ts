@@ -3,6 +3,7 @@ import { isIP, type Socket } from 'node:net'
 import type { ProxyChoice } from '@rollcall/protocol'
 import type * as Undici from 'undici'
 import { OutboundError, withCode } from './error.ts'
+import { loadUndici } from './library.ts'
 import { type AddressRule, allowedAddresses, lookupOf } from './lookup.ts'
 
 export interface Way extends AddressRule {
@@ -35,7 +36,7 @@ export const connectorOf = (undici: typeof Undici, way: Way, isToProxy: boolean)
       if (isIP(options.hostname) !== 0) await allowedAddresses(options.hostname, way)
       return open(options)
     }
-    const httpSocket = await tunnel(undici, proxy, await targetOf(options, way))
+    const httpSocket = await openTunnel(proxy, await targetOf(options, way))
     return options.protocol === 'https:' ? open({ ...options, httpSocket }) : httpSocket
   }
   return (options, callback) => {
@@ -53,11 +54,19 @@ const targetOf = async ({ hostname, port, protocol }: Options, way: Way): Promis
   return `${isIP(address) === 6 ? `[${address}]` : address}:${port || (protocol === 'https:' ? 443 : 80)}`
 }
 
-const tunnel = async ({ Client }: typeof Undici, proxy: ProxyChoice, target: string): Promise<Socket> => {
+/** Returns a connection to `HOST:PORT` through the proxy. Its errors do not name the proxy. */
+export const openTunnel = async (proxy: ProxyChoice, target: string, signal?: AbortSignal): Promise<Socket> => {
+  const { Client } = await loadUndici()
+  signal?.throwIfAborted()
   const client = new Client(proxy.origin, { connectTimeout: TUNNEL_MS, headersTimeout: TUNNEL_MS })
+  const abort = (): void => void client.destroy(signal?.reason)
+  signal?.addEventListener('abort', abort)
   const { socket, statusCode } = await client
     .connect({ path: target, headers: { ...proxy.headers(), host: target } })
-    .finally(() => client.destroy())
+    .finally(() => {
+      signal?.removeEventListener('abort', abort)
+      return client.destroy()
+    })
   if (statusCode >= 200 && statusCode < 300) return socket as Socket
   // undici destroys sockets with an error, which repeats this one.
   socket.on('error', () => undefined).destroy()

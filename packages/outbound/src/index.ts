@@ -7,6 +7,7 @@
  */
 export { isPublicAddress } from './addresses.ts'
 export { readUpTo } from './body.ts'
-export { OutboundError } from './error.ts'
-export type { Resolve } from './lookup.ts'
+export { openTunnel } from './connect.ts'
+export { OutboundError, viaOf } from './error.ts'
+export { type Resolve, systemResolve } from './lookup.ts'
 export { type Answer, ConnectionPool, type Outgoing, send } from './send.ts'

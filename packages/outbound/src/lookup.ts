@@ -14,7 +14,7 @@ export interface AddressRule {
 
 type Addresses = readonly [LookupAddress, ...LookupAddress[]]
 
-const systemResolve: Resolve = (hostname) => dns.lookup(hostname, { all: true })
+export const systemResolve: Resolve = (hostname) => dns.lookup(hostname, { all: true })
 
 /** Rejects with the code `PRIVATE_ADDRESS` if the host has none. */
 export const allowedAddresses = async (

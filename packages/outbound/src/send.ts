@@ -6,6 +6,7 @@ import { chooseProxy, type ProxyVariables } from '@rollcall/protocol'
 import type * as Undici from 'undici'
 import { connectorOf, isHandedOver, type Way } from './connect.ts'
 import { OutboundError, viaOf, withCode } from './error.ts'
+import { loadUndici } from './library.ts'
 
 export interface Outgoing extends Omit<Way, 'proxy'> {
   /** A user and password become basic authentication. */
@@ -54,17 +55,9 @@ export class ConnectionPool {
   }
 }
 
-let library: Promise<typeof Undici> | undefined
-
-/** Most nodes send no request, and save its memory. In a bundle, a CommonJS library has only its default export. */
-const load = (): Promise<typeof Undici> => {
-  library ??= import('undici').then((module) => module.default as unknown as typeof Undici)
-  return library
-}
-
 /** @throws OutboundError */
 export const send = async (outgoing: Outgoing): Promise<Answer> => {
-  const undici = await load()
+  const undici = await loadUndici()
   try {
     return await attempt(undici, outgoing)
   } catch (error) {

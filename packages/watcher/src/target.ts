@@ -38,6 +38,8 @@ export interface Target {
   readonly tools?: readonly Tool[] | undefined
   /** Where the watcher reaches the service. May contain secrets. */
   readonly address?: string | undefined
+  /** An address that the platform has assigned. It is reached without a proxy, even if it looks public, as on GKE. */
+  readonly internalHost?: string | undefined
   /** Instead of an address: the command of a local MCP server, which the watcher runs. */
   readonly command?: readonly string[] | undefined
   /** What the command gets beside the environment of the watcher, and where it runs. */

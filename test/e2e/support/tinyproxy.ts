@@ -8,10 +8,13 @@ import { killWithThisProcess } from './node-process.ts'
 export const withoutTinyproxy =
   spawnSync('tinyproxy', ['-v']).error === undefined ? false : 'tinyproxy is not installed'
 
-/** Starts a forward proxy on loopback for the user `ada` with the password `made-up-word`. It logs to standard output. */
-export const startTinyproxy = async (configFile: string) => {
+/**
+ * Starts a forward proxy on loopback for the user `ada` with the password `made-up-word`. It logs to standard output.
+ * @param more further lines of its configuration.
+ */
+export const startTinyproxy = async (configFile: string, more = '') => {
   const port = await freePort()
-  await writeFile(configFile, `Listen 127.0.0.1\nPort ${port}\nBasicAuth ada made-up-word\nLogLevel Info\n`)
+  await writeFile(configFile, `Listen 127.0.0.1\nPort ${port}\nBasicAuth ada made-up-word\nLogLevel Info\n${more}\n`)
   const child = spawn('tinyproxy', ['-d', '-c', configFile])
   killWithThisProcess(child)
   const log = new Running(child)

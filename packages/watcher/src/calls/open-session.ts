@@ -30,9 +30,10 @@ const overStdio = async ({ isShared }: Target, checked: StdioServer, signal: Abo
   throw new Error(started?.cause ?? 'it has exited')
 }
 
-const overHttp = async ({ address = '', headers, timeoutMs }: Target, signal: AbortSignal): Promise<Channel> => {
+const overHttp = async (target: Target, signal: AbortSignal): Promise<Channel> => {
+  const { address = '', headers, internalHost, timeoutMs } = target
   let opened: Connection | undefined
-  const { outcome, cause } = await probe(address, { headers, timeoutMs, signal }, async (request) => {
+  const { outcome, cause } = await probe(address, { headers, internalHost, timeoutMs, signal }, async (request) => {
     const opening = await openMcp(request)
     const { dialect, status } = opening
     if (dialect === undefined)

@@ -33,6 +33,7 @@ export const observedPart = (target: Target): string => {
   const reading = [
     address,
     command,
+    target.internalHost,
     target.env,
     target.cwd,
     isSecretUrl,
@@ -126,6 +127,7 @@ export class Observer {
     return new UrlProbe(address, {
       kind: protocol,
       headers,
+      internalHost: target.internalHost,
       isSecretUrl,
       publishesPrivateTools,
       timeoutMs: this.#timeoutMs,
@@ -168,13 +170,14 @@ export class Observer {
   }
 
   async #visit(signal: AbortSignal): Promise<void> {
-    const { down, check: own, headers } = this.#target
+    const { down, check: own, headers, internalHost } = this.#target
     const [probe, times] = [this.#probe, this.#times]
     this.#wasCostly = false
     if (down !== undefined) return this.#judge({ outcome: 'unreachable', cause: down }, { isCertain: true })
     if (own === undefined && probe !== undefined) return this.#askEndpoint(probe, signal)
+    const options = { headers, internalHost, timeoutMs: this.#timeoutMs, signal }
     if (typeof own !== 'object') await this.#judge(NOT_CHECKED)
-    else await this.#judge(...(await this.#timed(() => check(own, { headers, timeoutMs: this.#timeoutMs, signal }))))
+    else await this.#judge(...(await this.#timed(() => check(own, options))))
     const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
     if (probe !== undefined && isDue && this.#reading === undefined) await this.#readBesideChecks(probe, signal)
   }

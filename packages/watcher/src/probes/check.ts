@@ -2,6 +2,8 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { asksForLogin } from '@rollcall/client'
+import { openTunnel } from '@rollcall/outbound'
+import { authorityOf } from '../http/request.ts'
 import { findCard } from './card.ts'
 import { ANSWERS, failed, type ProbeRequest, probe, redirectOf, resultOfStatus, shown } from './requests.ts'
 import type { CheckResult, CheckTarget, ProbeOptions } from './types.ts'
@@ -40,8 +42,18 @@ export const checkHttp = async ({ url, fetchWithinSite, signal }: ProbeRequest):
     : { ...failed('unreachable', url, `redirects to another site, ${shown(target.href)}`), status }
 }
 
-const checkTcp = async ({ url, signal }: ProbeRequest): Promise<CheckResult> => {
-  const { hostname, port, protocol } = new URL(url)
+/** Many proxies allow tunnels only to port 443, so the direct way counts too. */
+const checkTcp = async ({ url, route, signal }: ProbeRequest): Promise<CheckResult> => {
+  const to = new URL(url.replace(/^tcp:/i, 'https:'))
+  const { proxy } = await route(to)
+  if (proxy === undefined) return checkPort(to, signal)
+  const [tunnel] = await Promise.allSettled([openTunnel(proxy, authorityOf(to), signal)])
+  if (tunnel.status === 'rejected') return checkPort(to, signal).catch(() => Promise.reject(tunnel.reason))
+  tunnel.value.on('error', () => undefined).destroy()
+  return ANSWERS
+}
+
+const checkPort = async ({ hostname, port, protocol }: URL, signal: AbortSignal): Promise<CheckResult> => {
   const socket = connect(Number(port || (protocol === 'https:' ? 443 : 80)), hostname.replace(/^\[|\]$/g, ''))
   try {
     await once(socket, 'connect', { signal })

@@ -1,6 +1,8 @@
 /** What all probes share: the owner's headers, a time limit, and causes that may be published. */
-import { asksForLogin, EndpointFault, type EndpointRequest, reasonOf } from '@rollcall/client'
+import { asksForLogin, EndpointFault, type EndpointRequest } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
+import { failureOf } from '../http/request.ts'
+import { DIRECT, type Route, routeTo } from '../http/route.ts'
 import { RedirectCookies } from './cookies.ts'
 import { plainFetch } from './plain-fetch.ts'
 import type { CheckResult, Outcome, ProbeOptions } from './types.ts'
@@ -18,6 +20,8 @@ const CAUSE_BYTES_MAX = 400
 export interface ProbeRequest extends EndpointRequest {
   /** Like `fetch`, but returns a redirect that leads to another site. */
   readonly fetchWithinSite: EndpointRequest['fetch']
+  /** Chooses the way of a request. If the probe then fails, its cause names the proxy. */
+  readonly route: (to: URL) => Promise<Route>
 }
 
 /** Returns where a response redirects to. */
@@ -61,11 +65,8 @@ export const publishable = (text: string, { headers = {} }: ProbeOptions): strin
   return line
 }
 
-/** A host with two addresses fails with one error for each. */
 const faultOf = (error: unknown): string =>
-  error instanceof EndpointFault
-    ? error.message
-    : `is unreachable: ${reasonOf(error instanceof AggregateError ? error.errors[0] : error)}`
+  error instanceof EndpointFault ? error.message : `is unreachable: ${failureOf(error)}`
 
 /** Runs a probe, with a time limit for each of its answers, and turns its errors into a result. */
 export const probe = async <T extends CheckResult>(
@@ -83,6 +84,14 @@ export const probe = async <T extends CheckResult>(
   let warning: string | undefined
   const home = dialable(url)
 
+  let via = ''
+  const route = async (to: URL): Promise<Route> => {
+    const chosen = to.hostname === options.internalHost ? DIRECT : await routeTo(to)
+    via = chosen.via
+    return chosen
+  }
+  const published = (cause: string): string => publishable(cause.includes(via) ? cause : cause + via, options)
+
   const send = async (first: string, init: RequestInit, leavesSite: boolean): Promise<Response> => {
     if (performance.now() < refreshUntilMs) timer.refresh()
     const start = new URL(home)
@@ -93,7 +102,7 @@ export const probe = async <T extends CheckResult>(
       if (at.origin === start.origin) for (const [name, value] of Object.entries(secrets)) headers.set(name, value)
       else if (Object.keys(secrets).length > 0) warning = `redirects to ${at.origin}, which does not get its headers`
       await cookies.addTo(at, headers)
-      const response = await plainFetch(at, { ...init, headers })
+      const response = await plainFetch(at, { ...init, headers }, await route(at))
       const next = redirectOf(response, at)
       if (next === undefined || !(leavesSite || isSameSite(start, next))) return response
       await response.body?.cancel()
@@ -110,13 +119,14 @@ export const probe = async <T extends CheckResult>(
       url: home,
       fetch: (to, init) => send(to, init, true),
       fetchWithinSite: (to, init) => send(to, init, false),
+      route,
       signal: limit.signal,
     })
-    const cause = result.cause === ANSWERS.cause ? result.cause : publishable(result.cause, options)
+    const cause = result.cause === ANSWERS.cause ? result.cause : published(result.cause)
     return { ...result, cause, ...(warning && { warning: `${shown(url)} ${warning}` }) }
   } catch (error) {
     const { outcome, cause } = failed('unreachable', url, faultOf(limit.signal.aborted ? limit.signal.reason : error))
-    return { outcome, cause: publishable(cause, options) }
+    return { outcome, cause: published(cause) }
   } finally {
     refreshUntilMs = 0
     clearTimeout(timer)

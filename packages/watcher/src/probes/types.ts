@@ -22,6 +22,8 @@ export type Transport = 'streamable-http' | 'sse' | 'stdio'
 export interface ProbeOptions {
   /** Sent to the origin of the URL only. */
   readonly headers?: Readonly<Record<string, string>> | undefined
+  /** Is reached without a proxy. */
+  readonly internalHost?: string | undefined
   readonly signal?: AbortSignal | undefined
   /** For each answer. Default: 20 s. */
   readonly timeoutMs?: number | undefined

@@ -1,4 +1,5 @@
 /** Reads a service from the `rollcall.*` keys of something that runs: labels of a container, annotations of a Service. */
+import { isIP } from 'node:net'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../input.ts'
 import type { Scope, Target } from '../target.ts'
@@ -63,8 +64,10 @@ export const targetOfKeys = (own: Keys, place: Place, environment: Environment):
   }
   const target = parseService(written, environment, { spelling: IN_KEYS })
   const idle = rest.url === undefined ? [] : ['port', 'path', 'network'].filter((key) => own[key])
+  const host = rest.url === undefined && URL.canParse(written.url) ? new URL(written.url).hostname : ''
   return {
     ...target,
+    ...((isIP(host) !== 0 || host.startsWith('[')) && { internalHost: host }),
     // The platform knows whether it runs.
     isUnchecked: false,
     place: place.scope?.name ?? '',

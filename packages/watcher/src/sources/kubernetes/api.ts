@@ -1,8 +1,8 @@
 /** The two requests to the API server of Kubernetes that a watcher needs. Both only read. */
-import { once } from 'node:events'
-import { get as httpGet, type IncomingMessage } from 'node:http'
-import { get as httpsGet } from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { cutText, type JsonObject, parseJsonObject } from '@rollcall/protocol'
+import { sendRequest } from '../../http/request.ts'
+import { DIRECT, routeTo } from '../../http/route.ts'
 import { type Environment, UsageError } from '../../input.ts'
 import { objectIn, objectsIn } from '../keys.ts'
 import { contentOf, findKubeconfig, type Kubeconfig } from './kubeconfig.ts'
@@ -23,8 +23,8 @@ export interface Page {
 export class StatusError extends Error {
   readonly status: number
 
-  constructor(status: number, { message }: JsonObject) {
-    super(`it answered ${status}${message ? `: ${cutText(String(message), 300)}` : ''}`)
+  constructor(status: number, { message }: JsonObject, via = '') {
+    super(`it answered ${status}${message ? `: ${cutText(String(message), 300)}` : ''}${via}`)
     this.status = status
   }
 }
@@ -39,6 +39,7 @@ export class KubernetesApi {
   /** The server, and the namespace if there is one. */
   readonly name: string
   readonly #config: Kubeconfig
+  readonly #environment: Environment
   readonly #login: Login
   readonly #namespace: string
 
@@ -47,6 +48,7 @@ export class KubernetesApi {
     if (namespace !== undefined && !/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/.test(namespace))
       throw new UsageError('invalid namespace: expected one name of lowercase letters, digits and hyphens')
     this.#config = findKubeconfig(environment)
+    this.#environment = environment
     this.#login = new Login(this.#config.user, environment)
     this.#namespace = namespace === undefined ? '' : `/namespaces/${namespace}`
     const { origin, pathname } = this.#config.server
@@ -81,10 +83,10 @@ export class KubernetesApi {
   async #open(
     resource: Resource,
     query: Record<string, string>,
-    timeout: number,
+    idleMs: number,
     signal: AbortSignal,
   ): Promise<IncomingMessage> {
-    const { server, cluster } = this.#config
+    const { server, cluster, isInternal } = this.#config
     const url = new URL(server)
     url.pathname = `${url.pathname.replace(/\/$/, '')}${GROUPS[resource]}${this.#namespace}/${resource}`
     url.search = String(new URLSearchParams(query))
@@ -92,24 +94,23 @@ export class KubernetesApi {
     // kubectl sends no credentials without TLS either.
     const { token, cert, key }: Partial<Credentials> = isSecure ? await this.#login.credentials(signal) : {}
     const servername = cluster.members['tls-server-name']
-    const request = (isSecure ? httpsGet : httpGet)(url, {
+    const route = isInternal ? DIRECT : await routeTo(url, this.#environment)
+    const answer = await sendRequest(url, {
+      route,
       headers: { accept: 'application/json', ...(token && { authorization: `Bearer ${token}` }) },
-      ca: contentOf(cluster, 'certificate-authority'),
-      cert,
-      key,
-      rejectUnauthorized: !/^true$/i.test(String(cluster.members['insecure-skip-tls-verify'])),
-      ...(servername ? { servername: String(servername) } : {}),
-      agent: false,
-      timeout,
+      tls: {
+        ca: contentOf(cluster, 'certificate-authority'),
+        cert,
+        key,
+        rejectUnauthorized: !/^true$/i.test(String(cluster.members['insecure-skip-tls-verify'])),
+        ...(servername ? { servername: String(servername) } : {}),
+      },
+      idleMs,
       signal,
     })
-    request.on('timeout', () => request.destroy(new Error(`no answer within ${timeout / 1_000} s`)))
-    // Later errors reach the reader of the answer.
-    request.on('error', () => undefined)
-    const [answer] = (await once(request, 'response')) as [IncomingMessage]
     if (answer.statusCode === 200) return answer
     if (answer.statusCode === 401) this.#login.forget()
-    throw new StatusError(answer.statusCode ?? 0, await objectOf(answer))
+    throw new StatusError(answer.statusCode ?? 0, await objectOf(answer), route.via)
   }
 }
 

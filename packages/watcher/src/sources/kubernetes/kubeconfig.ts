@@ -1,5 +1,6 @@
 /** Finds the API server and the login where kubectl does: in KUBECONFIG, in ~/.kube/config, or in the pod. */
 import { existsSync, readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { type Json, type JsonObject, quoteText } from '@rollcall/protocol'
@@ -20,6 +21,8 @@ export interface Kubeconfig {
   readonly server: URL
   readonly cluster: Section
   readonly user: Section
+  /** The server is a cluster IP, which no proxy reaches, even if it looks public. */
+  readonly isInternal?: boolean
 }
 
 const POD_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount'
@@ -38,6 +41,7 @@ export const findKubeconfig = (environment: Environment): Kubeconfig => {
     server: serverOf(`https://${host.includes(':') ? `[${host}]` : host}:${port}`),
     cluster: { members: { 'certificate-authority': 'ca.crt' }, folder: POD_FOLDER },
     user: { members: { tokenFile: 'token' }, folder: POD_FOLDER },
+    isInternal: isIP(host) !== 0,
   }
 }
 
