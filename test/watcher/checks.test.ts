@@ -43,6 +43,8 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
     '/beside': (request, response) => count('beside') && ok(request, response),
     '/to-status': redirect('/status'),
     '/to-login': redirect('/login?rd=back'),
+    '/cookie': ({ headers }, response) =>
+      response.writeHead(headers.cookie ? 200 : 302, { location: '/cookie', 'set-cookie': 'seen=1' }).end(),
     '/large': (_, response) => response.writeHead(200, { 'content-security-policy': 'x'.repeat(20_000) }).end(),
     '/exact': (request, response) => seen.push(request) && ok(request, response),
   })
@@ -53,6 +55,7 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
   const services = {
     status: { url: web.url, check: '/to-status', protocol: 'http' },
     login: { url: web.url, check: '/to-login', protocol: 'http' },
+    cookie: { url: `${web.url}/cookie` },
     large: { url: `${web.url}/large` },
     exact: {
       url: web.url,
@@ -78,6 +81,8 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
     assert.match((await shown('status', hasFailed)).health.check, /redirects to another site, \S+\/status$/)
     assert.match((await shown('login', isActive)).health.check, /redirects to the login at \S+\/login$/)
   })
+
+  test('an application that redirects until it gets its cookie back is up', () => shown('cookie', isActive))
 
   test('20 KB of response headers are an answer', () => shown('large', isActive))
 
