@@ -18,6 +18,7 @@ import { calls } from './calls.ts'
 import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
 import { day } from './day.ts'
+import { dns } from './dns.ts'
 import { failover } from './failover.ts'
 import { files } from './files.ts'
 import { findQuality, findTools } from './find-tools.ts'
@@ -55,6 +56,7 @@ const BENCHES: readonly Bench[] = [
   links,
   million,
   lists,
+  dns,
   lookup,
   tokens,
   soak,
