@@ -107,6 +107,11 @@ describe('failover', () => {
     assert.match(outcome.error.message, /all 2 registries failed: http:\/\/a: connect ECONNREFUSED; node_not_ready/)
   })
 
+  test('if a node may still apply a write, the error does not have the code of one that rejected it', async () => {
+    const { failover } = setUp({ 'http://a': rejection('timeout'), 'http://b': rejection('storage_unavailable') })
+    assert.equal(codeOf(await failover.request({ method: 'POST', path: '/v1/entities', body: '{}' })), 'timeout')
+  })
+
   test('an aborted signal rejects the call with its reason', async () => {
     const { failover } = setUp({ 'http://a': 'silent', 'http://b': Response.json({}) })
     const control = new AbortController()

@@ -108,13 +108,20 @@ const inOrder = (roster: Roster): readonly string[] => {
   return [...roster.urls.slice(at), ...roster.urls.slice(0, at)]
 }
 
-/** Combines several errors. Prefers the code of a node that answered over connection failures. */
+/**
+ * Combines several errors. Prefers the code of a node that answered over connection failures. A node that may still apply the
+ * request comes first, because the codes of the others promise that nothing has changed.
+ */
 export const summary = (failures: readonly RollcallError[]): RollcallError => {
   const [first] = failures
   if (first === undefined) return new RollcallError('timeout', 'the deadline passed before any request was sent')
   if (failures.length === 1) return first
+  const answered = failures.filter(({ http }) => http !== undefined)
   const primary =
-    failures.findLast(({ http }) => http !== undefined) ?? failures.find(({ retryable }) => retryable) ?? first
+    answered.find(({ code }) => code === 'timeout') ??
+    answered.at(-1) ??
+    failures.find(({ retryable }) => retryable) ??
+    first
   const message = `all ${failures.length} registries failed: ${failures.map((error) => error.message).join('; ')}`
   const { requestId, http, registry, details, retryAfterMs } = primary
   return new RollcallError(primary.code, message, { requestId, http, registry, details, retryAfterMs, cause: primary })

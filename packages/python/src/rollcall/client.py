@@ -292,7 +292,9 @@ class Client:
                     raise
                 failures.append(error)
         # The answer of a node says more than a failed connection.
-        first = next((error for error in failures if error.status is not None), failures[0])
+        answered = [error for error in failures if error.status is not None] or failures
+        # After a timeout the request may still be applied, which the codes of other nodes would deny.
+        first = next((error for error in answered if error.code == "timeout"), answered[0])
         message = "; ".join(error.message for error in failures)
         raise RollcallError(first.code, message, status=first.status, request_id=first.request_id) from first
 
