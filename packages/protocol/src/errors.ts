@@ -166,7 +166,7 @@ export const ERRORS = {
     exit: 5,
     retryable: true,
     meaning: 'The node could not write to its store. The request was not applied.',
-    remedy: 'Ask another node.',
+    remedy: 'Ask another node, or free space on the disk of this one.',
   },
   method_not_allowed: {
     http: 405,
@@ -242,7 +242,7 @@ export const ERRORS = {
     http: 504,
     exit: 5,
     retryable: true,
-    meaning: 'The request timed out.',
+    meaning: 'The request timed out, or waits for a disk that fails. It may still be applied.',
     remedy: 'Retry the request.',
   },
   feature_unavailable: {

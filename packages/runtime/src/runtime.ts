@@ -185,6 +185,7 @@ class NodeRuntime implements Runtime {
       submit: (event) => this.#loop.submit(event),
       settled: (queues) => this.#loop.settled(queues),
       isFailing: () => this.#loop.failing !== undefined,
+      unlessFailing: (work) => this.#loop.unlessFailing(work),
       auditHead: () => {
         const { number, hash } = this.#loop.durableAuditHead
         return { number, hash }

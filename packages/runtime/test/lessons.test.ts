@@ -99,7 +99,7 @@ test('A 503 that then ran, L9: requests rejected because the disk fails or the f
   await a.register(kept)
   a.failWrites(true)
   // The first write discovers the failure. Its outcome is unknown, so it receives 504 instead of 503.
-  await assert.rejects(a.register(stuck), /no answer in time/)
+  await assert.rejects(a.register(stuck), /store write failed.*may still be applied/)
   await assert.rejects(a.register(rejected), /store write failed.*the request was not applied/)
   await assert.rejects(a.deregister(kept), /the request was not applied/)
   assert.equal(await a.beat(kept), 'storage_error')

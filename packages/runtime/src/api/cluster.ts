@@ -28,6 +28,7 @@ import {
   recordIn,
   type SignedDecision,
 } from '@rollcall/protocol'
+import type { QueueSelection } from '../engine/inbox.ts'
 import type { Loop } from '../engine/loop.ts'
 import type { ClusterHealth } from '../replication/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
@@ -41,7 +42,7 @@ import type { Views } from './views.ts'
 export interface ClusterServiceInit {
   readonly state: RegistryState
   readonly mesh: Mesh
-  readonly loop: Pick<Loop, 'submit' | 'settled'>
+  readonly loop: Pick<Loop, 'submit' | 'settled' | 'unlessFailing'>
   readonly clock: Clock
   readonly random: Random
   readonly url: string
@@ -53,6 +54,12 @@ export interface ClusterServiceInit {
   readonly projection: Pick<Projection, 'isBuilt'>
   readonly views: Views
 }
+
+/** Its status of 503 makes an edge node pass the revocation on to the next full node. */
+const REVOCATION_NOT_STORED = fail(
+  'storage_unavailable',
+  'the disk of this node is full or faulty. The node refuses the token already, and the revocation may still be applied when the disk works again. Until then the others do not learn of it, and a restart loses it; send it to another node',
+)
 
 /** Entities whose status is compared, because it changed last. */
 const RECENT_MAX = 50
@@ -127,14 +134,26 @@ export class ClusterService implements Cluster {
   }
 
   async decide(bytes: Uint8Array, context?: RequestContext): Promise<Result<SignedDecision>> {
-    const { peers, clock, state, random } = this.#init
+    const { peers, clock, state, random, readiness } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
     const changes = (): readonly Change[] =>
       deedsOfDecision(state, decision.value).flatMap(
         (deed) => (context && changeOf(deed, asDecider(context), random)) ?? [],
       )
-    return peers.decisions.take(bytes, problemOfDecision(state, decision.value, clock.wallMs()), changes)
+    const isRevocation = decision.value.tokenId !== undefined
+    const storeFailure = readiness.rejectsForStore()
+    // A revocation counts even if it cannot be stored (P4).
+    const problem =
+      problemOfDecision(state, decision.value, clock.wallMs()) ?? (isRevocation ? undefined : storeFailure)
+    const taken = await peers.decisions.submit(bytes, problem, changes)
+    if (!taken.ok || (await this.#isStored('both'))) return taken
+    return isRevocation ? REVOCATION_NOT_STORED : readiness.unfinishedWrite()
+  }
+
+  async #isStored(queues: QueueSelection): Promise<boolean> {
+    const { loop } = this.#init
+    return (await loop.unlessFailing(loop.settled(queues).then(() => true))) ?? false
   }
 
   developerOfKey(publicKey: Uint8Array): DeveloperId {
@@ -173,16 +192,17 @@ export class ClusterService implements Cluster {
   }
 
   async forget(node: NodeId): Promise<Result<NodeId>> {
-    const { state, clock, loop } = this.#init
+    const { state, clock, loop, readiness } = this.#init
     const member = state.members.get(node)
     if (member === undefined) return fail('not_found', `no other node with the id ${node} is listed`)
     if (state.members.state(member, clock.monotonicMs()) !== 'dead') {
       return fail('validation_failed', `${member.status?.name ?? node} was heard recently; stop it first`)
     }
+    const rejected = readiness.rejectsForStore()
+    if (rejected !== undefined) return rejected
     if (!loop.submit({ type: 'forget', node })) {
       return fail('storage_unavailable', 'queue full; the request was not applied, retry later')
     }
-    await loop.settled('clients')
-    return ok(node)
+    return (await this.#isStored('clients')) ? ok(node) : readiness.unfinishedWrite()
   }
 }

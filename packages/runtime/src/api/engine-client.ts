@@ -46,7 +46,7 @@ export class EngineClient {
    * managed team demands its token (P6).
    */
   async write(event: (token: Token) => OperationInput, deed: Deed, context: RequestContext): Promise<Written> {
-    const { state, readiness, random } = this.#init
+    const { state, loop, readiness, random } = this.#init
     const { requestId, caller = ANONYMOUS } = context
     const { teams } = state.decisions
     // A registration can replace a record that has another owner.
@@ -54,10 +54,9 @@ export class EngineClient {
     const rejected = readiness.rejectsWrites() ?? teams.denial(deed.team, caller) ?? teams.denial(heldBy, caller)
     if (rejected !== undefined) return rejected
     const change = changeOf(deed, context, random)
-    const answer = await this.ask((token) => Object.assign(event(token), { change }))
+    const answer = await loop.unlessFailing(this.ask((token) => Object.assign(event(token), { change })))
     if (answer === 'full') return fail('rate_limited', 'queue full; the request was not applied, retry later')
-    if (answer?.kind !== 'operation')
-      return fail('timeout', 'no answer in time; read the entity to see if the request was applied')
+    if (answer?.kind !== 'operation') return readiness.unfinishedWrite()
     if (!answer.result.ok) return answer.result
     const { id, timeMs } = answer.result.value
     this.#init.log.debug('operation accepted', { requestId, id, timeMs })

@@ -80,6 +80,23 @@ export class Readiness {
     return fail(code, `${reason}; the request was not applied`)
   }
 
+  /** Like `rejectsWrites`, for the requests of operators, which a node also takes while it syncs or drains. */
+  rejectsForStore(): Failure | undefined {
+    const { failing } = this.#init.loop
+    return failing === undefined ? undefined : fail('storage_unavailable', `${failing}; the request was not applied`)
+  }
+
+  /**
+   * Returns the failure of a write that the engine has, but has not stored. Its code is `timeout` also if the store fails:
+   * clients of every release then allow for a write that is applied later, and try the next node.
+   */
+  unfinishedWrite(): Failure {
+    const { failing } = this.#init.loop
+    return failing === undefined
+      ? fail('timeout', 'no answer in time; read the entity to see if the request was applied')
+      : fail('timeout', `${failing}; the change may still be applied when the disk works again`)
+  }
+
   /**
    * Heartbeats are accepted while the node syncs. Only a draining, stopping or isolated node or a failing store rejects
    * them.

@@ -7,7 +7,7 @@
  * restart restores every acknowledged write from disk.
  *
  * If a store write fails, the loop retries the batch until it succeeds. The decisions of the step are never rolled
- * back. Meanwhile `failing` is set and the API rejects writes.
+ * back. Meanwhile `failing` is set, the API rejects writes, and clients that wait are told why.
  */
 import {
   type AuditHead,
@@ -42,13 +42,21 @@ export interface LoopInit {
 const RETRY_MS = 1_000
 const NO_LOOKUPS: DormantLookups = new Map()
 
+/** The error itself has paths of this machine, so only the log gets it. */
+const causeOf = (error: unknown): string =>
+  /no space left|quota exceeded/i.test(String(error))
+    ? 'the disk of this node is full'
+    : 'the disk of this node is full or faulty (its log has the error)'
+
 export class Loop {
   readonly #init: LoopInit
   readonly #inbox: Inbox
   readonly #dormant: DormantStore
   #running: Promise<void> | undefined
   #stopped = false
-  /** Reason why no writes are accepted; undefined if the engine works. */
+  /** Callers of `unlessFailing`. Each step replaces the list, because V8 would keep what a set once had (decision 014). */
+  #waiting: { isDone: boolean; readonly giveUp: () => void }[] = []
+  /** Reason why no writes are accepted; undefined if the engine works. Anonymous callers may read it. */
   failing: string | undefined
   /** Latest audit head that survives a power failure. Only this one may be published to peers (A1). */
   durableAuditHead: AuditHead
@@ -79,6 +87,18 @@ export class Loop {
     return this.#inbox.settled(queues)
   }
 
+  /** Resolves with the result of `work`, or with undefined as soon as the store fails. The work itself continues. */
+  unlessFailing<T>(work: Promise<T>): Promise<T | undefined> {
+    return new Promise((resolve, reject) => {
+      const waiter = { isDone: false, giveUp: () => resolve(undefined) }
+      if (this.failing === undefined) this.#waiting.push(waiter)
+      else waiter.giveUp()
+      work.then(resolve, reject).finally(() => {
+        waiter.isDone = true
+      })
+    })
+  }
+
   /** Rejects further events. Resolves when the queued ones are processed or a store write fails. */
   async stop(): Promise<void> {
     this.#stopped = true
@@ -99,6 +119,7 @@ export class Loop {
       if (effects === undefined || !(await this.#persist(effects))) break
       this.#init.applyEffects(effects)
       this.#inbox.done(events)
+      this.#waiting = this.#waiting.filter(({ isDone }) => !isDone)
     }
     this.#running = undefined
   }
@@ -143,7 +164,8 @@ export class Loop {
         return result
       } catch (error) {
         if (this.failing === undefined) log.error(`store ${access} failed; retrying, rejecting new writes`, { error })
-        this.failing = `store ${access} failed: ${error instanceof Error ? error.message : error}`
+        this.failing = `store ${access} failed: ${causeOf(error)}`
+        for (const { giveUp } of this.#waiting.splice(0)) giveUp()
         if (this.#stopped) return undefined
         await new Promise<void>((resolve) => clock.schedule(RETRY_MS, resolve))
       }

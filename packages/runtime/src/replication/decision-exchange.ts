@@ -31,16 +31,9 @@ export interface DecisionExchangeInit {
   readonly clock: Clock
   readonly log: Log
   readonly signatures: SignatureVerifier
-  /** Returns true while the engine cannot use the store. */
-  readonly isFailing: () => boolean
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>
 }
-
-const NOT_STORED = fail(
-  'storage_unavailable',
-  'this node cannot use its store, as with a full disk: the others do not learn of the decision, and a restart loses it here; repeat it after the repair, or send it to another node',
-)
 
 const TIMEOUT_MS = 5_000
 /** Decisions that share a write to the disk. */
@@ -64,25 +57,17 @@ export class DecisionExchange {
     this.#init = init
   }
 
-  /**
-   * Verifies and applies a decision. It is durable when this resolves.
-   *
-   * @param problem rejects the decision. Only the holder of the cluster key learns of it.
-   */
-  async take(bytes: Uint8Array, problem?: Failure, changes?: () => readonly Change[]): Promise<Result<SignedDecision>> {
-    const decision = await this.#submit(bytes, problem, changes)
-    if (!decision.ok) return decision
-    if (this.#init.isFailing()) return NOT_STORED
-    await this.#init.settled('both')
-    return decision
-  }
-
   /** Returns true from the moment at which a revocation is verified, also if it cannot be stored (P4). */
   isRevoked(tokenId: string): boolean {
     return this.#revoked.has(tokenId) || this.#init.state.decisions.tokens.isRevoked(tokenId)
   }
 
-  async #submit(
+  /**
+   * Verifies a decision and queues it for the engine.
+   *
+   * @param problem rejects the decision. Only the holder of the cluster key learns of it.
+   */
+  async submit(
     bytes: Uint8Array,
     problem?: Failure,
     changes?: () => readonly Change[],
@@ -160,7 +145,7 @@ export class DecisionExchange {
     for (let at = 0; at < found.value.length; at += TAKEN_AT_ONCE) {
       const part = found.value.slice(at, at + TAKEN_AT_ONCE)
       // A full queue must not hide the revocations that follow. The next comparison requests the decision again.
-      for (const taken of await Promise.all(part.map((bytes) => this.#submit(bytes))))
+      for (const taken of await Promise.all(part.map((bytes) => this.submit(bytes))))
         if (!taken.ok && !isUnknownKind(taken) && taken.code !== 'storage_unavailable') throw new Error(taken.message)
       await inTime(clock, WRITE_WAIT_MS, settled('both'))
     }

@@ -17,6 +17,8 @@ export interface EntryBatchesInit {
   readonly firstConnection: Promise<void>
   /** Maximum time for a batch. A failing store would otherwise block all clients that wait. */
   readonly answerTimeoutMs: number
+  /** Resolves with undefined as soon as the store fails, for which a fetched entry would wait. */
+  readonly unlessFailing: <T>(work: Promise<T>) => Promise<T | undefined>
 }
 
 const BATCH_MAX = 256
@@ -72,7 +74,7 @@ export class EntryBatches {
         this.#waiting.delete(id)
       }
       const work = this.#fetchAll([...batch.keys()])
-      const certain = await inTime(this.#init.clock, this.#init.answerTimeoutMs, work)
+      const certain = await inTime(this.#init.clock, this.#init.answerTimeoutMs, this.#init.unlessFailing(work))
       for (const [id, resolves] of batch) for (const resolve of resolves) resolve(certain?.has(id) === true)
       if (certain === undefined) await this.#blockUntil(work)
     }

@@ -73,7 +73,7 @@ export class Fetcher {
   /** Fetches the changes of an entry that this node holds, from some full nodes. Gossip may still be under way. */
   async refresh(id: EntityId): Promise<void> {
     const peers = connectedFullNodes(this.#init).slice(0, REFRESH_PEERS_MAX)
-    await Promise.all(peers.map((peer) => this.#init.sync.fetch(peer, [id])))
+    await this.#init.unlessFailing(Promise.all(peers.map((peer) => this.#init.sync.fetch(peer, [id]))))
   }
 
   /** Fetches an entry that gossip mentioned from the sender, who chose it and may not answer. */

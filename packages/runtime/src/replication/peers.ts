@@ -64,6 +64,7 @@ export interface PeersInit {
   readonly settled: (queues: QueueSelection) => Promise<void>
   readonly auditHead: () => AuditHead
   readonly isFailing: () => boolean
+  readonly unlessFailing: <T>(work: Promise<T>) => Promise<T | undefined>
   readonly answerModule?: (
     protocol: ModuleProtocol,
     body: Uint8Array,

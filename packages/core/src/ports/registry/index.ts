@@ -3,7 +3,8 @@
  * this port; sizes, rates and syntax in front of it.
  *
  * A write is durable when it resolves. A rejected promise is a bug (`internal_error`); every other failure is a result. A
- * call that fails with `node_not_ready` or `storage_unavailable` changed nothing.
+ * call that fails with `node_not_ready` or `storage_unavailable` changed nothing, except that a revocation counts even if it
+ * cannot be stored (P4). After `timeout` the change may still be applied; a write that waits for a failing store gets it at once.
  */
 import type { AuditChain } from './audit.ts'
 import type { Catalog } from './catalog.ts'
