@@ -119,6 +119,10 @@ export class AlertService implements Alerts {
     return wasMuted
   }
 
+  isStoreFailing(): boolean {
+    return this.#store.isFailing
+  }
+
   async test(name: string | undefined): Promise<readonly DeliveryView[]> {
     const senders = this.#senders.filter(({ receiver }) => (name ?? receiver.name) === receiver.name)
     return Promise.all(senders.map(async (sender) => this.#view(await sender.test())))

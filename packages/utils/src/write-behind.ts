@@ -21,6 +21,11 @@ export class WriteBehind<Value> {
     return this.#waiting
   }
 
+  /** True if the last write failed. */
+  get isFailing(): boolean {
+    return this.#isFailing
+  }
+
   /** Undefined deletes the row. */
   set(key: string, value: Value | undefined): void {
     this.#waiting.set(key, value)

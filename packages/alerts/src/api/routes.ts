@@ -17,9 +17,15 @@ const OPERATED = { access: 'admin', cost: 'write', served: 'local' } as const
 const MUTING = { access: 'team', cost: 'write', served: 'local' } as const
 const WHO_MUTES = 'Requires an admin token or one of the team of the service, and a full node with receivers.'
 
+const NOT_STORED = fail(
+  'timeout',
+  'the disk of this node is full or faulty; the change is in effect, but a restart may lose it until the disk works again',
+)
+
 /** Runs a mute or its end if the caller may, and logs who that was. */
 const onBehalf = async <T>(
   { context: { registry, log }, request }: Call,
+  alerts: Alerts,
   { id, name, service }: Mutable,
   { action, detail }: { readonly action: 'mute' | 'unmute'; readonly detail?: string },
   work: () => Promise<T>,
@@ -33,7 +39,7 @@ const onBehalf = async <T>(
   const result = await work()
   log.info(`alerts ${action}d`, { ...loggedCaller(request), id, detail })
   registry.audit.record({ action, subject: id, team, name: service?.name ?? name, detail }, requestContext(request))
-  return ok(result)
+  return alerts.isStoreFailing() ? NOT_STORED : ok(result)
 }
 
 const SERVICE = inPath({ id: field.segment({ description: 'Id or name of a service, a watcher or a node.' }) })
@@ -123,7 +129,7 @@ export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readon
           if (!found.ok) return found
           const { id, name } = found.value
           const detail = `for ${seconds} s${reason && `: ${reason}`}`
-          return onBehalf(call, found.value, { action: 'mute', detail }, async () =>
+          return onBehalf(call, alerts, found.value, { action: 'mute', detail }, async () =>
             muteJson(await alerts.mute(id, { name, forMs: 1_000 * seconds, reason })),
           )
         }),
@@ -153,7 +159,7 @@ export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readon
               : ok({ id: known, name: muted?.name ?? known, ...ownerOf(registry, known) })
           if (!found.ok) return found
           const { id } = found.value
-          return onBehalf(call, found.value, { action: 'unmute' }, async () => ({
+          return onBehalf(call, alerts, found.value, { action: 'unmute' }, async () => ({
             service_id: id,
             was_muted: await alerts.unmute(id),
           }))

@@ -11,10 +11,12 @@ export interface Alerts {
   deliveries(limit: number): readonly DeliveryView[]
   /** Returns the mutes that have not ended. */
   mutes(): readonly Mute[]
-  /** Replaces the mute of a service. Resolves when it is stored and the reachable nodes have it. */
+  /** Replaces the mute of a service. Resolves when the reachable nodes have it, and it is stored or the store has failed. */
   mute(service: string, of: { readonly name: string; readonly forMs: number; readonly reason: string }): Promise<Mute>
   /** Resolves with false if the service was not muted. */
   unmute(service: string): Promise<boolean>
+  /** Returns true while changes are only in memory, because the store fails. */
+  isStoreFailing(): boolean
   /** Sends a message once to the receivers with this name, or to all. Filters do not apply. */
   test(receiver: string | undefined): Promise<readonly DeliveryView[]>
 }
