@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { after, type TestContext, test } from 'node:test'
-import { EndpointCheck, systemClock } from '@rollcall/client'
+import { EndpointCheck, type EndpointKind, systemClock } from '@rollcall/client'
 import { repoRoot } from '../../scripts/repo.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { killWithThisProcess } from '../e2e/support/node-process.ts'
@@ -27,7 +27,7 @@ const skip = [sdk, bridge, pythonSdk].flatMap((one) => ('missing' in one ? [one.
 /** Runs the next check, and resolves with its detail. */
 type Check = () => Promise<string>
 
-const typescriptCheck = (url: string): Check => {
+const typescriptCheck = (url: string, kind: EndpointKind = 'mcp'): Check => {
   let next = (): void => check.start()
   let done = (): void => undefined
   const schedule = (_: number, work: () => void) => {
@@ -35,7 +35,7 @@ const typescriptCheck = (url: string): Check => {
     done()
     return () => undefined
   }
-  const check = new EndpointCheck({ url, kind: 'mcp', onChange: () => undefined, clock: { ...systemClock, schedule } })
+  const check = new EndpointCheck({ url, kind, onChange: () => undefined, clock: { ...systemClock, schedule } })
   return () =>
     new Promise((resolve) => {
       done = () => resolve(check.detail)
@@ -48,7 +48,7 @@ import sys
 from rollcall.endpoint_check import EndpointCheck
 checks = {}
 for line in sys.stdin:
-    check = checks.setdefault(line, EndpointCheck(line.split()[1], print, "mcp"))
+    check = checks.setdefault(line, EndpointCheck(line.split()[1], print, line.split()[2]))
     print(check._problem() or "ok", flush=True)`
 
 const python = skip ? undefined : startPython(PYTHON)
@@ -56,8 +56,8 @@ after(() => python?.kill())
 const answers = python?.stdout ? createInterface({ input: python.stdout })[Symbol.asyncIterator]() : undefined
 let pythonChecks = 0
 
-const pythonCheck = (url: string): Check => {
-  const line = `${pythonChecks++} ${url}\n`
+const pythonCheck = (url: string, kind: EndpointKind = 'mcp'): Check => {
+  const line = `${pythonChecks++} ${url} ${kind}\n`
   return async () => {
     python?.stdin?.write(line)
     return (await answers?.next())?.value
@@ -129,7 +129,7 @@ const SERVERS: Readonly<Record<string, (t: TestContext) => Promise<Server>>> = {
 }
 
 /** Runs `work` for each library as a test of its own. */
-const forLibraries = async (t: TestContext, work: (checkOf: (url: string) => Check) => Promise<void>) => {
+const forLibraries = async (t: TestContext, work: (checkOf: typeof typescriptCheck) => Promise<void>) => {
   for (const [name, checkOf] of Object.entries(LIBRARIES)) await t.test(name, () => work(checkOf))
 }
 
@@ -219,6 +219,77 @@ test('checks fail while something else answers in place of the server', { skip }
         other = route
         assert.match(await check(), /is not an MCP server|answered 50\d/, name)
       }
+    })
+  }
+})
+
+const alive: Route = (_, response) =>
+  response.writeHead(200, { 'content-type': 'application/json' }).end('{"jsonrpc":"2.0","id":1,"result":{}}')
+
+/** Redirects to itself until it gets both of its cookies back. It sets one at a time. */
+const behindCookies =
+  (route: Route, status = 302): Route =>
+  (request, response) => {
+    const missing = ['a=1', 'b=x=='].find((pair) => !request.headers.cookie?.split('; ').includes(pair))
+    if (missing === undefined) return route(request, response)
+    const cookies = [`${missing}; Path=/; Domain=localhost; Secure`, 'other=1; Expires=Fri, 01 Jan 2100 00:00:00 GMT']
+    return response.writeHead(status, { location: '/mcp', 'set-cookie': cookies }).end()
+  }
+
+test('an application that redirects until it gets its cookies back is up', { skip }, async (t) => {
+  const url = await served(t, behindCookies(alive))
+  await forLibraries(t, async (checkOf) => {
+    for (const kind of ['http', 'mcp'] as const) assert.equal(await checkOf(url, kind)(), 'ok', kind)
+  })
+  assert.equal(await typescriptCheck(url, 'a2a')(), 'ok')
+})
+
+test('a POST keeps its body and gets its cookies after a 307', { skip }, async (t) => {
+  const server = await older(t, '/old', (route) =>
+    behindCookies((request, response) => (request.method === 'POST' ? route(request, response) : response.end()), 307),
+  )
+  await forLibraries(t, async (checkOf) => assert.equal(await costOf(checkOf(server.url), server), 0))
+})
+
+test('cookies go only to their origin, and end with their request', { skip }, async (t) => {
+  const received: (string | undefined)[] = []
+  const other = await served(t, (request, response) => {
+    received.push(request.headers.cookie)
+    return request.headers.cookie
+      ? alive(request, response)
+      : response.writeHead(302, { location: '/mcp', 'set-cookie': 'own=1' }).end()
+  })
+  const url = await served(
+    t,
+    behindCookies((_, response) => response.writeHead(302, { location: other }).end()),
+  )
+  await forLibraries(t, async (checkOf) => {
+    const check = checkOf(url, 'http')
+    assert.deepEqual([await check(), await check()], ['ok', 'ok'])
+    assert.deepEqual(received.splice(0), [undefined, 'own=1', undefined, 'own=1'])
+  })
+})
+
+test('a cookie that the application deletes is not sent again', { skip }, async (t) => {
+  for (const expiry of ['Max-Age=0', 'Expires=Thu, 01 Jan 1970 00:00:00 GMT']) {
+    const url = await served(t, (request, response) => {
+      const { cookie } = request.headers
+      if (cookie === 'done=1') return alive(request, response)
+      const cookies = cookie === undefined ? 'step=1' : [`step=; ${expiry}`, 'done=1']
+      return response.writeHead(302, { location: '/mcp', 'set-cookie': cookies }).end()
+    })
+    await forLibraries(t, async (checkOf) => assert.equal(await checkOf(url, 'http')(), 'ok', expiry))
+  }
+})
+
+test('an endless loop of redirects is down, with or without cookies', { skip }, async (t) => {
+  for (const cookies of [[], ['a=1']]) {
+    const url = await served(t, (_, response) =>
+      response.writeHead(307, { location: '/mcp', 'set-cookie': cookies }).end(),
+    )
+    await forLibraries(t, async (checkOf) => {
+      for (const kind of ['http', 'mcp'] as const)
+        assert.match(await checkOf(url, kind)(), /redirect count exceeded|307/)
     })
   }
 })

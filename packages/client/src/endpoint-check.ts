@@ -8,6 +8,7 @@
  */
 import { cutText, withoutCredentials } from '@rollcall/protocol'
 import { type Clock, systemClock } from './clock.ts'
+import { withRedirectCookies } from './endpoint/redirect-cookies.ts'
 import { asksForLogin, boundedText, EndpointFault, type EndpointRequest, greetMcp } from './endpoint-requests.ts'
 import { reasonOf } from './http/exchange.ts'
 import { isProxyError, type McpAnswer, McpCheck } from './mcp-check.ts'
@@ -86,7 +87,8 @@ export class EndpointCheck {
 
   /** Returns the reason why the agent does not answer, or undefined if it does. */
   async #ask(): Promise<string | undefined> {
-    const { url, kind = 'http', fetch: ask = fetch } = this.#options
+    const { url, kind = 'http' } = this.#options
+    const ask = withRedirectCookies(this.#options.fetch)
     const signal = AbortSignal.timeout(TIMEOUT_MS)
     try {
       if (kind === 'mcp') {

@@ -64,3 +64,39 @@ test('an A2A agent is asked for its card', async () => {
   await a2a.settled()
   assert.deepEqual(a2a.changes, [[false, 'http://a/health returned no agent card']])
 })
+
+const loop = (): Error => new TypeError('fetch failed', { cause: new Error('redirect count exceeded') })
+const moved = (location: string, status = 302): Response =>
+  new Response(null, { status, headers: { location, 'set-cookie': 'a=1' } })
+
+test('a given fetch follows redirects by itself, and gets cookies only after too many', async () => {
+  const { changes, asked, settled } = started([loop(), ...Array.from({ length: 20 }, () => moved('/health')), ok()])
+  await settled()
+  assert.deepEqual(changes, [[true, 'ok']])
+  assert.deepEqual(Object.keys(asked[0] ?? {}), ['signal'])
+  assert.equal(new Headers(asked.at(-1)?.headers).get('cookie'), 'a=1')
+})
+
+test('a given fetch, which may add credentials, is not called for another origin', async () => {
+  const { changes, settled } = started([loop(), moved('http://b/'), ok()])
+  await settled()
+  assert.deepEqual(changes, [[false, 'http://a/health is unreachable: redirect count exceeded']])
+})
+
+test('a loop stays the reason where redirects are opaque', async () => {
+  const { changes, settled } = started([loop(), Response.error()])
+  await settled()
+  assert.deepEqual(changes, [[false, 'http://a/health is unreachable: redirect count exceeded']])
+})
+
+test('a POST becomes a GET after a 303, as in fetch', async () => {
+  const { asked, settled } = started([failed(), loop(), moved('/health', 303), failed()], { kind: 'mcp' })
+  await settled()
+  assert.deepEqual(
+    asked.slice(2).map(({ method, body }) => [method, Boolean(body)]),
+    [
+      ['POST', true],
+      ['GET', false],
+    ],
+  )
+})

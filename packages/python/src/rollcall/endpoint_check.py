@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 from urllib.request import ProxyHandler, build_opener
 
 from .mcp_check import McpCheck
+from .redirect_cookies import RedirectCookies
 
 INTERVAL_SECONDS = 10.0
 TIMEOUT_SECONDS = 5.0
@@ -18,9 +19,6 @@ FAILURES_MAX = 3
 ASKS_FOR_CREDENTIALS = (401, 403)
 #: Fits into the health data of a heartbeat.
 DETAIL_CHARS_MAX = 240
-
-# A proxy would answer in place of the agent.
-_opener = build_opener(ProxyHandler({}))
 
 
 class EndpointCheck:
@@ -34,7 +32,9 @@ class EndpointCheck:
         if "@" in urlsplit(url).netloc:
             raise ValueError("invalid check: the URL has a user name or password, which the registry would publish")
         self._url = url
-        self._mcp = McpCheck(_opener, url, TIMEOUT_SECONDS) if kind == "mcp" else None
+        # A proxy would answer in place of the agent.
+        self._opener = build_opener(ProxyHandler({}), RedirectCookies())
+        self._mcp = McpCheck(self._opener, url, TIMEOUT_SECONDS) if kind == "mcp" else None
         self._on_change = on_change
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run, name="rollcall-endpoint-check", daemon=True)
@@ -65,7 +65,7 @@ class EndpointCheck:
         try:
             if self._mcp is not None:
                 return self._mcp.problem()
-            with _opener.open(self._url, timeout=TIMEOUT_SECONDS):
+            with self._opener.open(self._url, timeout=TIMEOUT_SECONDS):
                 return None
         except HTTPError as error:
             error.close()

@@ -143,7 +143,7 @@ def _open(opener: OpenerDirector, request: Request, timeout: float, redirects: i
         if error.code not in (307, 308) or redirects == REDIRECTS_MAX or not target.startswith("http"):
             return error
         error.close()
-        moved = Request(target, request.data, dict(request.headers), method=request.get_method())
+        moved = Request(target, request.data, dict(request.headers), unverifiable=True, method=request.get_method())
         return _open(opener, moved, timeout, redirects + 1)
 
 
