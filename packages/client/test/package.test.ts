@@ -16,9 +16,8 @@ function reach(entry: string): { files: Set<string>; modules: Set<string> } {
   const visit = (path: string): void => {
     if (files.has(path)) return
     files.add(path)
-    for (const [, name = ''] of readFileSync(path, 'utf8').matchAll(
-      /^(?:import(?! type)|export|\}).*? from '([^']+)'/gm,
-    )) {
+    const withoutTypes = readFileSync(path, 'utf8').replace(/^(?:import|export) type \{[^}]*\} from .*/gm, '')
+    for (const [, name = ''] of withoutTypes.matchAll(/^(?:import(?! type)|export|\}).*? from '([^']+)'/gm)) {
       if (name.startsWith('.')) visit(join(dirname(path), name))
       else modules.add(name)
     }
