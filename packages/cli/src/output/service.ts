@@ -9,7 +9,7 @@ export const SERVICE_ARGUMENT = 'NAME, TEAM/NAME or id of the service'
 export const mcpNameOption = (): Option =>
   new Option(
     '--mcp-name <name>',
-    'name in the MCP registry that stays with the service, such as com.example/ledger',
+    'claim this name in the MCP registry, also before an instance runs, such as com.example/ledger',
   ).argParser((text) => {
     if (isServerName(text)) return text
     throw new InvalidArgumentError('Expected a name such as com.example/ledger.')
