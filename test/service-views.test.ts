@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { JsonObject } from '@rollcall/protocol'
 import { atDesk } from '../packages/cli/test/command.ts'
-import { startRealViews as start } from './e2e/support/real-views.ts'
 import { until } from './e2e/support/wait.ts'
 import { call } from './e2e/support/zynd-agent.ts'
+import { startRealViews as start } from './real-views.ts'
 
 test('a name under a handle reaches only its owner, and the bare name only its holder', async (t) => {
   const { run, team, reached, resolver } = await start(t)

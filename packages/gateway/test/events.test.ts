@@ -11,6 +11,9 @@ import { NODE, OTHER_NODE, WALL_MS } from './support/scripted-registry.ts'
 import { rejectedUpgrade, SocketClient } from './support/socket-client.ts'
 import { until, within } from './support/within.ts'
 
+/** Subscriptions that a node always has: the count of transitions, and the names that services keep in the MCP registry. */
+const STANDING = 2
+
 const event = (n: number, change: Partial<RegistryEvent> = {}): RegistryEvent => ({
   cursor: `c${n}`,
   type: 'active',
@@ -50,7 +53,7 @@ test('registry events arrive as server-sent events with their cursor as id', asy
     [],
   )
   stream.close()
-  await until('the end of the subscription', () => registry.listeners.size === 1)
+  await until('the end of the subscription', () => registry.listeners.size === STANDING)
 })
 
 test('a stream resumes after ?since=, and Last-Event-ID takes precedence', async (t) => {
@@ -68,7 +71,7 @@ test('a stream resumes after ?since=, and Last-Event-ID takes precedence', async
   await other.until('the held events', () => other.events.length === 2)
   const first = new EventStream(`${url}/v1/events?since=c1`, { 'last-event-id': '' })
   await first.until('the held events', () => first.events.length === 2)
-  assert.deepEqual(registry.subscriptions.slice(1), ['c3', 'c1', 'c1'])
+  assert.deepEqual(registry.subscriptions.slice(STANDING), ['c3', 'c1', 'c1'])
   assert.deepEqual([stream.bareIds, other.bareIds], [[], []])
   first.close()
   other.close()
@@ -112,7 +115,7 @@ test('a slow client receives a gap event and is disconnected, others receive all
     await good.until('the event', () => good.events.length === sent + 1)
   }
   assert.equal(dropped(), 1)
-  assert.equal(registry.listeners.size, 2)
+  assert.equal(registry.listeners.size, STANDING + 1)
   slow.response?.resume()
   await slow.until('the end of the stream', () => slow.hasEnded)
   assert.equal(slow.events.at(-1)?.event, 'gap')
@@ -205,7 +208,7 @@ test('the activity socket sends events in the documented Zynd format (zynd-wire 
   assert.equal(metrics.gauged('sessions', { kind: 'activity' }), 1)
   client.close()
   await client.closed
-  await until('the end of the subscription', () => registry.listeners.size === 1)
+  await until('the end of the subscription', () => registry.listeners.size === STANDING)
   assert.equal(metrics.gauged('sessions', { kind: 'activity' }), 0)
 })
 
@@ -219,7 +222,7 @@ test('an activity socket whose client does not read is closed with 4429', async 
     registry.emit(event(n, { name: 'x'.repeat(50_000) }))
     await new Promise((resolve) => setImmediate(resolve))
   }
-  assert.equal(registry.listeners.size, 1)
+  assert.equal(registry.listeners.size, STANDING)
   client.ws.resume()
   assert.deepEqual(await within('the close', client.closed), { code: 4429, reason: 'rate_limited' })
 })

@@ -24,12 +24,12 @@ import {
   testClusterSigner,
   testMember,
 } from '@rollcall/testkit'
-import { readersOf } from '../../../packages/discovery/test/harness.ts'
-import { LinesLog } from '../../../packages/gateway/test/support/harness.ts'
-import { dnsPortIn, startWithModules } from '../../../packages/gateway/test/support/with-modules.ts'
-import { SETTINGS } from '../../../packages/runtime/test/support/cluster.ts'
-import { NativeSession, nativeOperation, nativeProfile } from './native-agent.ts'
-import { call, ZyndAgent } from './zynd-agent.ts'
+import { readersOf } from '../packages/discovery/test/harness.ts'
+import { LinesLog } from '../packages/gateway/test/support/harness.ts'
+import { dnsPortIn, startWithModules } from '../packages/gateway/test/support/with-modules.ts'
+import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
+import { NativeSession, nativeOperation, nativeProfile } from './e2e/support/native-agent.ts'
+import { call, ZyndAgent } from './e2e/support/zynd-agent.ts'
 
 export const startRealViews = async (t: TestContext) => {
   const [log, metrics, store] = [new LinesLog(), new CountingMetrics(), new MemoryStore()]
