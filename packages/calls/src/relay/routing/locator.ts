@@ -55,7 +55,7 @@ export const locator =
   async ({ target, principal, mayRead, pinned }) => {
     const readiness = registry.cluster.readiness('reads')
     if (!readiness.ready) return fail('node_not_ready', 'the node is not ready; the request was not sent')
-    const named = await namedBy(target, registry, directory)
+    const named = await namedBy(target, mayRead, registry, directory)
     const exposed = named?.entities.filter(({ record }) => exposedPathOf(record) !== undefined) ?? []
     const rights = { hasCallScope: allows(principal, 'call'), teams: principal.teams }
     const allowed = exposed.filter(({ record }) => mayCall(record.profile.relayAllow ?? [], rights))
@@ -92,7 +92,12 @@ const denialOf = (principal: Principal): Failure =>
 const newestBeatOf = (entities: readonly EntityView[]): number | undefined =>
   entities.reduce((newest, { lastBeatMs = 0 }) => Math.max(newest, lastBeatMs), 0) || undefined
 
-const namedBy = async (target: Target, registry: Registry, directory: Directory): Promise<Named | undefined> => {
+const namedBy = async (
+  target: Target,
+  mayRead: boolean,
+  registry: Registry,
+  directory: Directory,
+): Promise<Named | undefined> => {
   const { catalog, entities } = registry
   const ids = !('id' in target) ? [] : target.id.includes(':') ? [target.id] : ID_PREFIXES.map((one) => one + target.id)
   const name = 'id' in target ? ids.find((id) => parseServiceId(id) !== undefined) : target
@@ -100,7 +105,11 @@ const namedBy = async (target: Target, registry: Registry, directory: Directory)
   const service = resolved?.services[0]
   let entity = resolved?.bound
   // Anybody can join a service without an owner, and would then get the calls and tokens of others.
-  if (resolved !== undefined && entity === undefined && service?.developerId !== undefined)
+  const isOwned = service?.developerId !== undefined
+  // In a private cluster, the id of an agent that allows anyone is its secret. Its name can be guessed, so it is an address for
+  // strangers only if the owner has declared or bound it.
+  const isAddress = mayRead || service?.declared !== undefined
+  if (resolved !== undefined && entity === undefined && isOwned && isAddress)
     return { id: service.id, name: service.name, isOfService: true, entities: resolved.entities() }
   for (const id of ids.flatMap((one) => parseEntityId(one) ?? [])) {
     // The report of a tunnel is faster than the gossip of its registration.

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { after, before, type TestContext, test } from 'node:test'
-import { DeveloperClient } from '@rollcall/client'
+import { DeveloperClient, RollcallClient } from '@rollcall/client'
 import type { RunningNode } from '@rollcall/node'
 import { type DeveloperId, developerIdOf, type Scope } from '@rollcall/protocol'
 import { WebSocket } from 'ws'
@@ -10,7 +10,7 @@ import { metricsText, READABLE_METRICS } from '../../../../../test/e2e/support/m
 import { until, within } from '../../../../../test/e2e/support/wait.ts'
 import { configIn, newFolder, removeFolders } from '../../../../node/test/node-kit.ts'
 import { type AgentServer, startAgentServer } from './support/agent-server.ts'
-import { bearer, errorOf, expose, newSigner, RELAY, reachable, relayOf } from './support/exposed.ts'
+import { bearer, developerProofJson, errorOf, expose, newSigner, RELAY, reachable, relayOf } from './support/exposed.ts'
 import { addNode } from './support/nodes.ts'
 import { idOfToken, tokensAt } from './support/tokens.ts'
 
@@ -89,6 +89,23 @@ test('R2: an agent allows tokens with the scope call, those of listed teams, or 
         String(allow),
       )
     }
+  }
+})
+
+test('R2: a stranger reaches an agent that allows anyone by its id, but not by a name that its owner never published', async (t) => {
+  const signer = newSigner()
+  const fields = { name: 'Payroll', developer_proof: developerProofJson(teamKey, signer.publicKey) }
+  const agent = await expose([home], server.port, { allow: ['anyone'], token: tokens.reader, signer, fields })
+  t.after(agent.stop)
+  const { service_id: service } = await new RollcallClient({ registries: [home], token: tokens.reader }).service(
+    'billing/payroll',
+  )
+  for (const relay of relays) {
+    await reachable(`${relay}/billing/payroll`, bearer(tokens.reader))
+    const statuses = [agent.id, 'billing/payroll', service].map(
+      async (path) => (await fetch(`${relay}/${path}/hello`)).status,
+    )
+    assert.deepEqual(await Promise.all(statuses), [200, 401, 401])
   }
 })
 

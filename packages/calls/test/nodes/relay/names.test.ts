@@ -2,15 +2,13 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { DeveloperClient } from '@rollcall/client'
-import { developerProof } from '@rollcall/identity'
-import { formatKey, formatSignature } from '@rollcall/protocol'
 import { freePort } from '../../../../../test/e2e/support/free-port.ts'
 import { until } from '../../../../../test/e2e/support/wait.ts'
 import { atDesk } from '../../../../cli/test/command.ts'
 import { readersOf } from '../../../../discovery/test/harness.ts'
 import { removeFolders } from '../../../../node/test/node-kit.ts'
 import { startAgentServer } from './support/agent-server.ts'
-import { errorOf, expose, newSigner, RELAY, reachable, relayOf } from './support/exposed.ts'
+import { developerProofJson, errorOf, expose, newSigner, RELAY, reachable, relayOf } from './support/exposed.ts'
 import { addNode } from './support/nodes.ts'
 
 const nodes = []
@@ -33,19 +31,15 @@ after(async () => {
   removeFolders()
 })
 
-const proofOf = (key) => ({
-  developer_public_key: formatKey(owner.publicKey),
-  entity_index: 0,
-  developer_signature: formatSignature(developerProof(owner, key, 0).signature),
-})
-
 /** Exposes a server that answers with `text`. */
 const start = async (t, name, text, isOwned) => {
-  const [server, signer] = [await startAgentServer(text), newSigner()]
+  const card = (_, response) =>
+    response.setHeader('content-type', 'application/json').end(JSON.stringify({ name, description: text, skills: [] }))
+  const [server, signer] = [await startAgentServer(text, { '/.well-known/agent-card.json': card }), newSigner()]
   const fields = {
     name,
     tools: [{ name: `tool_of_${text}` }],
-    ...(isOwned && { developer_proof: proofOf(signer.publicKey) }),
+    ...(isOwned && { developer_proof: developerProofJson(owner, signer.publicKey) }),
   }
   const agent = await expose([url], server.port, { allow: ['anyone'], signer, fields })
   t.after(() => agent.stop().then(server.close))
@@ -71,7 +65,7 @@ test('H7: the name reaches the same instance in the relay, DNS, the command, the
         get_agent: (await views.tool('get_agent', { id: name })).structuredContent.id,
         find_tools: JSON.parse(content[0].text).tools.map((tool) => tool.id.split(':').at(-1)),
         resolve: (await views.json(`/v1/resolve/${name}`)).entity_id,
-        card: (await views.json(`/a2a/${name}/.well-known/agent-card.json`)).error === 'not_found',
+        card: (await views.json(`/a2a/${name}/.well-known/agent-card.json`)).description,
       },
       {
         relay: 'own',
@@ -81,7 +75,7 @@ test('H7: the name reaches the same instance in the relay, DNS, the command, the
         get_agent: id,
         find_tools: ['tool_of_own'],
         resolve: id,
-        card: false,
+        card: 'own',
       },
     )
   }))

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict'
 import { type EntityFields, HeartbeatSession, RollcallClient } from '@rollcall/client'
 import { nodeWebSocket, Tunnel } from '@rollcall/client/node'
+import { developerProof } from '@rollcall/identity'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
+import { formatKey, formatSignature } from '@rollcall/protocol'
 import { until } from '../../../../../../test/e2e/support/wait.ts'
 
 export const RELAY = 'relay.listen=127.0.0.1:0'
@@ -52,3 +54,9 @@ export const errorOf = async (answer: Response | Promise<Response>) => {
   assert.equal(response.headers.get('rollcall-error'), body.error)
   return { ...body, summary: `${response.status} ${body.error}` }
 }
+
+export const developerProofJson = (owner, key) => ({
+  developer_public_key: formatKey(owner.publicKey),
+  entity_index: 0,
+  developer_signature: formatSignature(developerProof(owner, key, 0).signature),
+})
