@@ -18,10 +18,11 @@ export const PLANNED: ReadonlySet<string | undefined> = new Set(['stopped', 'rev
 
 /**
  * Returns the type that receivers see. The ledger keeps a stop as `service.down` with its reason, because nodes of 0.3.0 would
- * not know another row, and would report the stop a second time.
+ * not know another row, and would report the stop a second time. They also give that reason to an outage in which
+ * the last instance stopped after others had failed.
  */
-export const typeOf = ({ type, reason }: AlertEvent): string =>
-  type === 'service.down' && PLANNED.has(reason) ? 'service.stopped' : type
+export const typeOf = ({ type, reason, failed }: AlertEvent): string =>
+  type === 'service.down' && PLANNED.has(reason) && !failed ? 'service.stopped' : type
 
 /** Returns true for an event that lasts until the next one of its subject. */
 export const isOpen = (event: AlertEvent | undefined): boolean =>

@@ -1,6 +1,7 @@
 /** The list, the alert and the uptime of a service say the same about its end. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { typeOf } from '../src/event-types.ts'
 import { eventsOf, receiver, World } from './world.ts'
 
 const start = async (receivers) => {
@@ -84,4 +85,9 @@ test('W5: a filter for service.down still gets a stop, and Alertmanager gets it 
   assert.deepEqual(await got(), ['service.stopped', 'service.stopped', 'RollcallServiceStopped warning'])
   await world.goodbye(await instance(), 'exited')
   assert.deepEqual(await got(), ['service.down', undefined, 'RollcallServiceDown critical'])
+})
+
+test('W1: an outage that a node of 0.3.0 recorded with the reason of a later stop stays an outage', () => {
+  const row = { type: 'service.down', reason: 'stopped', healthy: 0 }
+  assert.deepEqual([typeOf({ ...row, failed: 1 }), typeOf({ ...row, failed: 0 })], ['service.down', 'service.stopped'])
 })

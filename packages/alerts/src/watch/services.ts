@@ -37,7 +37,7 @@ interface Evidence {
   readonly failed: Loss[]
   readonly stopped: Loss[]
   /** Instances with an open alert and without a replacement. */
-  open: number
+  unrecovered: number
   /** Some instance has a state that may still turn out either way. */
   isPending: boolean
 }
@@ -64,12 +64,13 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
     lastLabels.delete(id)
     return latest !== undefined && isOpen(latest) ? closing(latest, scene.upAfterMs) : undefined
   }
-  const { records, failed, stopped, open, isPending } = evidenceOf(scene, id)
+  const { records, failed, stopped, unrecovered, isPending } = evidenceOf(scene, id)
   if (records.length > 0) lastLabels.set(id, labelsOf(records))
   const healthy = health.counts.healthy + health.counts.not_checked
   const before = SEVERITY[latest === undefined ? '' : typeOf(latest)] ?? 0
   // An instance that failed and is now starting or unobserved has not recovered.
-  const type = TYPES[health.is] === 'service.up' && before > 0 && open > 0 ? 'service.degraded' : TYPES[health.is]
+  const type =
+    TYPES[health.is] === 'service.up' && before > 0 && unrecovered > 0 ? 'service.degraded' : TYPES[health.is]
   if (type === undefined || (healthy === 0 && isPending)) return 'unclear'
   const severity = SEVERITY[type] ?? 0
   const isRecovery = healthy > 0 && severity < before
@@ -79,7 +80,7 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   const needsLoss = healthy === 0 && latest?.type === 'service.down'
   const isProven = needsLoss
     ? (known?.atMs ?? 0) > (latest.sinceMs ?? latest.atMs)
-    : isRecovery || healthy === 0 || open > 0
+    : isRecovery || healthy === 0 || unrecovered > 0
   if (severity === before || !isProven) return isPending ? 'unclear' : undefined
   // An instance without a heartbeat has the time 0.
   const recalled = isRecovery || known?.atMs ? undefined : recordedStop(health, service)
@@ -93,7 +94,7 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
       ...(labels !== undefined && labels.length > 0 && { labels }),
       ...describeService(scene, service, records),
       healthy,
-      failed: Math.max(open, health.counts.failed + health.counts.suspect),
+      failed: type === 'service.stopped' ? 0 : Math.max(unrecovered, health.counts.failed + health.counts.suspect),
       ...(cause && { sinceMs: cause.atMs }),
       ...(!isRecovery && explain(health, cause, failed)),
     }),
@@ -138,7 +139,7 @@ export const describeService = (
 })
 
 const evidenceOf = (scene: Scene, id: ServiceId): Evidence => {
-  const evidence: Evidence = { records: [], failed: [], stopped: [], open: 0, isPending: false }
+  const evidence: Evidence = { records: [], failed: [], stopped: [], unrecovered: 0, isPending: false }
   let isStarting = false
   for (const { entityIds, health } of instancesIn(scene, id)) {
     const [instance] = entityIds
@@ -151,7 +152,7 @@ const evidenceOf = (scene: Scene, id: ServiceId): Evidence => {
       evidence.stopped.push({ id: instance, atMs: condition.lastBeatMs, reason: 'stopped' })
     else if (latest !== undefined && isOpen(latest) && !hasReturned(condition, latest)) {
       evidence.failed.push(lossOf(latest))
-      if (health.reason !== 'replaced') evidence.open++
+      if (health.reason !== 'replaced') evidence.unrecovered++
     } else if (condition.is === 'starting') isStarting = true
     else if (condition.is === 'unknown' || isNews(scene, condition, latest)) evidence.isPending = true
   }
