@@ -4,7 +4,7 @@ import { signerInUse } from '../credentials/developer.ts'
 import { signsFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
+import { ENTITY_OR_OWN, findEntityToChange } from '../remote/find-entity.ts'
 
 /** `rollcall deregister`: deregisters an entity, signed with the key of the entity or of its developer. */
 export const deregister = (command: Command) => {
@@ -23,7 +23,7 @@ export const deregister = (command: Command) => {
       return
     }
     const signer = text === undefined ? nativeSigner((await context.key()).seed) : await signerInUse(context)
-    const id = await findEntity(context, text)
+    const id = await findEntityToChange(context, text)
     const client = context.client(signer)
     await context.progress('deregistering', client.deregister(id, { by: signsFor(signer, id) }))
     context.result({ json: { entity_id: id, status: 'deregistered' }, quiet: [id], human: [`deregistered ${id}`] })

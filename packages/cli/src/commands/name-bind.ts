@@ -2,7 +2,7 @@ import { foldText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { developerInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
-import { ENTITY, findEntity } from '../remote/find-entity.ts'
+import { ENTITY, findEntityToChange } from '../remote/find-entity.ts'
 
 /**
  * `rollcall name bind`: binds a full name to an entity. The signing developer must hold a handle and have proven the
@@ -21,7 +21,7 @@ export const nameBind = (command: Command) => {
     options: { readonly versionLabel: string },
   ): Promise<undefined> => {
     const developer = await developerInUse(context)
-    const id = await findEntity(context, text)
+    const id = await findEntityToChange(context, text)
     const binding = { entityId: id, name, version: options.versionLabel }
     const answer = await context.progress('binding', developer.bindName(binding))
     const fqan = String(answer.fqan)

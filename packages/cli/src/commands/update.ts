@@ -7,7 +7,7 @@ import { signerInUse } from '../credentials/developer.ts'
 import { signsFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { ENTITY_OR_OWN, findEntity } from '../remote/find-entity.ts'
+import { ENTITY_OR_OWN, findEntityToChange } from '../remote/find-entity.ts'
 
 /** `rollcall update`: changes fields of an entity, signed with the key of the entity or of its developer. */
 export const update = (command: Command) => {
@@ -20,7 +20,7 @@ export const update = (command: Command) => {
     if (names.length === 0)
       throw new UsageError('nothing to change: pass --summary, --url or another option of `rollcall update --help`.')
     const signer = text === undefined ? nativeSigner((await context.key()).seed) : await signerInUse(context)
-    const id = await findEntity(context, text)
+    const id = await findEntityToChange(context, text)
     const client = context.client(signer)
     const changed =
       (options.protocol ?? options.label) === undefined ? fields : withOthers(await client.get(id), fields, options)

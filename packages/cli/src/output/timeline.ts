@@ -1,12 +1,9 @@
 /** Summarizes the transitions of one entity: a time without heartbeats is one line with its start, end and reason. */
+import type { Received, TransitionSchema } from '@rollcall/answers'
 import { span } from './time.ts'
 
 /** Fields of a transition from `GET /v1/history` that the timeline uses. Times are ISO 8601 strings. */
-export interface Transition {
-  readonly at: string
-  readonly type: string
-  readonly reason: string
-}
+export type Transition = Pick<Received<typeof TransitionSchema>, 'at' | 'type' | 'reason'>
 
 export interface Outage {
   readonly from: string

@@ -1,41 +1,13 @@
 /** Formats tools and their changes. Owners write these texts, and a model reads every character of them. */
+import type { Received, TextPartSchema, ToolsDiffSchema, ToolsSchema } from '@rollcall/answers'
+import type { Tool } from '@rollcall/protocol'
 import type { Style } from './style.ts'
 
-export interface ToolVersion {
-  readonly hash: string
-  readonly at: string
-  readonly count: number
-}
-
 /** The answer of `/v1/tools/{id}`. */
-export interface ToolsAnswer {
-  readonly name: string
-  readonly hash: string
-  readonly tools: readonly { readonly name: string; readonly description?: string | null }[]
-  readonly instructions?: string
-  readonly versions: readonly ToolVersion[]
-  readonly disagree: boolean
-  readonly variants: readonly (ToolVersion & {
-    readonly instances_total: number
-    readonly instances: readonly string[]
-  })[]
-}
-
+export type ToolsAnswer = Omit<Received<typeof ToolsSchema>, 'tools'> & { readonly tools: readonly Tool[] }
 /** The answer of `/v1/tools/{id}/diff`. */
-export interface ToolsDiff {
-  readonly from: ToolVersion | null
-  readonly to: ToolVersion
-  readonly changes: readonly {
-    readonly tool: string | null
-    readonly change: 'added' | 'removed' | 'changed'
-    readonly fields: readonly { readonly field: string; readonly parts: readonly Part[] }[]
-  }[]
-}
-
-interface Part {
-  readonly text: string
-  readonly change?: 'added' | 'removed'
-}
+export type ToolsDiff = Received<typeof ToolsDiffSchema>
+type Part = Received<typeof TextPartSchema>
 
 /** Characters that show as nothing or as a plain space, or that control a terminal. */
 const INVISIBLE = /(?![ \n])[\p{Default_Ignorable_Code_Point}\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Z}\u2800]/gu

@@ -31,6 +31,8 @@ export const ENTITY_OR_OWN = `${ENTITY} (default: the entity of the current key)
 
 /** Shorter texts are names only. With 100,000 entities, four digits match one or two of them. */
 const PREFIX = /^(?:zns:(?:svc:)?)?[0-9a-f]{4,32}$/
+/** A URL cannot have these as a segment of its path. */
+const NO_SEGMENT = /^\.{0,2}$/
 /** Entities with the same name to read. */
 const NAMES_MAX = 100
 /** Candidates to list if several entities match. */
@@ -40,17 +42,13 @@ const CANDIDATES_MAX = 10
  * Returns the id of the entity that `text` names, or that of the current key if `text` is undefined. A complete id needs
  * no request. @throws AmbiguousError if several entities match, CommandError if none does.
  */
-export const findEntity = async (
-  context: Context,
-  text: string | undefined,
-  withNamesakes = false,
-): Promise<EntityId> => {
+export const findEntity = async (context: Context, text: string | undefined, isExact = false): Promise<EntityId> => {
   if (text === undefined) return ownEntity(context)
   const id = parseEntityId(foldText(text))
   if (id !== undefined) return id
   const client = context.client()
   // Tables show shortened ids with an ellipsis.
-  const asked = matches(client, text.trim().replace(/…$/, ''), withNamesakes).catch((error: unknown) =>
+  const asked = matches(client, text.trim().replace(/…$/, ''), isExact).catch((error: unknown) =>
     ownMatch(context, text, error),
   )
   const found = await context.progress(`looking for ${text}`, asked)
@@ -70,11 +68,15 @@ export const findEntity = async (
 }
 
 /**
- * Like `findEntity`, but also accepts the complete id of a developer or a node. For removals, so it refuses a name that an
- * entity of another service has too: the operator may mean the dead one.
+ * Like `findEntity`, for commands that change or remove. A bare name must be that of exactly one entity. The catalog would prefer a
+ * running namesake, or read `My Agent` as `my-agent`, and the operator may mean neither.
  */
+export const findEntityToChange = (context: Context, text: string | undefined): Promise<EntityId> =>
+  findEntity(context, text, true)
+
+/** Like `findEntityToChange`, but also accepts the complete id of a developer or a node. */
 export const findSubjects = (context: Context, texts: readonly string[]): Promise<readonly Subject[]> =>
-  Promise.all(texts.map(async (text) => parseSubject(text.trim()) ?? findEntity(context, text, true)))
+  Promise.all(texts.map(async (text) => parseSubject(text.trim()) ?? findEntityToChange(context, text)))
 
 /** Returns the agent or service of the current key, whichever is registered; the agent if neither is. */
 const ownEntity = async (context: Context): Promise<EntityId> => {
@@ -120,17 +122,16 @@ const isRegistered = async (client: RollcallClient, id: EntityId): Promise<boole
   }
 }
 
-const matches = async (
-  client: RollcallClient,
-  text: string,
-  withNamesakes: boolean,
-): Promise<readonly JsonObject[]> => {
-  const [own, prefixed] = await Promise.all([ofService(client, text), byPrefix(client, text)])
+const matches = async (client: RollcallClient, text: string, isExact: boolean): Promise<readonly JsonObject[]> => {
   const fqan = parseFqan(text)
+  const [own, prefixed] = await Promise.all([
+    (isExact && fqan === undefined) || NO_SEGMENT.test(text) ? [] : ofService(client, text),
+    byPrefix(client, text),
+  ])
   // Among several instances, the node chooses the one whose turn it is.
   if (fqan !== undefined) return own.length === 1 && !fqan.version ? own : [await resolveOrSuggest(client, fqan)]
-  const others = own.length === 0 || withNamesakes ? await namesakes(client, text) : []
-  return [...new Map([...own, ...others, ...prefixed].map((entity) => [entity.entity_id, entity])).values()]
+  const named = own.length > 0 ? own : await namesakes(client, text)
+  return [...new Map([...named, ...prefixed].map((entity) => [entity.entity_id, entity])).values()]
 }
 
 /** Returns none if the name means several services or none, or if the node is too old to have a catalog. */
