@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
-import { findEntity, findSubjects } from '../packages/cli/src/remote/find-entity.ts'
+import { findEntity, findEntityToChange } from '../packages/cli/src/remote/find-entity.ts'
 import { atDesk } from '../packages/cli/test/command.ts'
-import { startRealViews } from './e2e/support/real-views.ts'
 import { until } from './e2e/support/wait.ts'
+import { call } from './e2e/support/zynd-agent.ts'
+import { startRealViews } from './real-views.ts'
 
 const portsOf = (instances = []) => instances.map((one) => Number(new URL(one.entity_url).port)).sort()
 
@@ -72,10 +73,32 @@ test('U1: a healthy stranger with the same name does not hide the last route to 
   assert.deepEqual(counts, [2, 2, 2])
 })
 
-test('H7: commands about one instance read a name as info does, but a removal does not choose among namesakes', (t) =>
+test('H7: a name that is spelled exactly reaches its own service, although DNS keeps the label with the earlier one', async (t) => {
+  const { run, reached, json } = await startRealViews(t)
+  await run(1, 'C++ helper')
+  await run(2, 'c-helper')
+  assert.deepEqual(await reached('c-helper'), [1])
+  assert.deepEqual(portsOf((await json('/v1/resolve/c-helper')).instances), [2])
+})
+
+test('a search by fqan finds a name that contains a slash, and no implied service that is down', async (t) => {
+  const { url, run, team, json } = await startRealViews(t)
+  const found = async (fqan) =>
+    portsOf((await call(`${url}/v1/search`, { method: 'POST', body: JSON.stringify({ fqan }) })).body.results)
+  await run(1, 'nobody/weather')
+  assert.deepEqual(await found('nobody/weather'), [1])
+  const { agent, session } = await (await team('shop')).owned(2, 'till')
+  assert.deepEqual(await found('shop/till'), [2])
+  session.socket.send(session.frame(agent, { type: 'goodbye', timeMs: Date.now() + 1 }))
+  await until(10_000, 'a stop', async () => (await json(`/v1/entities/${agent.id}`)).status === 'inactive')
+  assert.deepEqual(await found('shop/till'), [])
+})
+
+const contextAt = (url) => ({ client: () => new RollcallClient({ registries: [url] }), progress: (_, work) => work })
+
+test('H7: commands that read one instance take a name as info does', (t) =>
   atDesk(async (desk) => {
     const { url, run, team, json } = await startRealViews(t)
-    const context = { client: () => new RollcallClient({ registries: [url] }), progress: (_, work) => work }
     const live = await run(1, 'Flight Search')
     const dead = await (await team('shop')).owned(2, 'Flight Search')
     await dead.session.socket.close()
@@ -86,7 +109,25 @@ test('H7: commands about one instance read a name as info does, but a removal do
       'shop/flight-search': dead,
     })) {
       const { stdout } = await desk.run(['info', name, '--json', '--registry', url])
-      assert.deepEqual([JSON.parse(stdout).entity_id, await findEntity(context, name)], [agent.id, agent.id], name)
+      const ids = [JSON.parse(stdout).entity_id, await findEntity(contextAt(url), name)]
+      assert.deepEqual(ids, [agent.id, agent.id], name)
     }
-    await assert.rejects(findSubjects(context, ['Flight Search']), /2 instances match/)
+    for (const name of ['', '.', '..'])
+      await assert.rejects(findEntity(contextAt(url), name), { code: 'entity_not_found' }, name)
   }))
+
+test('a command that changes an instance takes a bare name as it is typed, and does not choose among namesakes', async (t) => {
+  const { url, run, team } = await startRealViews(t)
+  const [context, shop] = [contextAt(url), await team('shop')]
+  await shop.create()
+  const instance = await shop.instance(1)
+  const other = await run(2, 'My Agent')
+  await run(4, 'my-agent')
+  assert.equal(await findEntityToChange(context, 'My Agent'), other.agent.id)
+  await other.deregister()
+  // A script that cleans up twice must not hit the service with the same DNS label.
+  await assert.rejects(findEntityToChange(context, 'My Agent'), { code: 'entity_not_found' })
+  await run(3, 'checkout')
+  await assert.rejects(findEntityToChange(context, 'checkout'), /2 instances match/)
+  assert.equal(await findEntityToChange(context, 'shop/checkout'), instance.agent.id)
+})

@@ -19,6 +19,7 @@ export interface Member {
   readonly group: string
   /** Its display name as a label; empty for an instance. */
   readonly slug: string
+  /** If this changes, the catalog may give its names to another holder. */
   readonly claimMs: number
   /** Other short names that may point to one of its groups. */
   readonly names: readonly string[]
@@ -174,7 +175,7 @@ const memberOf = ({ id, record, developerHandle: handle }: EntityView, before: M
 const namesOfService = (name: string, handle: string | undefined): readonly string[] =>
   handle === undefined ? [name] : [name, `${name}.${handle}`]
 
-/** A colon is in no name, so only short names reach such a group. */
+/** The key of a group that has one entity, or those of one team. A colon is in no name, so only short names reach it. */
 const ownGroup = (key: string): string => `:${key}`
 
 const teamGroup = (group: string, handle: string): string => ownGroup(`${group}.${handle}`)

@@ -1,5 +1,5 @@
 /** `/v1/resolve`: the entity to which a name sends its caller (N3, O6, U1). */
-import { type EntityView, isRouted, type Resolved as Reached, routable, titleOf } from '@rollcall/core'
+import { type EntityView, isRouted, type Resolved, routable, titleOf } from '@rollcall/core'
 import {
   field,
   filtersInQuery,
@@ -19,7 +19,7 @@ import { resolvedJson } from '../views/naming-view.ts'
 import { inTurn, noInstance } from './instances.ts'
 import { resolveName } from './name-holder.ts'
 
-type Resolved = Result<ReturnType<typeof resolvedJson>>
+type Answer = Result<ReturnType<typeof resolvedJson>>
 
 const DOCS = { tag: 'developers', responses: { 200: ResolvedSchema } } as const
 /** Further entities of a name count against the limit of the caller. */
@@ -81,9 +81,9 @@ const ofServices = (
   context: GatewayContext,
   caller: string,
   name: string,
-  { services, entities }: Reached,
+  { services, entities }: Resolved,
   selector: Selector,
-): Resolved => {
+): Answer => {
   const declared = services.find((service) => service.declared !== undefined)
   const all = entities()
   const active = all.filter(isRouted)
@@ -101,7 +101,7 @@ const ofServices = (
 }
 
 /** Returns undefined if the selector leaves none. */
-const next = (context: GatewayContext, active: readonly EntityView[], selector: Selector): Resolved | undefined => {
+const next = (context: GatewayContext, active: readonly EntityView[], selector: Selector): Answer | undefined => {
   const routes = inTurn(
     context,
     routable(active.filter(({ record }) => isSelected(record.profile, selector))),

@@ -1,5 +1,5 @@
 /** Finds entities in this registry. */
-import type { CatalogService, EntityView, FullName, SearchAnswer } from '@rollcall/core'
+import { type CatalogService, type EntityView, type FullName, isRouted, type SearchAnswer } from '@rollcall/core'
 import { mapResult, readyOr503 } from '@rollcall/http'
 import type { Finder, SearchInput } from '@rollcall/module'
 import { type EntityId, ok, type Result } from '@rollcall/protocol'
@@ -37,7 +37,14 @@ const find = async (context: LocalContext, input: SearchInput): Promise<Result<S
 const findByName = (context: LocalContext, name: FullName): Result<SearchAnswer> => {
   const ready = readyOr503(context)
   if (!ready.ok) return ready
-  const found = anyInstance(context, context.registry.catalog.resolve(name).entities())
+  const { catalog } = context.registry
+  const ofTeam = catalog.resolve(name)
+  // The slash may belong to the name of an entity, as in those of many MCP servers.
+  const { services, bound, entities } =
+    ofTeam.services.length > 0 ? ofTeam : catalog.resolve(`${name.handle}/${name.name}`)
+  // A name that its owner has declared or bound is found with any status.
+  const isKept = bound !== undefined || services[0]?.declared !== undefined
+  const found = anyInstance(context, isKept ? entities() : entities().filter(isRouted))
   if (found === undefined) return ok(nothing(context))
   context.activity.nameResolved(found)
   return ok(only(context, found))

@@ -57,6 +57,7 @@ export const findRoutes = async (
     const candidates = new Set(onePerInstance(accepted.filter((entity) => kept.has(entity))))
     for (const hit of found.value.hits) {
       if (!candidates.has(hit.entity)) continue
+      // A later page may bring a better observer of an instance that is already among the hits.
       const key = sharedKeyOf(hit.entity, request.group !== undefined)
       if (key !== undefined && shown.size === shown.add(key).size) continue
       hits.push(hit)
