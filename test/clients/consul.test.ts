@@ -63,4 +63,6 @@ test('the consul package lists a live agent, and its watch ends with the goodbye
   assert.equal((await change()).length, 1)
   await beating.session.stop({ goodbye: true })
   assert.deepEqual([await change(), requests], [[], 2])
+  // The node stops first, and a watch that outlives it throws.
+  watch.end()
 })
