@@ -18,8 +18,17 @@ test('an outage is one line with start, end, duration and reason', () => {
       at(today('02:34'), 'active', 'beat'),
       at(today('11:00'), 'inactive', 'goodbye'),
     ]),
-    ['registered 01:58', 'active 02:00', 'down 02:10 to 02:34 (24 min): silence', 'down since 11:00 (60 min): goodbye'],
+    ['registered 01:58', 'active 02:00', 'down 02:10 to 02:34 (24 min): silence', 'stopped since 11:00 (60 min)'],
   )
+})
+
+test('a goodbye is an outage only if it names a failure', () => {
+  const goodbye = (why) => linesOf([{ ...at(today('11:00'), 'inactive', 'goodbye'), goodbye_reason: why }])
+  assert.deepEqual(['stopped', 'check_failed', 'exited'].flatMap(goodbye), [
+    'stopped since 11:00 (60 min)',
+    'down since 11:00 (60 min): check failed',
+    'down since 11:00 (60 min): exited',
+  ])
 })
 
 test('a deregistration ends an outage, and other days are named', () => {

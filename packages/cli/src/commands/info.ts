@@ -20,7 +20,7 @@ export const info = (command: Command) => {
     .alias('get')
     .description('show the health and the instances of a service')
     .argument('[service]', SERVICE_OR_OWN)
-    .option('--all-nodes', 'query every node and compare the answers')
+    .option('--all-nodes', 'query every node for one instance, and compare the answers')
   withWatchOption(command)
   return async (
     context: Context,
@@ -35,6 +35,7 @@ export const info = (command: Command) => {
     if (named.service !== undefined && named.service.implied !== true && !context.json && !context.quiet)
       return showService(context, named.service.service_id, options)
     const { id } = named
+    if (options.allNodes === true && text !== undefined && text !== id) context.note(`comparing the instance ${id}`)
     const client = await ownersClient(context)
     return printAnswer(context, options, (signal) =>
       options.allNodes === true ? everywhere(context, id) : here(context, id, client, signal),

@@ -1,10 +1,11 @@
 import type { TransitionEvent } from '@rollcall/client'
+import { foldText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { healthIn, healthInWords } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
-import { ENTITY, findEntity } from '../remote/find-entity.ts'
+import { entityIdsOf, findNamed, findService } from '../remote/find-service.ts'
 
 interface Options {
   readonly entity?: string
@@ -15,15 +16,14 @@ interface Options {
 export const watch = (command: Command) => {
   command
     .description('print status changes as they happen')
-    .option('--entity <entity>', `only events of this instance: ${ENTITY}`)
+    .option('--entity <entity>', 'only events of this service or instance: NAME, TEAM/NAME or an id')
     .option('--since <cursor>', 'start after the event with this cursor (see --json)')
   return async (context: Context, { entity, ...options }: Options): Promise<number> => {
-    const id = entity === undefined ? undefined : await findEntity(context, entity)
+    const isWanted = entity === undefined ? undefined : await eventFilter(context, entity)
     const stop = new AbortController()
     const release = onStopSignal(() => stop.abort())
     const events = context.client().watch({
       ...options,
-      ...(id === undefined ? {} : { entity: id }),
       signal: stop.signal,
       onLoss: ({ error, retryInMs }) =>
         context.note(`event feed disconnected: ${error.message}; retrying in ${(retryInMs / 1000).toFixed(1)} s`),
@@ -31,6 +31,7 @@ export const watch = (command: Command) => {
     context.note('waiting for changes; press Ctrl-C to stop')
     try {
       for await (const event of events) {
+        if (event.type !== 'gap' && (await isWanted?.(event)) === false) continue
         if (context.json) context.jsonLine(event)
         else context.line(eventLine(context, event))
       }
@@ -38,6 +39,21 @@ export const watch = (command: Command) => {
       release()
     }
     return EXIT.ok
+  }
+}
+
+/** A service is followed with all its instances, also those that register later. */
+const eventFilter = async (context: Context, text: string): Promise<(event: TransitionEvent) => Promise<boolean>> => {
+  const { id, service } = await findNamed(context, text)
+  if (id !== undefined) return async (event) => event.entity_id === id
+  let ids = new Set(entityIdsOf(service))
+  return async ({ type, name, entity_id: entityId, service_id: serviceId }) => {
+    // Events name only a declared service, so the node is asked whether a namesake has joined an implied one.
+    if (service.implied && type === 'registered' && foldText(String(name)) === foldText(service.name)) {
+      const now = await findService(context, service.service_id).catch(() => undefined)
+      ids = new Set([...ids, ...(now === undefined ? [] : entityIdsOf(now))])
+    }
+    return serviceId === service.service_id || ids.has(String(entityId))
   }
 }
 

@@ -9,10 +9,11 @@ import { ago } from './time.ts'
 
 const CAUSE_CHARS_MAX = 80
 
+const shortened = (text: string): string =>
+  cutText(text, CAUSE_CHARS_MAX) === text ? text : `${cutText(text, CAUSE_CHARS_MAX - 1)}…`
+
 const whyOf = ({ cause, since, flapping }: Service, nowMs: number): string =>
-  [flapping ? 'flapping' : '', cutText(cause ?? '', CAUSE_CHARS_MAX), since ? ago(since, nowMs) : '']
-    .filter(Boolean)
-    .join(', ')
+  [flapping ? 'flapping' : '', shortened(cause ?? ''), since ? ago(since, nowMs) : ''].filter(Boolean).join(', ')
 
 export const serviceTable = (context: Context, services: readonly Service[]): readonly string[] => {
   const nowMs = context.nowMs()

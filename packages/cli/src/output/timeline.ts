@@ -3,13 +3,14 @@ import type { Received, TransitionSchema } from '@rollcall/answers'
 import { span } from './time.ts'
 
 /** Fields of a transition from `GET /v1/history` that the timeline uses. Times are ISO 8601 strings. */
-export type Transition = Pick<Received<typeof TransitionSchema>, 'at' | 'type' | 'reason'>
+export type Transition = Pick<Received<typeof TransitionSchema>, 'at' | 'type' | 'reason' | 'goodbye_reason'>
 
 export interface Outage {
   readonly from: string
   /** Absent while the entity is down. */
   readonly to?: string
   readonly reason: string
+  readonly goodbye_reason?: string
 }
 
 export interface Change {
@@ -21,10 +22,10 @@ export interface Change {
 export const timelineOf = (transitions: readonly Transition[]): readonly (Outage | Change)[] => {
   const timeline: (Outage | Change)[] = []
   let down: Outage | undefined
-  for (const { at, type, reason } of transitions) {
+  for (const { at, type, reason, goodbye_reason: goodbye } of transitions) {
     if (type === 'updated') continue
     if (type === 'inactive') {
-      down ??= { from: at, reason }
+      down ??= { from: at, reason, ...(goodbye !== undefined && { goodbye_reason: goodbye }) }
       continue
     }
     if (down !== undefined) timeline.push({ ...down, to: at })
@@ -38,14 +39,17 @@ export const timelineOf = (transitions: readonly Transition[]): readonly (Outage
 /** Formats an entry like `down 02:10 to 02:34 (24 min): silence`. */
 export const timelineLine = (entry: Outage | Change, nowMs: number): string => {
   if ('type' in entry) return `${entry.type} ${clockTime(entry.at, nowMs)}`
-  const { from, to, reason } = entry
+  const { from, to, reason, goodbye_reason: goodbye } = entry
   const seconds = Math.round(((to === undefined ? nowMs : Date.parse(to)) - Date.parse(from)) / 1000)
   const until =
     to === undefined ? `since ${clockTime(from, nowMs)}` : `${clockTime(from, nowMs)} to ${clockTime(to, nowMs)}`
-  return `down ${until} (${span(Math.max(0, seconds))}): ${REASONS[reason] ?? reason}`
+  const when = `${until} (${span(Math.max(0, seconds))})`
+  const isPlanned = reason === 'goodbye' && (goodbye ?? 'stopped') === 'stopped'
+  return isPlanned ? `stopped ${when}` : `down ${when}: ${REASONS[goodbye ?? reason] ?? goodbye ?? reason}`
 }
 
 const REASONS: Readonly<Record<string, string>> = {
+  check_failed: 'check failed',
   lease_ended: 'silence after its node was lost',
   from_future: 'its heartbeat was ahead of the clock',
 }

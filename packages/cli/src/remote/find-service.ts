@@ -37,16 +37,21 @@ const rethrow = (found: unknown, { message }: RollcallError): void => {
   if (found instanceof AmbiguousError) throw new AmbiguousError(message, found.candidates)
 }
 
+/** An instance has one entity for each watcher that observes it. */
+export const entityIdsOf = ({ instances }: ServiceDetail): readonly string[] =>
+  instances.flatMap(({ entity_id: id, observers }) =>
+    Array.isArray(observers) && observers.length > 1 ? observers.map((one) => String(one.entity_id)) : id,
+  )
+
 /** Takes a name, `TEAM/NAME`, an id or its start; or nothing for the entity of the current key. */
 export const findNamed = async (context: Context, text: string | undefined): Promise<Named> => {
   const fqan = parseFqan(text ?? '')
   const isEntity = text === undefined || parseEntityId(foldText(text)) !== undefined || Boolean(fqan?.version)
   const service = isEntity ? undefined : await findService(context, fqan ? `${fqan.handle}/${fqan.name}` : text)
   if (service === undefined) return { id: await findEntity(context, text) }
-  const [only, other] = service.instances
+  const [only, other] = entityIdsOf(service)
   const isAsked = parseServiceId(foldText(text ?? '')) !== undefined || (fqan !== undefined && service.implied !== true)
-  const isAlone = other === undefined && !(Array.isArray(only?.observers) && only.observers.length > 1)
-  const id = isAlone && !isAsked ? parseEntityId(only?.entity_id ?? '') : undefined
+  const id = other === undefined && !isAsked ? parseEntityId(only ?? '') : undefined
   return id === undefined ? { service } : { id, service }
 }
 
