@@ -29,10 +29,12 @@ export interface Addressed {
   readonly path: string
 }
 
-const NO_TARGET = fail('not_found', 'expected an address of the form /ID/… or /HANDLE/SERVICE/…')
+const NO_TARGET = fail('not_found', 'expected an address of the form /ID/… or /TEAM/NAME/…')
 /** `.` and `..` in any spelling that a server or a proxy before the relay may resolve. */
 const DOT_SEGMENT = /(?:\/|\\|%(?:25)*(?:2f|5c))(?:\.|%(?:25)*2e){1,2}(?:$|[/\\;#]|%(?:25)*(?:2f|5c|3b|00))/i
-const NAME = /^[a-z0-9][\w.-]{0,127}$/i
+const HANDLE = /^[a-z0-9][\w.-]{0,127}$/i
+/** A name such as `Sea Level` is percent-encoded. */
+const NAME = /^[a-z0-9%][\w.%+-]{0,1023}$/i
 
 const NO_PROXY = fail(
   'malformed',
@@ -57,6 +59,14 @@ const digitsIn = (host: string, domain: string): string | undefined => {
   return parent === domain ? digits : undefined
 }
 
+const nameIn = (segment: string): string | undefined => {
+  try {
+    return NAME.test(segment) ? decodeURIComponent(segment).toLowerCase() : undefined
+  } catch {
+    return undefined
+  }
+}
+
 export const addressedBy = ({ url, host }: Requested, domain: string): Result<Addressed> => {
   const [pathname = ''] = url.split('?', 1)
   if (DOT_SEGMENT.test(pathname)) return fail('malformed', 'the path has a segment . or ..')
@@ -65,9 +75,10 @@ export const addressedBy = ({ url, host }: Requested, domain: string): Result<Ad
   const [, first = '', second = ''] = pathname.split('/', 3)
   const id = first.replace(/%3a/gi, ':')
   const isId = (parseEntityId(id) ?? parseServiceId(id)) !== undefined
-  if (!isId && !(NAME.test(first) && NAME.test(second))) return NO_TARGET
+  const name = isId ? undefined : nameIn(second)
+  if (!isId && !(HANDLE.test(first) && name)) return NO_TARGET
   const prefix = isId ? `/${first}` : `/${first}/${second}`
   const rest = url.slice(prefix.length)
-  const target = isId ? { id } : { handle: first.toLowerCase(), name: second.toLowerCase() }
+  const target = name ? { handle: first.toLowerCase(), name } : { id }
   return ok({ host, target, prefix, path: rest.startsWith('/') ? rest : `/${rest}` })
 }

@@ -59,6 +59,7 @@ test('H7: the name reaches the same instance in the relay, DNS, the command, the
     assert.deepEqual(
       {
         relay: await (await fetch(`${relay}/${name}/hello`)).text(),
+        spelled: await (await fetch(`${relay}/acme/Flight%20Search/hello`)).text(),
         dns: (await views.resolver.resolveTxt('flight-search.acme.rollcall.internal')).map(([text]) => text),
         info: JSON.parse(await command('info', name, '--json')).entity_id,
         call: (await command('call', name, '/hello')).trim(),
@@ -69,6 +70,7 @@ test('H7: the name reaches the same instance in the relay, DNS, the command, the
       },
       {
         relay: 'own',
+        spelled: 'own',
         dns: [`id=${id}`],
         info: id,
         call: 'own',
