@@ -41,8 +41,11 @@ const Days = ({ report }: { report: UptimeReport }) => {
   const nowMs = Date.parse(report.periods.at(-1)?.to ?? '') || Date.now()
   const days = daysOf(report.periods, nowMs)
   const notUp = report.periods.filter(({ state, reason }) => state !== 'healthy' && reason !== 'no_record').reverse()
-  const incidents = notUp.filter(({ state }) => state === 'failed')
-  const others = notUp.filter(({ state }) => state !== 'failed')
+  // A suspect that has not come back yet is what a crash looks like in its first minutes.
+  const incidents = notUp.filter(
+    (one) => one.state === 'failed' || (one.state === 'suspect' && one === report.periods.at(-1)),
+  )
+  const others = notUp.filter((one) => !incidents.includes(one))
   const [first] = report.periods
   const start = first?.reason === 'no_record' && report.periods.length > 1 ? clockTime(first.to, nowMs) : undefined
   return (
