@@ -132,22 +132,22 @@ test('a command that changes an instance takes a bare name as it is typed, and d
   assert.equal(await findEntityToChange(context, 'shop/checkout'), instance.agent.id)
 })
 
-test('H7: watch follows every instance of TEAM/NAME, also one that registers later, and no namesake', (t) =>
+test('H7: watch follows every instance of a service, also one that registers later, and no namesake', (t) =>
   atDesk(async (desk) => {
     const { url, run, team } = await startRealViews(t)
     const shop = await team('shop')
     await shop.create()
-    const [first] = [await shop.owned(1, 'Till'), await shop.owned(2, 'Till')]
+    const [first] = [await run(1, 'Till'), await run(2, 'Till')]
     const follow = (name) => desk.start(['watch', '--entity', name, '--json', '--registry', url])
-    const [declared, implied] = [follow('shop/checkout'), follow('shop/till')]
+    const [declared, implied] = [follow('shop/checkout'), follow('till')]
     const { value: instance } = await until(60_000, 'both feeds', async () => {
       const probe = await shop.instance(Math.floor(performance.now()))
       await first.update({ summary: `${performance.now()}` })
       assert.ok(!declared.hasEnded, declared.stderr)
       return declared.stdout !== '' && implied.stdout !== '' && probe
     })
-    const strangers = [await run(3, 'Till'), await run(4, 'checkout')]
-    const later = await shop.owned(5, 'Till')
+    const strangers = [await shop.owned(3, 'Till'), await run(4, 'checkout')]
+    const later = await run(5, 'Till')
     await instance.update({ summary: 'last' })
     await implied.printed(new RegExp(later.agent.id))
     await declared.printed(new RegExp(`"type":"updated".*${instance.agent.id}`))

@@ -50,7 +50,9 @@ const eventFilter = async (context: Context, text: string): Promise<(event: Tran
   return async ({ type, name, entity_id: entityId, service_id: serviceId }) => {
     // Events name only a declared service, so the node is asked whether a namesake has joined an implied one.
     if (service.implied && type === 'registered' && foldText(String(name)) === foldText(service.name)) {
-      const now = await findService(context, service.service_id).catch(() => undefined)
+      const now = await findService(context, service.service_id).catch((error: Error) =>
+        context.warn(`the events of a new instance may be missing: ${error.message}`),
+      )
       ids = new Set([...ids, ...(now === undefined ? [] : entityIdsOf(now))])
     }
     return serviceId === service.service_id || ids.has(String(entityId))
