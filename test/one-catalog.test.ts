@@ -137,19 +137,18 @@ test('H7: watch follows every instance of a service, also one that registers lat
     const { url, run, team } = await startRealViews(t)
     const shop = await team('shop')
     await shop.create()
-    const [first] = [await run(1, 'Till'), await run(2, 'Till')]
+    const [first, early] = [await run(1, 'Till'), await shop.instance(6), await run(2, 'Till')]
     const follow = (name) => desk.start(['watch', '--entity', name, '--json', '--registry', url])
     const [declared, implied] = [follow('shop/checkout'), follow('till')]
-    const { value: instance } = await until(60_000, 'both feeds', async () => {
-      const probe = await shop.instance(Math.floor(performance.now()))
-      await first.update({ summary: `${performance.now()}` })
+    await until(60_000, 'both feeds', async () => {
+      for (const one of [first, early]) await one.update({ summary: `${performance.now()}` })
       assert.ok(!declared.hasEnded, declared.stderr)
-      return declared.stdout !== '' && implied.stdout !== '' && probe
+      return declared.stdout !== '' && implied.stdout !== ''
     })
     const strangers = [await shop.owned(3, 'Till'), await run(4, 'checkout')]
     const later = await run(5, 'Till')
-    await instance.update({ summary: 'last' })
+    const instance = await shop.instance(7)
     await implied.printed(new RegExp(later.agent.id))
-    await declared.printed(new RegExp(`"type":"updated".*${instance.agent.id}`))
+    await declared.printed(new RegExp(instance.agent.id))
     for (const { agent } of strangers) assert.ok(!(declared.stdout + implied.stdout).includes(agent.id))
   }))

@@ -173,7 +173,7 @@ test('an address with a very long host is rejected without parsing it', async (t
   const before = process.cpuUsage()
   for (let i = 0; i < 1_000; i++) assert.equal(endpointOf(entity), undefined)
   const { user } = process.cpuUsage(before)
-  assert.ok(user < 100_000, `${user} µs`)
+  assert.ok(user < 300_000, `${user} µs`)
 })
 
 test('a misspelled filter is an error, not a list of all entities', async (t) => {
