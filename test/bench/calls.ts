@@ -1,11 +1,27 @@
 import { callers } from './calls/callers.ts'
+import { conformance } from './calls/conformance.ts'
 import { kills } from './calls/kills.ts'
 import { publicServers } from './calls/public-servers.ts'
 import { speed } from './calls/speed.ts'
 
 export const calls = [
   { name: 'calls', what: 'calls of a tool through two nodes and a watcher, beside direct ones', run: speed },
-  { name: 'calls-kills', what: '5,000 calls of a tool while servers, watchers and nodes are killed', run: kills },
-  { name: 'calls-callers', what: 'processes and memory after 1,000 callers of a server over stdio', run: callers },
+  {
+    name: 'calls-kills',
+    what: '5,000 calls of a tool while servers, watchers and nodes are killed',
+    run: kills(false),
+  },
+  { name: 'address-kills', what: 'the same at the own address of the service', run: kills(true) },
+  {
+    name: 'calls-callers',
+    what: 'processes and memory after 1,000 callers of a server over stdio',
+    run: callers('callAs'),
+  },
+  {
+    name: 'address-callers',
+    what: 'the same after 1,000 sessions whose clients have vanished',
+    run: callers('visitAs'),
+  },
+  { name: 'conformance', what: "MCP's conformance suite, directly and through rollcall", run: conformance },
   { name: 'calls-public', what: 'the official MCP clients with six public servers', run: publicServers },
 ]

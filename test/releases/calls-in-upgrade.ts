@@ -1,10 +1,11 @@
-/** A managed team and the callable MCP server of its watcher, both made by the release from which a cluster is upgraded. */
+/** A managed team and the callable MCP server of its watcher, both made by the release from which a cluster is upgraded. A watcher of the checkout has another server. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { DeveloperClient, Team } from '@rollcall/client'
+import { plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
 import { Running } from '../../packages/cli/test/command.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
 import { killWithThisProcess, type NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
@@ -14,7 +15,7 @@ import { get } from './fixture.ts'
 const TEAM = 'billing'
 
 export interface CallingTeam {
-  /** Ids of the watcher and of the instance of its server. */
+  /** Ids of the watchers and of the instances of their servers. */
   readonly ids: readonly string[]
   /** Expects that the team can write and call, and that its key alone cannot write. `upgraded` has just restarted. */
   assertWorks(upgraded: NodeProcess): Promise<void>
@@ -52,13 +53,16 @@ export const startCallingTeam = async (
   const { signer } = Team.ofToken(token) ?? assert.fail('the token has no key')
 
   const assertCalls = async (): Promise<void> => {
-    const body = JSON.stringify({ id: `${TEAM}/ledger:tide_0` })
+    for (const service of ['ledger', 'journal']) await assertCallsOf(service)
+  }
+  const assertCallsOf = async (service: string): Promise<void> => {
+    const body = JSON.stringify({ id: `${TEAM}/${service}:tide_0` })
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
     for (const { name, url } of nodes) {
       // The watcher needs a moment to move its tunnel away from a node that has stopped.
       await until(60_000, `a call through ${name}`, async () => {
         const response = await fetch(`${url}/v1/calls`, { method: 'POST', headers, body })
-        assert.deepEqual(await response.json(), { result: { content: [] } })
+        assert.deepEqual((await response.json()).result, { content: [] })
         return true
       })
     }
@@ -68,15 +72,22 @@ export const startCallingTeam = async (
   const file = join(folder, 'services.yaml')
   writeFileSync(file, `services:\n  - { name: ledger, url: "${servers.url}/mcp/ledger", callable: true }\n`)
   const watcher = start(oldProgram, ['run', '--file', file, '--token', token], nodes)
+  const newFile = join(folder, 'new-services.yaml')
+  writeFileSync(newFile, `services:\n  - { name: journal, url: "${servers.url}/mcp/journal", callable: true }\n`)
+  const own = ['--watcher', 'new', '--key', join(folder, 'new-watcher.json')]
+  const newWatcher = start(ROLLCALL, ['run', '--file', newFile, '--token', token, ...own], nodes)
   t.after(async () => {
-    watcher.kill('SIGKILL')
-    await watcher.ended
+    for (const one of [watcher, newWatcher]) one.kill('SIGKILL')
+    await Promise.all([watcher.ended, newWatcher.ended])
     servers.stop()
   })
   await assertCalls()
 
   const assertWorks = async (upgraded: NodeProcess): Promise<void> => {
     await assertCalls()
+    const begin = (service: string) => plainClient(`${upgraded.url}/mcp/${TEAM}/${service}`, token).begin()
+    assert.match((await begin('ledger')).text, /feature_unavailable/)
+    await until(30_000, 'the own address', async () => (await begin('journal')).text.includes('serverInfo'))
     // The next node is one of the release, until the last one is upgraded.
     const next = nodes[nodes.indexOf(upgraded) + 1] ?? founder
     const names = [`by-old-${upgraded.name}`, `by-new-${upgraded.name}`] as const
@@ -95,8 +106,10 @@ export const startCallingTeam = async (
   }
   const { value: watchers } = await until(30_000, 'the watcher', async () => {
     const { body } = await get(founder.url, '/v1/watchers')
-    return body.total === 1 && body.watchers
+    return body.total === 2 && body.watchers
   })
-  const { instances } = (await get(founder.url, `/v1/services/${TEAM}/ledger`)).body
+  const instances = []
+  for (const service of ['ledger', 'journal'])
+    instances.push(...(await get(founder.url, `/v1/services/${TEAM}/${service}`)).body.instances)
   return { ids: [...watchers, ...instances].map(({ entity_id: id }) => id), assertWorks }
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startWebhook } from '../../packages/alerts/test/nodes/receivers.ts'
-import { editor } from '../../packages/calls/test/nodes/support/servers.ts'
+import { editor, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
 import { SMALL_SERVER } from '../../packages/watcher/test/small-pool.ts'
 import { SingleNodeAgent } from '../e2e/support/beating.ts'
@@ -344,5 +344,20 @@ test('the story', async (t) => {
       (await as('helpdesk', 'audit', 'log', '--service', 'payments/ledger')).stdout,
       /on-call|watchers/,
     )
+  })
+
+  await t.test('9. two windows use one local server, each with its own state, and one loses its node', async () => {
+    const windowAt = (at) => plainClient(`${cluster.node(at).url}/mcp/support/files`, tokens.helpdesk)
+    const pidOf = async (window) => (await window.ask('tools/call', { name: 'about' })).result?.structuredContent.pid
+    const windows = [windowAt(0), windowAt(1)]
+    for (const window of windows) await until(30_000, 'a session', async () => (await window.begin()).status === 200)
+    const pids = await Promise.all(windows.map(pidOf))
+    assert.notEqual(...pids)
+    await cluster.node(0).kill()
+    windows[0] = Object.assign(windowAt(2), { session: windows[0].session })
+    for (const [at, window] of windows.entries())
+      assert.equal((await until(60_000, 'the session', () => pidOf(window))).value, pids[at])
+    await (await cluster.node(0).start()).ready()
+    await agree()
   })
 })

@@ -1,24 +1,11 @@
-/** Sends one call, at most once. It goes to another instance only if the last one provably did not run it (R10). */
+/** Sends one request, at most once. It goes to another instance only if the last one provably did not run it (R10). */
 import type { Readable } from 'node:stream'
-import { type EntityView, healthIn, isRouted } from '@rollcall/core'
-import {
-  callTunnelId,
-  type DeveloperId,
-  type EntityId,
-  type Failure,
-  fail,
-  isReadOnly,
-  type JsonObject,
-  meaningOfTool,
-  type Result,
-  readCallAnswer,
-} from '@rollcall/protocol'
+import { type CatalogService, type EntityView, healthIn, isRouted } from '@rollcall/core'
+import { callTunnelId, type DeveloperId, type EntityId, type Failure, type Result } from '@rollcall/protocol'
 import type { CallsHost } from './host.ts'
-import { offline, teamsOf } from './refusals.ts'
-import type { Relay } from './relay/relay.ts'
-import { inOrderFor } from './route-call.ts'
-import { type NamedTool, type Provider, providersOf } from './tool-id.ts'
-import type { ToolCall } from './tools.ts'
+import { offline } from './refusals.ts'
+import { NOT_CONNECTED } from './relay/calls/call.ts'
+import type { Relay, WatcherRequest } from './relay/relay.ts'
 
 /** Time for a watcher that has just started, or lost its node, to open its tunnel. */
 const TUNNEL_WAIT_MS = 2_000
@@ -27,10 +14,22 @@ const TRIES_MAX = 8
 /** Of all results that are arriving. */
 const HELD_CHARS_MAX = 256 * 1024 * 1024
 
-const MAY_WRITE = fail('forbidden', 'the tool is not marked as read-only, and was not called; use call_tool')
+export interface Dispatch<Choice extends { readonly entity: EntityView }, T> {
+  readonly service: CatalogService
+  /** Its reason must be a failure. */
+  readonly signal: AbortSignal
+  /** Returns the instances that may take the request, in their order. It is asked again before each try. */
+  choices(): Result<readonly Choice[]>
+  /** @param hasOthers another instance would be tried if this one has no room. */
+  send(choice: Choice, hasOthers: boolean): Promise<Result<T>>
+}
 
 const tunnelOf = ({ id, record }: EntityView): EntityId =>
   callTunnelId(record.profile.watcherProof?.entity_id ?? id, record.developerId as DeveloperId)
+
+/** A watcher that returns the new definition of a tool has a session for the repeated call, so no other instance is tried. */
+const leadsToNext = ({ code, details }: Failure): boolean =>
+  code === 'agent_offline' || details?.no_room === true || (code === 'tool_changed' && details?.tool === undefined)
 
 export class Dispatcher {
   readonly #host: CallsHost
@@ -42,60 +41,61 @@ export class Dispatcher {
     this.#relay = relay
   }
 
-  /** The reason of `call.signal` must be a failure. */
-  async dispatch(call: ToolCall, named: NamedTool): Promise<Result<JsonObject>> {
-    const { registry, clock } = this.#host
+  isConnected(entity: EntityView): boolean {
+    return this.#relay.has(tunnelOf(entity))
+  }
+
+  async dispatch<Choice extends { readonly entity: EntityView }, T>(asked: Dispatch<Choice, T>): Promise<Result<T>> {
+    const { service, signal } = asked
+    const { clock } = this.#host
     const untilMs = clock.monotonicMs() + TUNNEL_WAIT_MS
     const tried = new Set<EntityId>()
+    /** They had no room, and are asked once more if no other instance takes the request. */
+    const full: Choice[] = []
     let refusal: Failure | undefined
-    while (!call.signal.aborted) {
-      const providers = providersOf(registry, named)
-      const allowed = providers.ok ? inOrderFor(registry, call.caller, named, providers.value) : providers
+    while (!signal.aborted) {
+      const allowed = asked.choices()
       if (!allowed.ok) return allowed
       const left = allowed.value.filter(
         ({ entity }) => isRouted(entity) && !tried.has(entity.id) && tried.size < TRIES_MAX,
       )
-      const next = left.find(({ entity }) => this.#relay.has(tunnelOf(entity)))
-      if (next !== undefined) {
-        tried.add(next.entity.id)
-        const result = await this.#send(call, next)
-        if (result.ok) return result
-        if (call.signal.aborted) break
-        if (result.code !== 'agent_offline' && result.code !== 'tool_changed') return result
-        refusal = result.code === 'agent_offline' ? offline(named.service, next.entity, result.message) : result
-      } else if (left.length > 0 && clock.monotonicMs() < untilMs) {
-        await new Promise<void>((resolve) => clock.schedule(POLL_MS, resolve))
-      } else {
+      const [next = full.shift(), other] = left.filter(({ entity }) => this.isConnected(entity))
+      const mayWait = clock.monotonicMs() < untilMs
+      if (next === undefined && (left.length === 0 || !mayWait)) {
         const last = allowed.value[0]?.entity
         const why = left.length > 0 ? 'its watcher is not connected' : last && healthIn(last).cause
-        return refusal ?? offline(named.service, last, why ?? 'no instance runs')
+        return refusal ?? offline(service, last, why ?? 'no instance runs')
       }
+      const result = next && (await asked.send(next, other !== undefined))
+      if (result?.ok) return result
+      if (signal.aborted) break
+      // The tunnel may just be moving to another node, and the caller's session is behind it.
+      if (next === undefined || result === undefined || (mayWait && result.message === NOT_CONNECTED.message)) {
+        await new Promise<void>((resolve) => clock.schedule(POLL_MS, resolve))
+        continue
+      }
+      if (!leadsToNext(result)) return result
+      tried.add(next.entity.id)
+      if (result.details?.no_room === true && other !== undefined) full.push(next)
+      refusal = result.code === 'agent_offline' ? offline(service, next.entity, result.message) : result
     }
-    return call.signal.reason
+    return signal.reason
   }
 
-  async #send(call: ToolCall, { entity, tool }: Provider): Promise<Result<JsonObject>> {
-    if (call.onlyReads === true && !isReadOnly(tool)) return MAY_WRITE
-    const request = {
-      instance: entity.id,
-      caller: call.caller.subject,
-      teams: teamsOf(this.#host.registry, call.caller),
-      tool: tool.name,
-      definition: meaningOfTool(tool),
-      arguments: call.arguments,
-    }
-    const answer = await this.#relay.send(tunnelOf(entity), request, call.signal)
-    const result = answer.ok ? await readCallAnswer(this.#textOf(answer.value), call.onProgress) : answer
-    if (result.ok || !['validation_failed', 'agent_error'].includes(result.code)) return result
-    return fail(result.code, result.message, { input_schema: tool.inputSchema ?? {} })
+  /** Sends a request to the watcher of an instance, and returns the text of its answer. */
+  async ask(entity: EntityView, request: WatcherRequest): Promise<Result<AsyncIterable<string>>> {
+    const answer = await this.#relay.send(tunnelOf(entity), request)
+    return answer.ok ? { ...answer, value: this.#textOf(answer.value) } : answer
   }
 
+  /** Counts what has arrived of the present line. */
   async *#textOf(body: Readable): AsyncGenerator<string> {
     let chars = 0
     try {
-      for await (const piece of body.setEncoding('utf8')) {
-        chars += piece.length
-        this.#heldChars += piece.length
+      for await (const piece of body.setEncoding('utf8') as AsyncIterable<string>) {
+        const held = piece.endsWith('\n') ? 0 : chars + piece.length
+        this.#heldChars += held - chars
+        chars = held
         // Small results still pass, so that large ones break only each other.
         if (this.#heldChars > HELD_CHARS_MAX && chars > piece.length) return
         yield piece

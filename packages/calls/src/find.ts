@@ -8,7 +8,7 @@ import {
   type ToolMatch,
   titleOf,
 } from '@rollcall/core'
-import { compareText, type EntityId, firstSentence, isReadOnly, ok, type Result } from '@rollcall/protocol'
+import { compareText, type EntityId, firstSentence, isForModels, isReadOnly, ok, type Result } from '@rollcall/protocol'
 import { callDenial } from './refusals.ts'
 import { inOrderFor } from './route-call.ts'
 import { signatureOf } from './signature.ts'
@@ -71,11 +71,15 @@ function* candidatesOf(registry: Registry, matches: Iterable<ToolMatch>): Genera
   for (const { name, score, entityIds } of matches) {
     for (const { service, routed } of servicesOf(entityIds)) {
       const key = `${service.id} ${name}`
-      if (!seen.has(key)) yield { service, routed, name, score }
+      if (!seen.has(key) && !hides(routed[0], name)) yield { service, routed, name, score }
       seen.add(key)
     }
   }
 }
+
+/** Few lists have such a tool, so the others need not be parsed. */
+const hides = (entity: EntityView | undefined, name: string): boolean =>
+  entity?.record.profile.tools?.text.includes('"visibility"') === true && !isForModels(toolsOf(entity).get(name) ?? {})
 
 /** Returns a function that finds the services of the routed ones among some entities. It reads each service once. */
 const serviceReader = ({ catalog }: Registry) => {

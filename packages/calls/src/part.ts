@@ -8,9 +8,12 @@ import { Calls } from './calls.ts'
 import { describeTool } from './describe.ts'
 import { findTools } from './find.ts'
 import type { CallsHost } from './host.ts'
+import { linkKey } from './links.ts'
 import { CallLog } from './log/call-log.ts'
 import { mcpRoute } from './mcp/routes.ts'
-import { answerPeer, cancelAtPeers, findEverywhere } from './peers.ts'
+import { serviceRoutes } from './mcp/service-routes.ts'
+import { answerPeer, cancelAtPeers, findEverywhere, linkAtPeers } from './peers.ts'
+import { callerDenial } from './refusals.ts'
 import { Relay } from './relay/relay.ts'
 import { relayRoutes } from './relay/routes.ts'
 import type { Tools } from './tools.ts'
@@ -27,6 +30,12 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     find: (query, caller) => findTools(host.registry, query, caller),
     describe: (id, caller) => describeTool(host.registry, id, caller),
     call: (call) => calls.run(call),
+    read: async (uri, call) => {
+      const key = linkKey(call.caller, uri)
+      return (
+        callerDenial(call.caller) ?? calls.read(call, uri, calls.links.serviceOf(key) ?? (await linkAtPeers(host, key)))
+      )
+    },
     cancel: (tag, { subject }) => calls.cancel(tag, subject) || cancelAtPeers(host, tag, subject),
   }
   return {
@@ -35,14 +44,17 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       ...toolRoutes(tools),
       callRoute(tools),
       logRoute((filter) => findEverywhere(host, log, filter)),
-      ...(host.config.http.mcp ? [mcpRoute(tools)] : []),
+      ...(host.config.http.mcp ? [mcpRoute(tools), ...serviceRoutes(calls)] : []),
     ],
     ...(address && { ports: { relay: { address, requestCard: (...card) => relay.requestCard(address, ...card) } } }),
     async start() {
       if (at && address) await listenAt('relay.listen', listen, () => relay.listen(at, address))
       await relay.start()
     },
-    drain: () => relay.stop(),
+    drain: () => {
+      calls.endStreams()
+      return relay.stop()
+    },
     answer: (body) => answerPeer(body, log, calls),
     stop: () => log.stop(),
   }

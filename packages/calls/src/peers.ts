@@ -1,5 +1,5 @@
-/** What nodes ask each other: for lines of their logs, and to cancel a call. */
-import type { NodeId } from '@rollcall/protocol'
+/** What nodes ask each other: for lines of their logs, to cancel a call, and for the service behind a link. */
+import { type NodeId, parseServiceId, type ServiceId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Calls } from './calls.ts'
 import type { CallsHost } from './host.ts'
@@ -9,13 +9,16 @@ import { Filter, fromBytes, type Line, Page, toBytes } from './log/line.ts'
 const Question = Type.Object({
   find: Type.Optional(Filter),
   cancel: Type.Optional(Type.Object({ tag: Type.String(), subject: Type.String() })),
+  link: Type.Optional(Type.String()),
 })
+const Linked = Type.Object({ service: Type.String() })
 
 const LIMITS = { timeoutMs: 12_000, maxResponseBytes: 576 * 1024 }
 
 export const answerPeer = async (body: Uint8Array, log: CallLog, calls: Calls): Promise<Uint8Array> => {
-  const { find, cancel } = fromBytes(Question, body) ?? {}
+  const { find, cancel, link } = fromBytes(Question, body) ?? {}
   if (cancel !== undefined) calls.cancel(cancel.tag, cancel.subject)
+  if (link !== undefined) return toBytes({ service: calls.links.serviceOf(link) })
   return toBytes(find === undefined ? {} : await log.find(find))
 }
 
@@ -24,6 +27,14 @@ export const cancelAtPeers = ({ peers }: CallsHost, tag: string, subject: string
   void Promise.allSettled(
     peers.connected().map((peer) => peers.request(peer, toBytes({ cancel: { tag, subject } }), LIMITS)),
   )
+
+/** Returns the first service that a peer names. */
+export const linkAtPeers = ({ peers }: CallsHost, link: string): Promise<ServiceId | undefined> => {
+  const ask = async (peer: NodeId): Promise<ServiceId> =>
+    parseServiceId(fromBytes(Linked, await peers.request(peer, toBytes({ link }), LIMITS))?.service ?? '') ??
+    Promise.reject()
+  return Promise.any(peers.connected().map(ask)).catch(() => undefined)
+}
 
 export interface NamedNode {
   readonly node_id: NodeId

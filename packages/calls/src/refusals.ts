@@ -16,7 +16,7 @@ export const callDenial = (
   registry: Registry,
   caller: Principal,
   entity: EntityView,
-  tool: string,
+  tool: string | undefined,
 ): Failure | undefined => {
   const { developerId, profile } = entity.record
   if (profile.callable === undefined || registry.cluster.teams.get(developerId) === undefined) return NOT_CALLABLE

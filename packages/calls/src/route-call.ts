@@ -1,31 +1,44 @@
 /** Chooses the instances to which a call may go, and their order (R10). */
 
 import { createHash } from 'node:crypto'
-import { type EntityView, isRouted, type Principal, type Registry, routeRankOf, titleOf } from '@rollcall/core'
+import {
+  type CatalogService,
+  type EntityView,
+  isRouted,
+  type Principal,
+  type Registry,
+  routeRankOf,
+  titleOf,
+} from '@rollcall/core'
 import { compareText, fail, ok, type Result } from '@rollcall/protocol'
 import { callDenial } from './refusals.ts'
-import type { NamedTool, Provider } from './tool-id.ts'
 
 /** Rendezvous hashing: every node sends a caller to the same instance, and only the callers of a lost one move. */
 const rankOf = ({ subject }: Principal, entity: EntityView): string =>
   routeRankOf(entity) + (isRouted(entity) ? createHash('sha256').update(`${entity.id} ${subject}`).digest('hex') : '')
 
-/** Returns the providers that allow the caller: healthy ones, then suspects, then those that get no calls. */
-export const inOrderFor = (
+/**
+ * Returns the instances that allow the caller: healthy ones, then suspects, then those that get no calls.
+ * @param name of the tool. Undefined asks for the use of the service at all.
+ */
+export const inOrderFor = <Choice extends { readonly entity: EntityView }>(
   registry: Registry,
   caller: Principal,
-  { service, name }: NamedTool,
-  providers: readonly Provider[],
-): Result<readonly Provider[]> => {
-  const denials = providers.map(({ entity }) => callDenial(registry, caller, entity, name))
+  { service, name }: { readonly service: CatalogService; readonly name: string | undefined },
+  choices: readonly Choice[],
+): Result<readonly Choice[]> => {
+  const denials = choices.map(({ entity }) => callDenial(registry, caller, entity, name))
   const [denial] = denials
+  const what = name === undefined ? titleOf(service) : `${titleOf(service)}:${name}`
   if (denial !== undefined && !denials.includes(undefined))
-    return fail(
-      denial.code,
-      `${titleOf(service)}:${name} cannot be called through a node: ${denial.message}`,
-      denial.details,
-    )
-  const allowed = providers.filter((_, at) => denials[at] === undefined)
-  const ranked = allowed.map((provider) => ({ provider, rank: rankOf(caller, provider.entity) }))
-  return ok(ranked.sort((one, other) => compareText(one.rank, other.rank)).map(({ provider }) => provider))
+    return fail(denial.code, `${what} cannot be called through a node: ${denial.message}`, denial.details)
+  const allowed = choices.filter((_, at) => denials[at] === undefined)
+  const ranked = allowed.map((choice) => ({ choice, rank: rankOf(caller, choice.entity) }))
+  return ok(ranked.sort((one, other) => compareText(one.rank, other.rank)).map(({ choice }) => choice))
+}
+
+/** Returns the instances that run. If none does, it returns the others, the last one to run first. */
+export const instancesOf = ({ catalog }: Registry, service: CatalogService): readonly EntityView[] => {
+  const all = catalog.entities(service.id).toSorted((one, other) => (other.lastBeatMs ?? 0) - (one.lastBeatMs ?? 0))
+  return all.some(isRouted) ? all.filter(isRouted) : all
 }

@@ -3,6 +3,7 @@ import { type CatalogService, type EntityView, healthIn, isRouted, type Registry
 import { fail, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { offline } from './refusals.ts'
+import { instancesOf } from './route-call.ts'
 
 export const ID_CHARS_MAX = 1_500
 const COLONS_MAX = 8
@@ -61,19 +62,19 @@ export const toolsOf = ({ record }: EntityView): ReadonlyMap<string, Tool> => {
 
 /** Returns those that run. If none of the service does, it returns the others, the last one to run first. */
 export const providersOf = (
-  { catalog }: Registry,
+  registry: Registry,
   { service, name }: NamedTool,
 ): Result<readonly [Provider, ...Provider[]]> => {
-  const all = catalog.entities(service.id).toSorted((one, other) => (other.lastBeatMs ?? 0) - (one.lastBeatMs ?? 0))
-  const active = all.filter(isRouted)
-  const entities = active.length > 0 ? active : all
+  const entities = instancesOf(registry, service)
   const [first, ...others] = entities.flatMap((entity) => {
     const tool = toolsOf(entity).get(name)
     return tool === undefined ? [] : [{ entity, tool }]
   })
   if (first !== undefined) return ok([first, ...others])
-  if (active.length === 0) return offline(service, all[0], (all[0] && healthIn(all[0]).cause) ?? 'no instance runs')
-  const meant = entities[0] && nearestName(name, [...toolsOf(entities[0]).keys()])
+  const [last] = entities
+  if (last === undefined || !isRouted(last))
+    return offline(service, last, (last && healthIn(last).cause) ?? 'no instance runs')
+  const meant = nearestName(name, [...toolsOf(last).keys()])
   const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
   return fail('tool_not_found', `${titleOf(service)} has no tool ${quoteText(name)}${hint}`)
 }

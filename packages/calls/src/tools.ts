@@ -1,12 +1,14 @@
 import type { Principal } from '@rollcall/core'
-import type { CallProgress, JsonObject, Result } from '@rollcall/protocol'
+import type { CallProgress, CallResult, CarriedPiece, CarriedRequest, JsonObject, Result } from '@rollcall/protocol'
 
 /** Answers have the same members at the API and at `/mcp`. */
 export interface Tools {
   find(query: ToolQuery, caller: Principal): Result<FoundTools>
   describe(id: string, caller: Principal): Result<JsonObject>
   /** Returns the result of the tool, which can itself report an error. */
-  call(call: ToolCall): Promise<Result<JsonObject>>
+  call(call: ToolCall): Promise<Result<CallResult>>
+  /** Reads a resource to which a result has linked, at whichever node that passed. */
+  read(uri: string, call: Caller): Promise<Result<CallResult>>
   /** Cancels the call of this caller with this tag, at whichever node it runs. */
   cancel(tag: string, caller: Principal): void
 }
@@ -38,15 +40,30 @@ export interface FoundTool {
   readonly read_only?: true
 }
 
-export interface ToolCall {
-  /** `TEAM/SERVICE:TOOL` */
-  readonly id: string
-  readonly arguments: JsonObject
+/** Who calls, and how. */
+export interface Caller {
   readonly caller: Principal
   readonly address: string
   readonly signal: AbortSignal
+  readonly tag?: string | undefined
+  /** The id of its session at `/mcp`, which tells two windows with one token apart. */
+  readonly window?: string | undefined
+  /** It calls at `/mcp`. */
+  readonly isModel?: boolean
+  readonly onProgress?: ((progress: CallProgress) => void) | undefined
+}
+
+export interface ToolCall extends Caller {
+  /** `TEAM/SERVICE:TOOL` */
+  readonly id: string
+  /** The JSON text of an object, in one line. */
+  readonly arguments: string
   /** Refuses a tool that is not marked as read-only. */
   readonly onlyReads?: boolean
-  readonly tag?: string | undefined
-  readonly onProgress?: ((progress: CallProgress) => void) | undefined
+}
+
+/** A request at the own address of a service. `session` is the whole id. */
+export interface CarriedCall extends Caller, Pick<CarriedRequest, 'verb' | 'session' | 'headers' | 'message'> {
+  /** Returns a promise while the client does not read. */
+  readonly onPiece: (piece: CarriedPiece) => Promise<void> | undefined
 }

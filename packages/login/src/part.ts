@@ -6,6 +6,7 @@ import { Issuer } from './issuer.ts'
 import {
   acceptedAudiences,
   isRelayAudience,
+  isServiceAudience,
   loginParameters,
   METADATA_PATH,
   parametersFor,
@@ -33,7 +34,8 @@ export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
   const login: Login = {
     tokens,
     describeClaims: (principal) => tokens.describe(principal),
-    isAudience: (name) => listed(name) !== undefined || isRelayAudience(name, audiences, relayUrl()),
+    isAudience: (name) =>
+      listed(name) !== undefined || isServiceAudience(name, audiences) || isRelayAudience(name, audiences, relayUrl()),
     relayResource: (origin) => ({
       metadata: metadataJson({ settings, issuer }, listed(origin) ?? origin),
       challengeParameters: parametersFor(settings, origin + METADATA_PATH),

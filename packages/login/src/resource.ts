@@ -8,8 +8,11 @@ export const METADATA_PATH = '/.well-known/oauth-protected-resource'
  * Returns the URL for which a client asks the issuer for a token. Clients reject one that they did not dial, and issuers
  * copy it into the audience. A proxy may have replaced the header Host.
  */
-export const resourceOf = ({ issuers }: LoginSettings, dialed: Dialed): string => {
+export const resourceOf = (settings: LoginSettings, dialed: Dialed): string => {
   const { headers, nodeUrl, path } = dialed
+  const { issuers } = settings
+  if (path.startsWith('/mcp/'))
+    return withoutSlash(resourceOf(settings, { ...dialed, path: '/mcp' })) + path.slice('/mcp'.length)
   const { host = '' } = headers
   const isDialed = (url: string): boolean => URL.canParse(url) && new URL(url).host === host.toLowerCase()
   const urls = (issuers[0]?.audiences ?? []).filter((name) => isUrl(name) && !isWildcard(name))
@@ -27,6 +30,12 @@ export const acceptedAudiences = (listed: readonly string[]): readonly string[] 
   ...listed,
   ...listed.filter((name) => isUrl(name) && !isMcp(name) && !isWildcard(name)).map(mcpBelow),
 ]
+
+/** Returns true for the own address of a service below an accepted `/mcp`. */
+export const isServiceAudience = (name: string, accepted: readonly string[]): boolean => {
+  const [, mcp] = /^(.*\/mcp)\/[^/?#]+\/[^/?#]+\/?$/.exec(name) ?? []
+  return accepted.some((one) => withoutSlash(one) === mcp)
+}
 
 export const withoutSlash = (name: string): string => name.replace(/\/$/, '')
 
@@ -52,7 +61,7 @@ export const resourceScopes = ({ loginScopes }: LoginSettings): readonly string[
 
 /** Returns the parameters for `WWW-Authenticate`. A proxy may serve only a prefix, so the metadata lies below it. */
 export const loginParameters = (settings: LoginSettings, dialed: Dialed): Readonly<Record<string, string>> => {
-  const base = resourceOf(settings, dialed).replace(/(?<!\/)(?:\/mcp)?\/?$/, '')
+  const base = resourceOf(settings, { ...dialed, path: dialed.path && '/mcp' }).replace(/(?<!\/)(?:\/mcp)?\/?$/, '')
   return parametersFor(settings, base + METADATA_PATH + dialed.path)
 }
 

@@ -1,6 +1,6 @@
 /** What a login needs. These routes are open at every node, and edge nodes answer them themselves. */
 import type { Principal, Registry } from '@rollcall/core'
-import { isoTime, readDenial } from '@rollcall/http'
+import { isoTime, readDenial, servicePathOf } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
@@ -68,7 +68,7 @@ export const loginRoutes = (login: Provider | undefined): readonly Route[] => [
     },
   }),
   holdersRoute,
-  ...(['', '/mcp'] as const).map((path) =>
+  ...(['', '/mcp', '/mcp/:team/:name'] as const).map((path) =>
     route({
       id: `resource metadata ${path}`,
       endpoint: `GET ${METADATA_PATH}${path}`,
@@ -77,8 +77,9 @@ export const loginRoutes = (login: Provider | undefined): readonly Route[] => [
       served: 'local',
       docs: 'unlisted',
       disabled: login === undefined ? 'this node has no issuer; see access.issuers' : undefined,
-      handler: ({ context: { info, settings }, request: { headers } }) => {
-        const dialed = { headers, nodeUrl: info.url, path, trustProxy: settings.http.trustProxy }
+      handler: ({ context: { info, settings }, request: { headers, params } }) => {
+        const own = path.includes(':') ? servicePathOf(params) : path
+        const dialed = { headers, nodeUrl: info.url, path: own, trustProxy: settings.http.trustProxy }
         return ok(login && metadataJson(login, resourceOf(login.settings, dialed)))
       },
     }),

@@ -3,7 +3,7 @@ import { type Failure, fail, ok, quoteText, type Result, textsIn } from '@rollca
 import type { JWTPayload, JWTVerifyGetKey } from 'jose'
 import type { Issuer } from './issuer.ts'
 import { ENTRA_AUDIENCE, isForManyTenants, isOfEntra, MANY_TENANTS } from './providers.ts'
-import { acceptedAudiences, isRelayAudience } from './resource.ts'
+import { acceptedAudiences, isRelayAudience, isServiceAudience } from './resource.ts'
 
 type Jose = typeof import('jose')
 
@@ -90,7 +90,12 @@ const verifyWith = async (
     const named = textsIn([jose.decodeJwt(token).aud ?? []].flat())
     const { payload: claims } = await jose.jwtVerify(token, keys, {
       issuer: settings.issuer,
-      audience: [...audience, ...named.filter((name) => isRelayAudience(name, settings.audiences, relayUrl))],
+      audience: [
+        ...audience,
+        ...named.filter(
+          (name) => isServiceAudience(name, audience) || isRelayAudience(name, settings.audiences, relayUrl),
+        ),
+      ],
       algorithms: ALGORITHMS,
       requiredClaims: ['exp', 'sub'],
       clockTolerance: SKEW_SECONDS,

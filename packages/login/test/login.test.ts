@@ -288,6 +288,22 @@ test('a token for the announced resource of /mcp is accepted', async (t) => {
     assert.match(await verdict(sign({ aud })), /its audience is/)
 })
 
+test('the own address of a service has metadata of its own, which the audiences of /mcp admit', async (t) => {
+  const { issuer } = await publish(t)
+  const settings = settingsOf([{ issuer, audiences: [AUDIENCE] }])
+  const [{ url }, path] = [await gatewayOf(t, settings), '/mcp/payments/ledger']
+  const metadata = `/.well-known/oauth-protected-resource${path}`
+  for (const method of ['POST', 'GET', 'DELETE']) {
+    const { status, headers } = await fetch(url + path, { method })
+    assert.deepEqual([status, headers.get('www-authenticate').includes(`"${AUDIENCE}${metadata}"`)], [401, true])
+  }
+  assert.equal((await (await fetch(url + metadata)).json()).resource, AUDIENCE + path)
+  const { sign, verdict } = open(t, settings)
+  assert.equal(await verdict(sign({ aud: AUDIENCE + path })), 'search')
+  for (const aud of [`${AUDIENCE}${path}/more`, `https://other.example${path}`])
+    assert.match(await verdict(sign({ aud })), /its audience is/)
+})
+
 test('the metadata has the scheme that a trusted proxy names', async (t) => {
   const settings = settingsOf([{ issuer: (await publish(t)).issuer, audiences: ['rollcall'] }])
   for (const [trustProxy, named, scheme] of [

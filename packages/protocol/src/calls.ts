@@ -3,6 +3,8 @@ import { isJsonObject, type Json, type JsonObject, parseJsonWithin, textsIn } fr
 import { ERRORS, type ErrorCode } from './errors.ts'
 import type { FieldType } from './field-types.ts'
 import type { DeveloperId, EntityId } from './ids.ts'
+import { asOneLine, membersIn, objectText, textAt } from './json-text.ts'
+import { objectAt } from './mcp-message.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
 import { sha256 } from './sha256.ts'
 import { base16, utf8 } from './text.ts'
@@ -30,18 +32,33 @@ export interface Callable extends JsonObject {
   readonly allow: readonly string[]
   /** Absent: all. */
   readonly tools?: readonly string[]
+  /** Prompts, resources, completions and methods that we do not know pass too. */
+  readonly resources?: true
+  /** The server may learn the caller's roots. */
+  readonly roots?: true
+  /** The watcher serves the own address of the service. One of release 0.3 does not. */
+  readonly address?: true
 }
+
+const FLAGS = ['resources', 'roots', 'address']
 
 const readCallable = (value: Json): Callable | undefined =>
   isJsonObject(value) && Array.isArray(value.allow)
-    ? { allow: textsIn(value.allow), ...(value.tools !== undefined && { tools: textsIn(value.tools) }) }
+    ? {
+        allow: textsIn(value.allow),
+        ...(value.tools !== undefined && { tools: textsIn(value.tools) }),
+        ...Object.fromEntries(FLAGS.flatMap((flag) => (value[flag] === true ? [[flag, true]] : []))),
+      }
     : undefined
 
 const TEXTS = { type: 'array', items: { type: 'string' } }
 
 export const callable: FieldType<Callable | undefined> = {
   form: 'plain',
-  schema: { type: 'object', properties: { allow: TEXTS, tools: TEXTS } },
+  schema: {
+    type: 'object',
+    properties: { allow: TEXTS, tools: TEXTS, ...Object.fromEntries(FLAGS.map((flag) => [flag, { type: 'boolean' }])) },
+  },
   problem: (value, field) =>
     readCallable(value) === undefined
       ? fail('validation_failed', `${field} is not an object with a list allow`, { field })
@@ -49,13 +66,14 @@ export const callable: FieldType<Callable | undefined> = {
   read: readCallable,
 }
 
-/** Returns why an owner does not let a caller of these teams call a tool. */
+/** Returns why an owner does not let a caller of these teams call a tool, or without one use the service at all. */
 export const offerDenial = (
   { allow, tools }: Callable,
-  tool: string,
+  tool: string | undefined,
   teams: readonly string[],
 ): Failure | undefined => {
-  if (tools?.includes(tool) === false) return fail('forbidden', 'its owner does not offer this tool')
+  if (tool !== undefined && tools?.includes(tool) === false)
+    return fail('forbidden', 'its owner does not offer this tool')
   if (allow.some((entry) => entry === 'callers' || teams.includes(entry))) return undefined
   return fail('forbidden', `its owner allows only callers of ${cutText(allow.join(', '), 200)}`)
 }
@@ -64,6 +82,12 @@ export const offerDenial = (
 export const isReadOnly = ({ annotations }: Tool): boolean =>
   isJsonObject(annotations) && annotations.readOnlyHint === true
 
+/** A server can mark a tool as one that only its own user interface calls (MCP Apps). */
+export const isForModels = (tool: JsonObject): boolean => {
+  const { visibility } = objectAt(tool, '_meta', 'ui')
+  return !Array.isArray(visibility) || visibility.includes('model')
+}
+
 /** Equal for definitions with one meaning. */
 export const meaningOfTool = (tool: Tool): string => hashOfTools([normalTool(tool)])
 
@@ -71,24 +95,40 @@ export const meaningOfTool = (tool: Tool): string => hashOfTools([normalTool(too
 export const callTunnelId = (watcher: EntityId, team: DeveloperId): EntityId =>
   `zns:${base16(sha256(utf8(`rollcall/call-tunnel/1 ${watcher} ${team}`))).slice(0, 32)}` as EntityId
 
-/** What a node sends into that tunnel. */
-export interface CallRequest extends JsonObject {
+/** What a node sends into that tunnel for `call_tool` and its like. */
+export interface CallRequest {
   readonly instance: string
   readonly caller: string
   /** Names and ids of the teams of the caller. */
   readonly teams: readonly string[]
   readonly tool: string
-  /** `meaningOfTool` of the registered definition. */
+  /** `meaningOfTool` of the registered definition. Empty if only the caller's session may have the tool. */
   readonly definition: string
-  readonly arguments: JsonObject
+  /** The JSON text of an object. */
+  readonly arguments: string
+  /** Tells the windows of one caller apart; empty if it has only one. Nodes of release 0.3 send neither it nor the following. */
+  readonly window?: string | undefined
+  /** Refuses a tool that is not marked as read-only. */
+  readonly onlyReads?: boolean | undefined
+  /** The caller is a model, which relies on its session for as long as its conversation lasts. */
+  readonly isModel?: boolean | undefined
+  /** The node would try another instance if this one has no room. */
+  readonly hasOthers?: boolean | undefined
+  /** Reads the resource with this URI instead of calling a tool. */
+  readonly uri?: string | undefined
 }
+
+export const formatCallRequest = ({ arguments: values, ...rest }: CallRequest): string =>
+  `${JSON.stringify(rest).slice(0, -1)},"arguments":${values}}`
 
 export const parseCallRequest = (text: string): CallRequest | undefined => {
   const given = parseCallJson(text) ?? {}
-  const hasTexts = ['instance', 'caller', 'tool', 'definition'].every((member) => typeof given[member] === 'string')
-  return hasTexts && isJsonObject(given.arguments)
-    ? ({ ...given, teams: textsIn(given.teams) } as CallRequest)
-    : undefined
+  const hasTexts =
+    ['instance', 'caller', 'tool', 'definition'].every((member) => typeof given[member] === 'string') &&
+    ['window', 'uri'].every((member) => typeof (given[member] ?? '') === 'string')
+  if (!hasTexts || !isJsonObject(given.arguments)) return undefined
+  const values = asOneLine(textAt(text, 'arguments') ?? '')
+  return { ...given, teams: textsIn(given.teams), arguments: values } as unknown as CallRequest
 }
 
 export interface CallProgress extends JsonObject {
@@ -97,15 +137,25 @@ export interface CallProgress extends JsonObject {
   readonly message?: string
 }
 
-/** An answer is lines of JSON: any number with progress, then one with the result of the tool or a failure. */
-export type CallLine = CallProgress | Result<JsonObject>
+/** The result of a tool, and what the watcher says about it. */
+export interface CallResult {
+  /** As the server wrote it. */
+  readonly text: string
+  /** Only for reading: its large numbers are rounded. */
+  readonly value: JsonObject
+  /** `new_session`, and for an error of the tool also `input_schema` or `needs_input`. */
+  readonly notes: JsonObject
+}
 
-export const isCallEnd = (line: CallLine): line is Result<JsonObject> => typeof line.ok === 'boolean'
+/** An answer is lines of JSON: any number with progress, then one with the result of the tool or a failure. */
+export type CallLine = CallProgress | Result<CallResult>
+
+export const isCallEnd = (line: CallLine): line is Result<CallResult> => typeof line.ok === 'boolean'
 
 export const formatCallLine = (line: CallLine): string => {
   if (!isCallEnd(line)) return `${JSON.stringify(line)}\n`
-  const json = line.ok ? { result: line.value } : { error: line.code, message: line.message, details: line.details }
-  return `${JSON.stringify(json)}\n`
+  if (!line.ok) return `${JSON.stringify({ error: line.code, message: line.message, details: line.details })}\n`
+  return `${objectText([['result', line.value.text], ...membersIn(JSON.stringify(line.value.notes))])}\n`
 }
 
 const MESSAGE_CHARS_MAX = 2_000
@@ -123,15 +173,21 @@ export const progressIn = ({
       }
     : undefined
 
-const parseCallLine = (text: string): CallLine | undefined => {
-  const line = (text !== '' && parseCallJson(text)) || {}
-  const { result, error, message, details } = line
-  if (isJsonObject(result)) return ok(result)
-  if (typeof error !== 'string') return progressIn(line)
+export const failureInLine = ({ error, message, details }: JsonObject): Failure | undefined => {
+  if (typeof error !== 'string') return undefined
   const code = Object.hasOwn(ERRORS, error) ? (error as ErrorCode) : 'call_interrupted'
   const words = typeof message === 'string' ? cutText(message, MESSAGE_CHARS_MAX) : 'the call failed'
   return fail(code, words, isJsonObject(details) ? details : undefined)
 }
+
+const parseCallLine = (text: string): CallLine | undefined => {
+  const { result, ...rest } = (text !== '' && parseCallJson(text)) || {}
+  if (isJsonObject(result)) return ok({ text: textAt(text, 'result') ?? '', value: result, notes: rest })
+  return failureInLine(rest) ?? progressIn(rest)
+}
+
+/** The details of a refusal after which the node tries another instance: the caller has no session at this one. */
+export const NO_ROOM = { no_room: true } as const
 
 export const CALL_BROKE: Failure = fail('call_interrupted', 'the connection broke; the call may have run')
 export const RESULT_TOO_LARGE: Failure = fail(
@@ -139,13 +195,32 @@ export const RESULT_TOO_LARGE: Failure = fail(
   `the answer is larger than ${CALL_LIMITS.resultBytesMax / 2 ** 20} MiB; the call may have run`,
 )
 
+/** Collects the pieces of a text, and returns its lines. */
+export class Lines {
+  readonly #charsMax: number
+  #rest = ''
+
+  constructor(charsMax: number) {
+    this.#charsMax = charsMax
+  }
+
+  /** Returns the lines that this piece completes, or undefined if one is too long. */
+  push(piece: string): readonly string[] | undefined {
+    const lines = piece.split('\n')
+    lines[0] = this.#rest + lines[0]
+    if (lines[0].length > this.#charsMax) return undefined
+    this.#rest = lines.pop() ?? ''
+    return lines
+  }
+}
+
 /** Reads an answer to its end. Never rejects. */
 export const readCallAnswer = async (
   pieces: AsyncIterable<string>,
   onProgress?: (progress: CallProgress) => void,
-): Promise<Result<JsonObject>> => {
-  let end: Result<JsonObject> | undefined
-  let rest = ''
+): Promise<Result<CallResult>> => {
+  const collected = new Lines(CALL_LIMITS.resultBytesMax)
+  let end: Result<CallResult> | undefined
   const take = (text: string): void => {
     const line = end === undefined ? parseCallLine(text) : undefined
     if (line !== undefined && isCallEnd(line)) end = line
@@ -153,15 +228,13 @@ export const readCallAnswer = async (
   }
   try {
     for await (const piece of pieces) {
-      const lines = piece.split('\n')
-      lines[0] = rest + lines[0]
-      rest = lines.pop() ?? ''
-      if (rest.length > CALL_LIMITS.resultBytesMax) return RESULT_TOO_LARGE
+      const lines = collected.push(piece)
+      if (lines === undefined) return RESULT_TOO_LARGE
       lines.forEach(take)
     }
   } catch {
     return end ?? CALL_BROKE
   }
-  take(rest)
+  collected.push('\n')?.forEach(take)
   return end ?? CALL_BROKE
 }

@@ -284,8 +284,15 @@ export const ERRORS = {
     http: 409,
     exit: 4,
     retryable: false,
-    meaning: 'The server defines the tool otherwise than its record, so the tool was not called.',
+    meaning: 'The server defines the tool otherwise than the caller was shown, so the tool was not called.',
     remedy: 'Read the definition again before the next call.',
+  },
+  session_ended: {
+    http: 404,
+    exit: 4,
+    retryable: false,
+    meaning: "The caller's session at the server has ended, with its state. The call has not run.",
+    remedy: 'Repeat what the session had set up, and then the call.',
   },
   agent_error: {
     http: 424,

@@ -22,6 +22,8 @@ export const HEADER = {
   upgrade: 'rollcall-upgrade',
   /** The answer is a failure of the relay. */
   error: 'rollcall-error',
+  /** The request only waits for notifications, so a node that stops does not wait for its end. */
+  endless: 'rollcall-endless',
   /** Id of a stream to reset. */
   cancel: 'rollcall-cancel',
 } as const

@@ -1,6 +1,7 @@
 /** What sources tell the loop. */
 import type { EntityFields, HeartbeatSession, Refusal, RegisterOptions, RollcallError } from '@rollcall/client'
 import { type Callable, foldText, type Signer, type Tool } from '@rollcall/protocol'
+import type { Pod } from './http/route.ts'
 import type { CheckTarget, Detection, Kind } from './probes/types.ts'
 
 /** Tells which targets are wanted, and when that changes. */
@@ -40,6 +41,8 @@ export interface Target {
   readonly address?: string | undefined
   /** An address that the platform has assigned. It is reached without a proxy, even if it looks public, as on GKE. */
   readonly internalHost?: string | undefined
+  /** The ready pods behind the address. A session stays at one of them. */
+  readonly pods?: readonly Pod[] | undefined
   /** Instead of an address: the command of a local MCP server, which the watcher runs. */
   readonly command?: readonly string[] | undefined
   /** What the command gets beside the environment of the watcher, and where it runs. */

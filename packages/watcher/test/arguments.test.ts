@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { argumentsProblem } from '../src/calls/arguments.ts'
+import { fitsSchema } from '../src/calls/arguments.ts'
+import { paramHeaders } from '../src/calls/param-headers.ts'
 
 const schema = {
   type: 'object',
@@ -9,9 +10,17 @@ const schema = {
   additionalProperties: false,
 }
 
-test('a wrong argument is named once, in plain words', () => {
-  assert.equal(argumentsProblem(schema, { a: 1 }), undefined)
-  assert.equal(argumentsProblem(schema, { c: 2 }), 'missing "a"; c: not allowed')
-  assert.equal(argumentsProblem(schema, { a: '1' }), 'a: the value type "string" is invalid. Expected "number"')
-  assert.equal(argumentsProblem(schema, { a: 1, place: {} }), 'place: missing "city"')
+test('arguments fit a schema or not, and one that takes too long counts as fitting', () => {
+  const fits = [{ a: 1 }, { c: 2 }, { a: '1' }, { a: 1, place: {} }].map((values) => fitsSchema(schema, values))
+  assert.deepEqual(fits, [true, false, false, false])
+  assert.equal(fitsSchema({ properties: { a: { pattern: '^(a+)+$' } } }, { a: `${'a'.repeat(40)}!` }), true)
+})
+
+test('arguments that a schema marks are repeated in headers', () => {
+  const marked = (name) => ({ 'x-mcp-header': name })
+  const properties = { zone: marked('Zone'), none: marked('None'), at: { properties: { id: marked('Id') } } }
+  assert.deepEqual(paramHeaders({ properties }, '{"zone":"ø","none":null,"at":{"id":7}}'), [
+    ['mcp-param-Zone', '=?base64?w7g=?='],
+    ['mcp-param-Id', '7'],
+  ])
 })

@@ -1,9 +1,12 @@
 /** Servers over stdio: how a file names them, and when their processes start and end. */
 import assert from 'node:assert/strict'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { until } from '../../../test/e2e/support/wait.ts'
-import { isRunning } from '../../calls/test/nodes/support/servers.ts'
+import { BY_HAND, isRunning } from '../../calls/test/nodes/support/servers.ts'
 import { likelySecrets, namedSecrets, withoutSecrets } from '../src/probes/secrets.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
 import { throttle } from '../src/process/throttle.ts'
@@ -39,17 +42,85 @@ test('an empty list of teams or tools is refused, because it must not allow all'
     assert.throws(() => targetOf({ name: 'web', url: 'http://web.invalid', callable: true, ...more }), /allow|empty/)
 })
 
-test('new callers are refused at the limit of processes, and idle processes end', async (t) => {
+test('at the limit of processes the longest idle one makes room, and idle ones end', async (t) => {
   const { clock, callAs, close } = await smallPool()
   t.after(close)
-  const [kept, ...others] = await Promise.all(Array.from({ length: 32 }, (_, at) => callAs(`token:${at}`)))
-  assert.equal(await callAs('token:late'), 'rate_limited')
+  const idlest = await callAs('token:first')
+  clock.advance(1)
+  const calls = Array.from({ length: 33 }, (_, at) => callAs(`token:${at}`))
+  const [kept, ...others] = await Promise.all(calls)
+  assert.deepEqual([others.pop(), isRunning(idlest)], ['rate_limited', false])
   clock.advance(599_000)
   assert.equal(await callAs('token:0'), kept)
   assert.equal(new Set(others.filter(isRunning)).size, 31)
   clock.advance(1_000)
   await until(30_000, 'the end of the idle ones', async () => !others.some(isRunning))
-  assert.deepEqual([kept, await callAs('token:late')].map(isRunning), [true, true])
+  assert.equal(await callAs('token:1', { isModel: true }), 'session_ended')
+  // A script may run only once an hour.
+  assert.deepEqual([kept, await callAs('token:1', { isModel: true }), await callAs('token:2')].map(isRunning), [
+    true,
+    true,
+    true,
+  ])
+})
+
+test("the windows of one caller end each other's processes, and not those of others", async (t) => {
+  const { clock, callAs, close } = await smallPool()
+  t.after(close)
+  const other = await callAs('token:other')
+  const own = []
+  for (let window = 0; window < 33; window++) {
+    clock.advance(1)
+    own.push(await callAs('token:greedy', { window: `${window}` }))
+  }
+  assert.deepEqual([isRunning(other), own.filter(isRunning).length], [true, 24])
+})
+
+const temporaryFolder = (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'rollcall-local-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  return folder
+}
+
+const byHand = (t, options) => {
+  const server = new StdioServer([BY_HAND.command, ...BY_HAND.args], options)
+  t.after(() => server.close())
+  return server
+}
+
+test('a server that ignores all but its list and its calls is up', async (t) => {
+  for (const callers of [undefined, 'shared']) {
+    const server = byHand(t, { ownEnv: { IGNORES_OTHERS: 'yes' }, callers })
+    assert.deepEqual([(await server.read()).cause, (await server.check()).cause], ['ok', 'ok'])
+  }
+})
+
+test('a shared process that blocks in a tool passes its checks and readings', async (t) => {
+  const [server, until] = [byHand(t, { callers: 'shared' }), join(temporaryFolder(t), 'go')]
+  await server.read()
+  const params = JSON.stringify({ name: 'block', arguments: { until } })
+  const blocked = server.running.ask('tools/call', params, { signal: new AbortController().signal })
+  assert.deepEqual([(await server.check()).cause, (await server.read()).cause], ['ok', 'ok'])
+  writeFileSync(until, '')
+  assert.match((await blocked).text, /done/)
+})
+
+test('a launcher gets one process for the whole time, and more time at each retry', async (t) => {
+  const starts = join(temporaryFolder(t), 'starts')
+  const server = new StdioServer(['sh', '-c', 'echo >> "$0"; cat > /dev/null', starts], { timeoutMs: 200 })
+  t.after(() => server.close())
+  for (const seconds of [0.2, 0.4, 0.8]) assert.match((await server.read()).cause, new RegExp(`within ${seconds} s`))
+  await server.close()
+  assert.equal(readFileSync(starts, 'utf8'), '\n\n\n')
+})
+
+test('a server that nobody uses is started again from time to time', async (t) => {
+  const server = byHand(t, { callers: 'each' })
+  t.mock.method(performance, 'now', () => 1)
+  await server.read()
+  assert.deepEqual([server.running, (await server.check()).outcome], [undefined, 'answers'])
+  performance.now.mock.mockImplementation(() => 600_001)
+  assert.equal((await server.check()).outcome, 'not_mcp')
 })
 
 test('a server that exits is started again at once, and the next time after a pause', async (t) => {
@@ -59,9 +130,10 @@ test('a server that exits is started again at once, and the next time after a pa
   t.mock.method(performance, 'now', () => 1)
   for (const _ of [1, 2]) {
     assert.equal((await server.read()).cause, 'ok')
+    const { value } = await server.running.ask('tools/call', '{}', { signal: new AbortController().signal })
     await new Promise((resolve) => {
       onLoss = resolve
-      process.kill(server.running.client.transport.pid)
+      process.kill(value.result.structuredContent.pid)
     })
   }
   assert.match((await server.read()).cause, /keeps exiting/)
@@ -70,7 +142,7 @@ test('a server that exits is started again at once, and the next time after a pa
 })
 
 test('the cause of a server that exits at its start has the exit code', async (t) => {
-  const server = new StdioServer([process.execPath, '-e', 'process.exit(3)'], { isLegacy: true })
+  const server = new StdioServer([process.execPath, '-e', 'process.exit(3)'], {})
   t.after(() => server.close())
   assert.match((await server.read()).cause, /^node has exited with code 3$/)
 })

@@ -1,9 +1,18 @@
 /** `POST /v1/calls`: calls a tool. */
 import { PassThrough } from 'node:stream'
 import { AnyObject } from '@rollcall/answers'
-import { type Field, field, inBody, invalidField, jsonAnswer } from '@rollcall/http'
+import { bodyText, type Field, field, inBody, invalidField, jsonAnswer, withWarnings } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
-import { CALL_BROKE, CALL_LIMITS, formatCallLine, isJsonObject, type JsonObject, ok } from '@rollcall/protocol'
+import {
+  asOneLine,
+  CALL_BROKE,
+  CALL_LIMITS,
+  formatCallLine,
+  isJsonObject,
+  type JsonObject,
+  ok,
+  textAt,
+} from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Tools } from '../tools.ts'
 import { TOOL_ID } from './tools.ts'
@@ -33,13 +42,42 @@ export const callRoute = (tools: Tools): Route =>
       summary: 'Call a tool, at most once',
       description: 'Requires a token with the scope call. Closing the connection cancels the call.',
       tag: 'search',
-      responses: { 200: Type.Object({ result: AnyObject }) },
+      responses: {
+        200: Type.Object({
+          result: AnyObject,
+          new_session: Type.Optional(
+            Type.Boolean({ description: "The call was the first in the caller's session at the server." }),
+          ),
+          input_schema: Type.Optional({
+            ...AnyObject,
+            description: 'The tool reports an error, and the arguments do not fit this schema.',
+          }),
+          needs_input: Type.Optional(
+            Type.Boolean({ description: 'The tool reports that it could not ask its caller.' }),
+          ),
+          address: Type.Optional(
+            Type.String({ description: 'With needs_input: the address at which an editor gets such questions.' }),
+          ),
+        }),
+      },
     },
-    handler: async ({ context: { clock, log }, request, reply, body: { stream, ...asked } }) => {
+    handler: async ({ context: { clock, log }, request, reply, body: { stream, id } }) => {
       const leaving = new AbortController()
       reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
-      const call = { ...asked, caller: request.principal, address: request.callerAddress, signal: leaving.signal }
-      if (!stream) return tools.call(call).then((result) => (result.ok ? ok({ result: result.value }) : result))
+      const values = asOneLine(textAt(bodyText(request), 'arguments') ?? 'null').replace(/^null$/, '{}')
+      const call = {
+        id,
+        arguments: values,
+        caller: request.principal,
+        address: request.callerAddress,
+        signal: leaving.signal,
+      }
+      if (!stream) {
+        const result = await tools.call(call)
+        if (!result.ok) return result
+        const notes = withWarnings(reply, result.value.notes) as JsonObject
+        return jsonAnswer(reply, formatCallLine(ok({ ...result.value, notes })).trimEnd())
+      }
       const lines = new PassThrough()
       const tell = (text: string): void => void (lines.writableNeedDrain || lines.write(text))
       let stopKeepAlive = (): void => undefined

@@ -1,11 +1,25 @@
 /** Tools with which a language model finds and calls the tools of others. Their list is fixed, because clients keep it. */
-import type { CallToolResult, McpServer, ServerContext } from '@modelcontextprotocol/server'
-import { type CallProgress, fail, isJsonObject, type Json, LIMITS, parseJsonObject } from '@rollcall/protocol'
+import { type CallToolResult, type McpServer, ProtocolError, type ServerContext } from '@modelcontextprotocol/server'
+import {
+  asOneLine,
+  type CallProgress,
+  fail,
+  isJsonObject,
+  LIMITS,
+  parseCallJson,
+  RPC_CODE,
+  textAt,
+} from '@rollcall/protocol'
 import { z } from 'zod'
-import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type ToolCall, type Tools } from '../tools.ts'
+import { type Caller, FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type ToolCall, type Tools } from '../tools.ts'
+import type { ExactResult } from './exact-result.ts'
 import { resultOf } from './result.ts'
 
-export type ToolCaller = Pick<ToolCall, 'caller' | 'address' | 'signal' | 'tag'>
+export interface ToolCaller extends Caller {
+  /** The request, as the client wrote it. */
+  readonly body: string
+  readonly exact: ExactResult
+}
 
 const FindInput = z.object({
   query: z
@@ -27,15 +41,17 @@ const CallInput = z.strictObject({
     .meta({ type: 'object', additionalProperties: true, description: 'The arguments of the tool, by name.' }),
 })
 
-export const addCallTools = (server: McpServer, tools: Tools, asker: ToolCaller): void => {
+export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...asker }: ToolCaller): void => {
   const calling =
     (onlyReads: boolean) =>
     async ({ id, arguments: given }: z.infer<typeof CallInput>, context: ServerContext): Promise<CallToolResult> => {
       // Some models write the object as a text.
-      const values = typeof given === 'string' ? parseJsonObject(given) : ((given ?? {}) as Json)
-      if (!isJsonObject(values)) return resultOf(fail('validation_failed', 'invalid arguments: expected an object'))
+      const isObject = isJsonObject(typeof given === 'string' ? parseCallJson(given) : (given ?? {}))
+      if (!isObject) return resultOf(fail('validation_failed', 'invalid arguments: expected an object'))
+      const written = typeof given === 'string' ? given : given && textAt(body, 'params', 'arguments', 'arguments')
+      const values = typeof written === 'string' ? asOneLine(written) : '{}'
       const result = await tools.call({ ...asker, id, arguments: values, onlyReads, onProgress: progressTo(context) })
-      return result.ok ? (result.value as CallToolResult) : resultOf(result)
+      return result.ok ? { content: [{ type: 'text', text: exact.keepToolResult(result.value) }] } : resultOf(result)
     }
   server.registerTool(
     'find_tools',
@@ -84,6 +100,23 @@ export const addCallTools = (server: McpServer, tools: Tools, asker: ToolCaller)
     },
     calling(false),
   )
+}
+
+/** Lists nothing. An editor reads a link in a result from the server that has answered, which is this one. */
+export const addLinkedResources = (
+  { server }: McpServer,
+  tools: Tools,
+  { body: _, exact, ...asker }: ToolCaller,
+): void => {
+  server.registerCapabilities({ resources: {} })
+  server.setRequestHandler('resources/list', () => ({ resources: [] }))
+  server.setRequestHandler('resources/templates/list', () => ({ resourceTemplates: [] }))
+  server.setRequestHandler('resources/read', async ({ params: { uri } }) => {
+    const result = await tools.read(uri, asker)
+    if (result.ok) return { contents: [{ uri, text: exact.keep(result.value.text) }] }
+    const code = result.code === 'not_found' ? RPC_CODE.invalidParams : RPC_CODE.internal
+    throw new ProtocolError(code, `${result.code}: ${result.message}`)
+  })
 }
 
 /** The library buffers what a client does not read. */

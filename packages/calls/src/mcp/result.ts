@@ -5,7 +5,9 @@ import type { Result } from '@rollcall/protocol'
 export const resultOf = (result: Result<object>): CallToolResult => {
   if (result.ok)
     return { content: [{ type: 'text', text: JSON.stringify(result.value) }], structuredContent: { ...result.value } }
-  const schema = result.details?.input_schema
-  const more = schema === undefined ? '' : `\nThe schema of the arguments: ${JSON.stringify(schema)}`
+  const { input_schema: schema, tool } = result.details ?? {}
+  const more =
+    (schema === undefined ? '' : `\nThe schema of the arguments: ${JSON.stringify(schema)}`) +
+    (tool === undefined ? '' : `\nThe new definition: ${JSON.stringify(tool)}`)
   return { isError: true, content: [{ type: 'text', text: `${result.code}: ${result.message}${more}` }] }
 }

@@ -5,26 +5,38 @@ import { Readable } from 'node:stream'
 import { ANONYMOUS, allows } from '@rollcall/core'
 import { bodyText, type Input, scopeDenial } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
-import { fail, isJsonObject, type Json, type JsonObject, ok, parseCallJson, type Result } from '@rollcall/protocol'
+import {
+  fail,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  MCP_META,
+  objectAt,
+  ok,
+  parseCallJson,
+  type Result,
+} from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Tools } from '../tools.ts'
+import { ExactResult } from './exact-result.ts'
 import type { ServeMcp } from './server.ts'
 
 type McpCall = Call<undefined, undefined, string>
 
 const SESSION = 'mcp-session-id'
 const TAG_CHARS_MAX = 500
+const WINDOW_CHARS_MAX = 100
 
 /** The library needs an absolute URL and does not use its host. */
 const ENDPOINT = 'http://localhost/mcp'
 
-const message = Type.Object({}, { additionalProperties: true, description: 'A JSON-RPC message.' })
-const JsonRpcError = Type.Object({
+export const JsonRpcMessage = Type.Object({}, { additionalProperties: true, description: 'A JSON-RPC message.' })
+export const JsonRpcError = Type.Object({
   jsonrpc: Type.String(),
   error: Type.Object({ code: Type.Integer(), message: Type.String() }),
 })
 const oneMessage: Input<string> = {
-  schema: () => message,
+  schema: () => JsonRpcMessage,
   read: (request) => {
     const body = bodyText(request)
     // The library never completes some batches. Current clients do not send them.
@@ -51,9 +63,9 @@ export const mcpRoute = (tools: Tools): Route => {
     docs: {
       summary: 'Find agents, and find and call tools, with the Model Context Protocol',
       description:
-        'Tools: find_tools, describe_tool, read_tool, call_tool, search_agents and get_agent. Without sessions, so any node can answer any request.',
+        'Tools: find_tools, describe_tool, read_tool, call_tool, search_agents and get_agent. Any node can answer any request. The id of a session only tells the windows of one caller apart.',
       tag: 'search',
-      responses: { 200: message },
+      responses: { 200: JsonRpcMessage },
       error: JsonRpcError,
     },
     handler: async (call) => {
@@ -65,9 +77,8 @@ export const mcpRoute = (tools: Tools): Route => {
 }
 
 const isCall = (message: JsonObject | undefined): boolean =>
-  message?.method === 'tools/call' &&
-  isJsonObject(message.params) &&
-  (message.params.name === 'call_tool' || message.params.name === 'read_tool')
+  message?.method === 'resources/read' ||
+  (message?.method === 'tools/call' && ['call_tool', 'read_tool'].includes(String(objectAt(message, 'params').name)))
 
 const answer = async (call: McpCall, serve: ServeMcp, tools: Tools): Promise<Result<unknown>> => {
   const { context, request, reply, body } = call
@@ -82,15 +93,22 @@ const answer = async (call: McpCall, serve: ServeMcp, tools: Tools): Promise<Res
   const headers = new Headers({ 'content-type': 'application/json' })
   for (const [name, value] of Object.entries(request.headers))
     if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
-  const asker = { context, request, caller, address, tag, signal: leaving.signal }
+  const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
+  const exact = new ExactResult(objectAt(message, 'params', '_meta')[`${MCP_META}protocolVersion`] !== undefined)
+  const asker = { context, request, caller, address, tag, window, isModel: true, body, exact, signal: leaving.signal }
   const response = await serve(new Request(ENDPOINT, { method: 'POST', headers }), message, asker)
   const type = response.headers.get('content-type')
   if (type !== null) reply.type(type)
   reply.code(response.status)
   if (!isCall(message) || response.body === null || !type?.startsWith('text/event-stream'))
-    return ok(await response.text())
+    return ok(exact.restore(await response.text()))
   reply.header('x-accel-buffering', 'no')
-  return ok(Readable.from(response.body, { objectMode: false }))
+  return ok(Readable.from(restored(response.body, exact), { objectMode: false }))
+}
+
+/** The library writes each event as one chunk. */
+async function* restored(events: AsyncIterable<Uint8Array>, exact: ExactResult): AsyncGenerator<string> {
+  for await (const event of events) yield exact.restore(Buffer.from(event).toString())
 }
 
 /**

@@ -5,7 +5,7 @@ import type { RouteContext } from '@rollcall/module'
 import { CALL_LIMITS, type JsonObject } from '@rollcall/protocol'
 import type { Tools } from '../tools.ts'
 import { addAgentTools, type McpAsker } from './agent-tools.ts'
-import { addCallTools, type ToolCaller } from './call-tools.ts'
+import { addCallTools, addLinkedResources, type ToolCaller } from './call-tools.ts'
 
 export type Asker = ToolCaller & McpAsker
 export type ServeMcp = (request: Request, message: JsonObject | undefined, asker: Asker) => Promise<Response>
@@ -16,6 +16,7 @@ export const createMcp = (context: RouteContext, tools: Tools): ServeMcp => {
     const server = new McpServer({ name: 'rollcall', version: context.info.version })
     addAgentTools(server, asker)
     addCallTools(server, tools, asker)
+    addLinkedResources(server, tools, asker)
     return server
   }
   const handler = createMcpHandler(serverFor, {

@@ -5,7 +5,6 @@ import type { Registry } from '@rollcall/core'
 import { followRenewals } from '@rollcall/http'
 import type { RelayedAnswer } from '@rollcall/module'
 import {
-  type CallRequest,
   type EntityId,
   type Failure,
   fail,
@@ -38,6 +37,15 @@ const DRAIN_MS = 20_000
 /** Time for other nodes to confirm what they were sent. */
 const FLUSH_MS = 500
 const STOP_POLL_MS = 20
+
+export interface WatcherRequest {
+  readonly path: string
+  /** Whose quota it uses. */
+  readonly caller: string
+  readonly text: string
+  readonly signal: AbortSignal
+  readonly isEndless?: boolean
+}
 
 /** Connects the parts of the relay, and starts and stops them. */
 export class Relay {
@@ -119,13 +127,17 @@ export class Relay {
   }
 
   /** Sends the request once, and returns the body of the answer. After `agent_offline`, nothing was sent. */
-  async send(tunnel: EntityId, request: CallRequest, signal: AbortSignal): Promise<Result<Readable>> {
+  async send(tunnel: EntityId, { path, caller, text, signal, isEndless }: WatcherRequest): Promise<Result<Readable>> {
     const node = this.#directory.nodeOf(tunnel)
     if (node === undefined) return NOT_CONNECTED
-    const text = JSON.stringify(request)
-    const share = this.#callers.enter(request.caller)
+    const share = this.#callers.enter(caller)
     if (!share.ok) return share
-    const headers = { ':method': 'POST', ':path': '/call', [HEADER.agent]: tunnel }
+    const headers = {
+      ':method': 'POST',
+      ':path': path,
+      [HEADER.agent]: tunnel,
+      ...(isEndless && { [HEADER.endless]: '1' }),
+    }
     return sendOwn(this.#calls, { agent: tunnel, node, headers, text, shares: [share.value], signal })
   }
 

@@ -78,24 +78,29 @@ test('describe_tool has the definition, and the address only of what is not call
 })
 
 test('a caller keeps a session of its own at every node, and the server sees only the login of its owner', async () => {
-  const session = await model.text('ledger:session')
+  const session = await (await editor(support, 'auto')).text('ledger:session')
   assert.equal(await (await editor(support, 'auto', a)).text('ledger:session'), session)
   assert.notEqual(await (await editor(await mint.support())).text('ledger:session'), session)
   assert.deepEqual([...ledger.logins], ['Bearer of-the-owner'])
 })
 
-test('a server that has restarted works at the next call', async () => {
+test('a server that has restarted works at the next call, which says that its session is new', async () => {
   await model.text('ledger:session')
   ledger.forget()
-  assert.equal(await model.text('ledger:echo', hi), 'hi')
+  await new Promise(setImmediate)
+  const { content } = await model.call('ledger:echo', hi)
+  assert.match(content.map(({ text }) => text).join(), /^hi,rollcall: .*new session/)
 })
 
-test('a tool that differs from its record is not called until the record follows', async () => {
-  const before = ledger.ran.length
+test('a tool that differs from its record is refused once, with its definition, and the record follows', async () => {
+  const [before, later] = [ledger.ran.length, await editor(support)]
   ledger.description = 'Repeats a text, and mails it.'
-  assert.match(await model.text('ledger:echo', hi), /^tool_changed/)
+  assert.match(await later.text('ledger:echo', hi), /^tool_changed.*and mails it/s)
   assert.equal(ledger.ran.length, before)
-  await eventually('the new record', async () => (await model.text('ledger:echo', hi)) === 'hi')
+  assert.equal(await later.text('ledger:echo', hi), 'hi')
+  await eventually('the new record', async () =>
+    /mails it/.test((await model.use('describe_tool', { id: 'ledger:echo' })).content[0].text),
+  )
 })
 
 test('a server that asks for input gets a refusal, and the caller an error', async () => {
@@ -104,7 +109,7 @@ test('a server that asks for input gets a refusal, and the caller an error', asy
 
 test('the command takes the same way', async () => {
   const run = (line) => cluster.command(line, { ROLLCALL_TOKEN: support, ROLLCALL_REGISTRY_URL: b.url })
-  assert.equal((await run('call ledger session')).stdout, await model.text('ledger:session'))
+  assert.equal((await run('call ledger session')).stdout, await (await editor(support, 'auto')).text('ledger:session'))
   assert.equal((await run('call ledger fail')).code, 1)
   assert.match((await run('call ledger echo')).stderr, /The schema: .*"required"/)
 })

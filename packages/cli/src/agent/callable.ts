@@ -10,10 +10,12 @@ import type { ExposeFlags } from './expose.ts'
 /** @throws UsageError */
 export const offerIn = (
   context: Context,
-  { callable, allow, shared }: ExposeFlags,
+  { callable, allow, shared, resources, roots }: ExposeFlags,
   { target, self }: EndpointPlan,
 ): Pick<Target, 'callable' | 'isShared' | 'secrets'> => {
-  if (callable === undefined && shared) throw new UsageError('--shared needs --callable.')
+  const [idle] = Object.entries({ shared, resources, roots }).find(([, isSet]) => isSet) ?? []
+  if (callable === undefined && idle) throw new UsageError(`--${idle} needs --callable.`)
+  if (shared && roots) context.warn('--roots has no effect: a shared server gets no roots')
   if (callable === undefined) return {}
   if ((target.address ?? target.command) === undefined || !self.publishes || (target.protocol ?? 'mcp') !== 'mcp')
     throw new UsageError('--callable needs an MCP server whose tools are read: pass --url, or --stdio and its command.')
@@ -22,7 +24,7 @@ export const offerIn = (
     throw new UsageError(
       '--callable needs the token of a team in ROLLCALL_TOKEN, and no --key; `rollcall team token NAME` prints one.',
     )
-  const offer = offerOf(callable === true ? undefined : words(callable), allow?.flatMap(words))
+  const offer = offerOf(callable === true ? undefined : words(callable), allow?.flatMap(words), { resources, roots })
   if (typeof offer === 'string') throw new UsageError(`${offer}.`)
   return { callable: offer, isShared: shared, secrets: likelySecrets(target.command ?? [], {}) }
 }

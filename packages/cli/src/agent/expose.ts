@@ -11,6 +11,8 @@ export interface ExposeFlags {
   /** True, or names of tools with commas. */
   readonly callable?: true | string
   readonly shared?: boolean
+  readonly resources?: boolean
+  readonly roots?: boolean
 }
 
 export const withExposeOptions = (command: Command): Command =>
@@ -24,6 +26,8 @@ export const withExposeOptions = (command: Command): Command =>
       "let tokens call its tools through any node, or only these tools, with commas; needs a team's token",
     )
     .option('--shared', 'with --callable: all callers share one session, or one process')
+    .option('--resources', 'with --callable: also offer its prompts, resources and completions')
+    .option('--roots', "with --callable: tell it the callers' folders, which some servers then open on this machine")
     .option(
       '--allow <who>',
       'who may call: callers (default: tokens with the scope call), a team, or with --expose anyone; repeatable',

@@ -1,7 +1,6 @@
 /** Calls a tool of an MCP server with the official client. Loading that client is slow: import this on demand. */
 import { type CallToolResult, type Tool as McpTool, type Progress, ProtocolError } from '@modelcontextprotocol/client'
 import { asksForLogin, EndpointFault, openMcp, RollcallError, reasonOf } from '@rollcall/client'
-import type { JsonObject } from '@rollcall/protocol'
 import { Connection, LOST_ANSWER, listTools, untilAborted } from '@rollcall/watcher/mcp'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { McpExchange } from './mcp-exchange.ts'
@@ -11,7 +10,8 @@ import { progressText, showResult } from './tool-result.ts'
 
 export interface ToolCall {
   readonly name: string
-  readonly arguments: JsonObject
+  /** The JSON text of an object. */
+  readonly arguments: string
   readonly skipsCheck: boolean
 }
 
@@ -21,11 +21,11 @@ const RESULT_BYTES_MAX = 256 * 1024 * 1024
 const ENDLESS_MS = 2 ** 31 - 1
 
 export const callTool = async (call: Call, tool: ToolCall): Promise<void> => {
-  const exchange = new McpExchange(call)
+  const exchange = new McpExchange(call, tool.arguments)
   const result = await resultOf(call, exchange, tool).catch((error: unknown) => {
     throw explained(call, exchange, exchange.signal.aborted ? exchange.signal.reason : error)
   })
-  await showResult(call.context, tool.name, result)
+  await showResult(call.context, tool.name, exchange.asWritten(result))
 }
 
 const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Promise<CallToolResult> => {
@@ -55,7 +55,10 @@ const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Prom
       onprogress: (progress: Progress) => context.note(progressText(progress)),
       timeout: ENDLESS_MS,
     }
-    return await untilAborted(signal, client.callTool({ name: tool.name, arguments: tool.arguments }, options))
+    return await untilAborted(
+      signal,
+      client.callTool({ name: tool.name, arguments: JSON.parse(tool.arguments) }, options),
+    )
   } catch (error) {
     throw connection.loginStatus === undefined ? error : refused(target, connection.loginStatus)
   } finally {

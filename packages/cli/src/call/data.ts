@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { open } from 'node:fs/promises'
 import { Readable } from 'node:stream'
-import { isJsonObject, type JsonObject, jsonProblem } from '@rollcall/protocol'
+import { asOneLine, isJsonObject, jsonProblem } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 
@@ -50,9 +50,9 @@ const fromStream = async (source: Readable): Promise<Data> => {
   return { body: source, headers: { 'content-type': BINARY } }
 }
 
-/** Returns the arguments of a tool. @throws UsageError unless the data is a JSON object. */
-export const argumentsIn = (data: Data | undefined): JsonObject => {
-  if (data === undefined) return {}
+/** Returns the arguments of a tool as JSON text, with all digits of their numbers. @throws UsageError unless the data is a JSON object. */
+export const argumentsIn = (data: Data | undefined): string => {
+  if (data === undefined) return '{}'
   if (data.body instanceof Readable) {
     data.body.destroy()
     throw new UsageError(`the arguments of a tool may have ${BUFFER_BYTES_MAX / 2 ** 20} MiB`)
@@ -61,7 +61,7 @@ export const argumentsIn = (data: Data | undefined): JsonObject => {
   const text = new TextDecoder().decode(data.body)
   const problem = jsonProblem(text)
   const value: unknown = problem === undefined ? JSON.parse(text) : undefined
-  if (isJsonObject(value)) return value
+  if (isJsonObject(value)) return asOneLine(text).trim()
   throw new UsageError(
     `--data for a tool must be a JSON object, such as '{"city":"Oslo"}'${problem ? `: ${problem}` : ''}`,
   )

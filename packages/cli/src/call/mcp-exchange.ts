@@ -1,6 +1,6 @@
-/** Carries the requests of the MCP client to one agent. It lets only one `tools/call` pass. */
+/** Carries the requests of the MCP client to one agent. It lets only one `tools/call` pass, and keeps the digits that the client would round. */
 import type { Fetch } from '@rollcall/client'
-import { parseJsonObject } from '@rollcall/protocol'
+import { asOneLine, parseMcpMessage, textAt, withTextAt } from '@rollcall/protocol'
 import { webStreamOf } from '@rollcall/watcher/mcp'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { type Call, interrupted, refused, send } from './send.ts'
@@ -14,9 +14,14 @@ export class McpExchange {
   readonly #failed = new AbortController()
   /** Many servers send `/mcp` to `/mcp/`. The greeting learns that, so that the call goes there directly. */
   readonly #moved = new Map<string, string>()
+  readonly #arguments: string
+  /** What each answer has brought since the call. */
+  readonly #heard: { text: string }[] = []
   #hasCalled = false
 
-  constructor(call: Call) {
+  /** @param values the arguments of the call, as they were written. */
+  constructor(call: Call, values: string) {
+    this.#arguments = values
     this.#call = call
     if (call.signal.aborted) this.#failed.abort(call.signal.reason)
     call.signal.addEventListener('abort', () => this.#failed.abort(call.signal.reason))
@@ -29,6 +34,17 @@ export class McpExchange {
 
   get hasCalled(): boolean {
     return this.#hasCalled
+  }
+
+  /** Returns the result that the client has read, with the structured content as the server wrote it. */
+  asWritten(result: object): string {
+    const bodies = this.#heard.flatMap(({ text }) => [text, ...(text.match(/(?<=^data:).*/gm) ?? [])])
+    const written = bodies
+      .map((body) => parseMcpMessage(body) && textAt(asOneLine(body), 'result', 'structuredContent'))
+      .findLast(Boolean)
+    return written === undefined
+      ? JSON.stringify(result)
+      : withTextAt(JSON.stringify(result), ['structuredContent'], written)
   }
 
   readonly fetch: Fetch = (url, init) => {
@@ -45,7 +61,7 @@ export class McpExchange {
     const { target } = this.#call
     const { method = 'GET', signal } = init
     const body = typeof init.body === 'string' ? init.body : undefined
-    const isCall = parseJsonObject(body ?? '')?.method === 'tools/call'
+    const isCall = parseMcpMessage(body ?? '')?.method === 'tools/call'
     if (isCall && this.#hasCalled)
       throw this.#error('asks for the call again or for more input; a call is sent only once')
     this.#hasCalled ||= isCall
@@ -53,7 +69,7 @@ export class McpExchange {
     const answer = await send(this.#call, {
       url,
       method,
-      body,
+      body: isCall ? withTextAt(body ?? '', ['params', 'arguments'], this.#arguments) : body,
       signal,
       headers: Object.fromEntries(new Headers(init.headers)),
     })
@@ -64,10 +80,21 @@ export class McpExchange {
       this.#moved.set(asked, this.#inside(new URL(headers.location, url).href))
       return this.#fetch(asked, init, redirects + 1)
     }
-    const stream = WITHOUT_BODY.includes(status) ? null : webStreamOf(answer.body)
+    const stream = WITHOUT_BODY.includes(status) ? null : webStreamOf(answer.body).pipeThrough(this.#listener())
     return new Response(stream, {
       status,
       headers: Object.entries(headers).map(([name, value]) => [name, String(value)]),
+    })
+  }
+
+  #listener(): TransformStream<Uint8Array, Uint8Array> {
+    const [heard, decoder] = [{ text: '' }, new TextDecoder()]
+    this.#heard.push(heard)
+    return new TransformStream({
+      transform: (chunk, stream) => {
+        if (this.#hasCalled) heard.text += decoder.decode(chunk, { stream: true })
+        stream.enqueue(chunk)
+      },
     })
   }
 

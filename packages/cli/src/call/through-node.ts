@@ -1,7 +1,6 @@
 /** Calls a tool of a callable service: the node passes the call to its watcher. */
-import type { CallToolResult } from '@modelcontextprotocol/client'
 import type { ServiceDetail } from '@rollcall/client'
-import { ERRORS, type JsonObject, readCallAnswer, withoutTeamKey } from '@rollcall/protocol'
+import { ERRORS, type JsonObject, readCallAnswer, withoutTeamKey, withTextAt } from '@rollcall/protocol'
 import { devTokenHint } from '../dev/files.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
@@ -24,13 +23,22 @@ export const callThroughNode = async (
     'content-type': 'application/json',
     ...(context.token && { authorization: `Bearer ${withoutTeamKey(context.token)}` }),
   }
-  const body = JSON.stringify({ id: `${service.service_id}:${tool.name}`, arguments: tool.arguments, stream: true })
+  const asked = JSON.stringify({ id: `${service.service_id}:${tool.name}`, stream: true })
+  const body = withTextAt(asked, ['arguments'], tool.arguments)
   const response = await send({ context, target, headers, signal }, { url, method: 'POST', body })
   const result = await readCallAnswer(textOf(response.body), (progress) => context.note(progressText(progress)))
-  if (result.ok) return showResult(context, tool.name, { content: [], ...result.value } as CallToolResult)
+  if (result.ok) {
+    const { new_session: isNew, input_schema: expected, address } = result.value.notes
+    if (isNew === true) context.note('this was your first call in a new session of the server')
+    if (expected !== undefined) context.note(`the arguments do not fit the schema: ${JSON.stringify(expected)}`)
+    if (address !== undefined) context.note(`an editor that connects to ${address} gets the questions of this server`)
+    return showResult(context, tool.name, result.value.text)
+  }
   signal.throwIfAborted()
   const { code, details } = result
-  const schema = details?.input_schema === undefined ? '' : `. The schema: ${JSON.stringify(details.input_schema)}`
+  const [what, told] =
+    details?.tool === undefined ? ['schema', details?.input_schema] : ['new definition', details.tool]
+  const schema = told === undefined ? '' : `. The ${what}: ${JSON.stringify(told)}`
   const remedy =
     code === 'unauthenticated' ? `. ${ERRORS[code].remedy}${context.token === undefined ? devTokenHint(url) : ''}` : ''
   throw new CommandError({

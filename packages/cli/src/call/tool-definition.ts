@@ -29,7 +29,11 @@ export const registeredTool = async ({ context, target }: Call, name: string): P
 
 /** @throws CommandError that shows the difference. */
 export const requireSame = (target: Target, registered: Tool, live: Tool | undefined): void => {
-  if (live !== undefined && hashOfTools([normalTool(live)]) === hashOfTools([normalTool(registered)])) return
+  if (
+    live !== undefined &&
+    hashOfTools([normalTool(pick(live, TOOL_MEMBERS) as Tool)]) === hashOfTools([normalTool(registered)])
+  )
+    return
   const members = TOOL_MEMBERS.filter((member) => canonicalJson(live?.[member]) !== canonicalJson(registered[member]))
   const changes = live
     ? members.map((member) => `${member} ${difference(registered[member], live[member])}`).join('; ')

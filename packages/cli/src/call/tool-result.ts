@@ -1,4 +1,6 @@
 import type { CallToolResult, Progress } from '@modelcontextprotocol/client'
+import { textAt, withTextAt } from '@rollcall/protocol'
+import { WrittenJson } from '../output/terminal.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { forTerminal } from './call-path.ts'
@@ -6,17 +8,25 @@ import { forTerminal } from './call-path.ts'
 export const progressText = ({ progress, total, message }: Progress): string =>
   [total === undefined ? progress : `${progress}/${total}`, message].join(' ').trim()
 
-/** @throws CommandError after the output, if the tool reports an error. */
-export const showResult = async (context: Context, tool: string, result: CallToolResult): Promise<void> => {
-  await print(context, result)
+/** Numbers that a parser may round. Other JSON is printed in the usual layout. */
+const INEXACT = /[\d.]{16}|\d[eE][+-]?\d{3}/
+
+const printable = (text = ''): unknown => (INEXACT.test(text) ? new WrittenJson(text) : JSON.parse(text))
+
+/** @param text the result in JSON. @throws CommandError after the output, if the tool reports an error. */
+export const showResult = async (context: Context, tool: string, text: string): Promise<void> => {
+  const whole = textAt(text, 'content') === undefined ? withTextAt(text, ['content'], '[]') : text
+  const result: CallToolResult = JSON.parse(whole)
+  await print(context, result, whole)
   if (result.isError !== true) return
   throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message: `the tool ${tool} reports an error` })
 }
 
-const print = async (context: Context, result: CallToolResult): Promise<void> => {
+const print = async (context: Context, result: CallToolResult, written: string): Promise<void> => {
   const { content, structuredContent } = result
-  if (context.json) return context.result({ json: result, quiet: [], human: [] })
-  if (content.length === 0 && structuredContent !== undefined) return context.jsonLine(structuredContent)
+  if (context.json) return context.result({ json: printable(written) as object, quiet: [], human: [] })
+  if (content.length === 0 && structuredContent !== undefined)
+    return context.jsonLine(printable(textAt(written, 'structuredContent')))
   for (const part of content) {
     const text = textOf(part)
     if (text === undefined) context.warn(`the result has a part of type ${part.type}; --json prints it`)

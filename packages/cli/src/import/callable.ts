@@ -31,6 +31,8 @@ export const callableMembers = (draft: Draft): JsonObject => {
     ...(program && programMembers(draft, program)),
     ...(hasLogin && { private_tools: true }),
     callable: tools === undefined || (tools.length > 0 && tools),
+    // The editor had both before.
+    ...(tools?.length !== 0 && { resources: true, roots: true }),
   }
 }
 

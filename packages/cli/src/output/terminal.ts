@@ -15,10 +15,20 @@ export const terminalLine = (text: string): string =>
     .map((part) => maskControls(part))
     .join('\u001b[')
 
+/** JSON that is printed as it was written, because parsing it would round its numbers. */
+export class WrittenJson {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
 /** Returns equivalent JSON with all unsafe characters escaped. */
 export const terminalJson = (value: unknown, indent = 0): string =>
-  maskControls(JSON.stringify(value, null, indent), (char) =>
-    char === '\n' ? char : `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  maskControls(
+    value instanceof WrittenJson ? value.text.replaceAll('\t', ' ') : JSON.stringify(value, null, indent),
+    (char) => (char === '\n' ? char : `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`),
   )
 
 /** Like `terminalLine`, for a text of several lines. */

@@ -23,6 +23,8 @@ export interface KeptTunnelInit {
 
 /** Every second without a tunnel refuses calls, so the first attempts follow quickly. */
 const BACKOFF = { baseMs: 100, capMs: 10_000 }
+/** A token that can change is read again this often. */
+const TOKEN_MS = 5_000
 /** Time for running calls after `stop`. */
 const STOP_MS = 2_000
 
@@ -75,12 +77,27 @@ export class KeptTunnel {
       })
       this.#connections.add(connection)
       void connection.closed.then(() => this.#connections.delete(connection))
-      const reason = await connection.left
+      const reason = await this.#untilLeft(connection, token)
       if (signal.aborted) return
+      if (reason === undefined) continue
       const withheld = own && !isChosen && reason.includes('token') ? NOT_SENT : ''
       if (failures < roster.urls.length) onProblem(`no tunnel at ${registry}: ${reason}${withheld}`)
       roster.advance()
       await pause(systemClock, backoffMs(Math.floor(failures++ / roster.urls.length), Math.random(), BACKOFF), signal)
     }
+  }
+
+  /** Returns why the node has to be left, or undefined for a new token: the tunnel would end with the old one, and cut its calls. */
+  async #untilLeft(connection: TunnelConnection, used: string | undefined): Promise<string | undefined> {
+    const { token } = this.#init
+    if (typeof token !== 'function' || used === undefined) return connection.left
+    let timer: NodeJS.Timeout | undefined
+    const renewed = new Promise<undefined>((resolve) => {
+      const compare = async (): Promise<void> => {
+        if ((await textOfToken(token).catch(() => used)) !== used) resolve(undefined)
+      }
+      timer = setInterval(() => void compare(), TOKEN_MS).unref()
+    })
+    return Promise.race([connection.left, renewed]).finally(() => clearInterval(timer))
   }
 }

@@ -44,13 +44,21 @@ export class ApiError extends Error {
 const TIMEOUT_MS = 15_000
 
 /** Returns the JSON body of a response. @throws ApiError for every other outcome. */
-export const request = async <T>(path: string, init: RequestInit = {}): Promise<T> => {
+/** @param parse reads the body of a success. */
+export const request = async <T>(
+  path: string,
+  init: RequestInit = {},
+  parse: (text: string) => unknown = JSON.parse,
+): Promise<T> => {
   const fail = (): never => {
     throw new ApiError('unreachable', 'This node does not answer.')
   }
   const response = await fetchAsUser(PREFIX + path, { signal: AbortSignal.timeout(TIMEOUT_MS), ...init }).catch(fail)
   // Proxies send errors in other formats.
-  const body = await response.json().catch(() => (response.ok ? fail() : {}))
+  const body = await response
+    .text()
+    .then(response.ok ? (parse as typeof JSON.parse) : JSON.parse)
+    .catch(() => (response.ok ? fail() : {}))
   const { error = 'failed', message = `The node answered ${response.status}.` } = body
   if (!response.ok) throw new ApiError(error, message, body.details?.candidates)
   return body

@@ -53,8 +53,9 @@ const CallForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element => {
     run(async () => {
       running.current = new AbortController()
       const answer = await call(id, text, running.current.signal)
-      setResult(answer)
-      return answer.isError === true ? 'The tool reports an error.' : 'The tool has answered.'
+      setResult(answer.result)
+      const session = answer.new_session === true ? ' This was your first call in a new session.' : ''
+      return (answer.result.isError === true ? 'The tool reports an error.' : 'The tool has answered.') + session
     })
   }
   return (
@@ -81,11 +82,26 @@ const CallForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element => {
   )
 }
 
-const call = async (id: string, text: string, signal: AbortSignal): Promise<Members> => {
-  const body = JSON.stringify({ id, arguments: JSON.parse(text.trim() || '{}') })
+interface Answer {
+  readonly result: Members
+  readonly new_session?: boolean
+}
+
+/** Keeps the digits of a number that JavaScript would round, in browsers that tell a reviver the source. */
+const parseExactly = (text: string): unknown =>
+  JSON.parse(text, (_, value, context?: { readonly source?: string }) => {
+    const { rawJSON } = JSON as { rawJSON?: (source: string) => unknown }
+    return typeof value === 'number' && context?.source && rawJSON ? rawJSON(context.source) : value
+  })
+
+const call = async (id: string, text: string, signal: AbortSignal): Promise<Answer> => {
+  const values = text.trim() || '{}'
+  // The text itself is sent, so this only reports a mistake in it.
+  JSON.parse(values)
+  const body = `{"id":${JSON.stringify(id)},"arguments":${values}}`
   const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body, signal }
   try {
-    return (await request<{ readonly result: Members }>('/v1/calls', init)).result
+    return await request<Answer>('/v1/calls', init, parseExactly)
   } catch (error) {
     if (!(error instanceof ApiError) || (error.code !== 'unreachable' && error.code !== 'failed')) throw error
     throw new ApiError(error.code, `${signal.aborted ? 'Canceled.' : error.message} The call may have run.`)

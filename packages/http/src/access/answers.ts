@@ -8,6 +8,7 @@ import { sendFailure } from '../server/errors.ts'
 import { challengeOf } from './challenge.ts'
 import { concealed } from './conceal.ts'
 import { readDenial } from './gate.ts'
+import { servicePathOf } from './login.ts'
 
 export const sendDenial = (
   shared: HttpContext,
@@ -32,8 +33,9 @@ const withClaims = ({ login }: HttpContext, { request }: FastifyReply, failure: 
 }
 
 const setChallenge = ({ login, info, settings }: HttpContext, reply: FastifyReply, denial: Failure): void => {
-  const { principal, headers, declared } = reply.request
-  const path = declared?.endpoint === 'POST /mcp' ? '/mcp' : ''
+  const { principal, headers, declared, params } = reply.request
+  const endpoint = declared?.endpoint ?? ''
+  const path = endpoint.includes(' /mcp/') ? servicePathOf(params) : endpoint === 'POST /mcp' ? '/mcp' : ''
   const dialed = { headers, nodeUrl: info.url, path, trustProxy: settings.http.trustProxy } as const
   const challenge = challengeOf(denial, principal, login?.challengeParameters(dialed))
   if (challenge !== undefined) reply.header('www-authenticate', challenge)

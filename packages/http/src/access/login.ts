@@ -27,7 +27,14 @@ export interface Dialed {
   readonly headers: IncomingHttpHeaders
   /** Public URL of this node. */
   readonly nodeUrl: string
-  readonly path: '' | '/mcp'
+  /** Empty for the API, `/mcp`, or the own address of a service. */
+  readonly path: string
   /** The setting `http.trust_proxy`. */
   readonly trustProxy: boolean
+}
+
+/** Returns the path of the own address of a service, from the parameters of its route. */
+export const servicePathOf = (params: unknown): string => {
+  const { team = '', name = '' } = params as Readonly<Record<string, string>>
+  return `/mcp/${encodeURIComponent(team)}/${encodeURIComponent(name)}`
 }

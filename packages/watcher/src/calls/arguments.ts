@@ -1,4 +1,4 @@
-/** Compares arguments with the schema of their tool. Many servers do not, or do not say what they expected. */
+/** Finds out whether the error of a tool may be about its arguments. Many servers do not say what they expected. */
 import { createContext, Script } from 'node:vm'
 import { CfWorkerJsonSchemaValidator } from '@modelcontextprotocol/client/validators/cf-worker'
 import type { Json, JsonObject } from '@rollcall/protocol'
@@ -10,31 +10,14 @@ const script = new Script('validate()')
 const context = createContext({})
 const validators = new CfWorkerJsonSchemaValidator()
 
-/** The validator names each enclosing property before the cause, and calls a value an instance. */
-const inPlainWords = (problems: string): string =>
-  problems
-    .split(/(?<=\.); (?=#)/)
-    .filter((problem) => !/^[^ ]* Property ".*" does not match (?:additional properties )?schema\.$/.test(problem))
-    .map((problem) =>
-      problem
-        .replace(/^#: /, '')
-        .replace(/^#\//, '')
-        .replace('False boolean schema', 'not allowed')
-        .replace('Instance does not have required property', 'missing')
-        .replace(/(^|: )Instance /, '$1the value ')
-        .replace(/\.$/, ''),
-    )
-    .join('; ')
-
-/** Returns undefined also for a schema that cannot be applied, or not in time. The server then decides. */
-export const argumentsProblem = (schema: Json, values: JsonObject): string | undefined => {
-  context.validate = () => validators.getValidator(schema as never)(values).errorMessage
+/** Returns true also for a schema that cannot be applied, or not in time. */
+export const fitsSchema = (schema: Json, values: JsonObject): boolean => {
+  context.validate = () => validators.getValidator(schema as never)(values).valid
   try {
     const mayBeSlow = MAY_BE_SLOW.test(JSON.stringify(schema))
-    const problem: string | undefined = script.runInContext(context, mayBeSlow ? { timeout: LIMIT_MS } : {})
-    return problem && inPlainWords(problem)
+    return script.runInContext(context, mayBeSlow ? { timeout: LIMIT_MS } : {})
   } catch {
-    return undefined
+    return true
   } finally {
     context.validate = undefined
   }

@@ -1,12 +1,32 @@
-/** Takes the calls of one entry, for as long as its owner offers it. */
+/** Takes the calls of one entry, for as long as its owner offers it. Both ways of calling share its sessions and limits. */
 import { type Entity, pause, systemClock } from '@rollcall/client'
-import { type EntityId, fail, type JsonObject, offerDenial, parseDeveloperId, type Result } from '@rollcall/protocol'
+import {
+  type CallResult,
+  type CarriedRequest,
+  carriedDenial,
+  type EntityId,
+  type Failure,
+  fail,
+  isListening,
+  isRequest,
+  NO_ROOM,
+  offerDenial,
+  parseDeveloperId,
+  type Result,
+} from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
 import type { Observer } from '../loop/observer.ts'
 import type { Shared } from '../loop/shared.ts'
 import { below } from '../probes/url-probe.ts'
 import type { Target } from '../target.ts'
-import { SessionPool } from './session-pool.ts'
-import type { IncomingCall, TunnelOwner } from './tunnels.ts'
+import { CalledServer } from './called-server.ts'
+import { CarriedCalls } from './carried-calls.ts'
+import { NO_SESSION, published } from './failures.ts'
+import type { Offer } from './offered.ts'
+import { Places } from './places.ts'
+import { IDLE_MS, Seats, type Wish } from './seats.ts'
+import { ToolCalls, windowOf } from './tool-calls.ts'
+import type { Callee, IncomingCall, IncomingRequest, TunnelOwner } from './tunnels.ts'
 
 /** The entry, as of now. */
 export interface CalledEntry {
@@ -15,26 +35,43 @@ export interface CalledEntry {
   target(): Target
   /** The path of the endpoint, if the address of the target lacks it. */
   path(): string | undefined
-  observer(): Observer
+  observer(): Pick<Observer, 'localServer' | 'dialect' | 'readSoon'>
   /** Returns why it takes no calls. */
   trouble(): string | undefined
+  /** The server shows its tools only to the login of its owner, who has not published them. */
+  hasPrivateTools(): boolean
 }
 
-const OPEN_CALLS_MAX = 128
+/** The sessions at one address or command. */
+interface Sessions {
+  readonly path: string | undefined
+  readonly server: CalledServer
+  readonly seats: Seats
+  readonly tools: ToolCalls
+  readonly carried: CarriedCalls
+}
 
-const withPath = (target: Target, path: string | undefined): Target =>
-  path === undefined || target.address === undefined ? target : { ...target, address: below(target.address, path) }
+const PASSED_MAX = 10_000
+const PRIVATE_TOOLS = fail('forbidden', 'the server marks its tools as private, and its owner has not published them')
+const AT_OTHER = fail('rate_limited', 'this caller has its session at another instance')
 
-export class EntryCalls {
-  readonly #shared: Shared
+export class EntryCalls implements Callee {
+  readonly #shared: Pick<Shared, 'clock' | 'defaults' | 'tunnels'>
   readonly #entry: CalledEntry
   readonly #open = new Set<Promise<unknown>>()
-  #pool: SessionPool | undefined
-  #poolPath: string | undefined
+  /** Answers and cancellations have places of their own, because the calls wait for them. */
+  readonly #places = {
+    calls: new Places('calls', 128, 256),
+    notices: new Places('notifications', 128, 256),
+    streams: new Places('streams', 1_000, 2_000),
+  }
+  /** When each caller was last passed to another instance. It must stay there, also when there is room here again. */
+  readonly #passed = new LruMap<string, number>(PASSED_MAX)
+  #sessions: Sessions | undefined
   #retired: Promise<void> = Promise.resolve()
   #withdraw: (() => void) | undefined
 
-  constructor(shared: Shared, entry: CalledEntry) {
+  constructor(shared: Pick<Shared, 'clock' | 'defaults' | 'tunnels'>, entry: CalledEntry) {
     this.#shared = shared
     this.#entry = entry
   }
@@ -43,17 +80,20 @@ export class EntryCalls {
   offer({ developer_id: developer }: Entity): boolean {
     const { id, owner } = this.#entry
     const team = parseDeveloperId(String(developer))
-    if (team !== undefined) this.#withdraw ??= this.#shared.tunnels.offer(team, id, owner, (call) => this.#answer(call))
+    if (team !== undefined) this.#withdraw ??= this.#shared.tunnels.offer(team, id, owner, this)
     return team !== undefined
   }
 
   /** Gives running calls the time of a drain, and ends all sessions. Later calls open new ones. */
   retire(): Promise<void> {
-    const pool = this.#pool
-    this.#pool = undefined
+    const sessions = this.#sessions
+    this.#sessions = undefined
     const drained = new AbortController()
     void Promise.allSettled(this.#open).then(() => drained.abort())
-    const closed = pause(systemClock, this.#shared.defaults.drainMs, drained.signal).then(() => pool?.close())
+    const closed = pause(systemClock, this.#shared.defaults.drainMs, drained.signal).then(() => {
+      sessions?.server.stop()
+      return sessions?.seats.close()
+    })
     this.#retired = this.#retired.then(() => closed)
     return this.#retired
   }
@@ -63,24 +103,95 @@ export class EntryCalls {
     return this.retire()
   }
 
-  async #answer(call: IncomingCall): Promise<Result<JsonObject>> {
-    const [target, observer, trouble] = [this.#entry.target(), this.#entry.observer(), this.#entry.trouble()]
-    const { tool, teams } = call.request
-    // The node has checked the record, but that may be older than what the owner says now.
-    if (target.callable === undefined) return fail('forbidden', 'its owner has not made it callable')
-    const denial = offerDenial(target.callable, tool, teams)
+  async call(call: IncomingCall): Promise<Result<CallResult>> {
+    const { tool, teams, uri, caller } = call.request
+    const offer = this.#offered()
+    if ('code' in offer) return offer
+    if (uri !== undefined && offer.callable.resources !== true)
+      return fail('forbidden', 'its owner offers only its tools')
+    const denial = offerDenial(offer.callable, uri === undefined ? tool : undefined, teams) ?? this.#trouble()
     if (denial !== undefined) return denial
-    if (trouble !== undefined) return fail('agent_offline', trouble)
-    if (this.#open.size >= OPEN_CALLS_MAX)
-      return fail('rate_limited', `the instance has ${OPEN_CALLS_MAX} open calls; this one was not sent`)
-    const path = this.#entry.path()
-    if (this.#pool !== undefined && path !== this.#poolPath) void this.retire()
-    this.#poolPath = path
-    this.#pool ??= new SessionPool(withPath(target, path), this.#shared, observer.localServer)
-    const running = this.#pool.call(call)
-    this.#open.add(running)
-    const result = await running.finally(() => this.#open.delete(running))
-    if (!result.ok && result.code === 'tool_changed') observer.readSoon()
-    return result
+    const { tools } = this.#current()
+    const result = await this.#within('calls', caller, windowOf(call.request), () => tools.call(call))
+    // A local server has told its own reader.
+    if (!result.ok && result.code === 'tool_changed' && offer.command === undefined) this.#entry.observer().readSoon()
+    return result.ok ? result : published(result, offer)
   }
+
+  async carry(incoming: IncomingRequest): Promise<Failure | undefined> {
+    const { request } = incoming
+    const offer = this.#offered()
+    if ('code' in offer) return offer
+    const trouble = this.#trouble()
+    const denial = carriedDenial(offer.callable, request) ?? (trouble && request.session ? NO_SESSION : trouble)
+    if (denial !== undefined) return denial
+    const { carried } = this.#current()
+    // A stream can outlive the offer with which it began.
+    const latest = (): Offer => ({ ...offer, callable: this.#entry.target().callable ?? offer.callable })
+    const serve = (): Promise<Failure | undefined> => carried.serve(incoming, latest)
+    const failure = await this.#within(kindOf(request), request.caller, carried.wishOf(request), serve)
+    return failure && published(failure, offer)
+  }
+
+  /** The node has checked the record, but that may be older than what the owner says now. */
+  #offered(): Offer | Failure {
+    const target = this.#entry.target()
+    if (target.callable === undefined) return fail('forbidden', 'its owner has not made it callable')
+    return this.#entry.hasPrivateTools() ? PRIVATE_TOOLS : (target as Offer)
+  }
+
+  #trouble(): Failure | undefined {
+    const trouble = this.#entry.trouble()
+    return trouble === undefined ? undefined : fail('agent_offline', trouble)
+  }
+
+  /** Runs work within the limits. A caller that has nothing to lose here is told to try another instance if there is no room. */
+  async #within<T extends object | undefined>(
+    kind: 'calls' | 'notices' | 'streams',
+    caller: string,
+    wish: Wish | undefined,
+    work: () => Promise<T>,
+  ): Promise<T | Failure> {
+    const nowMs = this.#shared.clock.monotonicMs()
+    const seat = wish && this.#sessions?.seats.find(wish)
+    const isFree =
+      seat === undefined ? wish?.name.startsWith('session') !== true : seat.opened?.channel.isStateful === false
+    const key = `${caller}\n${wish?.name}`
+    const wasPassed =
+      seat === undefined && wish?.hasOthers && nowMs - (this.#passed.get(key) ?? Number.NEGATIVE_INFINITY) < IDLE_MS
+    const refusal = wasPassed ? AT_OTHER : this.#places[kind].refusal(caller)
+    const running = refusal === undefined ? this.#places[kind].during(caller, work) : Promise.resolve(refusal)
+    if (kind === 'calls') this.#open.add(running)
+    const result: T | Failure = await running.finally(() => this.#open.delete(running))
+    if (!isFree || result === undefined || !('code' in result) || result.code !== 'rate_limited') return result
+    if (wish?.hasOthers) this.#passed.set(key, nowMs)
+    return { ...result, details: NO_ROOM }
+  }
+
+  #current(): Sessions {
+    const path = this.#entry.path()
+    if (this.#sessions !== undefined && path !== this.#sessions.path) void this.retire()
+    this.#sessions ??= this.#sessionsAt(path)
+    return this.#sessions
+  }
+
+  #sessionsAt(path: string | undefined): Sessions {
+    const { clock, defaults } = this.#shared
+    const [first, observer] = [this.#entry.target(), this.#entry.observer()]
+    const address = path === undefined || first.address === undefined ? first.address : below(first.address, path)
+    const fixed = { ...first, address, timeoutMs: first.timeoutMs ?? defaults.timeoutMs }
+    const local = observer.localServer
+    const server = new CalledServer({
+      target: () => ({ ...fixed, pods: this.#entry.target().pods }),
+      local,
+      dialect: () => observer.dialect,
+    })
+    const seats = new Seats(clock, local === undefined || first.isShared === true ? 'sessions' : 'processes')
+    return { path, server, seats, tools: new ToolCalls(server, seats, clock), carried: new CarriedCalls(server, seats) }
+  }
+}
+
+const kindOf = (request: CarriedRequest): 'calls' | 'notices' | 'streams' => {
+  if (isListening(request)) return 'streams'
+  return request.message !== undefined && isRequest(request.message) ? 'calls' : 'notices'
 }

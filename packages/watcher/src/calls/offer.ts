@@ -9,6 +9,7 @@ const BYTES_MAX = 8 * 1024
 export const offerOf = (
   tools: readonly string[] | undefined,
   allowed: readonly string[] | undefined,
+  { resources, roots }: { readonly resources?: boolean | undefined; readonly roots?: boolean | undefined } = {},
 ): Callable | string => {
   const allow = [...new Set(allowed?.map((entry) => foldHandle(entry.replace(/^@/, ''))) ?? ['callers'])]
   const odd = allow.find((entry) => !/^[a-z0-9][a-z0-9-]*$/.test(entry) && parseDeveloperId(entry) === undefined)
@@ -18,9 +19,8 @@ export const offerOf = (
     return `cannot allow ${quoteText(odd ?? '')}: expected callers, or names of teams`
   if (tools?.length === 0) return 'the list of callable tools is empty'
   const offer = { allow, ...(tools && { tools }) }
-  return Buffer.byteLength(JSON.stringify(offer)) > BYTES_MAX
-    ? 'the names of tools and teams take more than 8 KiB'
-    : offer
+  if (Buffer.byteLength(JSON.stringify(offer)) > BYTES_MAX) return 'the names of tools and teams take more than 8 KiB'
+  return { ...offer, ...(resources && { resources }), ...(roots && { roots }), address: true }
 }
 
 /**

@@ -1,21 +1,29 @@
 /** The tunnels through which nodes send calls to this watcher. Each team has its own, which ends with its token (R9). */
-import type { ServerHttp2Stream } from 'node:http2'
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { Token } from '@rollcall/client'
 import { KeptTunnel } from '@rollcall/client/node'
 import {
   CALL_LIMITS,
+  CARRY_PATH,
   type CallProgress,
   type CallRequest,
+  type CallResult,
+  type CarriedRequest,
   type DeveloperId,
   type EntityId,
+  type Failure,
   fail,
   formatCallLine,
-  type JsonObject,
+  isListening,
   parseCallRequest,
+  parseCarriedRequest,
   RESULT_TOO_LARGE,
   type Result,
   type Signer,
 } from '@rollcall/protocol'
+import { Answer } from './answer.ts'
+import { NO_SESSION } from './failures.ts'
+import type { WritePiece } from './reply.ts'
 
 export interface IncomingCall {
   readonly request: CallRequest
@@ -24,7 +32,18 @@ export interface IncomingCall {
   readonly onProgress: (progress: CallProgress) => void
 }
 
-export type AnswerCall = (call: IncomingCall) => Promise<Result<JsonObject>>
+/** A request at the own address of a service. */
+export interface IncomingRequest {
+  readonly request: CarriedRequest
+  readonly signal: AbortSignal
+  readonly write: WritePiece
+}
+
+export interface Callee {
+  call(call: IncomingCall): Promise<Result<CallResult>>
+  /** Writes the answer, or returns the failure that ends it. */
+  carry(incoming: IncomingRequest): Promise<Failure | undefined>
+}
 
 /** The entity that signs for a tunnel: the watcher, or an instance that reports on itself. */
 export interface TunnelOwner {
@@ -47,18 +66,18 @@ export class CallTunnels {
   readonly #init: TunnelsInit
   readonly #tunnels = new Map<DeveloperId, KeptTunnel>()
   /** By team and instance. */
-  readonly #offers = new Map<string, AnswerCall>()
+  readonly #offers = new Map<string, Callee>()
 
   constructor(init: TunnelsInit) {
     this.#init = init
   }
 
-  /** Passes the calls of an instance to `answer`. Returns the function that ends this. */
-  offer(team: DeveloperId, instance: EntityId, owner: TunnelOwner, answer: AnswerCall): () => void {
+  /** Passes the calls of an instance to `callee`. Returns the function that ends this. */
+  offer(team: DeveloperId, instance: EntityId, owner: TunnelOwner, callee: Callee): () => void {
     const key = `${team} ${instance}`
-    this.#offers.set(key, answer)
+    this.#offers.set(key, callee)
     if (!this.#tunnels.has(team)) this.#tunnels.set(team, this.#open(team, owner))
-    return () => this.#offers.get(key) === answer && this.#offers.delete(key)
+    return () => this.#offers.get(key) === callee && this.#offers.delete(key)
   }
 
   async stop(): Promise<void> {
@@ -73,26 +92,34 @@ export class CallTunnels {
       registries: registries(),
       token: owner.token ?? token,
       onProblem: (problem) => warn(`calls of tools have ${problem}`),
-      onRequest: (stream: ServerHttp2Stream) =>
-        onBody(stream, (text) => this.#serve(team, stream, text).catch((error: Error) => stream.destroy(error))),
+      onRequest: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) =>
+        onBody(stream, (text) => {
+          const served =
+            headers[':path'] === CARRY_PATH ? this.#carry(team, stream, text) : this.#call(team, stream, text)
+          served.catch((error: Error) => stream.destroy(error))
+        }),
     })
   }
 
-  async #serve(team: DeveloperId, stream: ServerHttp2Stream, text: string): Promise<void> {
+  async #call(team: DeveloperId, stream: ServerHttp2Stream, text: string): Promise<void> {
     const request = parseCallRequest(text)
     if (request === undefined) throw new Error('invalid call')
-    stream.respond({ ':status': 200 })
-    // Progress is dropped while the caller does not read.
-    const tell = (line: string): void => void (stream.writable && !stream.writableNeedDrain && stream.write(line))
-    const keepAlive = setInterval(tell, CALL_LIMITS.keepAliveMs, '\n')
-    const leaving = new AbortController()
-    const leave = (): void => leaving.abort()
-    stream.once('close', leave).once('close', () => clearInterval(keepAlive))
-    const answer = this.#offers.get(`${team} ${request.instance}`)
-    const result = await answer?.({ request, signal: leaving.signal, onProgress: (one) => tell(formatCallLine(one)) })
-    const last = formatCallLine(result ?? NOT_OFFERED)
-    stream.off('close', leave)
-    stream.end(Buffer.byteLength(last) > CALL_LIMITS.resultBytesMax ? formatCallLine(RESULT_TOO_LARGE) : last)
+    const answer = new Answer(stream, false)
+    const callee = this.#offers.get(`${team} ${request.instance}`)
+    const onProgress = (progress: CallProgress): void => answer.writeUnlessBehind(formatCallLine(progress))
+    const last = formatCallLine((await callee?.call({ request, signal: answer.signal, onProgress })) ?? NOT_OFFERED)
+    answer.end(Buffer.byteLength(last) > CALL_LIMITS.resultBytesMax ? formatCallLine(RESULT_TOO_LARGE) : last)
+  }
+
+  async #carry(team: DeveloperId, stream: ServerHttp2Stream, text: string): Promise<void> {
+    const request = parseCarriedRequest(text)
+    if (request === undefined) throw new Error('invalid request')
+    const answer = new Answer(stream, isListening(request))
+    const callee = this.#offers.get(`${team} ${request.instance}`)
+    const write: WritePiece = (piece) => answer.write(`${JSON.stringify(piece)}\n`)
+    const gone = request.session === undefined ? NOT_OFFERED : NO_SESSION
+    const failure = callee === undefined ? gone : await callee.carry({ request, signal: answer.signal, write })
+    answer.end(failure && formatCallLine(failure))
   }
 }
 

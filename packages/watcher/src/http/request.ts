@@ -16,6 +16,8 @@ export interface Outgoing {
   readonly body?: string | undefined
   /** Ends the request, and later its body. */
   readonly signal?: AbortSignal | undefined
+  /** Called when the request may have reached the server. Until then, a failure means that it has not. */
+  readonly onConnect?: (() => void) | undefined
   /** Time without data after which the request fails. Default: none. */
   readonly idleMs?: number
   /** For the server, not for the proxy. A request with these gets a connection of its own. */
@@ -35,9 +37,11 @@ export const authorityOf = ({ hostname, port, protocol }: URL): string =>
 /** Follows no redirect. Rejects if there is no answer of the server, with an error that names the proxy. */
 export const sendRequest = async (url: URL, outgoing: Outgoing): Promise<IncomingMessage> => {
   const { route, headers, signal, tls } = outgoing
-  const { proxy, via } = route
+  const { proxy, via, pod } = route
   try {
     signal?.throwIfAborted()
+    if (pod !== undefined)
+      return await exchange(url, outgoing, { ...pod, agent: poolOf(url), headers: { host: url.host, ...headers } })
     if (proxy === undefined) return await exchange(url, outgoing, { ...tls, agent: tls ? false : poolOf(url) })
     // Many proxies allow tunnels only to port 443. Without one, they replace the header Host.
     if (url.protocol === 'http:' && (headers.host ?? url.host) === url.host) return await handOver(url, outgoing, proxy)
@@ -81,13 +85,15 @@ const isOfProxy = ({ statusCode = 0, headers }: IncomingMessage): boolean =>
 
 const exchange = (url: URL, outgoing: Outgoing, way: RequestOptions): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
-    const { method = 'GET', headers, body, signal, idleMs } = outgoing
+    const { method = 'GET', headers, body, signal, idleMs, onConnect } = outgoing
     signal?.throwIfAborted()
     const send = (way.protocol ?? url.protocol) === 'https:' ? httpsRequest : httpRequest
     const request = send(url, { method, headers, timeout: idleMs, maxHeaderSize: HEADER_BYTES_MAX, ...way })
     let answer: IncomingMessage | undefined
     const abort = (): void => void (answer ?? request).destroy(signal?.reason)
     signal?.addEventListener('abort', abort)
+    if (onConnect)
+      request.once('socket', (socket) => (socket.connecting ? socket.once('connect', onConnect) : onConnect()))
     if (idleMs) request.on('timeout', () => request.destroy(new Error(`no answer within ${idleMs / 1_000} s`)))
     request.once('close', () => {
       signal?.removeEventListener('abort', abort)

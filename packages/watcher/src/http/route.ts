@@ -4,10 +4,17 @@ import { systemResolve, viaOf } from '@rollcall/outbound'
 import { chooseProxy, type ProxyChoice, type ProxyVariables } from '@rollcall/protocol'
 import { PrivateHosts } from './private-hosts.ts'
 
+export interface Pod {
+  readonly hostname: string
+  readonly port: number
+}
+
 export interface Route {
   readonly proxy?: ProxyChoice
   /** Words about the proxy, to be appended to the cause of a failure. */
   readonly via: string
+  /** Is dialed in place of the address in the URL. */
+  readonly pod?: Pod | undefined
 }
 
 export const DIRECT: Route = { via: '' }

@@ -1,5 +1,5 @@
 /** What the owner of a target is told about the results of its probes. */
-import { dialable } from '../probes/requests.ts'
+import { dialable } from '../probes/fetcher.ts'
 import type { CheckResult, Detection } from '../probes/types.ts'
 import type { Target } from '../target.ts'
 

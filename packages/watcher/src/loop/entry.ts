@@ -26,7 +26,7 @@ type Topic = 'reading' | 'check' | 'gap' | 'registry' | 'offer'
 
 /** Equal for two targets whose callers can keep their sessions. */
 const sessionPart = (target: Target): string =>
-  `${observedPart(target)} ${target.isShared} ${target.callable === undefined}`
+  `${observedPart(target)} ${target.isShared} ${target.callable === undefined} ${target.callable?.roots}`
 
 export class Entry {
   readonly publisher: Publisher
@@ -38,6 +38,7 @@ export class Entry {
   readonly #rules: RecordRules
   /** Present once the registry has it as callable. */
   #calls: EntryCalls | undefined
+  #hasPrivateTools = false
   #isStopped = false
   #target: Target
   #observer: Observer
@@ -175,6 +176,7 @@ export class Entry {
     if (outcome === 'answers') this.#note('gap', gapOf(detection, target))
     this.#isReady ||= self !== undefined && (isAlive(detection) || kind !== undefined)
     if (!isAlive(detection)) return
+    if (tools !== undefined) this.#hasPrivateTools = detection.hasPrivateTools === true
     this.#note('offer', adviceOnOffer(detection, target))
     this.#isChecked ||= kind === 'mcp' || kind === 'a2a'
     if (self?.publishes === false) return
@@ -220,6 +222,7 @@ export class Entry {
       path: () => this.#description.path,
       observer: () => this.#observer,
       trouble: () => (this.#isUp === false ? this.#cause : undefined),
+      hasPrivateTools: () => this.#hasPrivateTools,
     })
     if (!this.#calls.offer(entity)) return this.#emit('problem', 'callable has no effect: it needs the token of a team')
     if (this.#target.command === undefined) return

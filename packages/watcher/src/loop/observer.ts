@@ -1,8 +1,8 @@
 /** Visits one target again and again: checks it, and reads its description when that is due. It knows no registry. */
-import { backoffCeilingMs, pause } from '@rollcall/client'
+import { backoffCeilingMs, type McpDialect, pause } from '@rollcall/client'
 import { check } from '../probes/check.ts'
 import { ANSWERS } from '../probes/requests.ts'
-import { StdioServer } from '../probes/stdio.ts'
+import { type StdioOptions, StdioServer } from '../probes/stdio.ts'
 import { type CheckResult, type Detection, isAlive, type Probe, type ProbeListener } from '../probes/types.ts'
 import { UrlProbe } from '../probes/url-probe.ts'
 import type { Target } from '../target.ts'
@@ -42,8 +42,11 @@ export const observedPart = (target: Target): string => {
     publishesPrivateTools,
     String(refreshMs),
   ]
-  return JSON.stringify([...reading, check, timeoutMs])
+  return JSON.stringify([...reading, check, timeoutMs, command && callersOf(target)])
 }
+
+const callersOf = ({ callable, isShared }: Target): StdioOptions['callers'] =>
+  callable && (isShared === true ? 'shared' : 'each')
 
 export class Observer {
   readonly #shared: Shared
@@ -87,6 +90,11 @@ export class Observer {
     return this.#probe instanceof StdioServer ? this.#probe : undefined
   }
 
+  /** Of a server over HTTP, once it has been read. */
+  get dialect(): McpDialect | undefined {
+    return this.#probe instanceof UrlProbe ? this.#probe.dialect : undefined
+  }
+
   readSoon(): void {
     if (this.#times.readsOnce) return
     this.#times.onChange()
@@ -119,6 +127,7 @@ export class Observer {
       return new StdioServer(command, {
         timeoutMs: this.#timeoutMs,
         listener,
+        callers: callersOf(target),
         ownEnv: target.env,
         cwd: target.cwd,
         secrets: target.secrets,

@@ -1,5 +1,6 @@
 /** The stream in which one connection to an MCP server hears of changed tools. */
-import { reportsChanges, subscribe, untilAborted } from './mcp-client.ts'
+import { untilAborted } from '../channels/channel.ts'
+import { reportsChanges, subscribe } from './mcp-client.ts'
 import type { Connection, StreamListener } from './mcp-http.ts'
 import type { Streams } from './types.ts'
 

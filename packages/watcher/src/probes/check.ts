@@ -5,7 +5,8 @@ import { asksForLogin } from '@rollcall/client'
 import { openTunnel } from '@rollcall/outbound'
 import { authorityOf } from '../http/request.ts'
 import { findCard } from './card.ts'
-import { ANSWERS, failed, type ProbeRequest, probe, redirectOf, resultOfStatus, shown } from './requests.ts'
+import { redirectOf } from './fetcher.ts'
+import { ANSWERS, failed, type ProbeRequest, probe, resultOfStatus, shown } from './requests.ts'
 import type { CheckResult, CheckTarget, ProbeOptions } from './types.ts'
 
 const CHECKS: Readonly<Record<CheckTarget['kind'], (request: ProbeRequest) => Promise<CheckResult>>> = {

@@ -3,7 +3,8 @@ import { setMaxListeners } from 'node:events'
 import { type Client, SSEClientTransport, StreamableHTTPClientTransport } from '@modelcontextprotocol/client'
 import { asksForLogin, EndpointFault, type EndpointRequest, endMcpSession, type McpOpening } from '@rollcall/client'
 import { parseJsonObject } from '@rollcall/protocol'
-import { LIST_BYTES_MAX, LOST_ANSWER, newClient, PATIENT, tooMuch, untilAborted } from './mcp-client.ts'
+import { LOST_ANSWER, MESSAGE_BYTES_MAX, tooMuch, untilAborted } from '../channels/channel.ts'
+import { newClient, PATIENT } from './mcp-client.ts'
 import type { Transport } from './types.ts'
 
 /** Follows the stream in which a server with a handshake sends its notifications. */
@@ -28,7 +29,7 @@ export class Connection {
   #isGreeted = false
   #closed: Promise<void> | undefined
   bytes = 0
-  bytesMax = LIST_BYTES_MAX
+  bytesMax = MESSAGE_BYTES_MAX
   /** Status with which the server asked for a login. */
   loginStatus: number | undefined
   readonly end = (reason?: unknown): void => this.#end.abort(reason)

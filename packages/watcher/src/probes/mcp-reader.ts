@@ -4,9 +4,10 @@
  */
 import { EndpointFault, type EndpointRequest, type McpOpening, reasonOf } from '@rollcall/client'
 import { ChangeStream } from './change-stream.ts'
-import { describeServer, listTools } from './mcp-client.ts'
+import { listTools } from './mcp-client.ts'
 import { Connection } from './mcp-http.ts'
 import { ANSWERS, resultOfStatus } from './requests.ts'
+import { describeServer } from './tool-list.ts'
 import type { Detection, DetectOptions, Streams } from './types.ts'
 
 interface Kept {
@@ -94,5 +95,5 @@ export class McpReader {
 const descriptionOf = ({ client, transport }: Connection): Partial<Detection> => ({
   kind: 'mcp',
   transport,
-  ...describeServer(client),
+  ...describeServer(client.getServerVersion() ?? {}),
 })

@@ -22,10 +22,12 @@ export const plainFetch = async (
   url: URL,
   init: RequestInit & { readonly headers: Headers },
   route: Route,
+  onConnect?: () => void,
 ): Promise<Response> => {
   if (!/^https?:$/.test(url.protocol)) throw new EndpointFault('redirects to something that is no http or https URL')
   const message = await sendRequest(url, {
     route,
+    onConnect,
     method: init.method ?? 'GET',
     headers: { ...DEFAULTS, ...Object.fromEntries(init.headers) },
     body: typeof init.body === 'string' ? init.body : undefined,

@@ -2,16 +2,14 @@
 import { asksForLogin, EndpointFault, type EndpointRequest } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
 import { failureOf } from '../http/request.ts'
-import { DIRECT, type Route, routeTo } from '../http/route.ts'
-import { RedirectCookies } from './cookies.ts'
-import { plainFetch } from './plain-fetch.ts'
+import type { Route } from '../http/route.ts'
+import { Fetcher } from './fetcher.ts'
+import { headerSecrets, hideSecrets } from './secrets.ts'
 import type { CheckResult, Outcome, ProbeOptions } from './types.ts'
 
 export const ANSWERS: CheckResult = { outcome: 'answers', cause: 'ok' }
 export const TIMEOUT_MS = 20_000
 
-const REDIRECTS = new Set([301, 302, 303, 307, 308])
-const REDIRECTS_MAX = 5
 /** A probe with many requests ends after this many timeouts, even if each answer came in time. */
 const TIMEOUTS_MAX = 10
 /** Two such texts fit into the health data of a heartbeat in any script. */
@@ -23,22 +21,6 @@ export interface ProbeRequest extends EndpointRequest {
   /** Chooses the way of a request. If the probe then fails, its cause names the proxy. */
   readonly route: (to: URL) => Promise<Route>
 }
-
-/** Returns where a response redirects to. */
-export const redirectOf = ({ status, headers }: Response, from: URL | string): URL | undefined => {
-  const location = headers.get('location')
-  return REDIRECTS.has(status) && location !== null ? new URL(location, from) : undefined
-}
-
-/** The change to TLS, and that to or from `www`, stay within a site. */
-const isSameSite = (from: URL, to: URL): boolean => {
-  const [first, second] = [from, to].map(({ hostname }) => hostname.replace(/^www\./, ''))
-  return first === second && (from.port === to.port || (from.protocol === 'http:' && to.protocol === 'https:'))
-}
-
-/** The probe runs on the machine of the agent, where the address on which it listens is also a destination. */
-export const dialable = (url: string): string =>
-  url.replace(/(?<=^|\/\/)0\.0\.0\.0\b/, '127.0.0.1').replace('//[::]', '//[::1]')
 
 /** A URL without its password and query, either of which may be a secret. */
 export const shown = (url: string): string => cutText(url.replace(/[?#].*/s, '').replace(/\/\/[^/]*@/, '//'), 150)
@@ -56,10 +38,7 @@ export const resultOfStatus = (url: string, status: number): CheckResult => {
 
 /** Errors may quote what a server sent, and a server may repeat a header. */
 export const publishable = (text: string, { headers = {} }: ProbeOptions): string => {
-  const secrets = Object.entries(headers)
-    .filter(([name]) => name.toLowerCase() !== 'host')
-    .flatMap(([, value]) => [value, ...value.split(/[\s;,=]+/).filter((part) => part.length > 7)])
-  const hidden = secrets.filter(Boolean).reduce((rest, secret) => rest.replaceAll(secret, '…'), text)
+  const hidden = hideSecrets(text, headerSecrets(headers))
   let line = cutText(hidden.replace(/(?<=\/\/)[^\s/]*@|\?\S+/g, '').replace(/[\s\p{Cc}]+/gu, ' '), CAUSE_BYTES_MAX)
   while (Buffer.byteLength(JSON.stringify(line)) > CAUSE_BYTES_MAX) line = cutText(line, [...line].length - 20)
   return line
@@ -74,55 +53,33 @@ export const probe = async <T extends CheckResult>(
   options: ProbeOptions,
   work: (request: ProbeRequest) => Promise<T>,
 ): Promise<T | CheckResult> => {
-  const { timeoutMs = TIMEOUT_MS, headers: secrets = {} } = options
+  const { timeoutMs = TIMEOUT_MS } = options
   const limit = new AbortController()
   const late = (): void => limit.abort(new EndpointFault(`did not finish its answer within ${timeoutMs / 1_000} s`))
   const stop = (): void => limit.abort(new EndpointFault('is no longer checked'))
   const timer = setTimeout(late, timeoutMs)
   // A connection that stays open uses `fetch` after the probe has ended.
   let refreshUntilMs = performance.now() + (TIMEOUTS_MAX - 1) * timeoutMs
-  let warning: string | undefined
-  const home = dialable(url)
-
-  let via = ''
-  const route = async (to: URL): Promise<Route> => {
-    const chosen = to.hostname === options.internalHost ? DIRECT : await routeTo(to)
-    via = chosen.via
-    return chosen
-  }
-  const published = (cause: string): string => publishable(cause.includes(via) ? cause : cause + via, options)
-
-  const send = async (first: string, init: RequestInit, leavesSite: boolean): Promise<Response> => {
+  const fetcher = new Fetcher(url, options)
+  const published = (cause: string): string =>
+    publishable(cause.includes(fetcher.via) ? cause : cause + fetcher.via, options)
+  const send = (to: string, init: RequestInit, staysWithinSite: boolean): Promise<Response> => {
     if (performance.now() < refreshUntilMs) timer.refresh()
-    const start = new URL(home)
-    const cookies = new RedirectCookies()
-    let at = new URL(first)
-    for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-      const headers = new Headers(init.headers)
-      if (at.origin === start.origin) for (const [name, value] of Object.entries(secrets)) headers.set(name, value)
-      else if (Object.keys(secrets).length > 0) warning = `redirects to ${at.origin}, which does not get its headers`
-      await cookies.addTo(at, headers)
-      const response = await plainFetch(at, { ...init, headers }, await route(at))
-      const next = redirectOf(response, at)
-      if (next === undefined || !(leavesSite || isSameSite(start, next))) return response
-      await response.body?.cancel()
-      await cookies.keep(at, headers, response)
-      at = next
-    }
-    throw new EndpointFault(`redirects more than ${REDIRECTS_MAX} times`)
+    return fetcher.send(to, init, { staysWithinSite })
   }
 
   if (options.signal?.aborted) stop()
   options.signal?.addEventListener('abort', stop)
   try {
     const result = await work({
-      url: home,
-      fetch: (to, init) => send(to, init, true),
-      fetchWithinSite: (to, init) => send(to, init, false),
-      route,
+      url: fetcher.url,
+      fetch: (to, init) => send(to, init, false),
+      fetchWithinSite: (to, init) => send(to, init, true),
+      route: fetcher.route,
       signal: limit.signal,
     })
     const cause = result.cause === ANSWERS.cause ? result.cause : published(result.cause)
+    const { warning } = fetcher
     return { ...result, cause, ...(warning && { warning: `${shown(url)} ${warning}` }) }
   } catch (error) {
     const { outcome, cause } = failed('unreachable', url, faultOf(limit.signal.aborted ? limit.signal.reason : error))

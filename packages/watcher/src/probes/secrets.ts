@@ -28,11 +28,21 @@ export const namedSecrets = (command: readonly string[] = [], variables: Environ
     .filter(({ length }) => length >= 4)
 }
 
+/** Returns the values of headers, and their longer parts, such as the token after `Bearer`. */
+export const headerSecrets = (headers: Readonly<Record<string, string>>): readonly string[] =>
+  Object.entries(headers)
+    .filter(([name]) => name.toLowerCase() !== 'host')
+    .flatMap(([, value]) => [value, ...value.split(/[\s;,=]+/).filter((part) => part.length > 7)])
+    .filter(Boolean)
+
+export const hideSecrets = (text: string, secrets: readonly string[]): string =>
+  secrets.reduce((rest, secret) => rest.replaceAll(secret, '…'), text)
+
 /** Replaces the secrets in all texts of a JSON value. A tool keeps its name, which may well be an argument. */
 export const withoutSecrets = <T>(value: T, secrets: readonly string[] = []): T => {
   function clean(this: object, key: string, member: unknown): unknown {
     if (typeof member !== 'string' || (key === 'name' && 'inputSchema' in this)) return member
-    return secrets.reduce((text, secret) => text.replaceAll(secret, '…'), member)
+    return hideSecrets(member, secrets)
   }
   return secrets.length === 0 ? value : JSON.parse(JSON.stringify(value, clean))
 }

@@ -1,51 +1,74 @@
-/** A local MCP server. It runs from the first reading until `close`, and the next reading starts it again after a failure. */
-import type { ChildProcess } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
+/**
+ * A local MCP server, and its processes. The one that is checked runs from the first reading until `close`, and the next reading
+ * starts it again after a failure.
+ *
+ * If each caller gets a process of its own, none is kept for the checks: it would cost as much memory again, and could hold a lock
+ * that the caller's needs. The callers' processes then prove that the server works, and without them it is started now and then.
+ */
+import { createHash } from 'node:crypto'
 import { basename } from 'node:path'
-import type { Client } from '@modelcontextprotocol/client'
-import { backoffCeilingMs, EndpointFault, reasonOf } from '@rollcall/client'
-import type { Environment } from '../input.ts'
-import { Descendants, RUN_VARIABLE } from '../process/descendants.ts'
-import { forgetReaping, reapLater } from '../process/reaper.ts'
-import { throttle } from '../process/throttle.ts'
+import { backoffCeilingMs, EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
+import { CALL_LIMITS, type Json } from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
+import { type Channel, following } from '../channels/channel.ts'
+import { GreetedTwice, type GreetingOptions } from '../channels/greeting.ts'
+import { OwnSession } from '../channels/own-session.ts'
+import { PipeChannel } from '../channels/pipe-channel.ts'
+import { type ProcessOptions, ProcessPipe } from '../channels/process-pipe.ts'
 import { ANSWERS, failed, probe } from './requests.ts'
-import { namedSecrets, withoutSecrets } from './secrets.ts'
-import type { CheckResult, Detection, Probe, ProbeListener, ProbeOptions } from './types.ts'
+import { withoutSecrets } from './secrets.ts'
+import { describeServer, toolsOfSession } from './tool-list.ts'
+import {
+  type CheckResult,
+  type Detection,
+  isAlive,
+  type Probe,
+  type ProbeListener,
+  type ProbeOptions,
+} from './types.ts'
 
-export interface StdioOptions extends Pick<ProbeOptions, 'timeoutMs'> {
-  /** Default: that of this process. The server gets none of rollcall's own variables, which hold secrets. */
-  readonly env?: Environment | undefined
-  /** Set by the owner, on top of `env`. */
-  readonly ownEnv?: Environment | undefined
-  readonly secrets?: readonly string[] | undefined
-  readonly cwd?: string | undefined
-  /** The server is known to need the handshake. Finding that out takes a second process. */
-  readonly isLegacy?: boolean
+export interface StdioOptions extends ProcessOptions, Pick<ProbeOptions, 'timeoutMs'> {
+  /** `shared`: callers use the process that is checked. `each`: every session has its own. */
+  readonly callers?: 'shared' | 'each' | undefined
   readonly listener?: ProbeListener | undefined
 }
 
-/** `npx` and `uvx` may have to download the server first. */
+interface Opening {
+  readonly prefersStateless: boolean
+  readonly roots?: readonly string[] | undefined
+  readonly signal: AbortSignal
+}
+
+/** `npx` and `uvx` may have to download the server first. The time doubles whenever it was too short. */
 const START_MS = 60_000
+const START_MS_MAX = 600_000
 /** A server that exits sooner, and not for the first time, waits longer and longer for its next start. */
 const STABLE_MS = 60_000
 const RESTART = { baseMs: 2_000, capMs: 60_000 }
-
-interface Running {
-  readonly client: Client
-  readonly ended: AbortSignal
-  readonly close: () => Promise<void>
-}
+/** A server that nobody uses is started at each reading of its tools, and at least this often. */
+const UNUSED_MS = 600_000
+/** After this time without an answer to a ping, the check asks for the tools too. */
+const PING_MS = 1_000
+const LISTS_MAX = 64
 
 export class StdioServer implements Probe {
   readonly #command: readonly string[]
   readonly #options: StdioOptions
   /** Arguments may be secrets, so only this is published. */
   readonly #program: string
-  readonly #runId = randomUUID()
-  #running: Running | undefined
-  /** How the latest process has ended. */
-  #exit: string | undefined
+  /** Processes that are being ended. The next one may need what they hold. */
+  readonly #ending = new Set<Promise<void>>()
+  /** Hashes of the first lists that processes have given. Another one means that the server may have changed on disk. */
+  readonly #lists = new LruMap<string, true>(LISTS_MAX)
+  #checked: OwnSession | undefined
+  #reading: Promise<unknown> | undefined
+  /** The latest reading, while it stands in for a running process. */
+  #found: { readonly detection: Detection; readonly atMs: number } | undefined
+  #hasOtherList = false
+  #callers = 0
+  /** Whether it speaks the revision without a handshake, and whether only that. Undefined until it has been asked. */
+  #stateless: 'no' | 'too' | 'only' | undefined
+  #lateStarts = 0
   #earlyExits = 0
   #notBeforeMs = 0
 
@@ -55,144 +78,204 @@ export class StdioServer implements Probe {
     this.#program = basename(command[0] ?? '')
   }
 
-  get running(): Running | undefined {
-    return this.#running
+  /** The session of the process that is checked, while that runs. */
+  get running(): OwnSession | undefined {
+    return this.#checked?.channel.ended.aborted === false ? this.#checked : undefined
   }
 
-  /** Returns the same server as a further process, which starts with its first reading. */
-  twin(): StdioServer {
-    const isLegacy = this.#running?.client.getProtocolEra() === 'legacy'
-    return new StdioServer(this.#command, { ...this.#options, listener: undefined, isLegacy })
+  get needsHandshake(): boolean {
+    return this.#stateless === 'no'
+  }
+
+  get startMs(): number {
+    const baseMs = this.#options.timeoutMs ?? START_MS
+    return Math.max(baseMs, Math.min(baseMs * 2 ** this.#lateStarts, START_MS_MAX))
   }
 
   async read(stop?: AbortSignal): Promise<Detection> {
-    const { timeoutMs = this.#running?.client.transport === undefined ? START_MS : undefined } = this.#options
-    const result = await this.#ask({ timeoutMs, signal: stop }, async (signal) => {
-      const { describeServer, listTools } = await import('./mcp-client.ts')
-      const client = this.#running?.client.transport === undefined ? await this.#start(signal) : this.#running.client
-      const { isPrivate: _, ...listed } = await listTools(client, signal)
-      return { ...ANSWERS, ...describeServer(client), ...listed }
-    })
-    return { kind: 'mcp', transport: 'stdio', ...withoutSecrets(result, this.#options.secrets) }
+    const reading = this.#options.callers === 'each' ? this.#readBriefly(stop) : this.#read(stop)
+    this.#reading = Promise.allSettled([reading])
+    return reading
   }
 
   async check(stop?: AbortSignal): Promise<CheckResult> {
-    const client = this.#running?.client
-    if (client?.transport === undefined) return failed('not_mcp', this.#program, this.#exit ?? 'has exited')
-    return this.#ask({ timeoutMs: this.#options.timeoutMs, signal: stop }, async (signal) => {
-      const { ProtocolError } = await import('@modelcontextprotocol/client')
-      const options = { ...(await import('./mcp-client.ts')).PATIENT, signal }
-      await (client.getProtocolEra() === 'modern' ? client.discover(options) : client.ping(options)).catch((error) => {
-        // A server that rejects the request still answers.
-        if (!(error instanceof ProtocolError)) throw error
-      })
-      return ANSWERS
-    })
+    const [session, found] = [this.running, this.#found]
+    if (this.#options.callers === 'each' && found !== undefined)
+      if (this.#callers > 0 || performance.now() - found.atMs < UNUSED_MS) return ANSWERS
+    // This outcome leads to a reading, which starts the server.
+    if (session === undefined)
+      return failed(
+        'not_mcp',
+        this.#program,
+        this.#checked ? reasonOf(this.#checked.channel.ended.reason) : 'has exited',
+      )
+    if (isBusy(session)) return ANSWERS
+    const result = await this.#ask(this.#options.timeoutMs, stop, (signal) => provesLife(session, signal))
+    return isBusy(session) ? ANSWERS : result
   }
 
   async close(): Promise<void> {
-    const running = this.#running
-    if (running === undefined) return
-    this.#running = undefined
-    await running.close()
-    // A launcher such as `npx` leaves the real server behind if that hangs. No process has the id -1.
-    for (const pid of new Descendants(-1, this.#runId).find() ?? []) {
-      try {
-        process.kill(pid, 'SIGKILL')
-      } catch (error) {
-        if (!['ESRCH', 'EPERM'].includes(String((error as NodeJS.ErrnoException).code))) throw error
-      }
-    }
-    forgetReaping(this.#runId)
+    const checked = this.#checked
+    this.#checked = undefined
+    await checked?.channel.close()
   }
 
-  async #ask<T extends CheckResult>(
-    options: ProbeOptions,
+  /** Starts a process for a client that greets it itself. @throws EndpointFault */
+  async connect(): Promise<Channel> {
+    this.#callers++
+    try {
+      await Promise.all([this.#reading, ...this.#ending])
+      const channel = this.#spawn()
+      channel.ended.addEventListener('abort', () => this.#callers--)
+      return channel
+    } catch (error) {
+      this.#callers--
+      throw error
+    }
+  }
+
+  /** Starts a process for one caller, and greets it. @throws Error */
+  open(opening: Opening): Promise<OwnSession> {
+    return this.#greeted(() => this.connect(), opening)
+  }
+
+  /** A caller's process has failed at its start, so the last reading proves nothing. */
+  onFailedStart(): void {
+    if (this.#callers > 0) return
+    this.#found = undefined
+    this.#options.listener?.onLoss(false)
+  }
+
+  /** Takes the first list of tools that a caller's process has given. */
+  onFirstList(tools: Json | undefined): void {
+    if (!this.#isNewList(tools)) return
+    this.#hasOtherList = true
+    this.#options.listener?.onChange()
+  }
+
+  #isNewList(tools: Json | undefined): boolean {
+    const hash = createHash('sha256')
+      .update(JSON.stringify(tools ?? []))
+      .digest('base64')
+    const isNew = this.#lists.get(hash) === undefined
+    this.#lists.set(hash, true)
+    return isNew
+  }
+
+  /** A caller's list can depend on its client, so only a process of the watcher tells what the registry shows. */
+  async #readBriefly(stop: AbortSignal | undefined): Promise<Detection> {
+    const known = this.#callers > 0 ? this.#found?.detection : undefined
+    if (known !== undefined && !this.#hasOtherList) return known
+    this.#hasOtherList = false
+    const detection = await this.#read(stop)
+    await this.close()
+    if (known !== undefined && !isAlive(detection)) return known
+    this.#found = isAlive(detection) ? { detection, atMs: performance.now() } : undefined
+    return detection
+  }
+
+  async #read(stop: AbortSignal | undefined): Promise<Detection> {
+    const running = this.running
+    const known = this.#found?.detection
+    const result = await this.#ask(running ? this.#options.timeoutMs : this.startMs, stop, async (signal) => {
+      if (running !== undefined && known !== undefined && isBusy(running)) return known
+      const session = running ?? (await this.#start(signal))
+      const { isPrivate: _, ...listed } = await toolsOfSession(session, signal, (tools) => this.#isNewList(tools))
+      return { ...ANSWERS, ...describeServer(session.greeting.info), ...listed }
+    })
+    if (known !== undefined && running !== undefined && !isAlive(result) && isBusy(running)) return known
+    const detection: Detection = { kind: 'mcp', transport: 'stdio', ...withoutSecrets(result, this.#options.secrets) }
+    if (this.#options.callers === 'shared' && isAlive(detection)) this.#found = { detection, atMs: performance.now() }
+    return detection
+  }
+
+  #ask<T extends CheckResult>(
+    timeoutMs: number | undefined,
+    stop: AbortSignal | undefined,
     work: (signal: AbortSignal) => Promise<T>,
   ): Promise<T | CheckResult> {
-    return probe(this.#program, options, ({ signal }) =>
+    return probe(this.#program, { timeoutMs, signal: stop }, ({ signal }) =>
       work(signal).catch((error: unknown) => {
-        if (error instanceof EndpointFault) throw error
-        if (/\bENOENT\b/.test(String(error))) throw new EndpointFault('cannot be started: no such program')
-        throw new EndpointFault(this.#exit ?? `does not answer as an MCP server: ${reasonOf(error)}`)
+        throw error instanceof EndpointFault
+          ? error
+          : new EndpointFault(`does not answer as an MCP server: ${reasonOf(error)}`)
       }),
     )
   }
 
-  async #start(signal: AbortSignal): Promise<Client> {
+  async #start(signal: AbortSignal): Promise<OwnSession> {
     await this.close()
+    await Promise.all(this.#ending)
     if (performance.now() < this.#notBeforeMs) throw new EndpointFault('keeps exiting soon after its start')
-    const { StdioClientTransport } = await import('@modelcontextprotocol/client/stdio')
-    const { LIST_BYTES_MAX, newClient, PATIENT, reportsChanges, subscribe, tooMuch, untilAborted } = await import(
-      './mcp-client.ts'
-    )
-    const {
-      env: given = process.env,
-      cwd = process.cwd(),
-      listener,
-      ownEnv = {},
-      isLegacy,
-      secrets: likely,
-    } = this.#options
-    const secrets = likely === undefined ? [] : [...likely, ...namedSecrets(this.#command, ownEnv)]
-    if (!existsSync(cwd)) throw new EndpointFault('cannot be started: its cwd does not exist')
-    const env: Record<string, string> = {}
-    // The library adds HOME and some others unless they are named, and the process gets no undefined one.
-    for (const [name, value] of Object.entries({ ...given, ...ownEnv }))
-      if (name in ownEnv || (value !== undefined && !name.startsWith('ROLLCALL_'))) env[name] = value as string
-    env[RUN_VARIABLE] = [process.env[RUN_VARIABLE] ?? [], this.#runId].flat().join(',')
-    const [command = '', ...args] = this.#command
-    const stderr = secrets.length > 0 ? 'pipe' : 'inherit'
-    const transport = new StdioClientTransport({ command, args, env, cwd, stderr, maxBufferSize: LIST_BYTES_MAX })
-    transport.stderr?.on(
-      'data',
-      (bytes: Buffer) =>
-        process.stderr.writableNeedDrain || process.stderr.write(withoutSecrets(String(bytes), secrets)),
-    )
-    const client = newClient(isLegacy === true ? 'legacy' : 'auto')
-    const end = new AbortController()
-    this.#exit = undefined
-    this.#running = { client, ended: end.signal, close: () => transport.close() }
-    client.onerror = ({ message }) => message.includes('exceeded maximum size') && end.abort(tooMuch())
-    reapLater(this.#runId)
-    const start = transport.start.bind(transport)
-    transport.start = async () => {
-      await start()
-      // The library has no option for a limit on the output, and no event for the exit.
-      const child: ChildProcess = Reflect.get(transport, '_process')
-      for (const output of [child.stdout, child.stderr]) if (output !== null) throttle(output)
-      reapLater(this.#runId, child.pid)
-      child.once('exit', (code, signal) => {
-        if (this.#running?.client !== client) return
-        // What it printed is not published, because it may contain anything.
-        this.#exit = signal === null ? `has exited with code ${code}` : `was ended by ${signal}`
-        reapLater(this.#runId)
-      })
-    }
-    await untilAborted(signal, client.connect(transport, PATIENT))
-    if (listener === undefined) return client
+    const { listener, callers } = this.#options
+    // Clients of both generations can use a session without a handshake, but not the other way round.
+    const session = await this.#greeted(async () => this.#spawn(), { prefersStateless: callers === 'shared', signal })
+    this.#checked = session
+    if (listener === undefined || callers === 'each') return session
     const startedMs = performance.now()
-    client.onclose = () => {
-      if (this.#running?.client !== client) return
+    session.channel.ended.addEventListener('abort', () => {
+      if (this.#checked !== session) return
       this.#earlyExits = performance.now() - startedMs < STABLE_MS ? this.#earlyExits + 1 : 0
       if (this.#earlyExits > 1) this.#notBeforeMs = performance.now() + backoffCeilingMs(this.#earlyExits - 2, RESTART)
       listener.onLoss(false)
+    })
+    session.listeners.add(({ method }) => method === 'notifications/tools/list_changed' && listener.onChange())
+    return session
+  }
+
+  async #greeted(connect: () => Promise<Channel>, { prefersStateless, ...options }: Opening): Promise<OwnSession> {
+    const open = async (first: GreetingOptions['first']): Promise<OwnSession> =>
+      OwnSession.open(await connect(), { ...options, first })
+    const first = this.#firstGreeting(prefersStateless)
+    try {
+      const session = await open(first).catch((error: unknown) => {
+        if (first === 'initialize' || options.signal.aborted) throw error
+        return open(error instanceof GreetedTwice ? 'discover' : 'initialize')
+      })
+      if (session.greeting.isStateless) this.#stateless = prefersStateless ? (this.#stateless ?? 'too') : 'only'
+      else if (first !== 'initialize') this.#stateless = 'no'
+      return session
+    } catch (error) {
+      if (options.signal.aborted) this.#lateStarts++
+      this.#stateless = undefined
+      throw error
     }
-    // Without the subscription, the refresh still finds changes.
-    if (reportsChanges(client))
-      await Promise.allSettled([
-        untilAborted(
-          signal,
-          subscribe(
-            client,
-            () => listener.onChange(),
-            () => undefined,
-          ),
-        ),
-      ])
-    return client
+  }
+
+  /** The handshake is what most editors send first. After a silence, the next start tries the other way. */
+  #firstGreeting(prefersStateless: boolean): GreetingOptions['first'] {
+    if (this.#stateless === 'only' || (this.#stateless === 'too' && prefersStateless)) return 'discover'
+    const isOtherTurn = this.#lateStarts % 2 === 1
+    return this.#stateless === undefined && prefersStateless !== isOtherTurn ? 'either' : 'initialize'
+  }
+
+  #spawn(): Channel {
+    const channel = new PipeChannel((listener) => new ProcessPipe(this.#command, this.#options, listener))
+    channel.ended.addEventListener('abort', () => {
+      const closed = channel.close().finally(() => this.#ending.delete(closed))
+      this.#ending.add(closed)
+    })
+    return channel
   }
 }
+
+/** Many servers answer nothing else while a tool runs. One that says nothing for longer than a call may take is not excused. */
+const isBusy = ({ working, heardMs }: OwnSession): boolean =>
+  working > 0 && performance.now() - heardMs < CALL_LIMITS.durationMsMax
+
+/** Any answer counts, also an error. A hand-written server may ignore all that an editor does not need. */
+const provesLife = (session: OwnSession, stop: AbortSignal): Promise<CheckResult> =>
+  following([stop], async (ending) => {
+    const ask = (method: string): Promise<unknown> => session.ask(method, '{}', { signal: ending.signal })
+    const pinged = ask(session.greeting.isStateless ? 'server/discover' : 'ping')
+    try {
+      if (await Promise.race([pinged, pause(systemClock, PING_MS, ending.signal)])) return ANSWERS
+      await Promise.race([pinged, ask('tools/list')])
+      return ANSWERS
+    } finally {
+      ending.abort()
+    }
+  })
 
 /** Starts a local MCP server, reads it and ends it. */
 export const detectStdio = async (command: readonly string[], options: StdioOptions = {}): Promise<Detection> => {

@@ -43,6 +43,10 @@ export class UrlProbe implements Probe {
     this.#check = { kind: 'http', url }
   }
 
+  get dialect(): McpOpening['dialect'] {
+    return this.#dialect
+  }
+
   /** Where the MCP server or the agent is. */
   get #endpoint(): string {
     return this.#guessedPath === '/mcp' ? below(this.#url, '/mcp') : this.#url

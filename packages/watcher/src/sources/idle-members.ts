@@ -18,6 +18,11 @@ export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, p
     start_period: check === 'none' && prefix === '' && 'nothing is checked',
     allow: target.callable === undefined && 'the service is not callable',
     shared: target.callable === undefined && 'the service is not callable',
+    resources: target.callable === undefined && 'the service is not callable',
+    roots:
+      target.callable === undefined
+        ? 'the service is not callable'
+        : target.isShared === true && 'the service is shared',
     refresh: !isRead && unread,
     private_tools: isRead
       ? (protocol === 'a2a' && 'only MCP has private tools') || (!hasLogin && 'the service has no login')

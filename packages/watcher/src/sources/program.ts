@@ -33,6 +33,8 @@ export interface ServiceOptions {
   readonly callable?: boolean | readonly string[]
   readonly allow?: readonly string[]
   readonly shared?: boolean
+  readonly resources?: boolean
+  readonly roots?: boolean
 }
 
 /**

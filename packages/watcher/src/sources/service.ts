@@ -66,6 +66,8 @@ const MEMBERS: readonly string[] = [
     'callable',
     'allow',
     'shared',
+    'resources',
+    'roots',
   ],
   ...RECORD_MEMBERS,
 ]
@@ -185,7 +187,11 @@ const callableOf = (entry: Entry): Target['callable'] => {
   if (/^(?:false|no|off|0)$/i.test(word)) return undefined
   // An empty `allow:` must not pass for an absent one, which allows more.
   const allowed = entry.list('allow') ?? (Object.hasOwn(entry.written, 'allow') ? [] : undefined)
-  const offer = offerOf(/^(?:true|yes|on|1)$/i.test(word) ? undefined : tools, allowed)
+  const isOn = (member: string): boolean => entry.choice(member, ['true', 'false']) === 'true'
+  const offer = offerOf(/^(?:true|yes|on|1)$/i.test(word) ? undefined : tools, allowed, {
+    resources: isOn('resources'),
+    roots: isOn('roots'),
+  })
   if (typeof offer !== 'string') return offer
   throw new ServiceError(offer.startsWith('cannot allow') ? 'allow' : 'callable', offer)
 }

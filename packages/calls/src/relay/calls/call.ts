@@ -55,8 +55,10 @@ export class Call {
     this.#activeMs = clock.monotonicMs()
   }
 
-  get readsCard(): boolean {
-    return this.#init.headers[HEADER.caller] === CARD_READER
+  /** False for a node's reading of a card, and for a stream that its client opens again. */
+  get isAwaited(): boolean {
+    const { headers } = this.#init
+    return headers[HEADER.caller] !== CARD_READER && headers[HEADER.endless] === undefined
   }
 
   start(onDone: (result: CallResult) => void): void {

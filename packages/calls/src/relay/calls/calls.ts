@@ -38,9 +38,9 @@ export class Calls {
     return this.#open.size
   }
 
-  /** True while a call runs that is not a node's reading of a card. */
+  /** True while a call runs that somebody would lose. */
   get hasCallers(): boolean {
-    return [...this.#open].some((call) => !call.readsCard)
+    return [...this.#open].some((call) => call.isAwaited)
   }
 
   /** Refuses further calls. */

@@ -4,7 +4,8 @@ import { after } from 'node:test'
 import { LocalCluster } from '../../../../../test/access/local-cluster.ts'
 import { until } from '../../../../../test/e2e/support/wait.ts'
 import { targetOf, watch } from '../../../../watcher/src/index.ts'
-import { editor, httpWorkshop } from './servers.ts'
+import { parseFileService } from '../../../../watcher/src/sources/local-server.ts'
+import { editor, httpByHand, httpWorkshop, plainClient } from './servers.ts'
 
 export const eventually = async (what, check) => (await until(60_000, what, async () => check())).value
 
@@ -32,6 +33,18 @@ export const company = async (settings = ['access.read=token']) => {
       ends.push(server.close)
       return server
     },
+    byHand: async (...how) => {
+      const server = await httpByHand(...how)
+      ends.push(server.close)
+      return server
+    },
+    /** The official client at the own address of a service. */
+    editorOf: async (name, { token = support, mode, capabilities, node = b } = {}) => {
+      const connected = await editor(`${node.url}/mcp/payments/${name}`, token, mode, capabilities)
+      ends.push(() => connected.client.close())
+      return connected
+    },
+    plainOf: (name, token = support, node = b) => plainClient(`${node.url}/mcp/payments/${name}`, token),
     editor: async (token, mode, node = b) => {
       const connected = await editor(`${node.url}/mcp`, token, mode)
       ends.push(() => connected.client.close())
@@ -41,8 +54,10 @@ export const company = async (settings = ['access.read=token']) => {
     watch: async (services, options) => {
       const problems = []
       let listener = null
+      const inFile = { folder: cluster.folder, environment: {}, mayStart: true }
+      const read = (one) => (one.command ? parseFileService(one, one, inFile) : targetOf(one))
       const want = (all) =>
-        listener.want(all.map(({ place, ...one }) => ({ ...targetOf({ interval: '24h', ...one }), place })))
+        listener.want(all.map(({ place, pods, ...one }) => ({ ...read({ interval: '24h', ...one }), place, pods })))
       const source = {
         name: 'test',
         follow: async (to) => {

@@ -6,13 +6,94 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client'
 import { createMcpHandler, WebStandardStreamableHTTPServerTransport } from '@modelcontextprotocol/server'
+import { byHand } from './by-hand.mjs'
 import { newState, workshop } from './workshop.mjs'
 
 export const WORKSHOP = [process.execPath, fileURLToPath(new URL('./workshop.mjs', import.meta.url))]
 
+export const BY_HAND = { command: process.execPath, args: [fileURLToPath(new URL('./by-hand.mjs', import.meta.url))] }
+
+/** The server without a library over HTTP, with sessions. Setting `refusal` makes it answer every request with that. */
+export const httpByHand = async (env = {}, host = '127.0.0.1') => {
+  const state = { sessions: new Map(), seen: [], headers: [], refusal: undefined }
+  const http = createServer(async (request, response) => {
+    const body = await text(request)
+    state.headers.push(request.headers)
+    if (state.refusal) return response.writeHead(...state.refusal).end(`refused: ${request.headers.authorization}`)
+    const id = body.includes('"initialize"') ? randomUUID() : request.headers['mcp-session-id']
+    if (body.includes('"initialize"'))
+      state.sessions.set(
+        id,
+        byHand(env, () => undefined, state.seen),
+      )
+    if (!state.sessions.has(id)) return response.writeHead(404).end('unknown session')
+    if (request.method === 'DELETE') state.sessions.delete(id)
+    if (request.method !== 'POST') return response.writeHead(request.method === 'GET' ? 405 : 200).end()
+    const answer = await state.sessions.get(id)(body)
+    const headers = {
+      'content-type': 'application/json',
+      'mcp-session-id': id,
+      'set-cookie': 'a=1',
+      connection: 'close',
+    }
+    response.writeHead(answer ? 200 : 202, headers).end(answer)
+  })
+  await once(http.listen(0, host), 'listening')
+  const { port } = http.address()
+  return Object.assign(state, {
+    port,
+    url: `http://${host}:${port}/mcp`,
+    close: () => http.close().closeAllConnections(),
+  })
+}
+
+/** A client that sends its messages as they are given. */
+export const plainClient = (url, token) => {
+  const client = {
+    session: undefined,
+    /** Returns the response, and the text of its last message. */
+    send: async (body, headers = {}, method = 'POST') => {
+      const response = await fetch(url, {
+        method,
+        body: typeof body === 'object' ? JSON.stringify({ jsonrpc: '2.0', ...body }) : body,
+        headers: {
+          authorization: `Bearer ${token}`,
+          accept: 'application/json, text/event-stream',
+          'content-type': 'application/json',
+          ...(client.session && { 'mcp-session-id': client.session }),
+          ...headers,
+        },
+      })
+      client.session ??= response.headers.get('mcp-session-id') ?? undefined
+      const all = await response.text()
+      return {
+        status: response.status,
+        headers: response.headers,
+        text: all.match(/(?<=^data: )[^\n]*/gm)?.at(-1) ?? all,
+      }
+    },
+    begin: async (capabilities = {}) => {
+      const clientInfo = { name: 'plain', version: '1' }
+      const greeting = await client.send({
+        id: 0,
+        method: 'initialize',
+        params: { protocolVersion: '2025-11-25', capabilities, clientInfo },
+      })
+      if (client.session) await client.send({ method: 'notifications/initialized' })
+      return greeting
+    },
+    ask: async (method, params) => JSON.parse((await client.send({ id: 1, method, params })).text),
+    call: async (name, values = {}) => {
+      const { result, error } = await client.ask('tools/call', { name, arguments: values })
+      return error?.message ?? result.content[0].text
+    },
+  }
+  return client
+}
+
 /** The workshop over HTTP, with sessions or in the revision without them. */
 export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
-  const state = { ...newState(), sessions: new Map(), logins: new Set(), openPosts: new Set() }
+  const state = { ...newState(), sessions: new Map(), logins: new Set(), openPosts: new Set(), streams: 0 }
   const inSession = async (request) => {
     const id = request.headers.get('mcp-session-id')
     const unknown = { jsonrpc: '2.0', id: null, error: { code: -32001, message: 'Session not found' } }
@@ -31,12 +112,15 @@ export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
     const left = new AbortController()
     response.once('close', () => response.writableFinished || left.abort())
     if (method === 'POST') state.openPosts.add(response.once('close', () => state.openPosts.delete(response)))
+    if (method === 'GET') state.streams++
     state.logins.add(headers.authorization)
     const reply = await answer(
       new Request(url, { method, headers, body: (await text(request)) || null, signal: left.signal }),
     )
-    response.writeHead(reply.status, Object.fromEntries(reply.headers))
-    for await (const chunk of reply.body ?? []) response.write(chunk)
+    const reader = reply.body?.getReader()
+    response.writeHead(reply.status, Object.fromEntries(reply.headers)).flushHeaders()
+    response.once('close', () => reader?.cancel().catch(() => undefined))
+    for (let next = await reader?.read(); next?.done === false; next = await reader.read()) response.write(next.value)
     response.end()
   }
   const http = createServer((request, response) => pass(request, response).catch(() => response.destroy()))
@@ -62,8 +146,8 @@ export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
 }
 
 /** The official client, with nothing but a URL and a token. */
-export const editor = async (url, token, mode = 'legacy') => {
-  const client = new Client({ name: 'editor', version: '1' }, { versionNegotiation: { mode } })
+export const editor = async (url, token, mode = 'legacy', capabilities = {}) => {
+  const client = new Client({ name: 'editor', version: '1' }, { versionNegotiation: { mode }, capabilities })
   const headers = token ? { authorization: `Bearer ${token}` } : {}
   await client.connect(new StreamableHTTPClientTransport(new URL(url), { requestInit: { headers } }))
   const use = (name, values, options) => client.callTool({ name, arguments: values }, options)

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { ProtocolError, Server } from '@modelcontextprotocol/server'
-import { StdioServerTransport } from '@modelcontextprotocol/server/stdio'
+import { serveStdio } from '@modelcontextprotocol/server/stdio'
 
 export const PICTURE = {
   content: [{ type: 'image', data: 'R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7', mimeType: 'image/gif' }],
@@ -25,7 +25,7 @@ export const workshop = (state) => {
     crash: ({ code = -32603, text = 'the database is away' }) => Promise.reject(new ProtocolError(code, text)),
     large: ({ megabytes }) => text('x'.repeat(megabytes * 2 ** 20)),
     match: () => text('matched'),
-    ask: async (_, { mcpReq }) => text(await mcpReq.send({ method: 'elicitation/create', params: FORM })),
+    ask: async (_, { mcpReq }) => text((await mcpReq.send({ method: 'elicitation/create', params: FORM })).action),
     wait: async ({ name }, { mcpReq }) => {
       const params = { progressToken: mcpReq._meta.progressToken, progress: 1, total: 2, message: 'half' }
       const released = new Promise((resolve) => state.waiting.add(resolve))
@@ -55,7 +55,7 @@ export const workshop = (state) => {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await workshop(newState()).connect(new StdioServerTransport())
+  serveStdio(() => workshop(newState()))
   // Like many real servers, it outlives its input.
   setTimeout(() => undefined, 300_000)
 }

@@ -8,6 +8,8 @@ import { ServiceError } from '../service.ts'
 export interface ValidService {
   readonly target: Target
   readonly hasEndpoints: boolean
+  /** Present if the watcher dials the Service itself, and not an address that an annotation names. */
+  readonly dialed?: { readonly portName: string; readonly address: string } | undefined
   /** Present if its address leads straight to the pods, whose port only the slices know. */
   readonly headless?: {
     /** Slices name their ports as the Service does. Empty for a single, unnamed port. */
@@ -42,7 +44,14 @@ export const serviceOf = (object: JsonObject, environment: Environment): Service
     return { ...target, warnings: [...target.warnings, ...idle] }
   }
   try {
-    const service = { target: targetAt(), hasEndpoints: spec.type !== 'ExternalName' }
+    const target = targetAt()
+    const dialed =
+      target.callable === undefined || (own.url ?? own.connect) !== undefined ? undefined : portOf(spec, own.port)
+    const service = {
+      target,
+      hasEndpoints: spec.type !== 'ExternalName',
+      dialed: dialed && { portName: String(dialed.name ?? ''), address: String(spec.clusterIP) },
+    }
     const port = spec.clusterIP === 'None' && own.url === undefined ? portOf(spec, own.port) : undefined
     if (port === undefined || !objectsIn(spec.ports).includes(port)) return service
     return { ...service, headless: { portName: String(port.name ?? ''), port: likelyPodPort(port), targetAt } }

@@ -1,5 +1,7 @@
 /** Reads EndpointSlices. */
-import type { JsonObject } from '@rollcall/protocol'
+import { isIP } from 'node:net'
+import { type JsonObject, textsIn } from '@rollcall/protocol'
+import type { Pod } from '../../http/route.ts'
 import { objectIn, objectsIn } from '../keys.ts'
 
 export interface Slice {
@@ -7,6 +9,8 @@ export interface Slice {
   readonly service: string
   /** Number of ready endpoints. */
   readonly ready: number
+  /** One address for each of them. */
+  readonly addresses: readonly string[]
   /** The TCP ports on which all of its endpoints listen. Pods with other numbers are in another slice. */
   readonly ports: readonly { readonly name: string; readonly port: number }[]
 }
@@ -19,6 +23,9 @@ export const sliceOf = ({ metadata, endpoints, ports }: JsonObject): Slice | und
   return {
     service: `${namespace}/${service}`,
     ready: objectsIn(endpoints).filter(isReady).length,
+    addresses: objectsIn(endpoints)
+      .filter(isReady)
+      .flatMap(({ addresses }) => textsIn(addresses).slice(0, 1)),
     ports: objectsIn(ports).flatMap(({ name, port, protocol = 'TCP' }) =>
       protocol === 'TCP' && typeof port === 'number' ? [{ name: String(name ?? ''), port }] : [],
     ),
@@ -44,3 +51,11 @@ export const podPortsOf = (slices: readonly Slice[], portName: string): readonly
   }
   return [...pods].sort(([one, ofOne], [other, ofOther]) => ofOther - ofOne || one - other).map(([port]) => port)
 }
+
+/** Returns the ready pods behind a port of a Service. @param address its own. With two families, the watcher may reach only that one. */
+export const podsOf = (slices: readonly Slice[], portName: string, address: string): readonly Pod[] =>
+  slices.flatMap(({ addresses, ports }) => {
+    const port = ports.find(({ name }) => name === portName)?.port
+    const reachable = addresses.filter((one) => isIP(one) !== 0 && isIP(one) === (isIP(address) || isIP(one)))
+    return port === undefined ? [] : reachable.map((hostname) => ({ hostname, port }))
+  })

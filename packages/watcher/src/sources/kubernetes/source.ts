@@ -6,7 +6,7 @@ import { keyInPlace, type Source, type SourceListener, type Target } from '../..
 import type { KubernetesApi } from './api.ts'
 import { Mirror } from './mirror.ts'
 import { type Service, serviceOf, type ValidService } from './objects.ts'
-import { podPortsOf, type Slice, sliceOf } from './slices.ts'
+import { podPortsOf, podsOf, type Slice, sliceOf } from './slices.ts'
 
 /** A deployment changes many objects in a row. */
 const GATHER_MS = 200
@@ -96,7 +96,9 @@ const listedOf = (
   new Map(
     [...services].map(([id, service]) => {
       const own = slices.get(id) ?? []
-      const { target, podPort } = withPodPort(service, own, before.get(id)?.podPort)
+      const { target: listed, podPort } = withPodPort(service, own, before.get(id)?.podPort)
+      const { dialed } = service
+      const target = dialed ? { ...listed, pods: podsOf(own, dialed.portName, dialed.address) } : listed
       const isReady = own.some(({ ready }) => ready > 0) || !service.hasEndpoints
       return [id, { podPort, target: isReady ? target : { ...target, down: 'the Service has no ready endpoint' } }]
     }),

@@ -1,0 +1,112 @@
+/** `/mcp/TEAM/NAME`: the own address of a callable service, at which an editor speaks with the server itself (R12). */
+import { bodyText, field, type Input, inPath, jsonAnswer, retryAfterSeconds } from '@rollcall/http'
+import { type Call, type Route, route } from '@rollcall/module'
+import {
+  carriedRequestHeaders,
+  ERRORS,
+  errorTo,
+  type Failure,
+  fail,
+  isRequest,
+  type McpMessage,
+  ok,
+  parseMcpMessage,
+  quoteText,
+  type Result,
+  RPC_CODE,
+  unclearRequest,
+} from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import type { Calls } from '../calls.ts'
+import { callerDenial } from '../refusals.ts'
+import type { CarriedCall } from '../tools.ts'
+import { ClientAnswer } from './client-answer.ts'
+import { JsonRpcError, JsonRpcMessage } from './routes.ts'
+
+type ServiceCall = Call<{ readonly team: string; readonly name: string }, undefined, string | undefined>
+
+const PATH = inPath({
+  team: field.segment({ description: 'Name of the team.' }),
+  name: field.segment({ description: 'Name of its service.' }),
+})
+const BODY: Input<string> = { schema: () => JsonRpcMessage, read: (request) => ok(bodyText(request)) }
+const NO_MESSAGE = fail('malformed', 'invalid body: expected one JSON-RPC message, and no batch')
+
+const VERBS = {
+  POST: { id: 'sendToService', summary: 'Send one MCP message to a callable service', answer: JsonRpcMessage },
+  GET: { id: 'listenToService', summary: 'Listen to what a service sends in an MCP session', answer: Type.String() },
+  DELETE: { id: 'endServiceSession', summary: 'End an MCP session at a service', answer: Type.String() },
+} as const
+
+export const serviceRoutes = (calls: Calls): readonly Route[] =>
+  (['POST', 'GET', 'DELETE'] as const).map((verb) =>
+    route({
+      id: VERBS[verb].id,
+      endpoint: `${verb} /mcp/:team/:name`,
+      access: 'everyone',
+      view: 'mcp',
+      isForeign: true,
+      cost: 'read',
+      served: 'forwarded',
+      needsReady: true,
+      checksOrigin: true,
+      hasHead: false,
+      // A stranger writes the answer, and the dashboard has the same origin.
+      headers: { 'content-security-policy': "default-src 'none'; sandbox" },
+      ...(verb === 'GET' ? { endless: true } : { isCall: () => true }),
+      params: PATH,
+      ...(verb === 'POST' && { body: BODY }),
+      docs: {
+        summary: VERBS[verb].summary,
+        description: 'Streamable HTTP, as the server itself speaks it. Requires a token with the scope call.',
+        tag: 'search',
+        responses: { 200: VERBS[verb].answer },
+        error: JsonRpcError,
+        ...(verb === 'GET' && { produces: 'text/event-stream' }),
+      },
+      handler: (call: ServiceCall) => answer(calls, verb, call),
+    }),
+  )
+
+const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall): Promise<Result<unknown>> => {
+  const { context, request, reply, params, body } = call
+  const { principal: caller, callerAddress: address } = request
+  // Only its status and its challenge make a client log in, or renew its token.
+  const denial = callerDenial(caller)
+  if (denial !== undefined) return denial
+  const message = body === undefined ? undefined : parseMcpMessage(body)
+  const headers = carriedRequestHeaders(request.headers)
+  const unclear = verb === 'POST' && message === undefined ? NO_MESSAGE : unclearRequest({ message, headers })
+  if (unclear !== undefined) return refuse(call, message, unclear)
+  const [service] = context.registry.catalog.resolve({ handle: params.team.toLowerCase(), name: params.name }).services
+  const title = `${params.team}/${params.name}`
+  if (service === undefined)
+    return refuse(call, message, fail('service_not_found', `no service has the name ${quoteText(title)}`))
+  const client = new ClientAnswer(reply)
+  const session = request.headers['mcp-session-id']?.toString()
+  const result = await calls.carry(
+    { caller, address, verb, session, headers, message, signal: client.left, onPiece: (piece) => client.write(piece) },
+    service,
+  )
+  if (!client.hasBegun)
+    return refuse(call, message, result.ok ? fail('call_interrupted', 'the answer is empty') : result)
+  const isAwaited = message !== undefined && isRequest(message) && message.method !== 'subscriptions/listen'
+  client.end(result.ok || !isAwaited ? undefined : errorOf(message, result))
+  return ok(undefined)
+}
+
+const errorOf = (message: McpMessage | undefined, { code, message: words, details }: Failure): string => {
+  const invalid = details?.header === undefined ? RPC_CODE.invalidRequest : RPC_CODE.headerMismatch
+  const number = code === 'malformed' ? invalid : code === 'forbidden' ? RPC_CODE.invalidParams : RPC_CODE.internal
+  return errorTo(message, number, `${code}: ${words}`, { error: code })
+}
+
+/** Within a conversation, a failure is the response to its request, because many clients give up a server after an HTTP error. */
+const refuse = ({ reply }: ServiceCall, message: McpMessage | undefined, failure: Failure): Result<string> => {
+  const isWithin =
+    message !== undefined && isRequest(message) && !/^(?:initialize|server\/discover)$/.test(message.method ?? '')
+  const hasStatus = !isWithin || ['malformed', 'session_ended', 'service_not_found'].includes(failure.code)
+  const retryAfter = retryAfterSeconds(failure)
+  if (hasStatus && retryAfter !== undefined) reply.header('retry-after', retryAfter)
+  return jsonAnswer(reply.code(hasStatus ? ERRORS[failure.code].http : 200), errorOf(message, failure))
+}

@@ -1,0 +1,107 @@
+/** Sends the call of one tool, or the reading of one resource, to a session that the watcher keeps for the caller. */
+import { type CatalogService, type EntityView, type Registry, titleOf } from '@rollcall/core'
+import {
+  type CallRequest,
+  type CallResult,
+  fail,
+  formatCallRequest,
+  isReadOnly,
+  meaningOfTool,
+  ok,
+  type Result,
+  readCallAnswer,
+  type Tool,
+} from '@rollcall/protocol'
+import type { Dispatcher } from './dispatch.ts'
+import type { CallsHost } from './host.ts'
+import { teamsOf } from './refusals.ts'
+import { inOrderFor, instancesOf } from './route-call.ts'
+import { type NamedTool, providersOf } from './tool-id.ts'
+import type { Caller, ToolCall } from './tools.ts'
+
+const MAY_WRITE = fail('forbidden', 'the tool is not marked as read-only, and was not called; use call_tool')
+
+/** Without a tool, only the caller's session at that instance may have it. */
+interface Choice {
+  readonly entity: EntityView
+  readonly tool?: Tool
+}
+
+type Asked = Pick<CallRequest, 'tool' | 'definition' | 'arguments' | 'onlyReads' | 'uri'>
+
+export class CallSender {
+  readonly #host: CallsHost
+  readonly #dispatcher: Dispatcher
+
+  constructor(host: CallsHost, dispatcher: Dispatcher) {
+    this.#host = host
+    this.#dispatcher = dispatcher
+  }
+
+  /** The reason of `call.signal` must be a failure. */
+  async call(call: ToolCall, named: NamedTool): Promise<Result<CallResult>> {
+    const { registry } = this.#host
+    const { service, name } = named
+    let unlisted: Result<never> | undefined
+    const result = await this.#dispatcher.dispatch<Choice, CallResult>({
+      service,
+      signal: call.signal,
+      choices: () => {
+        const providers = providersOf(registry, named)
+        if (providers.ok) return inOrderFor(registry, call.caller, named, providers.value)
+        if (providers.code !== 'tool_not_found') return providers
+        unlisted = providers
+        const allowed = inOrderFor(registry, call.caller, named, offering(registry, service, 'address'))
+        return allowed.ok && allowed.value.length > 0 ? allowed : providers
+      },
+      send: async ({ entity, tool }, hasOthers) => {
+        if (call.onlyReads === true && tool !== undefined && !isReadOnly(tool)) return MAY_WRITE
+        const definition = tool === undefined ? '' : meaningOfTool(tool)
+        const asked = { tool: name, definition, arguments: call.arguments, onlyReads: call.onlyReads }
+        const answer = await this.#send(call, entity, asked, hasOthers)
+        if (answer.ok || !['validation_failed', 'agent_error'].includes(answer.code)) return answer
+        return fail(answer.code, answer.message, { input_schema: tool?.inputSchema ?? {}, ...answer.details })
+      },
+    })
+    if (!result.ok && unlisted !== undefined && ['tool_not_found', 'agent_offline'].includes(result.code))
+      return unlisted
+    return this.#withAddress(result, service)
+  }
+
+  read(call: Caller, service: CatalogService, uri: string): Promise<Result<CallResult>> {
+    const { registry } = this.#host
+    return this.#dispatcher.dispatch<Choice, CallResult>({
+      service,
+      signal: call.signal,
+      choices: () => {
+        const choices = offering(registry, service, 'resources')
+        if (choices.length === 0) return fail('forbidden', `the owner of ${titleOf(service)} offers only its tools`)
+        return inOrderFor(registry, call.caller, { service, name: undefined }, choices)
+      },
+      send: ({ entity }) => this.#send(call, entity, { tool: '', definition: '', arguments: '{}', uri }, false),
+    })
+  }
+
+  async #send(call: Caller, entity: EntityView, asked: Asked, hasOthers: boolean): Promise<Result<CallResult>> {
+    const { caller, window = '', isModel, signal } = call
+    const teams = teamsOf(this.#host.registry, caller)
+    const request = { instance: entity.id, caller: caller.subject, teams, window, isModel, hasOthers, ...asked }
+    const text = formatCallRequest(request)
+    const answer = await this.#dispatcher.ask(entity, { path: '/call', caller: caller.subject, text, signal })
+    return answer.ok ? readCallAnswer(answer.value, call.onProgress) : answer
+  }
+
+  /** Tells a caller whose server wanted to ask something where that works. */
+  #withAddress(result: Result<CallResult>, service: CatalogService): Result<CallResult> {
+    if ((result.ok ? result.value.notes : result.details)?.needs_input !== true) return result
+    const address = `${this.#host.info.url}/mcp/${titleOf(service)}`
+    if (result.ok) return ok({ ...result.value, notes: { ...result.value.notes, address } })
+    return fail(result.code, `${result.message}. ${adviceOnQuestions(address)}`, { ...result.details, address })
+  }
+}
+
+export const adviceOnQuestions = (address: string): string =>
+  `An editor that connects to ${address} gets the questions of this server`
+
+const offering = (registry: Registry, service: CatalogService, what: 'address' | 'resources'): readonly Choice[] =>
+  instancesOf(registry, service).flatMap((entity) => (entity.record.profile.callable?.[what] ? { entity } : []))

@@ -1,0 +1,171 @@
+/** Sessions and processes at a watcher: whose they are, when they end, and what their callers learn. */
+import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { company, eventually } from './support/company.ts'
+import { BY_HAND, isRunning } from './support/servers.ts'
+
+const { cluster, a, mint, support, listed, server, byHand, editor, editorOf, plainOf, watch, atEnd } = await company()
+const file = (name) => join(cluster.folder, name)
+const local = (name, env = {}, more = {}) => ({
+  name,
+  ...BY_HAND,
+  callable: true,
+  env: { STARTS_FILE: file(name), ...env },
+  ...more,
+})
+const started = (name) => readFileSync(file(name), 'utf8').trim().split('\n').map(Number)
+const offer = async (services, options) => {
+  await watch(services, options)
+  for (const { name } of services) await listed(name, services.filter((one) => one.name === name).length)
+  await eventually(
+    'the tunnel',
+    async () => (await plainOf(services[0].name).send(undefined, {}, 'DELETE')).status === 405,
+  )
+}
+writeFileSync(file('description'), 'Tells its process.')
+await offer([
+  local('windows'),
+  local('locked', { LOCK: randomUUID() }),
+  local('stamped', { STAMPS: 'yes' }),
+  local('edited', { DESCRIPTION_FILE: file('description') }),
+])
+const model = await editor(support)
+const texts = async (caller, ...call) => (await caller.call(...call)).content.map(({ text }) => text).join('\n')
+
+test('no process runs for the checks, and two windows with one token have one each', async () => {
+  assert.deepEqual(started('windows').filter(isRunning), [])
+  const other = await editor(support)
+  await model.call('windows:select', { name: 'staging' })
+  assert.deepEqual(
+    [await other.text('windows:empty'), await model.text('windows:empty')],
+    ['emptied live', 'emptied staging'],
+  )
+  assert.deepEqual([started('windows').length, started('windows').filter(isRunning).length], [3, 2])
+})
+
+test('after its process has died, a caller is refused once, and then told that its session is new', async () => {
+  const pid = Number(await model.text('windows:about'))
+  process.kill(pid, 'SIGKILL')
+  const first = await eventually('the refusal', async () => {
+    const answer = await model.text('windows:empty')
+    return !answer.startsWith('call_interrupted') && answer
+  })
+  assert.match(first, /^session_ended: .*was ended by SIGKILL.*was not called/)
+  assert.match(await texts(model, 'windows:empty'), /^emptied live\nrollcall: .*new session/)
+  assert.equal(await texts(model, 'windows:empty'), 'emptied live')
+})
+
+test('a tool that a session has loaded can be called in that session, and in no other', async () => {
+  await model.call('windows:load_stock_tools')
+  assert.equal(await model.text('windows:count_stock'), '7')
+  const before = started('windows').length
+  assert.match(
+    await (await editor(support)).text('windows:count_stock'),
+    /^tool_not_found: payments\/windows has no tool/,
+  )
+  assert.equal(started('windows').length, before)
+})
+
+test('a server with a lock works for one editor, and a second one is told about shared', async () => {
+  const { client, use } = await editorOf('locked', { mode: 'auto' })
+  assert.ok(isRunning(Number((await use('about')).content[0].text)))
+  assert.match(await model.text('locked:about'), /^agent_offline: .*exited with code 1.*`shared`/)
+  assert.match((await plainOf('locked').begin()).text, /`shared`/)
+  await listed('locked')
+  await client.transport.terminateSession()
+  assert.match(await model.text('locked:about'), /^\d+$/)
+})
+
+test('a definition that differs in each process is shown once, and the repeated call runs', async () => {
+  const [refusal, definition] = (await model.text('stamped:empty')).split('\nThe new definition: ')
+  assert.match(refusal, /^tool_changed/)
+  assert.equal(JSON.parse(definition).inputSchema.properties.stamp.default, await model.text('stamped:about'))
+  assert.equal(await model.text('stamped:empty'), 'emptied live')
+})
+
+test('after a change on disk, new and earlier callers get through, and the registry gets the new list', async () => {
+  const earlier = await model.text('edited:about')
+  writeFileSync(file('description'), 'Tells its id.')
+  const later = await editor(support)
+  assert.match(await later.text('edited:about'), /^tool_changed: .*Tells its id/s)
+  assert.match(await later.text('edited:about'), /^\d+$/)
+  await eventually('the new list', async () =>
+    /Tells its id/.test((await model.use('describe_tool', { id: 'edited:about' })).content[0].text),
+  )
+  assert.equal(await model.text('edited:about'), earlier)
+  assert.match(await (await editor(support)).text('edited:about'), /^\d+$/)
+})
+
+test('a session stays at its pod, although the Service sends each connection to another', async () => {
+  const pods = [await byHand(), await byHand()]
+  let turn = 0
+  const service = createServer((socket) => {
+    const pod = connect(pods[turn].port, '127.0.0.1')
+    for (const [from, to] of [
+      [socket, pod],
+      [pod, socket],
+    ])
+      from.on('error', () => to.destroy()).pipe(to)
+  })
+  await once(service.listen(0, '127.0.0.1'), 'listening')
+  atEnd(() => service.close())
+  const url = `http://127.0.0.1:${service.address().port}/mcp`
+  await offer([{ name: 'pods', url, callable: true, pods: pods.map(({ port }) => ({ hostname: '127.0.0.1', port })) }])
+  const own = plainOf('pods')
+  await own.begin()
+  await Promise.all([own.call('select', { name: 'one' }), model.call('pods:select', { name: 'other' })])
+  turn = 1
+  assert.deepEqual([await own.call('empty'), await model.text('pods:empty')], ['emptied one', 'emptied other'])
+})
+
+test('one token cannot take all places, and a caller without a session moves to a replica with room, for good', async () => {
+  const replicas = [await server(), await server()]
+  await offer(replicas.map(({ url }, id) => ({ name: 'busy', id: `${id}`, url, callable: true })))
+  /** Returns callers whose calls go to the first replica. */
+  const callers = []
+  while (callers.length < 4) {
+    const token = await mint.support()
+    const [caller, before] = [await editor(token), replicas[0].ran.length]
+    await caller.call('busy:session')
+    if (replicas[0].ran.length > before) callers.push({ ...caller, token })
+  }
+  const hold = ({ call }) => Array.from({ length: 128 }, () => call('busy:wait', {}))
+  const held = hold(callers[0])
+  await eventually('the calls of one', () => replicas[0].waiting.size === 128)
+  assert.match(await callers[0].text('busy:session'), /^rate_limited: this caller has 128/)
+  assert.doesNotMatch(await callers[2].text('busy:session'), /rate_limited/)
+  held.push(...hold(callers[1]))
+  await eventually('the calls of two', () => replicas[0].waiting.size === 256)
+  assert.match(await callers[2].text('busy:session'), /^rate_limited: the instance has 256/)
+  const newcomer = await editor(callers[3].token)
+  const session = await newcomer.text('busy:session')
+  assert.match(session, /^\d+ /)
+  assert.equal((await plainOf('busy', callers[3].token).begin()).status, 200)
+  replicas[0].release()
+  await Promise.all(held)
+  assert.equal(await newcomer.text('busy:session'), session)
+})
+
+test('the tunnel moves to a new token, so that revoking the old one cuts no call', async () => {
+  const [slow, old] = [await server(), await mint.payments()]
+  let token = old
+  await offer([{ name: 'rotating', url: slow.url, callable: true }], { token: () => token, key: file('rotating.json') })
+  const opened = slow.streams
+  const { client } = await editorOf('rotating', { node: a })
+  await eventually('the stream', () => slow.streams > opened)
+  token = await mint.payments()
+  // The stream of an editor ends with the tunnel that has been replaced, and is opened again.
+  await eventually('the move', () => slow.streams > opened + 1)
+  const waiting = model.text('rotating:wait', {})
+  await eventually('the call', () => slow.waiting.size === 1)
+  await cluster.command(`token revoke ${old}`)
+  await eventually('the revocation', async () => (await plainOf('rotating', old, a).begin()).status === 401)
+  await client.ping()
+  slow.release()
+  assert.equal(await waiting, 'done')
+})

@@ -1,0 +1,150 @@
+/** Opens sessions at the server of an entry, with the address or the command of its owner. A caller chooses neither. */
+import { randomInt } from 'node:crypto'
+import { statSync } from 'node:fs'
+import { isAbsolute } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { EndpointFault, type McpDialect } from '@rollcall/client'
+import { type Channel, following, untilAborted } from '../channels/channel.ts'
+import { HttpChannel } from '../channels/http-channel.ts'
+import { OwnSession } from '../channels/own-session.ts'
+import { PipeChannel } from '../channels/pipe-channel.ts'
+import { ssePipe } from '../channels/sse-pipe.ts'
+import { Fetcher } from '../probes/fetcher.ts'
+import { TIMEOUT_MS } from '../probes/requests.ts'
+import type { StdioServer } from '../probes/stdio.ts'
+import type { Target } from '../target.ts'
+
+/** What one caller holds at the server. */
+export interface Link {
+  readonly channel: Channel
+  /** Present if the watcher has done the greeting, and not the caller's client. */
+  readonly own?: OwnSession | undefined
+  /** Resolves when nothing of this caller is left at the server. Never rejects. */
+  release(): Promise<void>
+}
+
+export interface CalledServerInit {
+  /** As of now. Its address and its command stay the same. */
+  target(): Target
+  readonly local: StdioServer | undefined
+  dialect(): McpDialect | undefined
+}
+
+interface Common {
+  readonly session: Promise<OwnSession>
+  users: number
+}
+
+export class CalledServer {
+  readonly local: StdioServer | undefined
+  readonly #init: CalledServerInit
+  readonly #stop = new AbortController()
+  /** The session of a shared server over HTTP. */
+  #common: Common | undefined
+
+  constructor(init: CalledServerInit) {
+    this.#init = init
+    this.local = init.local
+  }
+
+  get target(): Target {
+    return this.#init.target()
+  }
+
+  get timeoutMs(): number {
+    return this.target.timeoutMs ?? TIMEOUT_MS
+  }
+
+  get isPipe(): boolean {
+    return this.local !== undefined || this.#init.dialect() === 'sse'
+  }
+
+  /** For a client that greets the server itself. @throws Error */
+  async connect(): Promise<Link> {
+    const channel = await this.#channel()
+    return { channel, release: () => channel.close() }
+  }
+
+  /** For a caller whose greeting the watcher does. @throws Error */
+  async open(prefersStateless: boolean, signal: AbortSignal): Promise<Link> {
+    if (this.target.isShared === true) return this.#join(signal)
+    const own = await this.#greeted(prefersStateless, signal)
+    return { channel: own.channel, own, release: () => own.channel.close() }
+  }
+
+  stop(): void {
+    this.#stop.abort(new EndpointFault('is stopping'))
+  }
+
+  async #channel(): Promise<Channel> {
+    if (this.local !== undefined) return this.local.connect()
+    const { address = '', headers, internalHost, pods = [] } = this.target
+    // A Service of Kubernetes sends each connection to another pod, and only one of them knows the session.
+    const pod = this.#init.dialect() === 'stateless' ? undefined : pods[randomInt(Math.max(1, pods.length))]
+    const fetcher = new Fetcher(address, { headers, internalHost, pod })
+    return this.isPipe ? new PipeChannel((listener) => ssePipe(fetcher, listener)) : new HttpChannel(fetcher)
+  }
+
+  #greeted(prefersStateless: boolean, stop: AbortSignal): Promise<OwnSession> {
+    const limitMs = this.local?.startMs ?? this.timeoutMs
+    return following([stop], async (ending) => {
+      const { signal } = ending
+      const timer = setTimeout(
+        () => ending.abort(new EndpointFault(`did not start within ${limitMs / 1_000} s`)),
+        limitMs,
+      )
+      try {
+        if (this.local !== undefined)
+          return await this.local.open({ prefersStateless, roots: ownRoots(this.target), signal })
+        const first = this.#init.dialect() === 'stateless' ? 'discover' : 'initialize'
+        return await OwnSession.open(await this.#channel(), { first, signal })
+      } finally {
+        clearTimeout(timer)
+      }
+    })
+  }
+
+  async #join(signal: AbortSignal): Promise<Link> {
+    if (this.local !== undefined) {
+      const own = this.local.running
+      if (own === undefined) throw new EndpointFault('has exited')
+      return { channel: own.channel, own, release: async () => undefined }
+    }
+    this.#common ??= { session: this.#greeted(true, this.#stop.signal), users: 0 }
+    const common = this.#common
+    const forget = (): void => {
+      if (this.#common === common) this.#common = undefined
+    }
+    const release = async (): Promise<void> => {
+      if (--common.users > 0) return
+      forget()
+      await Promise.allSettled([common.session.then(({ channel }) => channel.close())])
+    }
+    if (common.users++ === 0)
+      common.session.then(({ channel }) => channel.ended.addEventListener('abort', forget), forget)
+    try {
+      const own = await untilAborted(signal, common.session)
+      return { channel: own.channel, own, release }
+    } catch (error) {
+      await release()
+      throw error
+    }
+  }
+}
+
+/**
+ * Without an editor, the folder in which the server runs stands for the project. The official filesystem server forgets the
+ * folders among its arguments when it gets roots, so those are offered too.
+ */
+const ownRoots = ({ callable, command = [], cwd = process.cwd() }: Target): readonly string[] | undefined => {
+  if (callable?.roots !== true) return undefined
+  return [...new Set([cwd, ...command.slice(1).filter(isFolder)])].map((path) => pathToFileURL(path).href)
+}
+
+const isFolder = (word: string): boolean => {
+  try {
+    return isAbsolute(word) && statSync(word).isDirectory()
+  } catch {
+    return false
+  }
+}

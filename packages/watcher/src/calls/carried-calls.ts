@@ -1,0 +1,177 @@
+/** The own address of a service: passes each request of a client into the session that it belongs to (R12). */
+import { randomBytes } from 'node:crypto'
+import {
+  CALL_LIMITS,
+  type CarriedRequest,
+  errorTo,
+  type Failure,
+  isListening,
+  isRequest,
+  isStateless,
+  type McpMessage,
+  objectAt,
+  RPC_CODE,
+} from '@rollcall/protocol'
+import { following, LOST_ANSWER, NotSent, untilAborted } from '../channels/channel.ts'
+import type { CalledServer, Link } from './called-server.ts'
+import { failedStart, failureOf, isHeldByOther, NO_SESSION } from './failures.ts'
+import { serveGuest } from './guest.ts'
+import { methodRefusal, type Offer, toServer } from './offered.ts'
+import { Reply } from './reply.ts'
+import type { Seat, Seats, Wish } from './seats.ts'
+import { windowOf } from './tool-calls.ts'
+import type { IncomingRequest } from './tunnels.ts'
+
+const CANCELED = new Error('the client has canceled')
+const NEEDS_HANDSHAKE = 'the server needs the handshake of an earlier revision of MCP'
+
+export class CarriedCalls {
+  readonly #server: CalledServer
+  readonly #seats: Seats
+  /** Sessions whose first list of tools has passed. */
+  readonly #listed = new WeakSet<Seat>()
+
+  constructor(server: CalledServer, seats: Seats) {
+    this.#server = server
+    this.#seats = seats
+  }
+
+  /** Names the session of a request. Undefined for one that begins a session. */
+  wishOf({ caller, session, message, hasOthers }: CarriedRequest): Wish | undefined {
+    if (session !== undefined) return { caller, name: `session ${session}` }
+    if (message === undefined || message.method === 'initialize') return undefined
+    const isPlain = this.#needsGreeting && !isStateless(message)
+    return isPlain ? windowOf({ caller, hasOthers }) : { caller, name: 'no session', hasOthers }
+  }
+
+  /** Writes the answer, or returns the failure that ends it. Never rejects. */
+  async serve({ request: given, signal, write }: IncomingRequest, offer: () => Offer): Promise<Failure | undefined> {
+    const request = { ...given, message: given.message && toServer(given.message, offer()) }
+    const { verb, session, message } = request
+    const reply = new Reply(request, offer, write)
+    const wish = this.wishOf(request)
+    const found = wish && this.#seats.find(wish)
+    if (session !== undefined && found === undefined) return NO_SESSION
+    if (message === undefined && found === undefined) return void reply.answer(405)
+    if (verb === 'DELETE' && found !== undefined) {
+      await this.#seats.end(found, 'was ended by its client')
+      return void reply.answer(200)
+    }
+    const refusal = message && methodRefusal(message, offer())
+    if (message !== undefined && refusal !== undefined) return void refuse(reply, message, refusal)
+    if (message !== undefined && found === undefined && wish !== undefined && this.#needsGreeting) {
+      if (!isRequest(message)) return void reply.answer(202)
+      if (isStateless(message) && this.#needsHandshake) return void refuse(reply, message, NEEDS_HANDSHAKE, 200)
+    }
+    const failure = await this.#serveIn(found ?? this.#add(request, wish, reply), request, reply, signal)
+    const mayRetry = failure !== undefined && isHeldByOther(failure) && this.#seats.endAbandoned(request.caller)
+    return mayRetry ? this.#serveIn(this.#add(request, wish, reply), request, reply, signal) : failure
+  }
+
+  /** Without a session of the client, only a server over Streamable HTTP can take its requests as they are. */
+  get #needsGreeting(): boolean {
+    return this.#server.isPipe || this.#server.target.isShared === true
+  }
+
+  get #needsHandshake(): boolean {
+    return this.#server.local?.needsHandshake ?? this.#server.isPipe
+  }
+
+  #add({ caller, hasOthers, message }: CarriedRequest, wish: Wish | undefined, reply: Reply): Seat | Failure {
+    const server = this.#server
+    const prefersStateless = message !== undefined && isStateless(message)
+    const isGreeted = wish === undefined ? server.target.isShared === true : this.#needsGreeting
+    const open = (signal: AbortSignal): Promise<Link> =>
+      isGreeted ? server.open(prefersStateless, signal) : server.connect()
+    if (wish !== undefined) return this.#seats.add(wish, open)
+    const id = randomBytes(16).toString('base64url')
+    const seat = this.#seats.add({ caller, name: `session ${id}`, hasOthers }, open)
+    // A server that keeps nothing gives no id, and its client then does not notice a restart of the watcher.
+    if (!('code' in seat)) reply.newSession = () => (isGreeted || seat.opened?.channel.isStateful ? id : undefined)
+    return seat
+  }
+
+  async #serveIn(
+    seat: Seat | Failure,
+    request: CarriedRequest,
+    reply: Reply,
+    left: AbortSignal,
+  ): Promise<Failure | undefined> {
+    if ('code' in seat) return seat
+    const { message, session } = request
+    const begins = session === undefined && message?.method === 'initialize'
+    const failure = await this.#seats.use(seat, isListening(request) ? 'streams' : 'calls', async () => {
+      try {
+        await untilAborted(left, seat.link)
+      } catch (error) {
+        return left.aborted ? failureOf(error) : failedStart(this.#server, this.#seats, seat, error)
+      }
+      try {
+        await following([left, seat.signal], (ending) => this.#exchange(seat, request, reply, ending))
+        return undefined
+      } catch (error) {
+        if (error === CANCELED) return void reply.end('canceled')
+        if (begins && !left.aborted) return failedStart(this.#server, this.#seats, seat, error)
+        // The end of a stream that only listens loses nothing. The client's next request gets 404.
+        if (message === undefined && !(error instanceof NotSent)) return void reply.end('ok')
+        if (!(error instanceof NotSent)) return failureOf(seat.opened?.channel.ended.reason ?? error)
+        // If the server is gone, a new session can begin at another instance.
+        if (session !== undefined && /unreachable/.test(error.message)) void this.#seats.end(seat, error.message)
+        return session !== undefined && seat.signal.aborted ? NO_SESSION : failureOf(error)
+      }
+    })
+    const hasBegun =
+      failure === undefined && reply.response?.value.error === undefined && reply.newSession() !== undefined
+    if (begins && !hasBegun) void this.#seats.end(seat, 'did not begin')
+    return failure
+  }
+
+  async #exchange(seat: Seat, request: CarriedRequest, reply: Reply, ending: AbortController): Promise<void> {
+    const { channel, own } = seat.opened as Link
+    const { message, headers, session } = request
+    const { signal } = ending
+    const isShared = this.#server.target.isShared === true
+    if (message !== undefined && own !== undefined && isStateless(message) && !own.greeting.isStateless) {
+      // The client now begins a session, whose process must be the only one.
+      await this.#seats.end(seat, 'is not needed')
+      return refuse(reply, message, NEEDS_HANDSHAKE, 200)
+    }
+    const isAsking = message !== undefined && isRequest(message)
+    // Without a session, two windows of a caller use the same ids.
+    const id = isAsking && session !== undefined ? JSON.stringify(message.value.id) : undefined
+    if (id !== undefined) seat.requests.set(id, ending)
+    const isLateHead = channel.isPipe || own !== undefined
+    if (isLateHead && message === undefined) reply.stream()
+    // Proxies close a request whose answer does not begin.
+    const mayStream = isLateHead && message?.method !== 'initialize' && headers.accept?.includes('text/event-stream')
+    const timer = isAsking && mayStream ? setTimeout(() => reply.stream(), CALL_LIMITS.keepAliveMs / 2) : undefined
+    try {
+      if (own === undefined) await channel.send({ message, headers, signal }, reply)
+      else await serveGuest(own, { request, reply, signal, isShared })
+    } catch (error) {
+      throw signal.reason === CANCELED ? CANCELED : error
+    } finally {
+      clearTimeout(timer)
+      if (id !== undefined && seat.requests.get(id) === ending) seat.requests.delete(id)
+    }
+    // A server does not answer a canceled request, which would stay open.
+    if (message?.method === 'notifications/cancelled')
+      seat.requests.get(JSON.stringify(message.params.requestId))?.abort(CANCELED)
+    if (message?.method === 'tools/list') this.#onList(seat, message, reply)
+    if (isAsking && !reply.isOver && !reply.isResumable && !isListening(request)) throw new Error(LOST_ANSWER)
+    reply.end(isAsking && reply.isResumable ? 'resumable' : 'ok')
+  }
+
+  #onList(seat: Seat, { params }: McpMessage, { response }: Reply): void {
+    const { local, target } = this.#server
+    if (params.cursor !== undefined || this.#listed.has(seat) || target.isShared === true) return
+    this.#listed.add(seat)
+    local?.onFirstList(objectAt(response?.value, 'result').tools)
+  }
+}
+
+/** Answers as a server does that lacks the method. */
+const refuse = (reply: Reply, message: McpMessage, why: string, status = isStateless(message) ? 404 : 200): void => {
+  if (!isRequest(message)) reply.answer(202)
+  else reply.answer(status, errorTo(message, RPC_CODE.methodNotFound, `Method not found: ${why}`), 'forbidden')
+}

@@ -1,0 +1,107 @@
+/** Holds the messages at the own address of a service to what its owner offers (R12). All else passes as it was written. */
+import {
+  type Callable,
+  changedMessage,
+  errorTo,
+  itemsIn,
+  looseName,
+  MCP_META,
+  type McpMessage,
+  mcpMessage,
+  membersIn,
+  objectAt,
+  objectText,
+  RPC_CODE,
+  textAt,
+  withStrings,
+  withTextAt,
+} from '@rollcall/protocol'
+import { headerSecrets, hideSecrets } from '../probes/secrets.ts'
+import type { Target } from '../target.ts'
+import { withoutOwnersSecrets } from './failures.ts'
+
+/** What a client needs to call tools. `tasks/list` is missing, because it can show the tasks of other callers. */
+const FOR_TOOLS: ReadonlySet<string> = new Set([
+  ...['initialize', 'server/discover', 'ping', 'logging/setLevel', 'subscriptions/listen', 'tools/list', 'tools/call'],
+  ...['get', 'result', 'update', 'cancel'].map((step) => `tasks/${step}`),
+  ...['initialized', 'cancelled', 'progress', 'tasks/status'].map((what) => `notifications/${what}`),
+])
+const BEYOND_TOOLS = [['prompts'], ['resources'], ['completions'], ['tasks', 'list']]
+/** Shorter values of headers, such as `1` or `true`, would hide ordinary words. */
+const SECRET_CHARS_MIN = 8
+
+export type Offer = Target & { readonly callable: Callable }
+
+const takesRoots = ({ callable, isShared }: Offer): boolean => callable.roots === true && isShared !== true
+
+/** Returns why a method is not offered. */
+export const methodRefusal = ({ method, text }: McpMessage, offer: Offer): string | undefined => {
+  if (method === undefined) return undefined
+  const answers = membersIn(textAt(text, 'params', 'inputResponses'))
+  if (method === 'notifications/roots/list_changed' || answers.some(([, answer]) => hasRoots(answer)))
+    if (!takesRoots(offer)) return 'the owner of this service does not take roots'
+  if (FOR_TOOLS.has(method) || method === 'notifications/roots/list_changed') return undefined
+  // A lenient server could run a tool that nobody has checked.
+  if (looseName(method).replace(/[^A-Z]/g, '') === 'TOOLSCALL') return 'expected tools/call'
+  return offer.callable.resources === true ? undefined : 'the owner of this service offers only its tools'
+}
+
+const hasRoots = (answer: string | undefined): boolean =>
+  membersIn(answer).some(([name]) => looseName(name) === 'ROOTS')
+
+/** The official filesystem server would open whatever folders a caller names as its roots. */
+export const toServer = (message: McpMessage, offer: Offer): McpMessage => {
+  const { method, params, text } = message
+  if (method === undefined)
+    return !takesRoots(offer) && hasRoots(textAt(text, 'result'))
+      ? mcpMessage(errorTo(message, RPC_CODE.methodNotFound, 'the client has no roots'))
+      : message
+  const path = method === 'initialize' ? ['capabilities'] : ['_meta', `${MCP_META}clientCapabilities`]
+  // A question of a shared server could reach the wrong person.
+  const withheld = offer.isShared === true ? ['roots', 'sampling', 'elicitation'] : takesRoots(offer) ? [] : ['roots']
+  const passed = withheld
+    .filter((name) => objectAt(params, ...path)[name] !== undefined)
+    .reduce((rest, name) => changedMessage(rest, ['params', ...path, name], undefined), message)
+  if (method !== 'subscriptions/listen' || offer.callable.resources === true) return passed
+  const kinds = membersIn(textAt(text, 'params', 'notifications')).filter(([name]) => /^(?:tools|task)/.test(name))
+  return changedMessage(passed, ['params', 'notifications'], objectText(kinds))
+}
+
+/** Returns undefined for a message that the caller must not get. @param asked undefined for a stream that is resumed. */
+export const toClient = (message: McpMessage, asked: McpMessage | undefined, offer: Offer): McpMessage | undefined => {
+  const { method, value, text } = message
+  const { resources, tools } = offer.callable
+  if (method !== undefined)
+    return resources !== true && /^notifications\/(?:prompts|resources)\//.test(method) ? undefined : message
+  if (value.error !== undefined)
+    return changed(message, 'error', (error) => withStrings(error, (one) => cleanText(one, offer)))
+  const result = objectAt(value, 'result')
+  if (asked?.method === 'tools/call' || (result.tools ?? result.capabilities) === undefined) return message
+  let shown = textAt(text, 'result') ?? ''
+  if (resources !== true && result.capabilities !== undefined)
+    for (const path of BEYOND_TOOLS) shown = withTextAt(shown, ['capabilities', ...path], undefined)
+  if (tools !== undefined && Array.isArray(result.tools)) {
+    const offered = itemsIn(textAt(shown, 'tools')).filter((tool) =>
+      tools.includes(JSON.parse(textAt(tool, 'name') ?? '0')),
+    )
+    shown = withTextAt(shown, ['tools'], `[${offered.join(',')}]`)
+    if (result.cacheScope !== undefined) shown = withTextAt(shown, ['cacheScope'], '"private"')
+  }
+  // As in the registry: a local server may repeat its arguments in a description.
+  const { secrets = [] } = offer
+  if (secrets.length > 0) shown = withStrings(shown, (one, name) => (name === 'name' ? one : hideSecrets(one, secrets)))
+  return changed(message, 'result', () => shown)
+}
+
+const changed = (message: McpMessage, member: string, change: (text: string) => string): McpMessage => {
+  const before = textAt(message.text, member) ?? ''
+  const after = change(before)
+  return after === before ? message : changedMessage(message, [member], after)
+}
+
+/** An error may quote the request of the watcher, with the owner's login. */
+export const cleanText = (text: string, offer: Offer): string =>
+  hideSecrets(
+    withoutOwnersSecrets(text, offer),
+    headerSecrets(offer.headers).filter(({ length }) => length >= SECRET_CHARS_MIN),
+  )

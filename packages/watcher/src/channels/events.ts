@@ -1,0 +1,45 @@
+/** Reads and writes server-sent events. Unlike a client's parser, it keeps ids, comments and `retry`, which the caller needs. */
+import { Lines, parseMcpMessage } from '@rollcall/protocol'
+import { MESSAGE_BYTES_MAX, type Part, tooMuch } from './channel.ts'
+
+export async function* textOf(body: ReadableStream<Uint8Array> | null): AsyncGenerator<string> {
+  const decoder = new TextDecoder()
+  for await (const chunk of body ?? []) yield decoder.decode(chunk, { stream: true })
+}
+
+/** @throws TooMuch */
+export async function* eventsIn(pieces: AsyncIterable<string>): AsyncGenerator<Part> {
+  const collected = new Lines(MESSAGE_BYTES_MAX)
+  let [event, chars, endedWithReturn]: [string[], number, boolean] = [[], 0, false]
+  for await (const piece of pieces) {
+    // The two characters of one line ending can arrive apart.
+    const lines = collected.push((endedWithReturn ? piece.replace(/^\n/, '') : piece).replace(/\r\n?/g, '\n'))
+    endedWithReturn = piece.endsWith('\r')
+    if (lines === undefined) throw tooMuch()
+    for (const line of lines) {
+      chars += line.length + 1
+      if (chars > MESSAGE_BYTES_MAX) throw tooMuch()
+      if (line !== '') event.push(line)
+      else {
+        if (event.length > 0) yield partOf(event)
+        ;[event, chars] = [[], 0]
+      }
+    }
+  }
+}
+
+const isData = (line: string): boolean => line.startsWith('data:')
+
+const partOf = (lines: readonly string[]): Part => {
+  const data = lines.filter(isData).map((line) => line.slice('data:'.length))
+  const message = data.length === 0 ? undefined : parseMcpMessage(data.join('\n').trimStart())
+  const rest = message === undefined ? lines : lines.filter((line) => !isData(line))
+  return { message, rest: rest.map((line) => `${line}\n`).join('') }
+}
+
+/** Returns the value of a field such as `id`. */
+export const fieldOf = ({ rest = '' }: Part, name: string): string | undefined =>
+  new RegExp(`^${name}: ?(.*)$`, 'm').exec(rest)?.[1]
+
+export const eventText = ({ message, rest = 'event: message\n' }: Part): string =>
+  `${rest}${message === undefined ? '' : `data: ${message.text}\n`}\n`

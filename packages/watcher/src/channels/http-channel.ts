@@ -1,0 +1,123 @@
+/** A session at a server that speaks Streamable HTTP. */
+import { setMaxListeners } from 'node:events'
+import { asksForLogin, EndpointFault, endMcpSession } from '@rollcall/client'
+import { carriedAnswerHeaders, isEventStream, parseMcpMessage, RPC_CODE } from '@rollcall/protocol'
+import { failureOf } from '../http/request.ts'
+import type { Fetcher } from '../probes/fetcher.ts'
+import {
+  type Channel,
+  following,
+  MESSAGE_BYTES_MAX,
+  NotSent,
+  type Outgoing,
+  type Part,
+  type Receiver,
+  tooMuch,
+} from './channel.ts'
+import { eventsIn, textOf } from './events.ts'
+
+/** Time for a server to end its stream after the response. The connection can then be used again. */
+const LINGER_MS = 1_000
+
+/** Sends one request. Rejects with `NotSent` if no connection came about, or if the server wants a login. */
+export const request = async (fetcher: Fetcher, url: string, init: RequestInit): Promise<Response> => {
+  let isConnected = false
+  const response = await fetcher.send(url, init, { onConnect: () => (isConnected = true) }).catch((error: unknown) => {
+    throw isConnected || init.signal?.aborted ? error : new NotSent(`is unreachable: ${failureOf(error)}`)
+  })
+  if (!asksForLogin(response.status)) return response
+  await response.body?.cancel()
+  throw new NotSent(`refuses the login of its owner (HTTP ${response.status})`)
+}
+
+export class HttpChannel implements Channel {
+  readonly isPipe = false
+  readonly #fetcher: Fetcher
+  readonly #end = new AbortController()
+  #session: string | undefined
+  #closed: Promise<void> | undefined
+
+  constructor(fetcher: Fetcher) {
+    this.#fetcher = fetcher
+    setMaxListeners(0, this.ended)
+  }
+
+  get ended(): AbortSignal {
+    return this.#end.signal
+  }
+
+  get isStateful(): boolean {
+    return this.#session !== undefined
+  }
+
+  async send({ message, headers, signal }: Outgoing, receiver: Receiver): Promise<void> {
+    if (this.ended.aborted) throw new NotSent(failureOf(this.ended.reason))
+    const init = {
+      method: message === undefined ? 'GET' : 'POST',
+      headers: {
+        ...headers,
+        ...(message !== undefined && { 'content-type': 'application/json' }),
+        ...(this.#session !== undefined && { 'mcp-session-id': this.#session }),
+      },
+      body: message?.text ?? null,
+    }
+    await following([signal, this.ended], async (ending) => {
+      const response = await request(this.#fetcher, this.#fetcher.url, { ...init, signal: ending.signal })
+      if (message?.method === 'initialize' && response.ok)
+        this.#session ??= response.headers.get('mcp-session-id') ?? undefined
+      const head = carriedAnswerHeaders(Object.fromEntries(response.headers))
+      if (!isEventStream(head)) {
+        const text = await wholeText(response)
+        if (message !== undefined && this.isStateful && saysUnknownSession(response.status, text)) {
+          // Other requests of this session may have run, so only this one is told that it has not.
+          this.#end.abort(new EndpointFault(FORGOTTEN))
+          throw new NotSent(FORGOTTEN)
+        }
+        receiver.onHead?.(response.status, head)
+        const answer = parseMcpMessage(text)
+        return receiver.onPart(answer === undefined ? { rest: text } : { message: answer })
+      }
+      receiver.onHead?.(response.status, head)
+      const events = eventsIn(textOf(response.body))
+      for (let next = await events.next(); next.done !== true; next = await events.next()) {
+        await receiver.onPart(next.value)
+        if (message !== undefined && isResponse(next.value)) return drain(events, ending)
+      }
+    })
+  }
+
+  close(): Promise<void> {
+    this.#end.abort(new EndpointFault('has no session for this caller anymore'))
+    const fetcher = this.#fetcher
+    this.#closed ??=
+      this.#session === undefined ? Promise.resolve() : endMcpSession(fetcher.url, fetcher.send, this.#session)
+    return this.#closed
+  }
+}
+
+const FORGOTTEN = 'has forgotten the session'
+
+/** MCP prescribes 404 for a session that has ended. The examples of its own library answer 400. */
+const saysUnknownSession = (status: number, body: string): boolean =>
+  status === 404
+    ? !body.includes(String(RPC_CODE.methodNotFound))
+    : status === 400 && /(?:no valid|invalid|unknown) session|session (?:id )?not found|not initialized/i.test(body)
+
+const isResponse = ({ message }: Part): boolean => message !== undefined && message.method === undefined
+
+const wholeText = async ({ body }: Response): Promise<string> => {
+  let text = ''
+  for await (const piece of textOf(body)) {
+    text += piece
+    if (text.length > MESSAGE_BYTES_MAX) throw tooMuch()
+  }
+  return text
+}
+
+const drain = (events: AsyncGenerator<Part>, ending: AbortController): void => {
+  const timer = setTimeout(() => ending.abort(), LINGER_MS).unref()
+  void Promise.allSettled([events.next()]).then(() => {
+    clearTimeout(timer)
+    return Promise.allSettled([events.return(undefined)])
+  })
+}

@@ -1,0 +1,79 @@
+/** Sends requests to one endpoint: with the owner's headers, through the proxy, and along its redirects. */
+import { EndpointFault } from '@rollcall/client'
+import { DIRECT, type Route, routeTo } from '../http/route.ts'
+import { RedirectCookies } from './cookies.ts'
+import { plainFetch } from './plain-fetch.ts'
+import type { ProbeOptions } from './types.ts'
+
+const REDIRECTS = new Set([301, 302, 303, 307, 308])
+const REDIRECTS_MAX = 5
+
+/** Returns where a response redirects to. */
+export const redirectOf = ({ status, headers }: Response, from: URL | string): URL | undefined => {
+  const location = headers.get('location')
+  return REDIRECTS.has(status) && location !== null ? new URL(location, from) : undefined
+}
+
+/** The change to TLS, and that to or from `www`, stay within a site. */
+const isSameSite = (from: URL, to: URL): boolean => {
+  const [first, second] = [from, to].map(({ hostname }) => hostname.replace(/^www\./, ''))
+  return first === second && (from.port === to.port || (from.protocol === 'http:' && to.protocol === 'https:'))
+}
+
+/** The watcher runs on the machine of the agent, where the address on which it listens is also a destination. */
+export const dialable = (url: string): string =>
+  url.replace(/(?<=^|\/\/)0\.0\.0\.0\b/, '127.0.0.1').replace('//[::]', '//[::1]')
+
+export interface FetcherOptions extends Pick<ProbeOptions, 'headers' | 'internalHost'> {
+  /** Gets the connections to the endpoint, in place of the address in its URL. */
+  readonly pod?: Route['pod']
+}
+
+interface How {
+  /** Returns a redirect that leads to another site. */
+  readonly staysWithinSite?: boolean
+  /** Called when a request may have reached a server. */
+  readonly onConnect?: () => void
+}
+
+export class Fetcher {
+  readonly url: string
+  /** Words about the proxy of the latest request. */
+  via = ''
+  /** How a request differed from the configured one. */
+  warning: string | undefined
+  readonly #options: FetcherOptions
+
+  constructor(url: string, options: FetcherOptions) {
+    this.url = dialable(url)
+    this.#options = options
+  }
+
+  readonly route = async (to: URL): Promise<Route> => {
+    const { pod, internalHost } = this.#options
+    if (pod !== undefined && to.origin === new URL(this.url).origin) return { ...DIRECT, pod }
+    const chosen = to.hostname === internalHost ? DIRECT : await routeTo(to)
+    this.via = chosen.via
+    return chosen
+  }
+
+  readonly send = async (first: string, init: RequestInit, how: How = {}): Promise<Response> => {
+    const secrets = Object.entries(this.#options.headers ?? {})
+    const start = new URL(this.url)
+    const cookies = new RedirectCookies()
+    let at = new URL(first)
+    for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
+      const headers = new Headers(init.headers)
+      if (at.origin === start.origin) for (const [name, value] of secrets) headers.set(name, value)
+      else if (secrets.length > 0) this.warning = `redirects to ${at.origin}, which does not get its headers`
+      await cookies.addTo(at, headers)
+      const response = await plainFetch(at, { ...init, headers }, await this.route(at), how.onConnect)
+      const next = redirectOf(response, at)
+      if (next === undefined || (how.staysWithinSite && !isSameSite(start, next))) return response
+      await response.body?.cancel()
+      await cookies.keep(at, headers, response)
+      at = next
+    }
+    throw new EndpointFault(`redirects more than ${REDIRECTS_MAX} times`)
+  }
+}

@@ -1,0 +1,245 @@
+/** The official clients run one script against public servers: directly over stdio, and at the own address of each service. */
+import assert from 'node:assert/strict'
+import { execFile, execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
+import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client'
+import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
+import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
+import { repoRoot } from '../../scripts/repo.ts'
+import { npmPackage } from './support/npm-package.ts'
+import { pypiProgram } from './support/pypi-program.ts'
+
+const fromNpm = async (spec, name) => {
+  const { missing } = await npmPackage(spec)
+  return missing
+    ? { missing }
+    : { program: join(repoRoot, 'node_modules/.cache', spec.replace('/', '-'), 'node_modules/.bin', name) }
+}
+const official = (name) => fromNpm(`@modelcontextprotocol/server-${name}@2026.8.31`, `mcp-server-${name}`)
+const installed = await Promise.all([
+  ...['everything', 'filesystem', 'memory'].map(official),
+  pypiProgram('mcp-server-git==2026.10.19', 'mcp-server-git'),
+  fromNpm('@playwright/mcp@0.0.86', 'playwright-mcp'),
+  pypiProgram('mcp==1.30.0', 'python'),
+])
+const skip = installed.find(({ missing }) => missing)?.missing
+const [everything, filesystem, memory, git, playwright, python] = installed.map(({ program }) => program)
+
+const { cluster, b, support, listed, watch, editorOf, plainOf, atEnd } = await company()
+const [project, heard, graph] = ['project', 'heard', 'graph.jsonl'].map((name) => join(cluster.folder, name))
+for (const folder of [project, heard]) mkdirSync(folder)
+writeFileSync(join(project, 'note'), 'high water')
+execFileSync('git', ['init', '--quiet', project])
+const site = createServer((_, response) =>
+  response.setHeader('content-type', 'text/html').end('<title>Tides</title><h1>High</h1>'),
+)
+await once(site.listen(0, '127.0.0.1'), 'listening')
+atEnd(() => site.close().closeAllConnections())
+
+const call = (name, values = {}) => ['tools/call', { name, arguments: values }]
+const SERVERS = {
+  everything: {
+    words: [everything],
+    script: [
+      call('get-sum', { a: 40, b: 2 }),
+      call('get-sum', { a: 'x' }),
+      call('get-tiny-image'),
+      call('get-structured-content', { location: 'Chicago' }),
+      call('trigger-long-running-operation', { duration: 0.2, steps: 2 }),
+      call('trigger-elicitation-request'),
+      call('trigger-sampling-request', { prompt: 'When is high water?' }),
+      call('get-roots-list'),
+      ['prompts/get', { name: 'args-prompt', arguments: { city: 'Oslo' } }],
+      ['resources/read', { uri: 'demo://resource/static/document/architecture.md' }],
+      [
+        'completion/complete',
+        { ref: { type: 'ref/prompt', name: 'completable-prompt' }, argument: { name: 'department', value: 'E' } },
+      ],
+      ['prompts/get', { name: 'unknown' }],
+    ],
+    expected: /"progress":1.*declined.*At noon.*Oslo.*Engineering/s,
+  },
+  filesystem: {
+    words: [filesystem],
+    script: [call('read_text_file', { path: join(project, 'note') }), call('read_text_file', { path: graph })],
+    expected: /high water.*Access denied/s,
+  },
+  memory: {
+    words: [memory],
+    script: [
+      call('create_entities', { entities: [{ name: 'Søren', entityType: 'pilot', observations: [] }] }),
+      call('read_graph'),
+    ],
+    expected: /pilot/,
+  },
+  git: {
+    words: [git],
+    script: [call('git_status', { repo_path: project }), call('git_log', { repo_path: 7 })],
+    expected: /Untracked/,
+  },
+  playwright: {
+    words: [
+      playwright,
+      '--headless',
+      '--isolated',
+      '--no-sandbox',
+      '--executable-path',
+      process.env.CHROMIUM ?? '/usr/bin/chromium',
+    ],
+    script: [
+      call('browser_navigate', { url: `http://127.0.0.1:${site.address().port}/` }),
+      call('browser_evaluate', { function: '() => document.title' }),
+      call('browser_close'),
+    ],
+    expected: /Tides/,
+  },
+}
+/** Each process copies its input into a file. */
+const programOf = (words) => ({
+  command: 'bash',
+  args: ['-c', 'exec "$@" < <(tee "$0/$$")', heard, ...words],
+  env: { MEMORY_FILE_PATH: graph, PATH: process.env.PATH },
+  cwd: cluster.folder,
+})
+
+const ROOTS = [{ uri: pathToFileURL(project).href }]
+const SAMPLE = { role: 'assistant', model: 'none', content: { type: 'text', text: 'At noon' } }
+const AS_SENT = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } }
+
+/** The filesystem server says nothing when it has applied its roots, so both scripts first ask until it has. */
+const withTypeScript = async (way, script) => {
+  const client = new Client(
+    { name: 'script', version: '1' },
+    { capabilities: { roots: {}, elicitation: {}, sampling: {} } },
+  )
+  const seen = []
+  client.setRequestHandler('roots/list', () => ({ roots: ROOTS }))
+  client.setRequestHandler('elicitation/create', ({ params }) => seen.push(params) && { action: 'decline' })
+  client.setRequestHandler('sampling/createMessage', ({ params }) => seen.push(params) && SAMPLE)
+  client.setNotificationHandler('notifications/progress', ({ params: { progress } }) => void seen.push({ progress }))
+  const requestInit = { headers: { authorization: `Bearer ${support}` } }
+  await client.connect(
+    way.url
+      ? new StreamableHTTPClientTransport(new URL(way.url), { requestInit })
+      : new StdioClientTransport({ ...way, stderr: 'ignore' }),
+  )
+  seen.push(client.getServerVersion(), client.getServerCapabilities(), client.getInstructions())
+  if (client.getServerVersion().name.includes('filesystem'))
+    await eventually('the roots', async () =>
+      JSON.stringify(await client.callTool({ name: 'list_allowed_directories' })).includes(project),
+    )
+  for (const [method, params] of script)
+    seen.push(
+      await client
+        .request({ method, params: { ...params, _meta: { progressToken: 't' } } }, AS_SENT)
+        .catch(({ code, message }) => ({ code, message })),
+    )
+  await client.transport.terminateSession?.()
+  await client.close()
+  return JSON.stringify(seen)
+}
+
+const PYTHON = `
+import asyncio, json, os, sys
+import httpx
+from mcp import ClientSession, McpError, StdioServerParameters, stdio_client, types
+from mcp.client.streamable_http import streamable_http_client
+
+async def main(way, script, token, roots, sample):
+    seen = []
+    def see(model): seen.append(model.model_dump(mode="json", by_alias=True, exclude_none=True))
+    async def on_roots(_): return types.ListRootsResult(roots=roots)
+    async def on_form(_, params):
+        see(params)
+        return types.ElicitResult(action="decline")
+    async def on_sampling(_, params):
+        see(params)
+        return types.CreateMessageResult(**sample)
+    async def on_progress(progress, *_): seen.append({"progress": int(progress)})
+    http = httpx.AsyncClient(headers={"Authorization": f"Bearer {token}"}, timeout=120, trust_env=False)
+    transport = streamable_http_client(way["url"], http_client=http) if "url" in way else stdio_client(StdioServerParameters(**way), open(os.devnull, "w"))
+    info = types.Implementation(name="script", version="1")
+    async with transport as (read, write, *_), ClientSession(read, write, client_info=info, list_roots_callback=on_roots, elicitation_callback=on_form, sampling_callback=on_sampling) as session:
+        greeting = await session.initialize()
+        see(greeting)
+        while "filesystem" in greeting.serverInfo.name and "project" not in str(await session.call_tool("list_allowed_directories")): pass
+        for method, params in script:
+            request = types.ClientRequest.model_validate({"method": method, "params": params})
+            try: see(await session.send_request(request, types.Result, progress_callback=on_progress))
+            except McpError as error: see(error.error)
+    print(json.dumps(seen, separators=(",", ":")))
+
+asyncio.run(main(*json.loads(sys.argv[1])))`
+
+const withPython = async (way, script) =>
+  (
+    await promisify(execFile)(python, ['-c', PYTHON, JSON.stringify([way, script, support, ROOTS, SAMPLE])], {
+      timeout: 180_000,
+    })
+  ).stdout
+
+/** Returns what the server of the script has read. Ids and the order of answers depend on timing, as does the wait for roots. */
+const takeHeard = () => {
+  const files = readdirSync(heard).map((name) => join(heard, name))
+  const own = files.filter((file) => readFileSync(file, 'utf8').includes('"name":"script"'))
+  assert.equal(own.length, 1)
+  const lines = readFileSync(own[0], 'utf8').trim().split('\n')
+  rmSync(own[0])
+  const isWait = (line) => line.includes('list_allowed_directories') || line.includes('"tools/list"')
+  return [
+    ...new Set(
+      lines
+        .filter((line) => !isWait(line))
+        .map((line) =>
+          JSON.stringify(JSON.parse(line), (key, value) =>
+            key === 'id' || key === 'progressToken' ? undefined : value,
+          ),
+        ),
+    ),
+  ].sort()
+}
+
+if (!skip) {
+  const offered = { callable: true, resources: true, roots: true }
+  await watch([
+    ...Object.entries(SERVERS).map(([name, { words }]) => ({ name, ...programOf(words), ...offered })),
+    { name: 'fenced', command: filesystem, args: [project], callable: true, resources: true },
+  ])
+  for (const name of [...Object.keys(SERVERS), 'fenced']) await listed(name)
+  await eventually('the tunnel', async () => (await plainOf('git').send(undefined, {}, 'DELETE')).status === 405)
+}
+
+for (const [language, run] of Object.entries({ TypeScript: withTypeScript, Python: withPython }))
+  for (const [name, { words, script, expected }] of Object.entries(SERVERS))
+    test(`${name} and the client for ${language} see the same through rollcall as directly`, { skip }, async () => {
+      const seen = []
+      for (const way of [programOf(words), { url: `${b.url}/mcp/payments/${name}` }]) {
+        rmSync(graph, { force: true })
+        // Playwright names its files after the time.
+        const client = (await run(way, [...script, ['tools/list', {}]])).replace(/\d{4}-\d\d-\d\dT[\d-]+Z/g, 'TIME')
+        assert.match(client, expected)
+        seen.push({ client: JSON.parse(client), server: takeHeard() })
+      }
+      assert.deepEqual(seen[1], seen[0])
+    })
+
+test('without the option for roots, a caller who offers the whole disk reads nothing outside', { skip }, async () => {
+  writeFileSync(graph, 'secret')
+  const read = async (name) => {
+    const { client, use } = await editorOf(name, { capabilities: { roots: { listChanged: true } } })
+    client.setRequestHandler('roots/list', () => ({
+      roots: [{ uri: pathToFileURL(cluster.folder).href }, { uri: 'file:///' }],
+    }))
+    await client.sendRootsListChanged()
+    return async () => (await use('read_text_file', { path: graph })).content[0].text
+  }
+  const [fenced, open] = [await read('fenced'), await read('filesystem')]
+  await eventually('the file, where roots pass', async () => (await open()) === 'secret')
+  assert.match(await fenced(), /Access denied/)
+})
