@@ -9,13 +9,14 @@ import { createServer, request } from 'node:http'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { plainClient } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { freePort } from '../../e2e/support/free-port.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { onStage } from './stage.ts'
 
 const REVISIONS = ['2025-11-25', '2026-07-28']
 
 /** The suite has no option for a token. */
-const proxyWithToken = async (url, token) => {
+const proxyWithToken = async (port, url, token) => {
   const proxy = createServer((asked, answer) => {
     const passed = request(url, {
       method: asked.method,
@@ -28,7 +29,7 @@ const proxyWithToken = async (url, token) => {
     answer.once('close', () => passed.destroy())
     asked.pipe(passed.on('error', () => answer.destroy()))
   })
-  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  await once(proxy.listen(port, '127.0.0.1'), 'listening')
   return proxy
 }
 
@@ -48,24 +49,22 @@ const runSuite = async (command, url, revision, folder) => {
 const faultsOf = (checks = [{ status: 'FAILURE' }]) =>
   checks.filter(({ status }) => status === 'FAILURE' || status === 'WARNING')
 
-export const conformance = ({ say }) => {
+export const conformance = async ({ say }) => {
   const { ROLLCALL_CONFORMANCE: command, ROLLCALL_CONFORMANCE_SERVER: server } = process.env
   if (!command || !server) throw new Error('set ROLLCALL_CONFORMANCE and ROLLCALL_CONFORMANCE_SERVER')
-  return onStage(2, [], async ({ desk, urls, env, mint, watch }) => {
+  const port = await freePort()
+  const origin = `http://127.0.0.1:${port}`
+  // By default, any web page may ask a node, and only the token keeps it from calling. One scenario expects a list of origins.
+  return onStage(2, [`security.cors_origins=${origin}`], async ({ desk, urls, env, mint, watch }) => {
     env.ROLLCALL_REGISTRY_URL = urls[0]
     watch('reference', [{ name: 'reference', url: server, resources: true, roots: true }])
     const [address, token, figures] = [`${urls[1]}/mcp/bench/reference`, await mint(), []]
     await until(60_000, 'the service', async () => (await plainClient(address, token).begin()).status === 200)
-    const proxy = await proxyWithToken(address, token)
+    const proxy = await proxyWithToken(port, address, token)
     try {
       for (const revision of REVISIONS) {
         const direct = await runSuite(command, server, revision, desk.path(`direct-${revision}`))
-        const through = await runSuite(
-          command,
-          `http://127.0.0.1:${proxy.address().port}/mcp`,
-          revision,
-          desk.path(`through-${revision}`),
-        )
+        const through = await runSuite(command, `${origin}/mcp`, revision, desk.path(`through-${revision}`))
         const passing = [...direct.keys()].filter(
           (name) => !faultsOf(direct.get(name)).some(({ status }) => status === 'FAILURE'),
         )

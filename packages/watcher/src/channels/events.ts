@@ -28,6 +28,18 @@ export async function* eventsIn(pieces: AsyncIterable<string>): AsyncGenerator<P
   }
 }
 
+/** MCP's reference server answers a subscription with one message in each line, and not with events. @throws TooMuch */
+export async function* messagesIn(pieces: AsyncIterable<string>): AsyncGenerator<Part> {
+  const collected = new Lines(MESSAGE_BYTES_MAX)
+  const partsOf = (piece: string): readonly Part[] => {
+    const lines = collected.push(piece)
+    if (lines === undefined) throw tooMuch()
+    return lines.flatMap((line) => parseMcpMessage(line) ?? []).map((message) => ({ message }))
+  }
+  for await (const piece of pieces) yield* partsOf(piece)
+  yield* partsOf('\n')
+}
+
 const isData = (line: string): boolean => line.startsWith('data:')
 
 const partOf = (lines: readonly string[]): Part => {

@@ -14,7 +14,7 @@ import {
   type Receiver,
   tooMuch,
 } from './channel.ts'
-import { eventsIn, textOf } from './events.ts'
+import { eventsIn, messagesIn, textOf } from './events.ts'
 
 /** Time for a server to end its stream after the response. The connection can then be used again. */
 const LINGER_MS = 1_000
@@ -66,7 +66,8 @@ export class HttpChannel implements Channel {
       if (message?.method === 'initialize' && response.ok)
         this.#session ??= response.headers.get('mcp-session-id') ?? undefined
       const head = carriedAnswerHeaders(Object.fromEntries(response.headers))
-      if (!isEventStream(head)) {
+      const hasLines = message?.method === 'subscriptions/listen' && response.ok && !isEventStream(head)
+      if (!isEventStream(head) && !hasLines) {
         const text = await wholeText(response)
         if (message !== undefined && this.isStateful && saysUnknownSession(response.status, text)) {
           // Other requests of this session may have run, so only this one is told that it has not.
@@ -77,8 +78,8 @@ export class HttpChannel implements Channel {
         const answer = parseMcpMessage(text)
         return receiver.onPart(answer === undefined ? { rest: text } : { message: answer })
       }
-      receiver.onHead?.(response.status, head)
-      const events = eventsIn(textOf(response.body))
+      receiver.onHead?.(response.status, hasLines ? { ...head, 'content-type': 'text/event-stream' } : head)
+      const events = (hasLines ? messagesIn : eventsIn)(textOf(response.body))
       for (let next = await events.next(); next.done !== true; next = await events.next()) {
         await receiver.onPart(next.value)
         if (message !== undefined && isResponse(next.value)) return drain(events, ending)
