@@ -17,11 +17,11 @@ import {
 import { Carrier } from './carry.ts'
 import { Dispatcher } from './dispatch.ts'
 import type { CallsHost } from './host.ts'
-import { Links } from './links.ts'
 import type { CallLog } from './log/call-log.ts'
 import { NAME_CHARS_MAX } from './log/line.ts'
 import { callerDenial } from './refusals.ts'
 import type { Relay } from './relay/relay.ts'
+import { ResourceLinks } from './resource-links.ts'
 import { CallSender } from './send-call.ts'
 import { type NamedTool, parseToolId } from './tool-id.ts'
 import type { Caller, CarriedCall, ToolCall } from './tools.ts'
@@ -52,7 +52,7 @@ const outcomeOf = (result: Result<CallResult | CarriedOutcome>): string => {
 }
 
 export class Calls {
-  readonly links = new Links()
+  readonly links = new ResourceLinks()
   readonly #host: CallsHost
   readonly #sender: CallSender
   readonly #carrier: Carrier

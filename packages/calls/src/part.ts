@@ -8,7 +8,6 @@ import { Calls } from './calls.ts'
 import { describeTool } from './describe.ts'
 import { findTools } from './find.ts'
 import type { CallsHost } from './host.ts'
-import { linkKey } from './links.ts'
 import { CallLog } from './log/call-log.ts'
 import { mcpRoute } from './mcp/routes.ts'
 import { serviceRoutes } from './mcp/service-routes.ts'
@@ -16,6 +15,7 @@ import { answerPeer, cancelAtPeers, findEverywhere, linkAtPeers } from './peers.
 import { callerDenial } from './refusals.ts'
 import { Relay } from './relay/relay.ts'
 import { relayRoutes } from './relay/routes.ts'
+import { linkKey } from './resource-links.ts'
 import type { Tools } from './tools.ts'
 
 export const createPart = async (host: CallsHost): Promise<Part> => {

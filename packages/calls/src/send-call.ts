@@ -78,7 +78,8 @@ export class CallSender {
         if (choices.length === 0) return fail('forbidden', `the owner of ${titleOf(service)} offers only its tools`)
         return inOrderFor(registry, call.caller, { service, name: undefined }, choices)
       },
-      send: ({ entity }) => this.#send(call, entity, { tool: '', definition: '', arguments: '{}', uri }, false),
+      send: ({ entity }, hasOthers) =>
+        this.#send(call, entity, { tool: '', definition: '', arguments: '{}', uri }, hasOthers),
     })
   }
 

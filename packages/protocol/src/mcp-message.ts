@@ -65,6 +65,15 @@ export const isRequest = ({ method, value }: McpMessage): boolean => method !== 
 export const isStateless = ({ params }: McpMessage): boolean =>
   objectAt(params, '_meta')[`${MCP_META}protocolVersion`] !== undefined
 
+/** Returns the error of a response, with members of the types that JSON-RPC prescribes. */
+export const errorIn = ({
+  value: { error },
+}: McpMessage): { readonly code: number; readonly message: string } | undefined => {
+  if ((error ?? null) === null) return undefined
+  const { code, message = error } = objectAt(error)
+  return { code: typeof code === 'number' ? code : 0, message: typeof message === 'string' ? message : '' }
+}
+
 /** Returns the text of a response. */
 export const responseTo = (request: McpMessage | undefined, member: 'result' | 'error', value: string): string =>
   `{"jsonrpc":"2.0","id":${(request && textAt(request.text, 'id')) ?? 'null'},"${member}":${value}}`

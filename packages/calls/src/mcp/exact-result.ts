@@ -17,7 +17,7 @@ import {
 import { adviceOnQuestions } from '../send-call.ts'
 
 const NEW_SESSION =
-  'rollcall: this was your first call in a new session of this server. What earlier sessions had set up is not in it.'
+  'rollcall: for you, this is a new session of the server. What you set up in an earlier one is not in it.'
 
 export class ExactResult {
   readonly #isStateless: boolean

@@ -102,10 +102,11 @@ const errorOf = (message: McpMessage | undefined, { code, message: words, detail
 }
 
 /** Within a conversation, a failure is the response to its request, because many clients give up a server after an HTTP error. */
-const refuse = ({ reply }: ServiceCall, message: McpMessage | undefined, failure: Failure): Result<string> => {
+const refuse = ({ request, reply }: ServiceCall, message: McpMessage | undefined, failure: Failure): Result<string> => {
   const isWithin =
     message !== undefined && isRequest(message) && !/^(?:initialize|server\/discover)$/.test(message.method ?? '')
-  const hasStatus = !isWithin || ['malformed', 'session_ended', 'service_not_found'].includes(failure.code)
+  const hasEnded = failure.code === 'session_ended' && request.headers['mcp-session-id'] !== undefined
+  const hasStatus = !isWithin || hasEnded || ['malformed', 'service_not_found'].includes(failure.code)
   const retryAfter = retryAfterSeconds(failure)
   if (hasStatus && retryAfter !== undefined) reply.header('retry-after', retryAfter)
   return jsonAnswer(reply.code(hasStatus ? ERRORS[failure.code].http : 200), errorOf(message, failure))

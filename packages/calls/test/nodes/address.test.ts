@@ -190,6 +190,28 @@ test('R12: a message that two parsers could read differently runs nothing', asyn
   assert.equal((await client.send(call('"name":"empty"').replace('"id":1,', ''))).status, 403)
 })
 
+test('a list of tools stays filtered when its caller uses the id of an open call', async () => {
+  const client = await begun('narrow')
+  const headers = {
+    authorization: `Bearer ${support}`,
+    'mcp-session-id': client.session,
+    'content-type': 'application/json',
+  }
+  const post = (message) =>
+    fetch(`${b.url}/mcp/payments/narrow`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify({ jsonrpc: '2.0', ...message }),
+    })
+  // The answer begins with the server's question, and then waits.
+  const open = await post({ id: 1, method: 'tools/call', params: { name: 'roots' } })
+  const listing = post({ id: 1, method: 'tools/list' })
+  const text = await open.text()
+  assert.deepEqual([text.includes('"about"'), text.includes('"empty"')], [true, false])
+  await client.send({ id: 'r', result: {} })
+  await (await listing).text()
+})
+
 test('prompts, resources and unknown methods pass only if the owner says so, also at /mcp', async () => {
   const seen = async (name) => {
     const client = plainOf(name)

@@ -20,12 +20,13 @@ const local = (name, env = {}, more = {}) => ({
 })
 const started = (name) => readFileSync(file(name), 'utf8').trim().split('\n').map(Number)
 const offer = async (services, options) => {
-  await watch(services, options)
+  const watcher = await watch(services, options)
   for (const { name } of services) await listed(name, services.filter((one) => one.name === name).length)
   await eventually(
     'the tunnel',
     async () => (await plainOf(services[0].name).send(undefined, {}, 'DELETE')).status === 405,
   )
+  return watcher
 }
 writeFileSync(file('description'), 'Tells its process.')
 await offer([
@@ -101,6 +102,37 @@ test('after a change on disk, new and earlier callers get through, and the regis
   assert.match(await (await editor(support)).text('edited:about'), /^\d+$/)
 })
 
+test('a client without sessions is refused once after its process has died', async () => {
+  const client = plainOf('windows', await mint.support())
+  process.kill(Number(await client.call('about')), 'SIGKILL')
+  const answers = []
+  await eventually(
+    'a result',
+    async () => answers.push(await client.call('empty')) && answers.at(-1) === 'emptied live',
+  )
+  assert.match(answers.at(-2), /^session_ended/)
+})
+
+test('a 404 that answers a call does not repeat it, and a session that fails in unknown words is replaced', async () => {
+  const odd = await byHand()
+  await offer([{ name: 'odd', url: odd.url, callable: true }])
+  await model.call('odd:select', { name: 'staging' })
+  let calls = 0
+  odd.intercept = (body) =>
+    body.includes('tools/call') &&
+    ++calls && [
+      404,
+      JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(body).id, error: { code: -32002, message: 'no customer' } }),
+    ]
+  assert.match(await model.text('odd:empty'), /^agent_error: the call may have run.*no customer/)
+  assert.equal(calls, 1)
+  const before = [...odd.sessions.keys()]
+  odd.intercept = (_, session) => before.includes(session) && [500, 'who are you']
+  // A tool that the list lacks makes the watcher read it again, as its age would.
+  await model.call('odd:unknown')
+  assert.match(await texts(model, 'odd:empty'), /^emptied live\nrollcall: .*new session/)
+})
+
 test('a session stays at its pod, although the Service sends each connection to another', async () => {
   const pods = [await byHand(), await byHand()]
   let turn = 0
@@ -115,12 +147,19 @@ test('a session stays at its pod, although the Service sends each connection to 
   await once(service.listen(0, '127.0.0.1'), 'listening')
   atEnd(() => service.close())
   const url = `http://127.0.0.1:${service.address().port}/mcp`
-  await offer([{ name: 'pods', url, callable: true, pods: pods.map(({ port }) => ({ hostname: '127.0.0.1', port })) }])
+  const { want } = await offer([
+    { name: 'pods', url, callable: true, pods: pods.map(({ port }) => ({ hostname: '127.0.0.1', port })) },
+  ])
   const own = plainOf('pods')
   await own.begin()
   await Promise.all([own.call('select', { name: 'one' }), model.call('pods:select', { name: 'other' })])
   turn = 1
   assert.deepEqual([await own.call('empty'), await model.text('pods:empty')], ['emptied one', 'emptied other'])
+  const next = await byHand()
+  want([{ name: 'pods', url, callable: true, pods: [{ hostname: '127.0.0.1', port: next.port }] }])
+  for (const pod of pods) pod.close()
+  assert.match(await texts(model, 'pods:empty'), /^emptied live\nrollcall: .*new session/)
+  assert.equal((await own.send({ id: 1, method: 'ping' })).status, 404)
 })
 
 test('one token cannot take all places, and a caller without a session moves to a replica with room, for good', async () => {

@@ -1,7 +1,8 @@
 /** Opens sessions at the server of an entry, with the address or the command of its owner. A caller chooses neither. */
 import { randomInt } from 'node:crypto'
 import { statSync } from 'node:fs'
-import { isAbsolute } from 'node:path'
+import { homedir } from 'node:os'
+import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { EndpointFault, type McpDialect } from '@rollcall/client'
 import { type Channel, following, untilAborted } from '../channels/channel.ts'
@@ -21,6 +22,8 @@ export interface Link {
   readonly own?: OwnSession | undefined
   /** Resolves when nothing of this caller is left at the server. Never rejects. */
   release(): Promise<void>
+  /** Keeps further callers out of a shared session that no longer works. */
+  forget?(): void
 }
 
 export interface CalledServerInit {
@@ -86,13 +89,10 @@ export class CalledServer {
   }
 
   #greeted(prefersStateless: boolean, stop: AbortSignal): Promise<OwnSession> {
-    const limitMs = this.local?.startMs ?? this.timeoutMs
     return following([stop], async (ending) => {
       const { signal } = ending
-      const timer = setTimeout(
-        () => ending.abort(new EndpointFault(`did not start within ${limitMs / 1_000} s`)),
-        limitMs,
-      )
+      const late = (): void => ending.abort(new EndpointFault(`did not answer within ${this.timeoutMs / 1_000} s`))
+      const timer = this.local?.limitStart(ending) ?? setTimeout(late, this.timeoutMs)
       try {
         if (this.local !== undefined)
           return await this.local.open({ prefersStateless, roots: ownRoots(this.target), signal })
@@ -124,7 +124,7 @@ export class CalledServer {
       common.session.then(({ channel }) => channel.ended.addEventListener('abort', forget), forget)
     try {
       const own = await untilAborted(signal, common.session)
-      return { channel: own.channel, own, release }
+      return { channel: own.channel, own, release, forget }
     } catch (error) {
       await release()
       throw error
@@ -133,17 +133,19 @@ export class CalledServer {
 }
 
 /**
- * Without an editor, the folder in which the server runs stands for the project. The official filesystem server forgets the
- * folders among its arguments when it gets roots, so those are offered too.
+ * The official filesystem server replaces the folders among its arguments with its roots, so those are its roots. Without any, the
+ * folder in which it runs stands for the editor's project.
  */
 const ownRoots = ({ callable, command = [], cwd = process.cwd() }: Target): readonly string[] | undefined => {
   if (callable?.roots !== true) return undefined
-  return [...new Set([cwd, ...command.slice(1).filter(isFolder)])].map((path) => pathToFileURL(path).href)
+  const words = command.slice(1).filter((word) => word !== '')
+  const folders = words.map((word) => resolve(cwd, word.replace(/^~(?=$|\/)/, homedir()))).filter(isFolder)
+  return (folders.length > 0 ? folders : [cwd]).map((path) => pathToFileURL(path).href)
 }
 
-const isFolder = (word: string): boolean => {
+const isFolder = (path: string): boolean => {
   try {
-    return isAbsolute(word) && statSync(word).isDirectory()
+    return statSync(path).isDirectory()
   } catch {
     return false
   }

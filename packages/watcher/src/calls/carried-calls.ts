@@ -3,18 +3,29 @@ import { randomBytes } from 'node:crypto'
 import {
   CALL_LIMITS,
   type CarriedRequest,
+  errorIn,
   errorTo,
   type Failure,
   isListening,
   isRequest,
   isStateless,
   type McpMessage,
+  mcpMessage,
   objectAt,
   RPC_CODE,
+  textAt,
 } from '@rollcall/protocol'
-import { following, LOST_ANSWER, NotSent, untilAborted } from '../channels/channel.ts'
+import {
+  type Channel,
+  following,
+  IGNORE,
+  LOST_ANSWER,
+  NotSent,
+  Unreachable,
+  untilAborted,
+} from '../channels/channel.ts'
 import type { CalledServer, Link } from './called-server.ts'
-import { failedStart, failureOf, isHeldByOther, NO_SESSION } from './failures.ts'
+import { failedStart, failureOf, isHeldByOther, lostProcess, NO_SESSION } from './failures.ts'
 import { serveGuest } from './guest.ts'
 import { methodRefusal, type Offer, toServer } from './offered.ts'
 import { Reply } from './reply.ts'
@@ -38,7 +49,7 @@ export class CarriedCalls {
 
   /** Names the session of a request. Undefined for one that begins a session. */
   wishOf({ caller, session, message, hasOthers }: CarriedRequest): Wish | undefined {
-    if (session !== undefined) return { caller, name: `session ${session}` }
+    if (session !== undefined) return { caller, name: `session ${session}`, isPinned: true }
     if (message === undefined || message.method === 'initialize') return undefined
     const isPlain = this.#needsGreeting && !isStateless(message)
     return isPlain ? windowOf({ caller, hasOthers }) : { caller, name: 'no session', hasOthers }
@@ -57,14 +68,21 @@ export class CarriedCalls {
       await this.#seats.end(found, 'was ended by its client')
       return void reply.answer(200)
     }
-    const refusal = message && methodRefusal(message, offer())
+    const refusal = message && methodRefusal(message, session !== undefined, offer())
     if (message !== undefined && refusal !== undefined) return void refuse(reply, message, refusal)
     if (message !== undefined && found === undefined && wish !== undefined && this.#needsGreeting) {
       if (!isRequest(message)) return void reply.answer(202)
       if (isStateless(message) && this.#needsHandshake) return void refuse(reply, message, NEEDS_HANDSHAKE, 200)
     }
+    const end =
+      session === undefined && wish !== undefined && message?.method === 'tools/call'
+        ? this.#seats.takeEnd(wish)
+        : undefined
+    const lost = lostProcess(this.#server, end, true)
+    if (lost !== undefined) return lost
     const failure = await this.#serveIn(found ?? this.#add(request, wish, reply), request, reply, signal)
-    const mayRetry = failure !== undefined && isHeldByOther(failure) && this.#seats.endAbandoned(request.caller)
+    const mayRetry =
+      failure !== undefined && !reply.hasBegun && isHeldByOther(failure) && this.#seats.endAbandoned(request.caller)
     return mayRetry ? this.#serveIn(this.#add(request, wish, reply), request, reply, signal) : failure
   }
 
@@ -111,17 +129,19 @@ export class CarriedCalls {
         return undefined
       } catch (error) {
         if (error === CANCELED) return void reply.end('canceled')
-        if (begins && !left.aborted) return failedStart(this.#server, this.#seats, seat, error)
+        const cause: unknown = seat.opened?.channel.ended.reason ?? error
+        if (begins && !left.aborted) return failedStart(this.#server, this.#seats, seat, cause)
         // The end of a stream that only listens loses nothing. The client's next request gets 404.
         if (message === undefined && !(error instanceof NotSent)) return void reply.end('ok')
-        if (!(error instanceof NotSent)) return failureOf(seat.opened?.channel.ended.reason ?? error)
+        if (!(error instanceof NotSent)) return failureOf(cause)
         // If the server is gone, a new session can begin at another instance.
-        if (session !== undefined && /unreachable/.test(error.message)) void this.#seats.end(seat, error.message)
+        if (error instanceof Unreachable) seat.opened?.forget?.()
+        if (error instanceof Unreachable) void this.#seats.end(seat, error.message)
         return session !== undefined && seat.signal.aborted ? NO_SESSION : failureOf(error)
       }
     })
     const hasBegun =
-      failure === undefined && reply.response?.value.error === undefined && reply.newSession() !== undefined
+      failure === undefined && !(reply.response && errorIn(reply.response)) && reply.newSession() !== undefined
     if (begins && !hasBegun) void this.#seats.end(seat, 'did not begin')
     return failure
   }
@@ -144,12 +164,18 @@ export class CarriedCalls {
     if (isLateHead && message === undefined) reply.stream()
     // Proxies close a request whose answer does not begin.
     const mayStream = isLateHead && message?.method !== 'initialize' && headers.accept?.includes('text/event-stream')
-    const timer = isAsking && mayStream ? setTimeout(() => reply.stream(), CALL_LIMITS.keepAliveMs / 2) : undefined
+    let timer = isAsking && mayStream ? setTimeout(() => reply.stream(), CALL_LIMITS.keepAliveMs / 2) : undefined
+    const { local } = this.#server
+    if (message?.method === 'initialize' && local !== undefined) timer = local.limitStart(ending)
+    if (message?.method === 'tools/call' && session === undefined) seat.isNew = false
     try {
       if (own === undefined) await channel.send({ message, headers, signal }, reply)
       else await serveGuest(own, { request, reply, signal, isShared })
     } catch (error) {
-      throw signal.reason === CANCELED ? CANCELED : error
+      if (signal.reason === CANCELED) throw CANCELED
+      if (signal.aborted && isAsking && own === undefined && channel.isStateful && !reply.isResumable)
+        cancel(channel, request, message)
+      throw error
     } finally {
       clearTimeout(timer)
       if (id !== undefined && seat.requests.get(id) === ending) seat.requests.delete(id)
@@ -168,6 +194,18 @@ export class CarriedCalls {
     this.#listed.add(seat)
     local?.onFirstList(objectAt(response?.value, 'result').tools)
   }
+}
+
+/** The caller has left, its token was revoked or its time is over, so nobody can get the result. */
+const cancel = (channel: Channel, { headers }: CarriedRequest, { text, method }: McpMessage): void => {
+  if (method === 'initialize') return
+  const message = mcpMessage(
+    `{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":${textAt(text, 'id')}}}`,
+  )
+  const { 'mcp-method': _method, 'mcp-name': _name, ...others } = headers
+  void Promise.allSettled([
+    channel.send({ message, headers: others, signal: AbortSignal.timeout(CALL_LIMITS.keepAliveMs) }, IGNORE),
+  ])
 }
 
 /** Answers as a server does that lacks the method. */

@@ -38,8 +38,8 @@ export interface CalledEntry {
   observer(): Pick<Observer, 'localServer' | 'dialect' | 'readSoon'>
   /** Returns why it takes no calls. */
   trouble(): string | undefined
-  /** The server shows its tools only to the login of its owner, who has not published them. */
-  hasPrivateTools(): boolean
+  /** The server shows its tools only to the login of its owner, who has not published them. Undefined until that is known. */
+  hasPrivateTools(): boolean | undefined
 }
 
 /** The sessions at one address or command. */
@@ -128,7 +128,10 @@ export class EntryCalls implements Callee {
     const { carried } = this.#current()
     // A stream can outlive the offer with which it began.
     const latest = (): Offer => ({ ...offer, callable: this.#entry.target().callable ?? offer.callable })
-    const serve = (): Promise<Failure | undefined> => carried.serve(incoming, latest)
+    const isAllowed = (): boolean =>
+      !isListening(request) || offerDenial(latest().callable, undefined, request.teams) === undefined
+    const write: IncomingRequest['write'] = (piece) => (isAllowed() ? incoming.write(piece) : undefined)
+    const serve = (): Promise<Failure | undefined> => carried.serve({ ...incoming, write }, latest)
     const failure = await this.#within(kindOf(request), request.caller, carried.wishOf(request), serve)
     return failure && published(failure, offer)
   }
@@ -141,7 +144,8 @@ export class EntryCalls implements Callee {
   }
 
   #trouble(): Failure | undefined {
-    const trouble = this.#entry.trouble()
+    const unread = this.#entry.hasPrivateTools() === undefined ? 'its tools have not been read yet' : undefined
+    const trouble = this.#entry.trouble() ?? unread
     return trouble === undefined ? undefined : fail('agent_offline', trouble)
   }
 
@@ -154,8 +158,7 @@ export class EntryCalls implements Callee {
   ): Promise<T | Failure> {
     const nowMs = this.#shared.clock.monotonicMs()
     const seat = wish && this.#sessions?.seats.find(wish)
-    const isFree =
-      seat === undefined ? wish?.name.startsWith('session') !== true : seat.opened?.channel.isStateful === false
+    const isFree = seat === undefined ? wish?.isPinned !== true : seat.opened?.channel.isStateful === false
     const key = `${caller}\n${wish?.name}`
     const wasPassed =
       seat === undefined && wish?.hasOthers && nowMs - (this.#passed.get(key) ?? Number.NEGATIVE_INFINITY) < IDLE_MS

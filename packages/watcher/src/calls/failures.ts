@@ -1,13 +1,13 @@
 /** Says why a request has no response, and whether it may have run. No failure shows a secret of the owner. */
 import { reasonOf } from '@rollcall/client'
 import { type Failure, fail, RESULT_TOO_LARGE } from '@rollcall/protocol'
-import { NotSent, TooMuch } from '../channels/channel.ts'
+import { Exited, NotSent, TooMuch } from '../channels/channel.ts'
 import { withoutAddress } from '../loop/advice.ts'
 import { publishable } from '../probes/requests.ts'
 import { hideSecrets, namedSecrets } from '../probes/secrets.ts'
 import type { Target } from '../target.ts'
 import type { CalledServer } from './called-server.ts'
-import type { Seat, Seats } from './seats.ts'
+import type { End, Seat, Seats } from './seats.ts'
 
 export const NO_SESSION: Failure = fail('session_ended', 'this session has ended, or is not yours; begin a new one')
 
@@ -28,10 +28,27 @@ export const failedStart = ({ local, target }: CalledServer, seats: Seats, seat:
   const failure = unusable(error)
   if (local === undefined || target.isShared === true) return failure
   local.onFailedStart()
-  return seats.hasOthers(seat) ? { ...failure, message: failure.message + RUNS_ALREADY } : failure
+  return error instanceof Exited && seats.hasOthers(seat)
+    ? fail(failure.code, failure.message + RUNS_ALREADY, { runs_already: true })
+    : failure
 }
 
-export const isHeldByOther = ({ message }: Failure): boolean => message.endsWith(RUNS_ALREADY)
+export const isHeldByOther = ({ details }: Failure): boolean => details?.runs_already === true
+
+/**
+ * Returns the one refusal with which a caller learns that its process is gone.
+ * @param mindsIdleEnd false for a script, which must not fail each time because it runs only once an hour.
+ */
+export const lostProcess = (
+  { local, target }: CalledServer,
+  end: End | undefined,
+  mindsIdleEnd: boolean,
+): Failure | undefined => {
+  if (end === undefined || local === undefined || !(end.hasDied || (mindsIdleEnd && target.isShared !== true)))
+    return undefined
+  const next = 'The tool was not called; the next call starts a new session'
+  return fail('session_ended', `the process of your session ${end.cause}, so its state is lost. ${next}`)
+}
 
 export const withoutOwnersSecrets = (text: string, target: Target): string => {
   const { secrets = [], command, env } = target

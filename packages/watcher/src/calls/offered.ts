@@ -2,6 +2,7 @@
 import {
   type Callable,
   changedMessage,
+  errorIn,
   errorTo,
   itemsIn,
   looseName,
@@ -35,8 +36,10 @@ export type Offer = Target & { readonly callable: Callable }
 const takesRoots = ({ callable, isShared }: Offer): boolean => callable.roots === true && isShared !== true
 
 /** Returns why a method is not offered. */
-export const methodRefusal = ({ method, text }: McpMessage, offer: Offer): string | undefined => {
+export const methodRefusal = ({ method, text }: McpMessage, hasSession: boolean, offer: Offer): string | undefined => {
   if (method === undefined) return undefined
+  if (method === 'tasks/list' && (!hasSession || offer.isShared === true))
+    return 'the list would have the tasks of other callers'
   const answers = membersIn(textAt(text, 'params', 'inputResponses'))
   if (method === 'notifications/roots/list_changed' || answers.some(([, answer]) => hasRoots(answer)))
     if (!takesRoots(offer)) return 'the owner of this service does not take roots'
@@ -67,16 +70,19 @@ export const toServer = (message: McpMessage, offer: Offer): McpMessage => {
   return changedMessage(passed, ['params', 'notifications'], objectText(kinds))
 }
 
-/** Returns undefined for a message that the caller must not get. @param asked undefined for a stream that is resumed. */
-export const toClient = (message: McpMessage, asked: McpMessage | undefined, offer: Offer): McpMessage | undefined => {
+/**
+ * Returns undefined for a message that the caller must not get. It goes by the form of a result, and not by the request: a caller who
+ * uses one id twice can get a list of tools as the answer to a call.
+ */
+export const toClient = (message: McpMessage, offer: Offer): McpMessage | undefined => {
   const { method, value, text } = message
   const { resources, tools } = offer.callable
   if (method !== undefined)
     return resources !== true && /^notifications\/(?:prompts|resources)\//.test(method) ? undefined : message
-  if (value.error !== undefined)
+  if (errorIn(message) !== undefined)
     return changed(message, 'error', (error) => withStrings(error, (one) => cleanText(one, offer)))
   const result = objectAt(value, 'result')
-  if (asked?.method === 'tools/call' || (result.tools ?? result.capabilities) === undefined) return message
+  if (result.content !== undefined || (result.tools ?? result.capabilities) === undefined) return message
   let shown = textAt(text, 'result') ?? ''
   if (resources !== true && result.capabilities !== undefined)
     for (const path of BEYOND_TOOLS) shown = withTextAt(shown, ['capabilities', ...path], undefined)

@@ -4,6 +4,7 @@ import {
   type CarriedOutcome,
   type CarriedPiece,
   type CarriedRequest,
+  errorIn,
   isEventStream,
   isRequest,
   isStateless,
@@ -22,16 +23,16 @@ const AS_JSON = { 'content-type': 'application/json' }
 const AS_STREAM = { 'content-type': 'text/event-stream' }
 
 /** Without a handshake, MCP gives some errors a status of their own. */
-const STATUS_OF_ERROR: Readonly<Record<string, number>> = {
+const STATUS_OF_ERROR: Readonly<Record<number, number>> = {
   [RPC_CODE.methodNotFound]: 404,
   [RPC_CODE.headerMismatch]: 400,
   [RPC_CODE.missingCapability]: 400,
   [RPC_CODE.unsupportedVersion]: 400,
 }
 
-const outcomeOf = ({ value }: McpMessage): CarriedOutcome => {
-  if (value.error !== undefined) return 'agent_error'
-  return objectAt(value, 'result').isError === true ? 'tool_error' : 'ok'
+const outcomeOf = (response: McpMessage): CarriedOutcome => {
+  if (errorIn(response) !== undefined) return 'agent_error'
+  return objectAt(response.value, 'result').isError === true ? 'tool_error' : 'ok'
 }
 
 export class Reply implements Receiver {
@@ -53,6 +54,10 @@ export class Reply implements Receiver {
     this.#write = write
   }
 
+  get hasBegun(): boolean {
+    return this.#state !== 'new'
+  }
+
   get isOver(): boolean {
     return this.#state === 'over'
   }
@@ -70,7 +75,7 @@ export class Reply implements Receiver {
   onPart({ message: sent, rest }: Part): Promise<void> | undefined {
     if (this.isOver) return undefined
     const asked = this.#request.message
-    const message = sent && toClient(sent, asked, this.#offer())
+    const message = sent && toClient(sent, this.#offer())
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined
     if (isFinal) this.response = sent
     if (this.#head !== undefined) {
@@ -79,7 +84,7 @@ export class Reply implements Receiver {
       return this.#whole(status, headers, message?.text ?? cleanText(rest ?? '', this.#offer()), outcome)
     }
     if (isFinal && this.#state === 'new') {
-      const status = isStateless(asked) ? STATUS_OF_ERROR[String(objectAt(message.value, 'error').code)] : undefined
+      const status = isStateless(asked) ? STATUS_OF_ERROR[errorIn(message)?.code ?? 0] : undefined
       return this.#whole(status ?? 200, AS_JSON, message.text, outcomeOf(message))
     }
     if (message === undefined && sent !== undefined) return undefined

@@ -7,6 +7,8 @@ import type { Link } from './called-server.ts'
 export const IDLE_MS = 600_000
 /** A session that was used more recently makes room only if no other instance could take the new caller. */
 const RECENT_MS = 60_000
+/** A client whose stream has broken opens it again within this time. */
+const RECONNECT_MS = 5_000
 const LIMITS = { sessions: 1_000, processes: 32 }
 /** Of those limits: the most that one caller gets, and the share above which its sessions are the first to make room. */
 const SHARE = { most: 3 / 4, fair: 1 / 4 }
@@ -36,6 +38,7 @@ interface Usage {
   calls: number
   /** A client that listens is still there, even if it asks nothing. */
   streams: number
+  hasListened?: boolean
   usedMs: number
   cancelIdle?: () => void
 }
@@ -46,10 +49,13 @@ export interface End {
   readonly hasDied: boolean
 }
 
+/** Names the session that a request needs. */
 export interface Wish {
   readonly caller: string
   readonly name: string
   readonly hasOthers?: boolean | undefined
+  /** The client has named the session by its id, so no other instance can serve it. */
+  readonly isPinned?: boolean
 }
 
 const keyOf = ({ caller, name }: Wish): string => `${caller}\n${name}`
@@ -84,14 +90,21 @@ export class Seats {
     return [...this.#usage.keys()].some((other) => other !== seat && other.opened !== undefined)
   }
 
-  /** Ends the sessions of a caller that look abandoned, as after a restart of its editor. Returns false if there is none. */
+  /** Ends the sessions of a caller whose editor has listened and then gone, as in a restart. Returns false if there is none. */
   endAbandoned(caller: string): boolean {
-    const sinceMs = this.#clock.monotonicMs() - RECENT_MS
+    const sinceMs = this.#clock.monotonicMs() - RECONNECT_MS
     const abandoned = [...this.#usage].filter(
-      ([seat, { calls, streams, usedMs }]) => seat.caller === caller && calls + streams === 0 && usedMs < sinceMs,
+      ([seat, { calls, streams, usedMs, hasListened }]) =>
+        seat.caller === caller && hasListened && calls + streams === 0 && usedMs < sinceMs,
     )
     for (const [seat] of abandoned) void this.end(seat, 'was ended for a newer session of this caller')
     return abandoned.length > 0
+  }
+
+  /** For a session over HTTP that no longer works. The caller's next call gets a new one, and this one ends after its running calls. */
+  replace(seat: Seat): void {
+    if (this.find(seat) === seat) this.#byKey.delete(keyOf(seat))
+    seat.opened?.forget?.()
   }
 
   add(wish: Wish, open: (signal: AbortSignal) => Promise<Link>): Seat | Failure {
@@ -123,11 +136,13 @@ export class Seats {
     if (usage === undefined) return work()
     usage.cancelIdle?.()
     usage[kind]++
+    usage.hasListened ||= kind === 'streams'
     try {
       return await work()
     } finally {
       usage[kind]--
       usage.usedMs = this.#clock.monotonicMs()
+      if (usage.calls === 0 && this.find(seat) !== seat) void this.end(seat, 'was replaced')
       if (usage.calls + usage.streams === 0 && !seat.signal.aborted)
         usage.cancelIdle = this.#clock.schedule(IDLE_MS, () => {
           void this.end(seat, `was ended after ${IDLE_MS / 60_000} minutes without a call`)
@@ -140,8 +155,8 @@ export class Seats {
     const usage = this.#usage.get(seat)
     if (usage === undefined) return
     this.#usage.delete(seat)
-    this.#byKey.delete(keyOf(seat))
-    if (!seat.isNew) this.#ends.set(keyOf(seat), { cause, hasDied })
+    const isCurrent = this.find(seat) === seat && this.#byKey.delete(keyOf(seat))
+    if (isCurrent && !seat.isNew) this.#ends.set(keyOf(seat), { cause, hasDied })
     usage.cancelIdle?.()
     usage.ending.abort(new Error(cause))
     // The next process waits for the end of this one, which must therefore begin at once.

@@ -3,6 +3,7 @@ import type { Clock } from '@rollcall/client'
 import {
   type CallRequest,
   type CallResult,
+  errorIn,
   type Failure,
   fail,
   isReadOnly,
@@ -25,7 +26,7 @@ import {
 import { following, NotSent, untilAborted } from '../channels/channel.ts'
 import type { OwnSession } from '../channels/own-session.ts'
 import type { CalledServer } from './called-server.ts'
-import { failedStart, failureOf, isHeldByOther, unusable } from './failures.ts'
+import { failedStart, failureOf, isHeldByOther, lostProcess, unusable } from './failures.ts'
 import { paramHeaders } from './param-headers.ts'
 import type { Seat, Seats, Wish } from './seats.ts'
 import { type SessionTool, SessionTools, Silent } from './session-tools.ts'
@@ -52,6 +53,8 @@ export class ToolCalls {
   readonly #seats: Seats
   readonly #clock: Clock
   readonly #tools = new WeakMap<OwnSession, SessionTools>()
+  /** The callers that have been told that a session is new. */
+  readonly #told = new WeakMap<OwnSession, Set<string>>()
 
   constructor(server: CalledServer, seats: Seats, clock: Clock) {
     this.#server = server
@@ -73,13 +76,8 @@ export class ToolCalls {
   async #callOnce(call: IncomingCall): Promise<Result<CallResult>> {
     const { request } = call
     const wish = windowOf(request)
-    const end = this.#seats.takeEnd(wish)
-    // A script that runs once an hour must not fail each time because its process was idle in between.
-    if (end !== undefined && this.#server.local !== undefined && (end.hasDied || request.isModel === true))
-      return fail(
-        'session_ended',
-        `the process of your session ${end.cause}, so its state is lost. The tool was not called; the next call starts a new session`,
-      )
+    const lost = lostProcess(this.#server, this.#seats.takeEnd(wish), request.isModel === true)
+    if (lost !== undefined) return lost
     const isRegistered = request.definition !== '' || request.uri !== undefined
     const seat =
       this.#seats.find(wish) ??
@@ -109,7 +107,8 @@ export class ToolCalls {
     try {
       tool = await untilAborted(signal, this.#toolsOf(session).find(name, isKnown))
     } catch (error) {
-      if (error instanceof Silent) void this.#seats.end(seat, 'has stopped answering', true)
+      if (!session.channel.isPipe && !signal.aborted) this.#seats.replace(seat)
+      else if (error instanceof Silent) void this.#seats.end(seat, 'has stopped answering', true)
       return unusable(error)
     }
     if (tool === undefined)
@@ -165,14 +164,15 @@ export class ToolCalls {
       )
     } catch (error) {
       if (error instanceof NotSent) seat.isNew = isNew
+      if (error instanceof NotSent && !session.channel.isPipe) this.#seats.replace(seat)
       return failureOf(
         session.channel.ended.aborted && !(error instanceof NotSent) ? session.channel.ended.reason : error,
       )
     }
-    const [result, error] = [objectAt(response.value, 'result'), objectAt(response.value, 'error')]
-    const hasFailed = response.value.result === undefined || result.isError === true
+    const [result, error] = [objectAt(response.value, 'result'), errorIn(response)]
+    const hasFailed = error !== undefined || result.isError === true
     const wasRefused = hasFailed && session.refusals > refusals
-    if (wasRefused || result.resultType === 'input_required' || ASKS_FOR_INPUT.includes(error.code))
+    if (wasRefused || result.resultType === 'input_required' || ASKS_FOR_INPUT.includes(error?.code))
       return fail(
         'agent_error',
         'the server asked for more input, which this way of calling cannot pass on; the call may have run in part',
@@ -181,7 +181,7 @@ export class ToolCalls {
     const needsInput = hasFailed && CANNOT_ASK.test(response.text) ? this.#needsInput() : {}
     const schema = tool?.shown.inputSchema
     // Even the code for invalid arguments can come from a tool that has begun its work.
-    if (response.value.result === undefined)
+    if (error !== undefined)
       return fail(
         'agent_error',
         `the call may have run, and its server answered with the error ${error.code}: ${error.message}`,
@@ -191,11 +191,17 @@ export class ToolCalls {
         },
       )
     const notes = {
-      ...(isNew && session.channel.isStateful && { new_session: true }),
+      ...(tool !== undefined && this.#isFirstResult(session, request.caller) && { new_session: true }),
       ...(hasFailed && (await breaksSchema(tool?.live, request.arguments)) && { input_schema: schema }),
       ...needsInput,
     }
     return ok({ text: ownPartOf(textAt(response.text, 'result') ?? '{}', result), value: result, notes })
+  }
+
+  #isFirstResult(session: OwnSession, caller: string): boolean {
+    const told = this.#told.get(session) ?? new Set<string>()
+    this.#told.set(session, told)
+    return session.channel.isStateful && told.size < told.add(caller).size
   }
 
   /** The node then names the address at which questions pass. They never do for a shared server. */

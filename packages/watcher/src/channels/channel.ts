@@ -45,6 +45,12 @@ export interface Channel {
 /** The server has provably not got the message, or has refused it unread. */
 export class NotSent extends EndpointFault {}
 
+/** No connection came about. */
+export class Unreachable extends NotSent {}
+
+/** The process has ended by itself. */
+export class Exited extends EndpointFault {}
+
 export class TooMuch extends EndpointFault {}
 
 export const MESSAGE_BYTES_MAX = CALL_LIMITS.resultBytesMax

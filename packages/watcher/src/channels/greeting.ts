@@ -1,6 +1,6 @@
 /** How the watcher itself begins a session: with the handshake, or in the revision that has none. */
 import { CLIENT_VERSION, EndpointFault, pause, systemClock } from '@rollcall/client'
-import { type JsonObject, MCP_META, type McpMessage, objectAt, textAt } from '@rollcall/protocol'
+import { errorIn, type JsonObject, MCP_META, type McpMessage, objectAt, textAt } from '@rollcall/protocol'
 import { following } from './channel.ts'
 
 export const HANDSHAKE_VERSION = '2025-11-25'
@@ -70,9 +70,7 @@ const inTurn = async (first: Promise<McpMessage>, second: () => Promise<McpMessa
   const answer = await first
   const greeting = greetingIn(answer) ?? greetingIn(await second())
   if (greeting !== undefined) return greeting
-  throw new EndpointFault(
-    `does not answer as an MCP server: ${objectAt(answer.value, 'error').message ?? 'no version'}`,
-  )
+  throw new EndpointFault(`does not answer as an MCP server: ${errorIn(answer)?.message ?? 'no version'}`)
 }
 
 const greetingIn = ({ text, value }: McpMessage): Greeting | undefined => {

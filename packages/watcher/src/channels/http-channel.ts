@@ -1,7 +1,7 @@
 /** A session at a server that speaks Streamable HTTP. */
 import { setMaxListeners } from 'node:events'
 import { asksForLogin, EndpointFault, endMcpSession } from '@rollcall/client'
-import { carriedAnswerHeaders, isEventStream, parseMcpMessage, RPC_CODE } from '@rollcall/protocol'
+import { carriedAnswerHeaders, isEventStream, type McpMessage, parseMcpMessage } from '@rollcall/protocol'
 import { failureOf } from '../http/request.ts'
 import type { Fetcher } from '../probes/fetcher.ts'
 import {
@@ -13,21 +13,23 @@ import {
   type Part,
   type Receiver,
   tooMuch,
+  Unreachable,
 } from './channel.ts'
 import { eventsIn, messagesIn, textOf } from './events.ts'
 
 /** Time for a server to end its stream after the response. The connection can then be used again. */
 const LINGER_MS = 1_000
 
-/** Sends one request. Rejects with `NotSent` if no connection came about, or if the server wants a login. */
+/** Sends one request. Rejects with `Unreachable` if no connection came about. */
 export const request = async (fetcher: Fetcher, url: string, init: RequestInit): Promise<Response> => {
   let isConnected = false
   const response = await fetcher.send(url, init, { onConnect: () => (isConnected = true) }).catch((error: unknown) => {
-    throw isConnected || init.signal?.aborted ? error : new NotSent(`is unreachable: ${failureOf(error)}`)
+    throw isConnected || init.signal?.aborted ? error : new Unreachable(`is unreachable: ${failureOf(error)}`)
   })
   if (!asksForLogin(response.status)) return response
   await response.body?.cancel()
-  throw new NotSent(`refuses the login of its owner (HTTP ${response.status})`)
+  // A tool may pass on the status of an API behind it, after part of its work.
+  throw new EndpointFault(`refuses the login of its owner (HTTP ${response.status})`)
 }
 
 export class HttpChannel implements Channel {
@@ -69,7 +71,7 @@ export class HttpChannel implements Channel {
       const hasLines = message?.method === 'subscriptions/listen' && response.ok && !isEventStream(head)
       if (!isEventStream(head) && !hasLines) {
         const text = await wholeText(response)
-        if (message !== undefined && this.isStateful && saysUnknownSession(response.status, text)) {
+        if (message !== undefined && this.isStateful && saysUnknownSession(response.status, text, message)) {
           // Other requests of this session may have run, so only this one is told that it has not.
           this.#end.abort(new EndpointFault(FORGOTTEN))
           throw new NotSent(FORGOTTEN)
@@ -98,11 +100,18 @@ export class HttpChannel implements Channel {
 
 const FORGOTTEN = 'has forgotten the session'
 
-/** MCP prescribes 404 for a session that has ended. The examples of its own library answer 400. */
-const saysUnknownSession = (status: number, body: string): boolean =>
-  status === 404
-    ? !body.includes(String(RPC_CODE.methodNotFound))
-    : status === 400 && /(?:no valid|invalid|unknown) session|session (?:id )?not found|not initialized/i.test(body)
+const ABOUT_SESSION =
+  /(?:no valid|invalid|unknown|expired) session|session (?:id )?(?:not found|(?:has )?expired)|server not initialized/i
+
+/**
+ * MCP prescribes 404 for a session that has ended, and the examples of its own library answer 400. A response to the request may have
+ * such a status too, as for a customer that a tool has not found, and then must not lead to a second call.
+ */
+const saysUnknownSession = (status: number, body: string, request: McpMessage): boolean => {
+  if (status !== 404 && status !== 400) return false
+  const isOwnResponse = request.value.id !== undefined && parseMcpMessage(body)?.value.id === request.value.id
+  return (status === 404 && !isOwnResponse) || ABOUT_SESSION.test(body)
+}
 
 const isResponse = ({ message }: Part): boolean => message !== undefined && message.method === undefined
 

@@ -7,10 +7,11 @@ import { Lines, parseMcpMessage } from '@rollcall/protocol'
 import spawn from 'cross-spawn'
 import type { Environment } from '../input.ts'
 import { namedSecrets, withoutSecrets } from '../probes/secrets.ts'
+import { send } from '../process/child.ts'
 import { Descendants, RUN_VARIABLE } from '../process/descendants.ts'
 import { forgetReaping, reapLater } from '../process/reaper.ts'
 import { throttle } from '../process/throttle.ts'
-import { MESSAGE_BYTES_MAX, NotSent, tooMuch } from './channel.ts'
+import { Exited, MESSAGE_BYTES_MAX, NotSent, tooMuch } from './channel.ts'
 import type { Pipe, PipeListener } from './pipe-channel.ts'
 
 export interface ProcessOptions {
@@ -72,7 +73,7 @@ export class ProcessPipe implements Pipe {
       this.#exited.abort()
       reapLater(this.#runId)
       // What it printed is not published, because it may contain anything.
-      const cause = new EndpointFault(signal === null ? `has exited with code ${code}` : `was ended by ${signal}`)
+      const cause = new Exited(signal === null ? `has exited with code ${code}` : `was ended by ${signal}`)
       const timer = setTimeout(() => listener.onEnd(cause), LAST_OUTPUT_MS)
       child.once('close', () => {
         clearTimeout(timer)
@@ -96,13 +97,7 @@ export class ProcessPipe implements Pipe {
     }
     for (const output of [child.stdout, child.stderr]) output?.destroy()
     // A launcher such as `npx` leaves the real server behind if that hangs. No process has the id -1.
-    for (const pid of new Descendants(-1, this.#runId).find() ?? []) {
-      try {
-        process.kill(pid, 'SIGKILL')
-      } catch (error) {
-        if (!['ESRCH', 'EPERM'].includes(String((error as NodeJS.ErrnoException).code))) throw error
-      }
-    }
+    for (const pid of new Descendants(-1, this.#runId).find() ?? []) send(pid, 'SIGKILL')
     forgetReaping(this.#runId)
   }
 }

@@ -3,7 +3,8 @@ import { dialable } from '../probes/fetcher.ts'
 import type { CheckResult, Detection } from '../probes/types.ts'
 import type { Target } from '../target.ts'
 
-const hasLogin = ({ headers, isSecretUrl }: Target): boolean => isSecretUrl === true || Object.keys(headers).length > 0
+export const hasLogin = ({ headers, isSecretUrl }: Target): boolean =>
+  isSecretUrl === true || Object.keys(headers).length > 0
 
 /** Returns what a record lacks although its endpoint is alive. It is published. */
 export const gapOf = ({ problem, hasPrivateTools }: Detection, { optionNames }: Target): string | undefined =>

@@ -6,7 +6,7 @@ import { EntryCalls } from '../calls/entry-calls.ts'
 import type { WatcherEvent } from '../event.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 import type { Target } from '../target.ts'
-import { adviceOnCheck, adviceOnReading, gapOf, withoutAddress } from './advice.ts'
+import { adviceOnCheck, adviceOnReading, gapOf, hasLogin, withoutAddress } from './advice.ts'
 import { Description } from './description.ts'
 import { Observer, observedPart } from './observer.ts'
 import { Publisher } from './publisher.ts'
@@ -38,7 +38,7 @@ export class Entry {
   readonly #rules: RecordRules
   /** Present once the registry has it as callable. */
   #calls: EntryCalls | undefined
-  #hasPrivateTools = false
+  #hasPrivateTools: boolean | undefined
   #isStopped = false
   #target: Target
   #observer: Observer
@@ -110,6 +110,7 @@ export class Entry {
     if (observedPart(target) === observedPart(before)) this.#observer.change(target)
     else {
       this.#description = new Description()
+      this.#hasPrivateTools = undefined
       this.#isReady = false
       this.#isStale = true
       this.#observer = this.#observe(this.#observer.stop(retired))
@@ -222,7 +223,7 @@ export class Entry {
       path: () => this.#description.path,
       observer: () => this.#observer,
       trouble: () => (this.#isUp === false ? this.#cause : undefined),
-      hasPrivateTools: () => this.#hasPrivateTools,
+      hasPrivateTools: () => hasLogin(this.#target) && !this.#target.publishesPrivateTools && this.#hasPrivateTools,
     })
     if (!this.#calls.offer(entity)) return this.#emit('problem', 'callable has no effect: it needs the token of a team')
     if (this.#target.command === undefined) return

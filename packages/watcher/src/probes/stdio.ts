@@ -50,6 +50,8 @@ const UNUSED_MS = 600_000
 /** After this time without an answer to a ping, the check asks for the tools too. */
 const PING_MS = 1_000
 const LISTS_MAX = 64
+/** Some servers compute a default at each start, so that every process has another list. Within this time, the refresh finds it. */
+const OTHER_LIST_MS = 300_000
 
 export class StdioServer implements Probe {
   readonly #command: readonly string[]
@@ -65,6 +67,7 @@ export class StdioServer implements Probe {
   /** The latest reading, while it stands in for a running process. */
   #found: { readonly detection: Detection; readonly atMs: number } | undefined
   #hasOtherList = false
+  #otherListAtMs = Number.NEGATIVE_INFINITY
   #callers = 0
   /** Whether it speaks the revision without a handshake, and whether only that. Undefined until it has been asked. */
   #stateless: 'no' | 'too' | 'only' | undefined
@@ -87,7 +90,7 @@ export class StdioServer implements Probe {
     return this.#stateless === 'no'
   }
 
-  get startMs(): number {
+  get #startMs(): number {
     const baseMs = this.#options.timeoutMs ?? START_MS
     return Math.max(baseMs, Math.min(baseMs * 2 ** this.#lateStarts, START_MS_MAX))
   }
@@ -139,6 +142,15 @@ export class StdioServer implements Probe {
     return this.#greeted(() => this.connect(), opening)
   }
 
+  /** Aborts a start that takes too long, and gives the next one more time. Clear the timer when it has answered. */
+  limitStart(ending: AbortController): NodeJS.Timeout {
+    const limitMs = this.#startMs
+    return setTimeout(() => {
+      this.#lateStarts++
+      ending.abort(new EndpointFault(`did not start within ${limitMs / 1_000} s`))
+    }, limitMs)
+  }
+
   /** A caller's process has failed at its start, so the last reading proves nothing. */
   onFailedStart(): void {
     if (this.#callers > 0) return
@@ -150,6 +162,8 @@ export class StdioServer implements Probe {
   onFirstList(tools: Json | undefined): void {
     if (!this.#isNewList(tools)) return
     this.#hasOtherList = true
+    if (performance.now() < this.#otherListAtMs + OTHER_LIST_MS) return
+    this.#otherListAtMs = performance.now()
     this.#options.listener?.onChange()
   }
 
@@ -177,7 +191,7 @@ export class StdioServer implements Probe {
   async #read(stop: AbortSignal | undefined): Promise<Detection> {
     const running = this.running
     const known = this.#found?.detection
-    const result = await this.#ask(running ? this.#options.timeoutMs : this.startMs, stop, async (signal) => {
+    const result = await this.#ask(running ? this.#options.timeoutMs : this.#startMs, stop, async (signal) => {
       if (running !== undefined && known !== undefined && isBusy(running)) return known
       const session = running ?? (await this.#start(signal))
       const { isPrivate: _, ...listed } = await toolsOfSession(session, signal, (tools) => this.#isNewList(tools))
@@ -209,7 +223,13 @@ export class StdioServer implements Probe {
     if (performance.now() < this.#notBeforeMs) throw new EndpointFault('keeps exiting soon after its start')
     const { listener, callers } = this.#options
     // Clients of both generations can use a session without a handshake, but not the other way round.
-    const session = await this.#greeted(async () => this.#spawn(), { prefersStateless: callers === 'shared', signal })
+    const session = await this.#greeted(async () => this.#spawn(), {
+      prefersStateless: callers === 'shared',
+      signal,
+    }).catch((error: unknown) => {
+      if (signal.aborted) this.#lateStarts++
+      throw error
+    })
     this.#checked = session
     if (listener === undefined || callers === 'each') return session
     const startedMs = performance.now()
@@ -236,7 +256,6 @@ export class StdioServer implements Probe {
       else if (first !== 'initialize') this.#stateless = 'no'
       return session
     } catch (error) {
-      if (options.signal.aborted) this.#lateStarts++
       this.#stateless = undefined
       throw error
     }

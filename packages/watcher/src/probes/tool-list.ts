@@ -1,6 +1,6 @@
 /** Reads the tools of an MCP server, through whichever client. */
 import { EndpointFault } from '@rollcall/client'
-import { isForModels, isJsonObject, type Json, type JsonObject, objectAt } from '@rollcall/protocol'
+import { errorIn, isForModels, isJsonObject, type Json, type JsonObject, objectAt } from '@rollcall/protocol'
 import { MESSAGE_BYTES_MAX, tooMuch } from '../channels/channel.ts'
 import type { OwnSession } from '../channels/own-session.ts'
 import { fittingTools, pick, textIn } from './tools.ts'
@@ -59,9 +59,10 @@ export const toolsOfSession = (
     hasTools: session.greeting.capabilities.tools !== undefined,
     instructions: session.greeting.instructions,
     page: async (params) => {
-      const { value } = await session.ask('tools/list', JSON.stringify(params), { signal })
-      if (value.error !== undefined) throw new Error(String(objectAt(value, 'error').message))
-      const result = objectAt(value, 'result')
+      const response = await session.ask('tools/list', JSON.stringify(params), { signal })
+      const error = errorIn(response)
+      if (error !== undefined) throw new Error(error.message)
+      const result = objectAt(response.value, 'result')
       if (params.cursor === undefined) onTools?.(result.tools)
       return result
     },

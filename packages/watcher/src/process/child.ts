@@ -119,7 +119,7 @@ export class Child {
 }
 
 /** Returns false if the process has ended or belongs to another user. */
-const send = (pid: number, signal: NodeJS.Signals | 0): boolean => {
+export const send = (pid: number, signal: NodeJS.Signals | 0): boolean => {
   try {
     return process.kill(pid, signal)
   } catch {

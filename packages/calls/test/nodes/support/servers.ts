@@ -13,12 +13,14 @@ export const WORKSHOP = [process.execPath, fileURLToPath(new URL('./workshop.mjs
 
 export const BY_HAND = { command: process.execPath, args: [fileURLToPath(new URL('./by-hand.mjs', import.meta.url))] }
 
-/** The server without a library over HTTP, with sessions. Setting `refusal` makes it answer every request with that. */
+/** The server without a library over HTTP, with sessions. Setting `refusal` makes it answer every request with that, and `intercept` can answer single ones. */
 export const httpByHand = async (env = {}, host = '127.0.0.1') => {
   const state = { sessions: new Map(), seen: [], headers: [], refusal: undefined }
   const http = createServer(async (request, response) => {
     const body = await text(request)
     state.headers.push(request.headers)
+    const own = await state.intercept?.(body, request.headers['mcp-session-id'])
+    if (own) return response.writeHead(own[0], { 'content-type': 'application/json' }).end(own[1])
     if (state.refusal) return response.writeHead(...state.refusal).end(`refused: ${request.headers.authorization}`)
     const id = body.includes('"initialize"') ? randomUUID() : request.headers['mcp-session-id']
     if (body.includes('"initialize"'))

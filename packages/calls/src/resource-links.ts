@@ -12,13 +12,13 @@ const PER_RESULT_MAX = 1_000
 export const linkKey = ({ subject }: Principal, uri: string): string =>
   createHash('sha256').update(`${subject} ${uri}`).digest('base64')
 
-export class Links {
+export class ResourceLinks {
   readonly #services = new LruMap<string, ServiceId>(LINKS_MAX)
 
   add(caller: Principal, service: ServiceId, { content }: JsonObject): void {
     const parts = Array.isArray(content) ? content.filter(isJsonObject) : []
     for (const { uri } of parts.filter(({ type }) => type === 'resource_link').slice(0, PER_RESULT_MAX))
-      this.#services.set(linkKey(caller, String(uri)), service)
+      if (typeof uri === 'string') this.#services.set(linkKey(caller, uri), service)
   }
 
   serviceOf(key: string): ServiceId | undefined {
