@@ -29,11 +29,12 @@ export const cancelAtPeers = ({ peers }: CallsHost, tag: string, subject: string
   )
 
 /** Returns the first service that a peer names. */
-export const linkAtPeers = ({ peers }: CallsHost, link: string): Promise<ServiceId | undefined> => {
+export const linkAtPeers = async ({ peers }: CallsHost, link: string): Promise<ServiceId | undefined> => {
   const ask = async (peer: NodeId): Promise<ServiceId> =>
     parseServiceId(fromBytes(Linked, await peers.request(peer, toBytes({ link }), LIMITS))?.service ?? '') ??
     Promise.reject()
-  return Promise.any(peers.connected().map(ask)).catch(() => undefined)
+  const [first] = await Promise.allSettled([Promise.any(peers.connected().map(ask))])
+  return first.status === 'fulfilled' ? first.value : undefined
 }
 
 export interface NamedNode {

@@ -87,7 +87,7 @@ const OUTCOMES = ['ok', 'tool_error', 'agent_error', 'forbidden', 'canceled', 'r
 export type CarriedOutcome = (typeof OUTCOMES)[number]
 
 export interface CarriedHead extends JsonObject {
-  readonly status: number
+  readonly statusCode: number
   readonly headers: Headers
   /** The watcher's part of the id of a new session. */
   readonly session?: string | undefined
@@ -104,9 +104,9 @@ export interface CarriedPiece extends JsonObject {
 /** An empty line, which keeps the connection alive, is an empty piece. */
 export const parseCarriedLine = (text: string): Result<CarriedPiece> => {
   const line = (text !== '' && parseJsonObject(text)) || {}
-  const { status, headers, session } = objectAt(line, 'head')
-  const head = typeof status === 'number' && {
-    status,
+  const { statusCode, headers, session } = objectAt(line, 'head')
+  const head = typeof statusCode === 'number' && {
+    statusCode,
     headers: carriedAnswerHeaders(objectAt(headers)),
     session: typeof session === 'string' ? session : undefined,
   }

@@ -288,7 +288,7 @@ export const ERRORS = {
     remedy: 'Read the definition again before the next call.',
   },
   session_ended: {
-    http: 404,
+    http: 409,
     exit: 4,
     retryable: false,
     meaning: "The caller's session at the server has ended, with its state. The call has not run.",

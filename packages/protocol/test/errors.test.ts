@@ -67,6 +67,7 @@ describe('every error has a description', () => {
       timeout: 504,
       tool_not_found: 404,
       tool_changed: 409,
+      session_ended: 409,
       agent_error: 424,
     })
   })

@@ -29,6 +29,7 @@ const sessionAt = (url, token) => {
       params: { name: 'echo', arguments: values },
     })
     if (status === 404) client.session = undefined
+    if (status === 503) throw new Error('the node is starting')
     if (body === '') throw new Error('timed out, or ended without a response')
     const { result, error } = JSON.parse(body)
     return status === 404 ? 'agent_offline' : (result?.content[0].text ?? error.message ?? body)

@@ -4,8 +4,8 @@ import type { Call } from '@rollcall/module'
 import { type CarriedHead, type CarriedPiece, isEventStream } from '@rollcall/protocol'
 
 /** 401, 403 and 407 would be about the caller's login at this node, and 502 and above about the node itself. */
-const statusOf = ({ status }: CarriedHead): number =>
-  (status >= 200 && status < 300) || (status >= 400 && status < 500 && ![401, 403, 407].includes(status)) ? status : 500
+const passable = (code: number): number =>
+  (code >= 200 && code < 300) || (code >= 400 && code < 500 && ![401, 403, 407].includes(code)) ? code : 500
 
 export class ClientAnswer {
   readonly #reply: Call['reply']
@@ -69,7 +69,7 @@ export class ClientAnswer {
     for (const [name, value] of Object.entries(headers)) if (value !== undefined) this.#raw.setHeader(name, value)
     this.#reply.hijack()
     this.#state = 'streaming'
-    this.#raw.statusCode = statusOf(head)
+    this.#raw.statusCode = passable(head.statusCode)
     if (isOpen) this.#raw.flushHeaders()
   }
 }

@@ -105,9 +105,10 @@ const errorOf = (message: McpMessage | undefined, { code, message: words, detail
 const refuse = ({ request, reply }: ServiceCall, message: McpMessage | undefined, failure: Failure): Result<string> => {
   const isWithin =
     message !== undefined && isRequest(message) && !/^(?:initialize|server\/discover)$/.test(message.method ?? '')
+  // This status makes a client begin a new session.
   const hasEnded = failure.code === 'session_ended' && request.headers['mcp-session-id'] !== undefined
-  const hasStatus = !isWithin || hasEnded || ['malformed', 'service_not_found'].includes(failure.code)
+  const hasStatus = !isWithin || ['malformed', 'service_not_found'].includes(failure.code)
   const retryAfter = retryAfterSeconds(failure)
   if (hasStatus && retryAfter !== undefined) reply.header('retry-after', retryAfter)
-  return jsonAnswer(reply.code(hasStatus ? ERRORS[failure.code].http : 200), errorOf(message, failure))
+  return jsonAnswer(reply.code(hasEnded ? 404 : hasStatus ? ERRORS[failure.code].http : 200), errorOf(message, failure))
 }

@@ -7,7 +7,7 @@ import { company, eventually } from './support/company.ts'
 import { BY_HAND, plainClient } from './support/servers.ts'
 
 const { cluster, b, support, listed, byHand, editor, plainOf, watch } = await company()
-const remote = await byHand()
+const remote = await byHand({ IGNORES_OTHERS: 'yes' })
 const SERVICES = [
   { name: 'remote', url: remote.url, callable: true },
   { name: 'local', ...BY_HAND, callable: true },

@@ -69,7 +69,7 @@ export class Reply implements Receiver {
 
   onHead(status: number, headers: Headers): void {
     if (isEventStream(headers)) this.stream(status, headers)
-    else this.#head = { status, headers }
+    else this.#head = { statusCode: status, headers }
   }
 
   onPart({ message: sent, rest }: Part): Promise<void> | undefined {
@@ -79,7 +79,7 @@ export class Reply implements Receiver {
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined
     if (isFinal) this.response = sent
     if (this.#head !== undefined) {
-      const { status, headers } = this.#head
+      const { statusCode: status, headers } = this.#head
       const outcome = isFinal ? outcomeOf(message) : status < 300 ? 'ok' : 'agent_error'
       return this.#whole(status, headers, message?.text ?? cleanText(rest ?? '', this.#offer()), outcome)
     }
@@ -99,7 +99,7 @@ export class Reply implements Receiver {
   stream(status = 200, headers: Headers = AS_STREAM): void {
     if (this.#state !== 'new') return
     this.#state = 'streaming'
-    void this.#write({ head: { status, headers, session: status < 300 ? this.newSession() : undefined } })
+    void this.#write({ head: { statusCode: status, headers, session: status < 300 ? this.newSession() : undefined } })
   }
 
   /** Answers in the place of the server. */
@@ -120,6 +120,6 @@ export class Reply implements Receiver {
   #whole(status: number, headers: Headers, text: string, outcome: CarriedOutcome): Promise<void> | undefined {
     this.#state = 'over'
     const session = outcome === 'ok' ? this.newSession() : undefined
-    return this.#write({ head: { status, headers, session }, text, outcome })
+    return this.#write({ head: { statusCode: status, headers, session }, text, outcome })
   }
 }

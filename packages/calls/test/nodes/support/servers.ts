@@ -121,7 +121,7 @@ export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
     )
     const reader = reply.body?.getReader()
     response.writeHead(reply.status, Object.fromEntries(reply.headers)).flushHeaders()
-    response.once('close', () => reader?.cancel().catch(() => undefined))
+    response.once('close', () => Promise.allSettled([reader?.cancel()]))
     for (let next = await reader?.read(); next?.done === false; next = await reader.read()) response.write(next.value)
     response.end()
   }
