@@ -51,7 +51,7 @@ test('run reports the first heartbeat, and tells its command the id and the name
     assert.equal((await running.ended).stdout, `${id} named\n`)
 
     const history = await desk.run(['history'])
-    assert.match(history.stdout, /^registered .*\nactive .*\ndown since \S+ \(\d+ s\): goodbye\n$/)
+    assert.match(history.stdout, /^registered .*\nactive .*\nstopped since \S+ \(\d+ s\)\n$/)
     const { entity_id, timeline } = JSON.parse((await desk.run(['history', 'named', '--json'])).stdout)
     assert.deepEqual([entity_id, timeline.at(-1).reason], [id, 'goodbye'])
   }))

@@ -34,7 +34,7 @@ export const linkAtPeers = async ({ peers }: CallsHost, link: string): Promise<S
     parseServiceId(fromBytes(Linked, await peers.request(peer, toBytes({ link }), LIMITS))?.service ?? '') ??
     Promise.reject()
   const [first] = await Promise.allSettled([Promise.any(peers.connected().map(ask))])
-  return first.status === 'fulfilled' ? first.value : undefined
+  return 'value' in first ? first.value : undefined
 }
 
 export interface NamedNode {

@@ -59,7 +59,8 @@ export class CallSender {
         const definition = tool === undefined ? '' : meaningOfTool(tool)
         const asked = { tool: name, definition, arguments: call.arguments, onlyReads: call.onlyReads }
         const answer = await this.#send(call, entity, asked, hasOthers)
-        if (answer.ok || !['validation_failed', 'agent_error'].includes(answer.code)) return answer
+        if (answer.ok || answer.details?.needs_input === true) return answer
+        if (!['validation_failed', 'agent_error'].includes(answer.code)) return answer
         return fail(answer.code, answer.message, { input_schema: tool?.inputSchema ?? {}, ...answer.details })
       },
     })
