@@ -20,7 +20,7 @@ test('the dashboard calls a tool, and shows its result as text or as an image', 
   const call = () => page.getByRole('button', { name: 'Call', exact: true }).click()
   assert.deepEqual(JSON.parse(await values.inputValue()), { text: '' })
   assert.deepEqual(await tools.locator('option').allTextContents(), ['echo', 'picture', 'wait'])
-  await values.fill('{"text": 1}')
+  await values.fill('{"txet": 1}')
   await call()
   await page.getByRole('alert').filter({ hasText: 'invalid arguments' }).waitFor()
   const text = `<h1>Paid</h1> ${'x'.repeat(300)}`
