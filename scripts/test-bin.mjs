@@ -1,9 +1,11 @@
 #!/usr/bin/env node
 /** The command in the folder of test-program.ts. Starts a node from compiled code, and everything else as installed. */
 
-const FILL_TICKS = 10
+const FILL_TICKS = 6
 const TICK_MS = 500
 
+const { existsSync, readFileSync, renameSync, writeFileSync } = process.getBuiltinModule('node:fs')
+const cache = `${import.meta.dirname}/../dist/script.cache`
 const args = process.argv.slice(2)
 // Options of V8 make the cache invalid, and preloaded modules expect the usual loader.
 const isPlain = process.execArgv.length === 0 && !process.env.NODE_OPTIONS
@@ -12,13 +14,25 @@ else await import('./installed.js')
 
 async function startNode() {
   process.on('SIGUSR1', () => undefined)
-  const { existsSync, readFileSync, renameSync, writeFileSync } = process.getBuiltinModule('node:fs')
   const url = new URL('../dist/script.js', import.meta.url)
-  const cache = `${import.meta.dirname}/../dist/script.cache`
-  const cachedData = existsSync(cache) ? readFileSync(cache) : undefined
   const { Script } = process.getBuiltinModule('node:vm')
+  const cachedData = existsSync(cache) ? readFileSync(cache) : undefined
   const script = new Script(readFileSync(url, 'latin1'), { filename: url.href, cachedData })
-  // The first node that has run for some seconds fills the cache, which then has the functions that nodes need.
+  // Nothing else would show it, except that the tests take minutes longer.
+  if (script.cachedDataRejected) throw new Error(`V8 refuses the compiled code in ${cache}`)
+  if (cachedData === undefined) fillLater(script)
+  const host = {
+    require: process.getBuiltinModule('node:module').createRequire(url),
+    meta: { url: url.href, dirname: `${import.meta.dirname}/../dist` },
+  }
+  script.runInThisContext()(host)
+  process.exitCode = await host.main(args)
+}
+
+/** The first node that has run for some seconds fills the cache, which then has the functions that nodes need. */
+function fillLater(script) {
+  // A node tunes its garbage collector, and V8 accepts a cache only under the flags with which it was written.
+  process.getBuiltinModule('node:v8').setFlagsFromString = () => undefined
   let ticks = 0
   const fill = () => {
     if (existsSync(cache)) return
@@ -32,10 +46,4 @@ async function startNode() {
     }
   }
   fill()
-  const host = {
-    require: process.getBuiltinModule('node:module').createRequire(url),
-    meta: { url: url.href, dirname: `${import.meta.dirname}/../dist` },
-  }
-  script.runInThisContext()(host)
-  process.exitCode = await host.main(args)
 }

@@ -20,6 +20,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { idleProcessors } from './idle.ts'
 import { readRepo, repoRoot } from './repo.ts'
+import { leaveCertificatesToNpm } from './test-certificates.ts'
 import {
   hasDepth,
   inStartOrder,
@@ -66,11 +67,16 @@ async function runChecks(): Promise<string[]> {
   return failed
 }
 
+/** Creates a folder that is removed when this process ends. */
+function folderOfRun(purpose: string): string {
+  const folder = mkdtempSync(join(tmpdir(), `rollcall-${purpose}-`))
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
 /** Gives the tests on real processes the command as users install it, which starts in half the time of the checkout. */
 async function bundleProgram(): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'rollcall-program-'))
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-  process.env.ROLLCALL_TEST_PROGRAM = await stageTestProgram(folder)
+  process.env.ROLLCALL_TEST_PROGRAM = await stageTestProgram(folderOfRun('program'))
 }
 
 /**
@@ -128,6 +134,7 @@ async function main(): Promise<number> {
     .map(({ path }) => path)
     .filter((path) => (values.part ?? partOf(path)) === partOf(path))
     .filter((path) => values.all || hasWords || isQuick(path))
+  leaveCertificatesToNpm(folderOfRun('trust'))
   if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => !isAlone(path))])
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
   const failedChecks = hasWords || values.rest ? [] : await runChecks()

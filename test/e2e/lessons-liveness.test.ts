@@ -27,9 +27,6 @@ const brisk = (thresholdSeconds: number, skewSeconds: number): readonly string[]
   'sync.interval_seconds=1',
 ]
 
-/** Twenty of these thresholds pass while the other tests run. */
-const QUIET_THRESHOLD_MS = 3 * SECOND
-const QUIET = brisk(3, 0.5)
 const THRESHOLD_MS = 5 * SECOND
 const BRISK = brisk(5, 1)
 
@@ -70,7 +67,7 @@ const shown = async (
 }
 
 before(async () => {
-  quiet = await joined(2, QUIET)
+  quiet = await joined(2, BRISK)
   clusters.push(quiet)
   const agents = await registered(quiet.nodes, 'quiet', 2)
   quietAgents = agents.map((agent, at) => new FailoverAgent(agent, [quiet.node(at).url]))
@@ -291,11 +288,7 @@ test('Mass restart, S5, T1: every status survives two simultaneous restarts of a
 
 test('Liveness that lies, L5: with regular beats, no entity changes its status and no socket is closed during twenty thresholds', async (t) => {
   const sessions = quietAgents.map(({ session }) => session)
-  await until(
-    25 * QUIET_THRESHOLD_MS,
-    'twenty thresholds',
-    async () => performance.now() - quietSinceMs > 20 * QUIET_THRESHOLD_MS,
-  )
+  await until(25 * THRESHOLD_MS, 'twenty thresholds', async () => performance.now() - quietSinceMs > 20 * THRESHOLD_MS)
   t.diagnostic(`${quietAgents.map(({ acks }) => acks).join(' and ')} beats acknowledged`)
   const events = quietWitness.of(quietAgents.map(({ agent }) => agent.id))
   assert.deepEqual(

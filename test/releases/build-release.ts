@@ -1,7 +1,8 @@
 /** Builds an earlier release from the history of this repository. */
 import { execFile } from 'node:child_process'
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { createHash, randomUUID } from 'node:crypto'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { repoRoot } from '../../scripts/repo.ts'
 
@@ -13,7 +14,8 @@ const linkDependencies = (target: string): void => {
   const modules = join(target, 'node_modules')
   mkdirSync(join(modules, '@rollcall'), { recursive: true })
   for (const name of readdirSync(join(repoRoot, 'node_modules'))) {
-    if (name !== '@rollcall') symlinkSync(join(repoRoot, 'node_modules', name), join(modules, name))
+    if (name !== '@rollcall' && name !== '.cache')
+      symlinkSync(join(repoRoot, 'node_modules', name), join(modules, name))
   }
   for (const name of readdirSync(join(target, 'packages'))) {
     symlinkSync(join(target, 'packages', name), join(modules, '@rollcall', name))
@@ -43,4 +45,22 @@ export const buildRelease = async (
   const compiler = join(target, 'node_modules/typescript/bin/tsc')
   await run(process.execPath, [compiler, '-b', '--noCheck', 'packages/cli'], { cwd: target })
   return join(target, 'packages/cli/bin/rollcall.js')
+}
+
+/** Returns the command of `commit` with the installed dependencies. It is built once for all test files and later runs. */
+export const builtRelease = async (commit: string): Promise<string> => {
+  const lockfile = createHash('sha256').update(readFileSync(join(repoRoot, 'package-lock.json')))
+  const folder = join(
+    repoRoot,
+    'node_modules/.cache/rollcall-releases',
+    `${commit}-${lockfile.digest('hex').slice(0, 12)}`,
+  )
+  if (!existsSync(folder)) {
+    // Two test files can ask for one release at the same time, so the link appears only after a complete build.
+    const draft = `${folder}.${randomUUID()}`
+    await buildRelease(commit, draft)
+    if (existsSync(folder)) rmSync(draft, { recursive: true })
+    else symlinkSync(basename(draft), folder)
+  }
+  return join(folder, 'packages/cli/bin/rollcall.js')
 }

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { NodeProcess } from '../e2e/support/node-process.ts'
-import { buildRelease } from './build-release.ts'
+import { builtRelease } from './build-release.ts'
 
 test('at a node of 0.2.0, the command suggests names, and asks for an upgrade where a route is missing', () =>
   atBuiltDesk(async (desk) => {
-    const program = await buildRelease('d1141ed4', desk.path('release'))
+    const program = await builtRelease('d1141ed4')
     const node = new NodeProcess({ name: 'old', dataDir: desk.path('old'), settings: [], join: [], program })
     const run = (line) => desk.run(line.split(' '))
     try {

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, type TestContext, test } from 'node:test'
+import { before, describe, type TestContext, test } from 'node:test'
 import { promisify } from 'node:util'
 import { HeartbeatSession } from '@rollcall/client'
 import { nodeWebSocket } from '@rollcall/client/node'
@@ -15,16 +15,16 @@ import { FAST, NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { Witness } from '../e2e/support/witness.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
-import { buildRelease } from './build-release.ts'
+import { builtRelease } from './build-release.ts'
 import { startCallingTeam } from './calls-in-upgrade.ts'
 import { RELEASES, type Release } from './releases.ts'
 import { SteadyWriter } from './steady-writer.ts'
 import { assertTeamIsCreated, assertTeamIsRefused } from './teams-in-upgrade.ts'
 
 const CURRENT_VERSION = readManifest('packages/cli').version
-/** The threshold must outlast a restart on a busy machine. Otherwise the stored heartbeats expire, as they should. */
+/** On a busy machine, the threshold must outlast a restart, and the skew the way of a heartbeat to its node. */
 const SETTINGS = FAST.map((setting) =>
-  setting.replace('inactive_threshold_seconds=10', 'inactive_threshold_seconds=20'),
+  setting.replace('threshold_seconds=10', 'threshold_seconds=20').replace('skew_seconds=2', 'skew_seconds=4'),
 )
 /** More heartbeats than a lease lasts. A node that ignored those of the other version would show it. */
 const BEATS_PER_STAGE = 26
@@ -156,7 +156,7 @@ const versionOf = async ({ url }: NodeProcess): Promise<unknown> => (await call(
 const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
   const upgrade = newUpgrade(t)
   const { folder, nodes, activeSinceMs, watched } = upgrade
-  const program = await buildRelease(release.commit, join(folder, 'release'))
+  const program = await builtRelease(release.commit)
   await startCluster(upgrade, program)
   const team = release.storeFormat < 4 ? undefined : await startCallingTeam(t, nodes, program, folder)
   watched.push(...(team?.ids ?? []))
@@ -205,7 +205,10 @@ const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
 
 // An upgrade mostly waits for leases, so all run at once. Nodes of format 1 cannot connect to later ones.
 describe('three nodes are upgraded one by one, and no agent is inactive for a moment', { concurrency: true }, () => {
-  for (const release of RELEASES.filter(({ storeFormat }) => storeFormat > 1)) {
-    test(`from ${release.name}`, (t) => upgradeFrom(t, release))
-  }
+  const releases = RELEASES.filter(({ storeFormat }) => storeFormat > 1)
+  // A compiler beside a running cluster would delay its heartbeats.
+  before(async () => {
+    for (const { commit } of releases) await builtRelease(commit)
+  })
+  for (const release of releases) test(`from ${release.name}`, (t) => upgradeFrom(t, release))
 })

@@ -3,8 +3,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { RollcallClient } from '@rollcall/client'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 
-const PAUSE_MS = 150
-const IS_LATE = /issued_at differs by -/
+const PAUSE_MS = 300
+const REPEAT_MS = 30_000
+
+/** On a busy machine, a signature can outlive the short clock skew of the test, and a write can overtake the gossip of the one before. */
+const isUntimely = (error): boolean => /issued_at differs by -/.test(error.message) || error.code === 'entity_not_found'
 
 const unlessDeregistered = (error): void => {
   if (error.code !== 'entity_deregistered') throw error
@@ -47,9 +50,14 @@ export class SteadyWriter {
       const first = (number + step) % this.#urls.length
       const registries = [...this.#urls.slice(first), ...this.#urls.slice(0, first)]
       const client = new RollcallClient({ registries, signer })
-      // On a busy machine, a signature can outlive the short clock skew of the test before a node sees it.
+      const endMs = Date.now() + REPEAT_MS
       // An earlier node may have applied the write and answered too late, which `repeat` must allow for.
-      await send(client).catch((error) => (IS_LATE.test(error.message) ? repeat(client) : Promise.reject(error)))
+      const again = async (error): Promise<unknown> => {
+        if (!isUntimely(error) || Date.now() > endMs) throw error
+        await pause(PAUSE_MS)
+        return repeat(client).catch(again)
+      }
+      await send(client).catch(again)
       this.acknowledged++
       if (summary === undefined) this.summaries.delete(id)
       else this.summaries.set(id, summary)

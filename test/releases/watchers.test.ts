@@ -10,7 +10,7 @@ import { ManyServers } from '../e2e/support/many-servers.ts'
 import { Cluster, killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { mockEngine } from '../watcher/support/mock-engine.ts'
-import { buildRelease } from './build-release.ts'
+import { builtRelease } from './build-release.ts'
 import { RELEASES } from './releases.ts'
 
 const LOCAL = `
@@ -21,7 +21,7 @@ const LOCAL = `
 const replaceRuns = (t: TestContext, commit: string): Promise<void> =>
   atBuiltDesk(async (desk) => {
     const [release, cluster, servers, engine] = await Promise.all([
-      buildRelease(commit, desk.path('release')),
+      builtRelease(commit),
       Cluster.start(1),
       new ManyServers().start(),
       mockEngine(desk.path('engine.sock')),
