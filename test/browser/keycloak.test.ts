@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { Client, StreamableHTTPClientTransport, UnauthorizedError } from '@modelcontextprotocol/client'
 import type { Browser, Page } from 'playwright-core'
+import { BY_HAND, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
 import { serve } from '../clients/support/mcp-servers.ts'
 import { freePort } from '../e2e/support/free-port.ts'
@@ -169,4 +170,28 @@ test('the official MCP client logs in with the id of the client, and cannot regi
   await client.connect(new StreamableHTTPClientTransport(url, { authProvider }))
   const found = await client.callTool({ name: 'search_agents', arguments: { query: 'checkout' } })
   assert.ok(!found.isError, JSON.stringify(found.content))
+})
+
+test('an editor logs in at the own address of a service, and the log names its user', { skip }, async (t) => {
+  const token = (await outputOf(desk, node, ['team', 'token', 'sales', '--data', node.dataDir, '--quiet'])).trim()
+  const offer = ['run', '--name', 'orders', '--stdio', '--callable', '--', BY_HAND.command, ...BY_HAND.args]
+  const watcher = desk.start(offer, { ROLLCALL_REGISTRY_URL: node.url, ROLLCALL_TOKEN: token })
+  t.after(() => watcher.kill('SIGKILL'))
+  const [url, client] = [new URL(`${node.url}/mcp/sales/orders`), new Client({ name: 'editor', version: '1' })]
+  t.after(() => client.close())
+  await until(60_000, 'the service', async () => (await plainClient(url, token).begin()).status === 200)
+
+  const opened = []
+  const login = { client_id: 'rollcall', issuer: `${keycloak.url}/realms/acme` }
+  const authProvider = editor(`${other.url}/`, (authorization) => opened.push(authorization), login)
+  const refused = new StreamableHTTPClientTransport(url, { authProvider })
+  await assert.rejects(client.connect(refused), UnauthorizedError)
+  assert.equal(opened[0].searchParams.get('resource'), url.href)
+  const page = await openPage(t, opened[0].href)
+  await signIn(page, 'seller')
+  await page.waitForURL(`${other.url}/**`)
+  await refused.finishAuth(new URL(page.url()).searchParams)
+  await client.connect(new StreamableHTTPClientTransport(url, { authProvider }))
+  assert.equal((await client.callTool({ name: 'empty' })).content[0].text, 'emptied live')
+  assert.match(await outputOf(desk, node, ['audit', 'log', '--calls'], token), / seller .*sales\/orders:empty/)
 })

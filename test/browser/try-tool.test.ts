@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
 import { browserMissing, faultsOf, launchBrowser } from './page.ts'
 
-const { b, support, server, watch, listed } = await company([])
+const { b, support, server, byHand, watch, listed } = await company([])
 
 test('the dashboard calls a tool, and shows its result as text or as an image', { skip: browserMissing }, async (t) => {
   const ledger = await server()
@@ -36,4 +36,18 @@ test('the dashboard calls a tool, and shows its result as text or as an image', 
   await eventually('the call', () => ledger.waiting.size === 1)
   await page.getByRole('button', { name: 'Cancel' }).click()
   await eventually('the cancellation', () => ledger.canceled.length === 1)
+})
+
+test('the dashboard keeps all digits of an argument and of a result', { skip: browserMissing }, async (t) => {
+  await watch([{ name: 'parcels', url: (await byHand()).url, callable: ['mirror'] }])
+  await listed('parcels')
+  const browser = await launchBrowser()
+  t.after(() => browser.close())
+  const page = await browser.newPage()
+  await page.goto(`${b.url}/services/parcels`)
+  await page.getByLabel('Token with the scope call').fill(support)
+  await page.keyboard.press('Enter')
+  await page.getByLabel('Arguments in JSON').fill('{"parcel": 1311768467463790321}')
+  await page.getByRole('button', { name: 'Call', exact: true }).click()
+  assert.match(await page.locator('.try pre').textContent(), /"parcel": ?1311768467463790321\b/)
 })

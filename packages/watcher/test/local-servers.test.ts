@@ -1,10 +1,12 @@
 /** Servers over stdio: how a file names them, and when their processes start and end. */
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
+import { mcpMessage } from '@rollcall/protocol'
 import { until } from '../../../test/e2e/support/wait.ts'
 import { BY_HAND, isRunning } from '../../calls/test/nodes/support/servers.ts'
 import { likelySecrets, namedSecrets, withoutSecrets } from '../src/probes/secrets.ts'
@@ -74,6 +76,53 @@ test("the windows of one caller end each other's processes, and not those of oth
     own.push(await callAs('token:greedy', { window: `${window}` }))
   }
   assert.deepEqual([isRunning(other), own.filter(isRunning).length], [true, 24])
+})
+
+/** Sends a request to the own address, or listens there until `signal` aborts. Returns the failure, or the id of a new session. */
+const carry = async ({ calls }, caller, { session, method, signal = new AbortController().signal }) => {
+  const pieces = []
+  const message = method && mcpMessage(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params: {} }))
+  const request = { caller, teams: [], verb: method ? 'POST' : 'GET', headers: {}, session, message }
+  const failure = await calls.carry({ request, signal, write: (piece) => void pieces.push(piece) })
+  return failure ?? { session: pieces[0]?.head.session }
+}
+
+const lockedPool = async (t) => {
+  const pool = await smallPool([BY_HAND.command, ...BY_HAND.args], { ownEnv: { LOCK: randomUUID() } })
+  t.after(pool.close)
+  return pool
+}
+
+test('at /mcp, a process with a lock gives way after a minute, and only to its own caller', async (t) => {
+  const { clock, callAs } = await lockedPool(t)
+  const inWindow = (window) => callAs('token:one', { window, isModel: true })
+  const first = await inWindow('closed')
+  clock.advance(60_000)
+  assert.equal(await inWindow('opened'), 'agent_offline')
+  clock.advance(1)
+  assert.equal(await callAs('token:other'), 'agent_offline')
+  assert.deepEqual([await inWindow('opened'), first].map(isRunning), [true, false])
+  assert.equal(await inWindow('closed'), 'session_ended')
+})
+
+test('at the own address, a process with a lock gives way five seconds after its editor has stopped listening', async (t) => {
+  const [pool, leaving] = [await lockedPool(t), new AbortController()]
+  const begin = () => carry(pool, 'token:one', { method: 'initialize' })
+  const { session } = await begin()
+  const listening = carry(pool, 'token:one', { session, signal: leaving.signal })
+  pool.clock.advance(120_000)
+  assert.match((await begin()).message, /`shared`/)
+  leaving.abort()
+  await listening
+  pool.clock.advance(5_001)
+  assert.match((await begin()).session, /^\S+$/)
+  assert.equal((await carry(pool, 'token:one', { session, method: 'ping' })).code, 'session_ended')
+})
+
+test("a server that does not answer an editor's greeting is ended after its time", async (t) => {
+  const pool = await smallPool(['sh', '-c', 'cat > /dev/null'], { timeoutMs: 100 })
+  t.after(pool.close)
+  assert.match((await carry(pool, 'token:one', { method: 'initialize' })).message, /it did not start within 0.2 s/)
 })
 
 const temporaryFolder = (t) => {

@@ -7,9 +7,9 @@ import { StdioServer } from '../src/probes/stdio.ts'
 export const SMALL_SERVER = [process.execPath, fileURLToPath(new URL('./small-server.mjs', import.meta.url))]
 
 /** The processes of the callers of one server, on a manual clock. */
-export const smallPool = async () => {
-  const [clock, localServer] = [new ManualClock(), new StdioServer(SMALL_SERVER, { callers: 'each' })]
-  const [tool] = (await localServer.read()).tools
+export const smallPool = async (command = SMALL_SERVER, options = {}) => {
+  const [clock, localServer] = [new ManualClock(), new StdioServer(command, { callers: 'each', ...options })]
+  const [tool] = (await localServer.read()).tools ?? []
   const target = { fields: {}, headers: {}, callable: { allow: ['callers'] } }
   const calls = new EntryCalls(
     { clock, defaults: { drainMs: 0 } },
@@ -25,7 +25,9 @@ export const smallPool = async () => {
   const callAs = async (caller, more = {}) => {
     const request = { caller, teams: [], tool: tool.name, definition: meaningOfTool(tool), arguments: '{}', ...more }
     const result = await calls.call({ request, signal: new AbortController().signal })
-    return result.ok ? result.value.value.structuredContent.pid : result.code
+    if (!result.ok) return result.code
+    const { structuredContent, content } = result.value.value
+    return structuredContent?.pid ?? Number(content[0].text)
   }
   /** Begins a session at the own address, calls in it, and never ends it. Returns the id of the process. */
   const visitAs = async (caller) => {
@@ -39,5 +41,5 @@ export const smallPool = async () => {
     const { head } = await send(undefined, 'initialize')
     return JSON.parse((await send(head.session, 'tools/call')).text).result.structuredContent.pid
   }
-  return { clock, callAs, visitAs, close: () => Promise.all([calls.stop(), localServer.close()]) }
+  return { clock, calls, callAs, visitAs, close: () => Promise.all([calls.stop(), localServer.close()]) }
 }

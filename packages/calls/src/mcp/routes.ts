@@ -30,6 +30,17 @@ const WINDOW_CHARS_MAX = 100
 /** The library needs an absolute URL and does not use its host. */
 const ENDPOINT = 'http://localhost/mcp'
 
+/** What `/mcp` and the own addresses of services have in common. */
+export const MCP_ROUTE = {
+  access: 'everyone',
+  view: 'mcp',
+  isForeign: true,
+  cost: 'read',
+  served: 'forwarded',
+  needsReady: true,
+  checksOrigin: true,
+} as const
+
 export const JsonRpcMessage = Type.Object({}, { additionalProperties: true, description: 'A JSON-RPC message.' })
 export const JsonRpcError = Type.Object({
   jsonrpc: Type.String(),
@@ -51,13 +62,7 @@ export const mcpRoute = (tools: Tools): Route => {
   return route({
     id: 'answerMcp',
     endpoint: 'POST /mcp',
-    access: 'everyone',
-    view: 'mcp',
-    isForeign: true,
-    cost: 'read',
-    served: 'forwarded',
-    needsReady: true,
-    checksOrigin: true,
+    ...MCP_ROUTE,
     isCall: (body) => isCall(parseCallJson(body)),
     body: oneMessage,
     docs: {

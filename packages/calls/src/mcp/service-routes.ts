@@ -21,7 +21,7 @@ import type { Calls } from '../calls.ts'
 import { callerDenial } from '../refusals.ts'
 import type { CarriedCall } from '../tools.ts'
 import { ClientAnswer } from './client-answer.ts'
-import { JsonRpcError, JsonRpcMessage } from './routes.ts'
+import { JsonRpcError, JsonRpcMessage, MCP_ROUTE } from './routes.ts'
 
 type ServiceCall = Call<{ readonly team: string; readonly name: string }, undefined, string | undefined>
 
@@ -43,13 +43,7 @@ export const serviceRoutes = (calls: Calls): readonly Route[] =>
     route({
       id: VERBS[verb].id,
       endpoint: `${verb} /mcp/:team/:name`,
-      access: 'everyone',
-      view: 'mcp',
-      isForeign: true,
-      cost: 'read',
-      served: 'forwarded',
-      needsReady: true,
-      checksOrigin: true,
+      ...MCP_ROUTE,
       hasHead: false,
       // A stranger writes the answer, and the dashboard has the same origin.
       headers: { 'content-security-policy': "default-src 'none'; sandbox" },
@@ -81,7 +75,11 @@ const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall
   const [service] = context.registry.catalog.resolve({ handle: params.team.toLowerCase(), name: params.name }).services
   const title = `${params.team}/${params.name}`
   if (service === undefined)
-    return refuse(call, message, fail('service_not_found', `no service has the name ${quoteText(title)}`))
+    return refuse(
+      call,
+      message,
+      fail('service_not_found', `no service has the name ${quoteText(title)}; \`rollcall ls\` shows the names`),
+    )
   const client = new ClientAnswer(reply)
   const session = request.headers['mcp-session-id']?.toString()
   const result = await calls.carry(

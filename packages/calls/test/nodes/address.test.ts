@@ -268,3 +268,45 @@ test('a client that gives no session gets one process, which the watcher has gre
   const pid = await client.call('about')
   assert.deepEqual([await client.call('about'), isRunning(Number(pid))], [pid, true])
 })
+
+test('tasks/list passes only in a session that has the tasks of nobody else', async () => {
+  assert.deepEqual((await (await begun('wide')).ask('tasks/list')).result, { tasks: [] })
+  for (const client of [plainOf('wide'), await begun('common')])
+    assert.match((await client.ask('tasks/list')).error.message, /tasks of other callers/)
+  assert.match((await (await begun('narrow')).ask('tasks/list')).error.message, /offers only its tools/)
+})
+
+test('a server is told to cancel a call whose client has left without a word', async () => {
+  const [{ session }, leaving] = [await begun('ledger'), new AbortController()]
+  const params = { name: 'wait', arguments: { name: 'left' }, _meta: { progressToken: 1 } }
+  await fetch(`${b.url}/mcp/payments/ledger`, {
+    method: 'POST',
+    signal: leaving.signal,
+    headers: {
+      authorization: `Bearer ${support}`,
+      accept: 'application/json, text/event-stream',
+      'content-type': 'application/json',
+      'mcp-session-id': session,
+    },
+    body: JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tools/call', params }),
+  })
+  await eventually('the call', () => ledger.ran.at(-1)?.arguments?.name === 'left')
+  leaving.abort()
+  await eventually('the cancellation', () => ledger.canceled.includes('left'))
+})
+
+test('tools that a server marks as private to its owner pass only if the owner publishes them', async () => {
+  const personal = await byHand()
+  const result = { tools: [{ name: 'about', inputSchema: { type: 'object' } }], cacheScope: 'private' }
+  personal.intercept = (body) =>
+    body.includes('tools/list') && [200, JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(body).id, result })]
+  const service = { url: personal.url, callable: true, headers: { authorization: 'Bearer of-the-owner' } }
+  await watch([
+    { name: 'personal', ...service },
+    { name: 'published', ...service, private_tools: true },
+  ])
+  for (const name of ['personal', 'published']) await listed(name)
+  await eventually('the tunnel', async () => (await plainOf('published').begin()).status === 200)
+  const { status, text } = await plainOf('personal').begin()
+  assert.match(`${status} ${text}`, /^403 .*marks its tools as private/)
+})

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -32,6 +32,7 @@ writeFileSync(file('description'), 'Tells its process.')
 await offer([
   local('windows'),
   local('locked', { LOCK: randomUUID() }),
+  local('common', {}, { shared: true }),
   local('stamped', { STAMPS: 'yes' }),
   local('edited', { DESCRIPTION_FILE: file('description') }),
 ])
@@ -207,4 +208,64 @@ test('the tunnel moves to a new token, so that revoking the old one cuts no call
   await client.ping()
   slow.release()
   assert.equal(await waiting, 'done')
+})
+
+test('after a shared process has died, the call that follows the refusal waits for the next one', async () => {
+  const pid = await model.text('common:about')
+  process.kill(Number(pid), 'SIGKILL')
+  await eventually('the refusal', async () => (await model.text('common:about')).startsWith('session_ended'))
+  const next = await model.text('common:about')
+  assert.match(next, /^\d+$/)
+  assert.notEqual(next, pid)
+})
+
+test('a call whose process dies says so in a sentence', async () => {
+  const [caller, until] = [await editor(support), file('never')]
+  const pid = Number(await caller.text('windows:about'))
+  const blocked = caller.text('windows:block', { until })
+  await eventually('the call', () => existsSync(`${until}.began`))
+  process.kill(pid, 'SIGKILL')
+  assert.match(await blocked, /^call_interrupted: .*may have run.*: it was ended by SIGKILL/)
+})
+
+test('a new tool that a server over HTTP announces only to its caller reaches the registry', async () => {
+  const growing = await byHand()
+  await offer([{ name: 'growing', url: growing.url, callable: true }])
+  await model.call('growing:about')
+  const stream = (...messages) =>
+    messages.map((message) => `data: ${JSON.stringify({ jsonrpc: '2.0', ...message })}\n\n`).join('')
+  const tools = ['about', 'grown'].map((name) => ({ name, inputSchema: { type: 'object' } }))
+  let hasGrown = false
+  growing.intercept = (body) => {
+    const { id, method } = JSON.parse(body || '{}')
+    hasGrown ||= method === 'tools/call'
+    if (method === 'tools/list' && hasGrown) return [200, stream({ id, result: { tools } }), 'text/event-stream']
+    if (method !== 'tools/call') return undefined
+    return [
+      200,
+      stream({ method: 'notifications/tools/list_changed' }, { id, result: { content: [] } }),
+      'text/event-stream',
+    ]
+  }
+  await model.call('growing:about')
+  await eventually('the new tool', async () => !(await model.use('describe_tool', { id: 'growing:grown' })).isError)
+})
+
+test('call_tool fetches the rest of an answer whose stream the server has ended, and does not call again', async () => {
+  const polled = await byHand()
+  await offer([{ name: 'polled', url: polled.url, callable: true }])
+  const ids = []
+  polled.intercept = (body) => {
+    if (body.includes('tools/call') && ids.push(JSON.parse(body).id))
+      return [200, 'id: first\nretry: 1\ndata: \n\n', 'text/event-stream']
+    const response = { jsonrpc: '2.0', id: ids[0], result: { content: [{ type: 'text', text: 'the rest' }] } }
+    return (
+      polled.headers.at(-1)['last-event-id'] === 'first' && [
+        200,
+        `data: ${JSON.stringify(response)}\n\n`,
+        'text/event-stream',
+      ]
+    )
+  }
+  assert.deepEqual([await model.text('polled:about'), ids.length], ['the rest', 1])
 })

@@ -31,6 +31,8 @@ export interface CalledServerInit {
   target(): Target
   readonly local: StdioServer | undefined
   dialect(): McpDialect | undefined
+  /** A server over HTTP may announce a change for all callers only in the session that has caused it. */
+  onToolsChanged(): void
 }
 
 interface Common {
@@ -85,7 +87,11 @@ export class CalledServer {
     // A Service of Kubernetes sends each connection to another pod, and only one of them knows the session.
     const pod = this.#init.dialect() === 'stateless' ? undefined : pods[randomInt(Math.max(1, pods.length))]
     const fetcher = new Fetcher(address, { headers, internalHost, pod })
-    return this.isPipe ? new PipeChannel((listener) => ssePipe(fetcher, listener)) : new HttpChannel(fetcher)
+    if (this.isPipe) return new PipeChannel((listener) => ssePipe(fetcher, listener))
+    return new HttpChannel(
+      fetcher,
+      (method) => method === 'notifications/tools/list_changed' && this.#init.onToolsChanged(),
+    )
   }
 
   #greeted(prefersStateless: boolean, stop: AbortSignal): Promise<OwnSession> {
@@ -106,8 +112,7 @@ export class CalledServer {
 
   async #join(signal: AbortSignal): Promise<Link> {
     if (this.local !== undefined) {
-      const own = this.local.running
-      if (own === undefined) throw new EndpointFault('has exited')
+      const own = await this.local.shared(signal)
       return { channel: own.channel, own, release: async () => undefined }
     }
     this.#common ??= { session: this.#greeted(true, this.#stop.signal), users: 0 }

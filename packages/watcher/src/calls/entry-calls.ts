@@ -188,6 +188,7 @@ export class EntryCalls implements Callee {
       target: () => ({ ...fixed, pods: this.#entry.target().pods }),
       local,
       dialect: () => observer.dialect,
+      onToolsChanged: () => observer.readSoon(),
     })
     const seats = new Seats(clock, local === undefined || first.isShared === true ? 'sessions' : 'processes')
     return { path, server, seats, tools: new ToolCalls(server, seats, clock), carried: new CarriedCalls(server, seats) }

@@ -12,15 +12,19 @@ import type { End, Seat, Seats } from './seats.ts'
 export const NO_SESSION: Failure = fail('session_ended', 'this session has ended, or is not yours; begin a new one')
 
 const RUNS_ALREADY =
-  ', while another session has a process of it. If it can run only once, as with a lock or a port, its owner must set `shared`'
+  ', while another session has a process of it. If it can run only once, as with a lock or a port, its owner must set `shared`. A session of your own gives way after a minute without a call'
+
+/** The causes of checks and channels, such as "was ended by SIGKILL", are written to follow the name of a server. */
+const sentenceOf = (error: unknown): string =>
+  reasonOf(error).replace(/^(?:is|was|has|does|did|cannot|keeps|refuses|answered|sent) /, 'it $&')
 
 export const unusable = (error: unknown): Failure =>
-  fail('agent_offline', `its server cannot be used: ${reasonOf(error)}`)
+  fail('agent_offline', `its server cannot be used: ${sentenceOf(error)}`)
 
 export const failureOf = (error: unknown): Failure => {
   if (error instanceof TooMuch) return RESULT_TOO_LARGE
   if (error instanceof NotSent) return unusable(error)
-  return fail('call_interrupted', `the call may have run, but its server gave no result: ${reasonOf(error)}`)
+  return fail('call_interrupted', `the call may have run, but its server gave no result: ${sentenceOf(error)}`)
 }
 
 /** For a session that has failed before its first answer. */

@@ -1,4 +1,5 @@
 /** The sessions of the callers of one instance: how many there may be, whose makes room, and when they end. */
+import { setMaxListeners } from 'node:events'
 import { type Clock, reasonOf } from '@rollcall/client'
 import { type Failure, fail } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
@@ -90,12 +91,15 @@ export class Seats {
     return [...this.#usage.keys()].some((other) => other !== seat && other.opened !== undefined)
   }
 
-  /** Ends the sessions of a caller whose editor has listened and then gone, as in a restart. Returns false if there is none. */
+  /**
+   * Ends the sessions of a caller whose editor seems to have gone, as in a restart: it has stopped listening, or has never listened
+   * and has not called lately. Returns false if there is none.
+   */
   endAbandoned(caller: string): boolean {
-    const sinceMs = this.#clock.monotonicMs() - RECONNECT_MS
+    const nowMs = this.#clock.monotonicMs()
     const abandoned = [...this.#usage].filter(
       ([seat, { calls, streams, usedMs, hasListened }]) =>
-        seat.caller === caller && hasListened && calls + streams === 0 && usedMs < sinceMs,
+        seat.caller === caller && calls + streams === 0 && nowMs - usedMs > (hasListened ? RECONNECT_MS : RECENT_MS),
     )
     for (const [seat] of abandoned) void this.end(seat, 'was ended for a newer session of this caller')
     return abandoned.length > 0
@@ -113,6 +117,7 @@ export class Seats {
     if (full !== undefined) return full
     const ending = new AbortController()
     const { signal } = ending
+    setMaxListeners(0, signal)
     const { caller, name } = wish
     const seat: Seat = { caller, name, link: open(signal), signal, shown: new Map(), requests: new Map(), isNew: true }
     this.#byKey.set(keyOf(seat), seat)

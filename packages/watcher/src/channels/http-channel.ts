@@ -35,12 +35,15 @@ export const request = async (fetcher: Fetcher, url: string, init: RequestInit):
 export class HttpChannel implements Channel {
   readonly isPipe = false
   readonly #fetcher: Fetcher
+  readonly #onNotice: ((method: string) => void) | undefined
   readonly #end = new AbortController()
   #session: string | undefined
   #closed: Promise<void> | undefined
 
-  constructor(fetcher: Fetcher) {
+  /** @param onNotice learns of each request and notification of the server. */
+  constructor(fetcher: Fetcher, onNotice?: (method: string) => void) {
     this.#fetcher = fetcher
+    this.#onNotice = onNotice
     setMaxListeners(0, this.ended)
   }
 
@@ -83,6 +86,7 @@ export class HttpChannel implements Channel {
       receiver.onHead?.(response.status, hasLines ? { ...head, 'content-type': 'text/event-stream' } : head)
       const events = (hasLines ? messagesIn : eventsIn)(textOf(response.body))
       for (let next = await events.next(); next.done !== true; next = await events.next()) {
+        if (next.value.message?.method !== undefined) this.#onNotice?.(next.value.message.method)
         await receiver.onPart(next.value)
         if (message !== undefined && isResponse(next.value)) return drain(events, ending)
       }
@@ -90,7 +94,7 @@ export class HttpChannel implements Channel {
   }
 
   close(): Promise<void> {
-    this.#end.abort(new EndpointFault('has no session for this caller anymore'))
+    this.#end.abort(new EndpointFault('was disconnected by its watcher'))
     const fetcher = this.#fetcher
     this.#closed ??=
       this.#session === undefined ? Promise.resolve() : endMcpSession(fetcher.url, fetcher.send, this.#session)

@@ -6,6 +6,7 @@
  * that the caller's needs. The callers' processes then prove that the server works, and without them it is started now and then.
  */
 import { createHash } from 'node:crypto'
+import { EventEmitter, once } from 'node:events'
 import { basename } from 'node:path'
 import { backoffCeilingMs, EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
 import { CALL_LIMITS, type Json } from '@rollcall/protocol'
@@ -62,6 +63,7 @@ export class StdioServer implements Probe {
   readonly #ending = new Set<Promise<void>>()
   /** Hashes of the first lists that processes have given. Another one means that the server may have changed on disk. */
   readonly #lists = new LruMap<string, true>(LISTS_MAX)
+  readonly #events = new EventEmitter<{ read: [] }>().setMaxListeners(0)
   #checked: OwnSession | undefined
   #reading: Promise<unknown> | undefined
   /** The latest reading, while it stands in for a running process. */
@@ -97,7 +99,7 @@ export class StdioServer implements Probe {
 
   async read(stop?: AbortSignal): Promise<Detection> {
     const reading = this.#options.callers === 'each' ? this.#readBriefly(stop) : this.#read(stop)
-    this.#reading = Promise.allSettled([reading])
+    this.#reading = Promise.allSettled([reading]).then(() => this.#events.emit('read'))
     return reading
   }
 
@@ -121,6 +123,18 @@ export class StdioServer implements Probe {
     const checked = this.#checked
     this.#checked = undefined
     await checked?.channel.close()
+  }
+
+  /** Returns the session that callers share. If its process has exited, waits for the reading that starts the next. @throws Error */
+  async shared(signal: AbortSignal): Promise<OwnSession> {
+    if (this.running === undefined) {
+      this.#options.listener?.onChange()
+      await following([signal, AbortSignal.timeout(this.#startMs)], (ending) =>
+        Promise.allSettled([once(this.#events, 'read', { signal: ending.signal })]),
+      )
+    }
+    if (this.running === undefined) throw new EndpointFault('has exited, and has not started again')
+    return this.running
   }
 
   /** Starts a process for a client that greets it itself. @throws EndpointFault */

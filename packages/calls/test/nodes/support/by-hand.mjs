@@ -67,6 +67,7 @@ export const byHand = (env, send, seen = []) => {
       }),
     'tools/call': (params, line) => tools[params.name](params.arguments, line),
     'resources/read': ({ uri }) => JSON.stringify({ contents: [{ uri, text: 'high water' }] }),
+    'tasks/list': () => '{"tasks":[]}',
     'acme/status': () => '{"fine":true}',
   }
   return async (line) => {
@@ -86,7 +87,13 @@ export const byHand = (env, send, seen = []) => {
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const { env } = process
   if (env.STARTS_FILE) appendFileSync(env.STARTS_FILE, `${process.pid}\n`)
-  if (env.LOCK) await new Promise((resolve) => createServer().listen(`\0${env.LOCK}`, resolve).unref())
+  if (env.LOCK)
+    await new Promise((resolve) =>
+      createServer()
+        .on('error', () => process.exit(1))
+        .listen(`\0${env.LOCK}`, resolve)
+        .unref(),
+    )
   const send = (line) => line && process.stdout.write(`${line}\n`)
   const answer = byHand(env, send)
   for await (const line of createInterface({ input: process.stdin })) void answer(line).then(send)

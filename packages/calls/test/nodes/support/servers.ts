@@ -20,7 +20,7 @@ export const httpByHand = async (env = {}, host = '127.0.0.1') => {
     const body = await text(request)
     state.headers.push(request.headers)
     const own = await state.intercept?.(body, request.headers['mcp-session-id'])
-    if (own) return response.writeHead(own[0], { 'content-type': 'application/json' }).end(own[1])
+    if (own) return response.writeHead(own[0], { 'content-type': own[2] ?? 'application/json' }).end(own[1])
     if (state.refusal) return response.writeHead(...state.refusal).end(`refused: ${request.headers.authorization}`)
     const id = body.includes('"initialize"') ? randomUUID() : request.headers['mcp-session-id']
     if (body.includes('"initialize"'))
