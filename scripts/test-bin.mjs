@@ -14,6 +14,7 @@ else await import('./installed.js')
 
 async function startNode() {
   process.on('SIGUSR1', () => undefined)
+  await import('./optimize-late.mjs')
   const url = new URL('../dist/script.js', import.meta.url)
   const { Script } = process.getBuiltinModule('node:vm')
   const cachedData = existsSync(cache) ? readFileSync(cache) : undefined

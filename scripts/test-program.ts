@@ -39,5 +39,6 @@ export async function stageTestProgram(folder: string): Promise<string> {
   const command = join(folder, 'bin/rollcall.js')
   renameSync(command, join(folder, 'bin/installed.js'))
   copyFileSync(join(repoRoot, 'scripts/test-bin.mjs'), command)
+  copyFileSync(join(repoRoot, 'scripts/optimize-late.mjs'), join(folder, 'bin/optimize-late.mjs'))
   return command
 }

@@ -5,7 +5,6 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runCommand } from '../src/program/main.ts'
 
 const binary = fileURLToPath(new URL('../bin/rollcall.js', import.meta.url))
 const built = process.env.ROLLCALL_TEST_PROGRAM ?? binary
@@ -108,6 +107,8 @@ export class Desk {
 
   /** Runs a command in this process, which takes milliseconds instead of a second of processor time. */
   async call(args: readonly string[], environment: Record<string, string> = {}): Promise<Ended> {
+    // Loading it takes more than a second, and many files only start processes.
+    const { runCommand } = await import('../src/program/main.ts')
     const [stdout, stderr] = [new Text(), new Text()]
     const code = await runCommand(args, { stdout, stderr, environment: { ...this.environment, ...environment } })
     return { code, stdout: stdout.text, stderr: stderr.text }
