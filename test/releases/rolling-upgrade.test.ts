@@ -11,7 +11,7 @@ import { readManifest } from '../../scripts/pack/manifest.ts'
 import { areEqual } from '../e2e/support/cluster-view.ts'
 import { agentsNamed, listed } from '../e2e/support/many-agents.ts'
 import { metricsOf } from '../e2e/support/metrics.ts'
-import { FAST, NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
+import { NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { Witness } from '../e2e/support/witness.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
@@ -22,12 +22,17 @@ import { SteadyWriter } from './steady-writer.ts'
 import { assertTeamIsCreated, assertTeamIsRefused } from './teams-in-upgrade.ts'
 
 const CURRENT_VERSION = readManifest('packages/cli').version
-/** On a busy machine, the threshold must outlast a restart, and the skew the way of a heartbeat to its node. */
-const SETTINGS = FAST.map((setting) =>
-  setting.replace('threshold_seconds=10', 'threshold_seconds=20').replace('skew_seconds=2', 'skew_seconds=4'),
-)
+/** The threshold must outlast a restart, which has taken over 20 s on a busy machine. Otherwise the stored heartbeats expire, as they should. */
+const SETTINGS = [
+  'heartbeat.interval_seconds=2',
+  'heartbeat.inactive_threshold_seconds=40',
+  'heartbeat.max_clock_skew_seconds=8',
+  'sync.interval_seconds=4',
+  'bloom.rebuild_interval_seconds=20',
+  'tombstone.retention_seconds=20',
+]
 /** More heartbeats than a lease lasts. A node that ignored those of the other version would show it. */
-const BEATS_PER_STAGE = 26
+const BEATS_PER_STAGE = 30
 
 /** The cluster and the agents of one upgrade. */
 interface Upgrade {

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { RollcallClient } from '@rollcall/client'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 
-const PAUSE_MS = 300
+const PAUSE_MS = 500
 const REPEAT_MS = 30_000
 
 /** On a busy machine, a signature can outlive the short clock skew of the test, and a write can overtake the gossip of the one before. */
