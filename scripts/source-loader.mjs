@@ -1,7 +1,6 @@
 /** Lets a test process import TypeScript: `node --import ./scripts/source-loader.mjs`. */
 
 import { register } from 'node:module'
-import './optimize-late.mjs'
 
 process.setSourceMapsEnabled(true)
 register('./source-hooks.mjs', import.meta.url)

@@ -24,6 +24,7 @@ export type Lane = {
 const loader = new URL('./source-loader.mjs', import.meta.url).href
 export const sources = ['--import', loader, '--conditions=@rollcall/source']
 
+const optimizeLate = ['--import', new URL('./optimize-late.mjs', import.meta.url).href]
 const reporter = new URL('./test-reporter.mjs', import.meta.url)
 const worker = fileURLToPath(new URL('./test-worker.mjs', import.meta.url))
 /** Imported files are never freed, so a process that has grown beyond this size is replaced. */
@@ -48,7 +49,9 @@ class TestProcess {
 
   constructor(program: string, { isBackground }: Lane) {
     const { NODE_TEST_CONTEXT: _, ...env } = process.env
-    const child = spawn(process.execPath, [...sources, `--test-reporter=${reporter}`, program], {
+    // A shared process lives long and computes much, so it needs the optimizing compiler.
+    const flags = program === worker ? sources : [...optimizeLate, ...sources]
+    const child = spawn(process.execPath, [...flags, `--test-reporter=${reporter}`, program], {
       cwd: repoRoot,
       // Tests pass the loader on to the processes that they start from sources.
       env: { ...env, ROLLCALL_TEST_LOADER: loader },
