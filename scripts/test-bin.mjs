@@ -32,7 +32,8 @@ async function startNode() {
 
 /** The first node that has run for some seconds fills the cache, which then has the functions that nodes need. */
 function fillLater(script) {
-  // A node tunes its garbage collector, and V8 accepts a cache only under the flags with which it was written.
+  // A node tunes its garbage collector, and V8 accepts a cache only under the flags with which it was written. So the
+  // nodes that start before there is one run with V8's default pace.
   process.getBuiltinModule('node:v8').setFlagsFromString = () => undefined
   let ticks = 0
   const fill = () => {

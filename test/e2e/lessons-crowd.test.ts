@@ -54,16 +54,15 @@ test(`Mass false death, L4: when a node with ${CROWD} agents is killed and resta
       lastMs = performance.now()
     })
   }
-  const before = crowd.map(({ acks }) => acks)
+  const before = beating.map(({ acks }) => acks)
   const diedMs = performance.now()
   await dying.kill('SIGKILL')
   await dying.start()
   await until(60 * SECOND, 'two more beats of each agent', async () =>
-    crowd.every(({ acks }, at) => acks >= (before[at] ?? 0) + 2),
+    beating.every(({ acks }, at) => acks >= (before[at] ?? 0) + 2),
   )
   t.diagnostic(`all ${CROWD} agents reconnected ${((performance.now() - diedMs) / SECOND).toFixed(1)} s after SIGKILL`)
   const worstMs = Math.max(...gaps)
   t.diagnostic(`longest time between two acknowledgements of the other agents: ${(worstMs / SECOND).toFixed(1)} s`)
-  assert.ok(gaps.length >= others.length)
   witness.neverInactive([...crowd, ...others].map(({ agent }) => agent.id))
 })

@@ -49,11 +49,14 @@ export const buildRelease = async (
 
 /** Returns the command of `commit` with the installed dependencies. It is built once for all test files and later runs. */
 export const builtRelease = async (commit: string): Promise<string> => {
-  const lockfile = createHash('sha256').update(readFileSync(join(repoRoot, 'package-lock.json')))
+  // The build links to the dependencies of this checkout.
+  const checkout = createHash('sha256')
+    .update(repoRoot)
+    .update(readFileSync(join(repoRoot, 'package-lock.json')))
   const folder = join(
     repoRoot,
     'node_modules/.cache/rollcall-releases',
-    `${commit}-${lockfile.digest('hex').slice(0, 12)}`,
+    `${commit}-${checkout.digest('hex').slice(0, 12)}`,
   )
   if (!existsSync(folder)) {
     // Two test files can ask for one release at the same time, so the link appears only after a complete build.

@@ -114,9 +114,23 @@ test('at the own address, a process with a lock gives way five seconds after its
   assert.match((await begin()).message, /`shared`/)
   leaving.abort()
   await listening
-  pool.clock.advance(5_001)
+  pool.clock.advance(5_000)
+  assert.match((await begin()).message, /`shared`/)
+  pool.clock.advance(1)
   assert.match((await begin()).session, /^\S+$/)
   assert.equal((await carry(pool, 'token:one', { session, method: 'ping' })).code, 'session_ended')
+})
+
+test('a failed start ends none of several idle processes, which prove that the server has no lock', async (t) => {
+  const broken = join(temporaryFolder(t), 'broken')
+  const { clock, callAs, close } = await smallPool(['sh', '-c', 'test ! -e "$0" && exec "$@"', broken, ...SMALL_SERVER])
+  t.after(close)
+  const inWindow = (window) => callAs('token:one', { window, isModel: true })
+  const before = [await inWindow('first'), await inWindow('second')]
+  clock.advance(120_000)
+  writeFileSync(broken, '')
+  assert.equal(await inWindow('third'), 'agent_offline')
+  assert.deepEqual([await inWindow('first'), await inWindow('second')], before)
 })
 
 test("a server that does not answer an editor's greeting is ended after its time", async (t) => {

@@ -31,7 +31,7 @@ export interface CalledServerInit {
   target(): Target
   readonly local: StdioServer | undefined
   dialect(): McpDialect | undefined
-  /** A server over HTTP may announce a change for all callers only in the session that has caused it. */
+  /** A server over Streamable HTTP may announce a change for all callers only in the session that has caused it. */
   onToolsChanged(): void
 }
 

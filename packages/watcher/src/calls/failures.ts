@@ -12,11 +12,14 @@ import type { End, Seat, Seats } from './seats.ts'
 export const NO_SESSION: Failure = fail('session_ended', 'this session has ended, or is not yours; begin a new one')
 
 const RUNS_ALREADY =
-  ', while another session has a process of it. If it can run only once, as with a lock or a port, its owner must set `shared`. A session of your own gives way after a minute without a call'
+  ', while another session has a process of it. If it can run only once, as with a lock or a port, its owner must set `shared`. A session of your own gives way within a minute after its editor has closed'
 
 /** The causes of checks and channels, such as "was ended by SIGKILL", are written to follow the name of a server. */
 const sentenceOf = (error: unknown): string =>
-  reasonOf(error).replace(/^(?:is|was|has|does|did|cannot|keeps|refuses|answered|sent) /, 'it $&')
+  reasonOf(error).replace(
+    /^(?:is|was|has|does|did|cannot|keeps|refuses|answered|sent|closed|wants|redirects|lists) /,
+    'it $&',
+  )
 
 export const unusable = (error: unknown): Failure =>
   fail('agent_offline', `its server cannot be used: ${sentenceOf(error)}`)

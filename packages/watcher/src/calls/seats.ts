@@ -92,17 +92,17 @@ export class Seats {
   }
 
   /**
-   * Ends the sessions of a caller whose editor seems to have gone, as in a restart: it has stopped listening, or has never listened
-   * and has not called lately. Returns false if there is none.
+   * Ends the only session, if it is this caller's and its editor seems to have gone, as in a restart: it has stopped listening, or
+   * has never listened and has not called lately. Returns false otherwise. Two processes prove that the server holds no lock.
    */
   endAbandoned(caller: string): boolean {
-    const nowMs = this.#clock.monotonicMs()
-    const abandoned = [...this.#usage].filter(
-      ([seat, { calls, streams, usedMs, hasListened }]) =>
-        seat.caller === caller && calls + streams === 0 && nowMs - usedMs > (hasListened ? RECONNECT_MS : RECENT_MS),
-    )
-    for (const [seat] of abandoned) void this.end(seat, 'was ended for a newer session of this caller')
-    return abandoned.length > 0
+    const [only, other] = [...this.#usage].filter(([{ opened }]) => opened !== undefined)
+    if (only === undefined || other !== undefined) return false
+    const [seat, { calls, streams, usedMs, hasListened }] = only
+    const isQuiet = this.#clock.monotonicMs() - usedMs > (hasListened ? RECONNECT_MS : RECENT_MS)
+    if (seat.caller !== caller || calls + streams > 0 || !isQuiet) return false
+    void this.end(seat, 'was ended for a newer session of this caller')
+    return true
   }
 
   /** For a session over HTTP that no longer works. The caller's next call gets a new one, and this one ends after its running calls. */

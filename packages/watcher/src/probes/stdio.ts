@@ -125,7 +125,10 @@ export class StdioServer implements Probe {
     await checked?.channel.close()
   }
 
-  /** Returns the session that callers share. If its process has exited, waits for the reading that starts the next. @throws Error */
+  /**
+   * Returns the session that callers share. If its process has exited, waits for the reading that starts the next.
+   * @throws Error, also during the pause of a server that keeps exiting, so that the caller can try another instance.
+   */
   async shared(signal: AbortSignal): Promise<OwnSession> {
     if (this.running === undefined) {
       this.#options.listener?.onChange()
