@@ -11,6 +11,9 @@ const SIMULATED_TESTS = /^packages\/(alerts|core|discovery|runtime|search|simula
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
 
+/** Tests that inject random faults, a crowd of agents, or bugs into the simulator. */
+const FAULT_TESTS = /^(test\/nemesis\/short-run|test\/e2e\/lessons-crowd|packages\/simulator\/test\/mutations)\./
+
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
 const QUICK = [
   'test/e2e/main-job.test.ts',
@@ -102,9 +105,14 @@ export const isQuick = (path: string): boolean =>
 /** Returns true for a file that needs a process of its own: the helpers of these tests keep state for one file. */
 export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
 
-/** Divides the full suite. CI runs `seeds` beside the container test, which leaves a processor idle. */
-export const partOf = (path: string): 'main' | 'seeds' =>
-  /^packages\/(search|simulator)\//.test(path) ? 'seeds' : 'main'
+/**
+ * Divides the full suite. CI runs `seeds` beside the container test, which leaves a processor idle. `faults` belongs to
+ * `.ci/run --faults`.
+ */
+export function partOf(path: string): 'main' | 'seeds' | 'faults' {
+  if (FAULT_TESTS.test(path)) return 'faults'
+  return /^packages\/(search|simulator)\//.test(path) ? 'seeds' : 'main'
+}
 
 export const isDelicate = (path: string): boolean => DELICATE_TESTS.test(path)
 

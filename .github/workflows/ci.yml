@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '0 3 * * *'
 
 permissions:
   contents: read
@@ -30,7 +32,7 @@ jobs:
       - run: npm ci --engine-strict
       - run: npm test -- --no-skips
 
-  # Network namespaces need root, so `.ci/run` below skips this run.
+  # Network namespaces need root, so `.ci/run --faults` below skips this run.
   faults:
     runs-on: ubuntu-latest
     timeout-minutes: 15
@@ -60,4 +62,4 @@ jobs:
           cache: npm
       - uses: mamba-org/setup-micromamba@v2
       - run: npm ci
-      - run: .ci/run
+      - run: .ci/run ${{ github.event_name == 'schedule' && '--faults' || '' }}
