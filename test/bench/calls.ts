@@ -1,8 +1,10 @@
 import { callers } from './calls/callers.ts'
 import { conformance } from './calls/conformance.ts'
+import { greeting } from './calls/greeting.ts'
 import { kills } from './calls/kills.ts'
 import { publicServers } from './calls/public-servers.ts'
 import { speed } from './calls/speed.ts'
+import { editors } from './editors/editors.ts'
 
 export const calls = [
   { name: 'calls', what: 'calls of a tool through two nodes and a watcher, beside direct ones', run: speed },
@@ -23,5 +25,7 @@ export const calls = [
     run: callers('visitAs'),
   },
   { name: 'conformance', what: "MCP's conformance suite, directly and through rollcall", run: conformance },
+  { name: 'greeting', what: '`initialize` at /mcp with 8,327 callable tools, beside `ping`', run: greeting },
+  { name: 'editors', what: 'four real editors with the entries of `rollcall connect`', run: editors },
   { name: 'calls-public', what: 'the official MCP clients with six public servers', run: publicServers },
 ]

@@ -46,9 +46,9 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
       ])
       let pid = 0
       try {
-        await dev.printed(/Press Ctrl-C/, 120_000)
+        await dev.printed(/Keep the token/, 120_000)
         assert.equal(/import a copy/.test(dev.stdout), isFirst)
-        assert.equal(/replace the imported servers/.test(dev.stdout), !isFirst)
+        assert.equal(/In mcp\.json, replace their entries/.test(dev.stdout), !isFirst)
         servers.all ??= JSON.parse(/"rollcall": (.*)/.exec(dev.stdout)[1])
         assert.equal(/all: left out, because it is rollcall itself/.test(dev.stderr), !isFirst)
         assert.deepEqual(dev.stderr.match(/\w+: starts without \w+/g), ['files: starts without ASKED'])
@@ -56,7 +56,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
           headers: { origin: 'https://page.invalid' },
         })
         assert.equal(ofPage.headers.get('access-control-allow-origin'), null)
-        await dev.printed(/^servers listed on the node: 2 of 4;/m, 60_000)
+        assert.match(dev.stdout, /^2 of 4 servers work/m)
         const { call, text, use, client } = await editor(servers.all.url, servers.all.headers.Authorization.slice(7))
         await until(60_000, 'the remote server', async () => (await text('dev/ledger:echo', { text: 'hi' })) === 'hi')
         const { value } = await until(

@@ -11,6 +11,8 @@ export const ALERT_TYPES = [
   'node.down',
   'watcher.down',
   'service.stopped',
+  'calls.down',
+  'calls.up',
 ] as const
 
 /** Reasons for the end of an instance that are no failure. */

@@ -59,7 +59,10 @@ const optionalFields = Object.fromEntries(
 type Typed = Record<
   'service_endpoint' | 'openapi_url' | 'entity_name' | 'version' | 'instructions' | 'transport' | 'observed_by',
   string
-> & { labels: Record<string, string>; callable: Pick<Callable, 'allow' | 'tools' | 'resources' | 'roots' | 'address'> }
+> & {
+  labels: Record<string, string>
+  callable: Pick<Callable, 'allow' | 'tools' | 'resources' | 'roots' | 'address' | 'obstacle'>
+}
 
 export const EntitySchema = Type.Object(
   {

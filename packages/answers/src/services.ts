@@ -11,6 +11,20 @@ const Count = (description: string) => Type.Integer({ description })
 
 export const SERVICE_STATUSES = ['down', 'degraded', 'healthy'] as const
 
+const CallsSchema = Type.Object(
+  {
+    callable: Type.Boolean({ description: 'A call through a node could pass now, if its caller is allowed.' }),
+    reason: Type.Optional(
+      Type.String({
+        description: 'not_running, no_tunnel, login_refused, login_missing, private_tools or no_answer.',
+      }),
+    ),
+    cause: Type.Optional(Type.String({ description: 'The reason in words.' })),
+    remedy: Type.Optional(Type.String({ description: 'What its team can do.' })),
+  },
+  { description: 'Present if its team offers it for calls.' },
+)
+
 export const ServiceSchema = Type.Object({
   service_id: Type.String({ description: 'Derived from the owner and the name.' }),
   name: Type.String(),
@@ -38,6 +52,7 @@ export const ServiceSchema = Type.Object({
   state: OneOf(SERVICE_STATES),
   cause: Type.Optional(Type.String({ description: 'Of the latest instance that failed, starts or is unknown.' })),
   since: Type.Optional(Type.String({ format: 'date-time', description: 'Absent while all is well.' })),
+  calls: Type.Optional(CallsSchema),
   idle: Type.Boolean({ description: 'It has been stopped for more than a day.' }),
   status: OneOf(SERVICE_STATUSES, {
     description: 'The state in three words: stopped and unknown are down, and not_checked is healthy.',
@@ -139,6 +154,11 @@ export const ServiceListSchema = Type.Object({
   states: Type.Optional(
     Type.Object(STATE_COUNTS, {
       description: 'Numbers of all services, whatever the filters. Idle ones do not count as stopped.',
+    }),
+  ),
+  not_callable: Type.Optional(
+    Type.Integer({
+      description: 'Services that run, but to which no call passes, whatever the filters. Absent if none.',
     }),
   ),
   overview: Type.Optional(

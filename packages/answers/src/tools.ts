@@ -40,3 +40,28 @@ export const ToolsDiffSchema = Type.Object({
   to: Type.Object(VERSION),
   changes: Type.Array(ToolChangeSchema),
 })
+
+export const IsCallable = Type.Boolean({ description: 'This caller may call it, and a call could pass now.' })
+
+export const FoundToolsSchema = Type.Object({
+  tools: Type.Array(
+    Type.Object({
+      id: Type.String(),
+      signature: Type.String({ description: 'Such as list_invoices(customer: string, limit?: integer).' }),
+      summary: Type.String(),
+      callable: IsCallable,
+      reason: Type.Optional(Type.String({ description: 'Why no call passes now, although this caller is allowed.' })),
+      read_only: Type.Optional(Type.Boolean()),
+    }),
+    { description: 'Best first.' },
+  ),
+  weak: Type.Optional(Type.Boolean({ description: 'True if no tool fits well.' })),
+  down: Type.Optional(
+    Type.Array(Type.Object({ service: Type.String(), cause: Type.String() }), {
+      description: 'Services that may fit, but do not run.',
+    }),
+  ),
+  note: Type.Optional(Type.String()),
+  next_offset: Type.Optional(Type.Integer({ description: 'Present if a list without words has more tools.' })),
+  complete: Type.Optional(Type.Boolean({ description: 'False while the node is indexing tools.' })),
+})

@@ -1,7 +1,8 @@
 /** Sends one request, at most once. It goes to another instance only if the last one provably did not run it (R10). */
 import type { Readable } from 'node:stream'
 import { type CatalogService, type EntityView, healthIn, isRouted } from '@rollcall/core'
-import { callTunnelId, type DeveloperId, type EntityId, type Failure, type Result } from '@rollcall/protocol'
+import type { EntityId, Failure, Result } from '@rollcall/protocol'
+import { tunnelOf } from './callability.ts'
 import type { CallsHost } from './host.ts'
 import { offline } from './refusals.ts'
 import { NOT_CONNECTED } from './relay/calls/call.ts'
@@ -23,9 +24,6 @@ export interface Dispatch<Choice extends { readonly entity: EntityView }, T> {
   /** @param hasOthers another instance would be tried if this one has no room. */
   send(choice: Choice, hasOthers: boolean): Promise<Result<T>>
 }
-
-const tunnelOf = ({ id, record }: EntityView): EntityId =>
-  callTunnelId(record.profile.watcherProof?.entity_id ?? id, record.developerId as DeveloperId)
 
 /** A watcher that returns the new definition of a tool has a session for the repeated call, so no other instance is tried. */
 const leadsToNext = ({ code, details }: Failure): boolean =>

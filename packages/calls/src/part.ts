@@ -4,14 +4,18 @@ import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/proto
 import { callRoute } from './api/call.ts'
 import { logRoute } from './api/log.ts'
 import { toolRoutes } from './api/tools.ts'
+import { Callability } from './callability.ts'
 import { Calls } from './calls.ts'
 import { describeTool } from './describe.ts'
 import { findTools } from './find.ts'
 import type { CallsHost } from './host.ts'
+import { instructionsFor } from './instructions.ts'
 import { CallLog } from './log/call-log.ts'
 import { mcpRoute } from './mcp/routes.ts'
 import { serviceRoutes } from './mcp/service-routes.ts'
-import { answerPeer, cancelAtPeers, findEverywhere, linkAtPeers } from './peers.ts'
+import { Offers } from './offers.ts'
+import { overviewFor } from './overview.ts'
+import { answerPeer, cancelAtPeers, findEverywhere, linkAtPeers, passesAtPeers } from './peers.ts'
 import { callerDenial } from './refusals.ts'
 import { Relay } from './relay/relay.ts'
 import { relayRoutes } from './relay/routes.ts'
@@ -26,9 +30,14 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
   const log = await CallLog.open(host)
   const calls = new Calls(host, relay, log)
+  const offers = new Offers(host.registry)
+  const stopFollowing = offers.follow()
+  const callability = new Callability(host.registry, relay, offers)
   const tools: Tools = {
-    find: (query, caller) => findTools(host.registry, query, caller),
-    describe: (id, caller) => describeTool(host.registry, id, caller),
+    find: (query, caller) => findTools(callability, query, caller),
+    instructions: (caller) => instructionsFor(callability, caller),
+    overview: (caller) => overviewFor(callability, caller),
+    describe: (id, caller) => describeTool(callability, id, caller),
     call: (call) => calls.run(call),
     read: async (uri, call) => {
       const key = linkKey(call.caller, uri)
@@ -46,7 +55,14 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       logRoute((filter) => findEverywhere(host, log, filter)),
       ...(host.config.http.mcp ? [mcpRoute(tools), ...serviceRoutes(calls)] : []),
     ],
-    ...(address && { ports: { relay: { address, requestCard: (...card) => relay.requestCard(address, ...card) } } }),
+    ports: {
+      calls: {
+        stateOf: (entities) => callability.stateOf(entities),
+        blocked: () => callability.blocked(),
+        passesAtPeers: (service) => passesAtPeers(host, service),
+      },
+      ...(address && { relay: { address, requestCard: (...card) => relay.requestCard(address, ...card) } }),
+    },
     async start() {
       if (at && address) await listenAt('relay.listen', listen, () => relay.listen(at, address))
       await relay.start()
@@ -55,8 +71,11 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       calls.endStreams()
       return relay.stop()
     },
-    answer: (body) => answerPeer(body, log, calls),
-    stop: () => log.stop(),
+    answer: (body) => answerPeer(body, log, calls, callability),
+    stop: () => {
+      stopFollowing()
+      return log.stop()
+    },
   }
 }
 

@@ -1,6 +1,7 @@
-/** What nodes ask each other: for lines of their logs, to cancel a call, and for the service behind a link. */
+/** What nodes ask each other: for lines of their logs, to cancel a call, for the service behind a link, and whether a service is callable. */
 import { type NodeId, parseServiceId, type ServiceId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import type { Callability } from './callability.ts'
 import type { Calls } from './calls.ts'
 import type { CallsHost } from './host.ts'
 import type { CallLog } from './log/call-log.ts'
@@ -10,13 +11,23 @@ const Question = Type.Object({
   find: Type.Optional(Filter),
   cancel: Type.Optional(Type.Object({ tag: Type.String(), subject: Type.String() })),
   link: Type.Optional(Type.String()),
+  callable: Type.Optional(Type.String()),
 })
 const Linked = Type.Object({ service: Type.String() })
+const Passes = Type.Object({ passes: Type.Literal(true) })
 
 const LIMITS = { timeoutMs: 12_000, maxResponseBytes: 576 * 1024 }
 
-export const answerPeer = async (body: Uint8Array, log: CallLog, calls: Calls): Promise<Uint8Array> => {
-  const { find, cancel, link } = fromBytes(Question, body) ?? {}
+export const answerPeer = async (
+  body: Uint8Array,
+  log: CallLog,
+  calls: Calls,
+  callability: Callability,
+): Promise<Uint8Array> => {
+  const { find, cancel, link, callable = '' } = fromBytes(Question, body) ?? {}
+  const service = parseServiceId(callable)
+  if (service !== undefined)
+    return toBytes({ passes: callability.stateOf(callability.registry.catalog.entities(service))?.callable })
   if (cancel !== undefined) calls.cancel(cancel.tag, cancel.subject)
   if (link !== undefined) return toBytes({ service: calls.links.serviceOf(link) })
   return toBytes(find === undefined ? {} : await log.find(find))
@@ -35,6 +46,16 @@ export const linkAtPeers = async ({ peers }: CallsHost, link: string): Promise<S
     Promise.reject()
   const [first] = await Promise.allSettled([Promise.any(peers.connected().map(ask))])
   return 'value' in first ? first.value : undefined
+}
+
+/** A peer that hangs must not delay an alert for long. */
+const PASSES_LIMITS = { timeoutMs: 2_000, maxResponseBytes: 1_024 }
+
+export const passesAtPeers = async ({ peers }: CallsHost, callable: ServiceId): Promise<boolean> => {
+  const asked = peers.connected().map((peer) => peers.request(peer, toBytes({ callable }), PASSES_LIMITS))
+  return (await Promise.allSettled(asked)).some(
+    (answer) => 'value' in answer && fromBytes(Passes, answer.value) !== undefined,
+  )
 }
 
 export interface NamedNode {

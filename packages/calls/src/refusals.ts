@@ -12,15 +12,19 @@ export const callerDenial = (caller: Principal): Failure | undefined =>
 export const teamsOf = ({ cluster }: Registry, { teams }: Principal): readonly string[] =>
   teams.flatMap((id) => [id, cluster.teams.get(id)?.name ?? []].flat())
 
+/** An offer counts only under a managed team. */
+export const isOffered = ({ cluster }: Registry, { record }: EntityView): boolean =>
+  cluster.teams.get(record.developerId) !== undefined && record.profile.callable !== undefined
+
 export const callDenial = (
   registry: Registry,
   caller: Principal,
   entity: EntityView,
   tool: string | undefined,
 ): Failure | undefined => {
-  const { developerId, profile } = entity.record
-  if (profile.callable === undefined || registry.cluster.teams.get(developerId) === undefined) return NOT_CALLABLE
-  return callerDenial(caller) ?? offerDenial(profile.callable, tool, teamsOf(registry, caller))
+  const { callable } = entity.record.profile
+  if (callable === undefined || !isOffered(registry, entity)) return NOT_CALLABLE
+  return callerDenial(caller) ?? offerDenial(callable, tool, teamsOf(registry, caller))
 }
 
 export const offline = (service: CatalogService, last: EntityView | undefined, why: string): Failure => {

@@ -15,10 +15,11 @@ import { callDenial } from './refusals.ts'
 
 /** Rendezvous hashing: every node sends a caller to the same instance, and only the callers of a lost one move. */
 const rankOf = ({ subject }: Principal, entity: EntityView): string =>
-  routeRankOf(entity) + (isRouted(entity) ? createHash('sha256').update(`${entity.id} ${subject}`).digest('hex') : '')
+  `${Number(!isRouted(entity) || entity.record.profile.callable?.obstacle !== undefined)}${routeRankOf(entity)}` +
+  (isRouted(entity) ? createHash('sha256').update(`${entity.id} ${subject}`).digest('hex') : '')
 
 /**
- * Returns the instances that allow the caller: healthy ones, then suspects, then those that get no calls.
+ * Returns the instances that allow the caller: healthy ones, then suspects, then those to which no call passes.
  * @param name of the tool. Undefined asks for the use of the service at all.
  */
 export const inOrderFor = <Choice extends { readonly entity: EntityView }>(

@@ -22,10 +22,13 @@ export interface Provider {
 }
 
 /** Has the id of the service where its name means another one. */
-export const idOfTool = ({ catalog }: Registry, { service, name }: NamedTool): string => {
+export const prefixOf = ({ catalog }: Registry, service: CatalogService): string => {
   const meant = catalog.find(titleOf(service))
-  return `${meant.ok && meant.value.id === service.id ? titleOf(service) : service.id}:${name}`
+  return meant.ok && meant.value.id === service.id ? titleOf(service) : service.id
 }
+
+export const idOfTool = (registry: Registry, { service, name }: NamedTool): string =>
+  `${prefixOf(registry, service)}:${name}`
 
 /** Both names can have colons, so it prefers the division at which the service has the tool. */
 export const parseToolId = (registry: Registry, id: string): Result<NamedTool> => {

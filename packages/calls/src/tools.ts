@@ -3,7 +3,10 @@ import type { CallProgress, CallResult, CarriedPiece, CarriedRequest, JsonObject
 
 /** Answers have the same members at the API and at `/mcp`. */
 export interface Tools {
-  find(query: ToolQuery, caller: Principal): Result<FoundTools>
+  find(query: ToolQuery, caller: Principal): Promise<Result<FoundTools>>
+  /** Returns what `/mcp` tells a model at its start. */
+  instructions(caller: Principal): string
+  overview(caller: Principal): Result<Overview>
   describe(id: string, caller: Principal): Result<JsonObject>
   /** Returns the result of the tool, which can itself report an error. */
   call(call: ToolCall): Promise<Result<CallResult>>
@@ -20,6 +23,8 @@ export interface ToolQuery {
   /** If it is empty, the tools are listed by name. */
   readonly query: string
   readonly limit: number
+  readonly offset?: number | undefined
+  readonly onlyCallable?: boolean | undefined
   /** An id, `NAME` or `TEAM/NAME`. */
   readonly service?: string | undefined
 }
@@ -27,9 +32,23 @@ export interface ToolQuery {
 export interface FoundTools {
   readonly tools: FoundTool[]
   readonly weak?: true
+  readonly down?: readonly DownService[]
   readonly note?: string
+  readonly next_offset?: number
   /** Present while the node is indexing tools. */
   readonly complete?: false
+}
+
+export interface DownService {
+  readonly service: string
+  readonly cause: string
+}
+
+/** By service, the names of its tools with spaces between them, or in a large registry their number. */
+export interface Overview {
+  readonly callable: Readonly<Record<string, string>>
+  readonly not_callable?: Readonly<Record<string, string>>
+  readonly note: string
 }
 
 export interface FoundTool {
@@ -37,6 +56,8 @@ export interface FoundTool {
   readonly signature: string
   readonly summary: string
   readonly callable: boolean
+  /** Why no call passes now, although the caller is allowed. */
+  readonly reason?: string
   readonly read_only?: true
 }
 

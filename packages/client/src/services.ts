@@ -21,7 +21,7 @@ export interface ServiceDetail
   readonly instances: readonly Entity[]
 }
 
-export interface ServicePage extends Pick<Received<typeof ServiceListSchema>, 'total' | 'states'> {
+export interface ServicePage extends Pick<Received<typeof ServiceListSchema>, 'total' | 'states' | 'not_callable'> {
   readonly services: readonly Service[]
 }
 
@@ -39,12 +39,23 @@ export interface ServicesQuery extends PageQuery {
   readonly sort?: 'name' | 'worst'
   /** Only services that have been stopped for more than a day, or only the others. */
   readonly idle?: boolean
+  /** Only services that run, but to which no call passes. */
+  readonly callable?: false
 }
 
 export interface InstancesQuery extends PageQuery, Selection {}
 
-export const servicesPath = ({ name, developer, implied, sort, idle, limit, offset }: ServicesQuery): string =>
-  withQuery('/v1/services', new URLSearchParams(), { name, developer, implied, sort, idle, limit, offset })
+export const servicesPath = ({
+  name,
+  developer,
+  implied,
+  sort,
+  idle,
+  callable,
+  limit,
+  offset,
+}: ServicesQuery): string =>
+  withQuery('/v1/services', new URLSearchParams(), { name, developer, implied, sort, idle, callable, limit, offset })
 
 /** @param service an id, `name` or `handle/name`. A registry host before the handle is ignored. */
 export const servicePath = (service: string, query: InstancesQuery = {}): string => {
@@ -68,8 +79,14 @@ export const serviceDetailOf = ({ body, registry }: Answer): ServiceDetail => {
   throw unexpectedAnswer(registry, 'a service')
 }
 
-export const servicePageOf = ({ body: { services, total, states }, registry }: Answer): ServicePage => {
-  if (Array.isArray(services) && services.every(isService) && typeof total === 'number')
-    return { services, total, ...(isJsonObject(states) && { states: states as NonNullable<ServicePage['states']> }) }
-  throw unexpectedAnswer(registry, 'a list of services')
+export const servicePageOf = ({ body, registry }: Answer): ServicePage => {
+  const { services, total, states, not_callable } = body
+  if (!Array.isArray(services) || !services.every(isService) || typeof total !== 'number')
+    throw unexpectedAnswer(registry, 'a list of services')
+  return {
+    services,
+    total,
+    ...(isJsonObject(states) && { states: states as NonNullable<ServicePage['states']> }),
+    ...(typeof not_callable === 'number' && { not_callable }),
+  }
 }

@@ -14,6 +14,7 @@ const VENDOR = {
   preact: '/dashboard/preact.js',
   'preact/hooks': '/dashboard/preact-hooks.js',
   'preact/jsx-runtime': '/dashboard/preact-jsx-runtime.js',
+  '@rollcall/utils/editors': '/dashboard/editors.js',
   '@rollcall/utils/sse': '/dashboard/sse.js',
   oauth4webapi: '/dashboard/oauth4webapi.js',
 } as const

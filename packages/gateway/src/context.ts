@@ -2,7 +2,7 @@
 
 import type { Registry } from '@rollcall/core'
 import type { HttpContext } from '@rollcall/http'
-import type { Cards, Finder } from '@rollcall/module'
+import type { CallsPort, Cards, Finder } from '@rollcall/module'
 import type { ActivityBus } from './activity/activity-bus.ts'
 import type { Lookup } from './finder/lookup.ts'
 import type { HourlyCount } from './hourly-count.ts'
@@ -13,6 +13,7 @@ export interface GatewayContext extends HttpContext {
   readonly settings: GatewaySettings
   readonly lookup: Lookup
   readonly activity: ActivityBus
+  readonly calls?: CallsPort | undefined
   readonly cards: Cards
   readonly finder: Finder
   readonly hourly: { readonly searches: HourlyCount; readonly transitions: HourlyCount }

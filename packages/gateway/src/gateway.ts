@@ -17,7 +17,7 @@ import { Sweeper } from './sockets/sweeper.ts'
 import { UpgradeHandler } from './sockets/upgrade-handler.ts'
 
 export const createGateway = (init: GatewayInit): Gateway => {
-  const { registry, clock, log, metrics, cards, modules } = init
+  const { registry, clock, log, metrics, calls, cards, modules } = init
   const settings = { ...TUNING, ...init.tuning, ...init.config }
   const server = new HttpServer({ ...init, settings })
   const { transport, app } = server
@@ -25,6 +25,7 @@ export const createGateway = (init: GatewayInit): Gateway => {
     ...server.context,
     registry,
     settings,
+    calls,
     cards,
     lookup: new Lookup(registry, clock),
     activity: new ActivityBus({ clock, registry, metrics }),

@@ -5,6 +5,7 @@ import type { Clock, Log, LogFields, MetricSpecs, MetricsWith, Random, Registry,
 import type { Authenticator, Login, NodeInfo, TlsSource } from '@rollcall/http'
 import type { EntityId, NodeId, RelayAddress, Result, Signer, Verifier } from '@rollcall/protocol'
 import type { ConfigOf, NodeConfig, Setting } from '@rollcall/settings'
+import type { CallsPort } from './calls.ts'
 import type { Cards } from './cards.ts'
 
 export interface Host<Settings extends readonly Setting[], Own extends MetricSpecs = Record<never, never>> {
@@ -51,6 +52,7 @@ export interface Rows {
 
 export interface Ports {
   readonly cards: Cards
+  readonly calls?: CallsPort
   readonly login?: Login
   readonly relay?: RelayPort
 }

@@ -8,6 +8,8 @@
  *   create: async (host) => (await import('./part.ts')).createPart(host),
  * })
  */
+
+export type * from './calls.ts'
 export * from './cards.ts'
 export * from './finder.ts'
 export type * from './host.ts'

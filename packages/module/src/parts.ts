@@ -22,7 +22,7 @@ interface Streams {
 }
 
 /** What the gateway needs of the modules. */
-export interface Plugged extends Pick<Ports, 'cards' | 'login'> {
+export interface Plugged extends Pick<Ports, 'calls' | 'cards' | 'login'> {
   /** The routes of each module, with the host that they see. */
   readonly modules: readonly { readonly host: Host<readonly []>; readonly routes: readonly Route[] }[]
   widen(finder: Finder): Finder

@@ -38,7 +38,11 @@ export interface Callable extends JsonObject {
   readonly roots?: true
   /** The watcher serves the own address of the service. One of release 0.3 does not. */
   readonly address?: true
+  /** Why the watcher cannot use the server, although its check passes. A later release may add to `CallObstacle`. */
+  readonly obstacle?: string
 }
+
+export type CallObstacle = 'login_refused' | 'login_missing' | 'private_tools' | 'no_answer'
 
 const FLAGS = ['resources', 'roots', 'address']
 
@@ -48,6 +52,7 @@ const readCallable = (value: Json): Callable | undefined =>
         allow: textsIn(value.allow),
         ...(value.tools !== undefined && { tools: textsIn(value.tools) }),
         ...Object.fromEntries(FLAGS.flatMap((flag) => (value[flag] === true ? [[flag, true]] : []))),
+        ...(typeof value.obstacle === 'string' && { obstacle: value.obstacle }),
       }
     : undefined
 
@@ -57,7 +62,12 @@ export const callable: FieldType<Callable | undefined> = {
   form: 'plain',
   schema: {
     type: 'object',
-    properties: { allow: TEXTS, tools: TEXTS, ...Object.fromEntries(FLAGS.map((flag) => [flag, { type: 'boolean' }])) },
+    properties: {
+      allow: TEXTS,
+      tools: TEXTS,
+      ...Object.fromEntries(FLAGS.map((flag) => [flag, { type: 'boolean' }])),
+      obstacle: { type: 'string' },
+    },
   },
   problem: (value, field) =>
     readCallable(value) === undefined

@@ -1,8 +1,13 @@
 /** For `rollcall import`, which writes the file of a watcher. */
+
+export { logPrefixOf } from './channels/server-log.ts'
 export { Gate } from './loop/gate.ts'
+export { serviceNameOf } from './loop/teams.ts'
+export { detectRemote } from './probes/detect-remote.ts'
 export { detectedFields } from './probes/fields.ts'
 export { isSecretName, likelySecrets, withoutSecrets } from './probes/secrets.ts'
 export { detectStdio } from './probes/stdio.ts'
+export type { Detection } from './probes/types.ts'
 export { EXCESS, FILE_LIMITS, TextError } from './sources/file-limits.ts'
 export { parseFileService } from './sources/local-server.ts'
 export { parseService, ServiceError } from './sources/service.ts'

@@ -18,6 +18,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'tools.changed': 'RollcallToolsChanged',
   'node.down': 'RollcallNodeDown',
   'watcher.down': 'RollcallWatcherDown',
+  'calls.down': 'RollcallCallsDown',
   test: 'RollcallTest',
 }
 

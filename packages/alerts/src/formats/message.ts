@@ -43,6 +43,7 @@ export const sentenceOf = (event: AlertEvent): string => {
   const ofInstance = (what: string): string => `${name} ${total > 1 ? `has an instance that ${what}` : what}`
   const left = total > 1 ? `; ${healthy} of ${total} healthy` : ''
   const why = cause === undefined ? '' : `; the last failure: ${cause}`
+  const further = total > 1 ? ` and ${total - 1} more service${total === 2 ? '' : 's'}` : ''
   const sentences: Readonly<Record<string, string>> = {
     'entity.down': `${ofInstance(`is down: ${cause ?? 'it failed'}`)}${where}${left}`,
     'entity.up': `${ofInstance('is up again')}${where}${left}`,
@@ -53,6 +54,8 @@ export const sentenceOf = (event: AlertEvent): string => {
     'tools.changed': `${serviceId === subject ? `Service ${name}` : name} has changed its tools${toolsIn(event)}`,
     'node.down': `Node ${name} is down${reason === 'store_failed' ? ': it cannot use its store' : ''}`,
     'watcher.down': `Watcher ${name} is down: ${cause ?? 'it was stopped'}; ${unobservedIn(event)}`,
+    'calls.down': `No call passes to ${name}${further}: ${cause}. ${event.remedy}`,
+    'calls.up': `Calls pass to ${name}${further} again`,
     test: `Test of alerts from node ${name}`,
   }
   return maskControls(sentences[typeOf(event)] ?? `The alert about ${name} has ended`)

@@ -48,6 +48,7 @@ const inFull = (event: AlertEvent, nodeUrl: string): object => ({
   url: linkOf(event, nodeUrl),
   reason: event.reason,
   cause: causeIn(event),
+  remedy: event.remedy,
   address: event.address,
   container: event.container,
   service_id: event.serviceId,

@@ -20,13 +20,14 @@ const EventRow = Type.Object({
   id: Id,
   /** An `AlertType`, or one of two that no receiver gets: `closed` ends an alert without a recovery, `left` excuses a node. */
   type: Type.String({ maxLength: 64 }),
-  /** Id of an entity, a service, a watcher or a node. */
+  /** Id of an entity, a service, a watcher or a node. For calls, `calls:` and the id of a service or a tunnel. */
   subject: Id,
   name: Text,
   atMs: Ms,
   reason: Type.Optional(Text),
   /** The reason in the words of the check. */
   cause: Type.Optional(Text),
+  remedy: Type.Optional(Text),
   address: Type.Optional(Text),
   container: Type.Optional(Text),
   /** Estimated time of the failure. */
@@ -41,7 +42,7 @@ const EventRow = Type.Object({
   labels: Type.Optional(Type.Array(Type.Tuple([Text, Text]))),
   healthy: Type.Optional(Count),
   failed: Type.Optional(Count),
-  /** Instances that should run; of a watcher, its services. */
+  /** Instances that should run; of a watcher or of calls, the services. */
   total: Type.Optional(Count),
   /** Services that nobody observes without this watcher. */
   unobserved: Type.Optional(Count),

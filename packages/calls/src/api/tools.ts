@@ -1,6 +1,6 @@
 /** The routes that find and describe single tools. */
 
-import { AnyObject } from '@rollcall/answers'
+import { AnyObject, FoundToolsSchema, IsCallable } from '@rollcall/answers'
 import { type Field, field, inQuery } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { LIMITS } from '@rollcall/protocol'
@@ -12,32 +12,17 @@ export const TOOL_ID: Field<string> = field.text(ID_CHARS_MAX, {
   description: 'Such as payments/ledger:list_invoices.',
 })
 
-const FoundSchema = Type.Object({
-  tools: Type.Array(
-    Type.Object({
-      id: Type.String(),
-      signature: Type.String({ description: 'Such as list_invoices(customer: string, limit?: integer).' }),
-      summary: Type.String(),
-      callable: Type.Boolean({ description: 'This caller may call it.' }),
-      read_only: Type.Optional(Type.Boolean()),
-    }),
-    { description: 'Best first.' },
-  ),
-  weak: Type.Optional(Type.Boolean({ description: 'True if no tool fits well.' })),
-  note: Type.Optional(Type.String()),
-  complete: Type.Optional(Type.Boolean({ description: 'False while the node is indexing tools.' })),
-})
-
 const DescriptionSchema = Type.Object({
   id: Type.String(),
   service: Type.String(),
   service_state: Type.Optional(Type.String()),
-  callable: Type.Boolean({ description: 'This caller may call it.' }),
+  callable: IsCallable,
   read_only: Type.Boolean(),
   tool: AnyObject,
   instructions: Type.Optional(Type.String({ description: 'Those of its server.' })),
   reason: Type.Optional(Type.String({ description: 'Why it is not callable.' })),
-  url: Type.Optional(Type.String({ description: 'Address of a server that is not callable.' })),
+  remedy: Type.Optional(Type.String({ description: 'What its team can do, if no call passes now.' })),
+  url: Type.Optional(Type.String({ description: 'Address of a server that this caller may not call.' })),
   transport: Type.Optional(Type.String()),
 })
 
@@ -51,10 +36,17 @@ export const toolRoutes = (tools: Tools): readonly Route[] => [
     query: inQuery({
       q: field.text(LIMITS.queryCharsMax, { description: 'The task, in plain words. Empty lists the tools.' }),
       limit: field.limit(FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX),
+      offset: field.count(),
+      callable: field.flag({ description: 'Only tools that this caller can call now.' }),
       service: field.text(ID_CHARS_MAX, { description: 'Only tools of the service with this id, NAME or TEAM/NAME.' }),
     }),
-    docs: { summary: 'Search the tools of the services that run now', tag: 'search', responses: { 200: FoundSchema } },
-    handler: ({ request, query: { q, limit, service } }) => tools.find({ query: q, limit, service }, request.principal),
+    docs: {
+      summary: 'Search the tools of the services that run now',
+      tag: 'search',
+      responses: { 200: FoundToolsSchema },
+    },
+    handler: ({ request, query: { q, limit, offset, callable, service } }) =>
+      tools.find({ query: q, limit, offset, onlyCallable: callable, service }, request.principal),
   }),
   route({
     ...RULES,

@@ -8,7 +8,7 @@
 import type { McpServer } from '@modelcontextprotocol/server'
 import { type EntityView, healthIn, routable, routableOrAll, type ServiceHealth, titleOf } from '@rollcall/core'
 import { isoTime, mapResult, safeUrl, statusJson, unknownNames, withoutEmpty } from '@rollcall/http'
-import type { Call, FoundRoutes, RouteContext } from '@rollcall/module'
+import type { Call, CallState, FoundRoutes, RouteContext } from '@rollcall/module'
 import { type HeldCards, type Located, protocolOf, protocolsSpokenBy, unansweredIn } from '@rollcall/module'
 import type { SearchRequest } from '@rollcall/protocol'
 import {
@@ -203,18 +203,20 @@ interface Shown {
   readonly health: ServiceHealth | undefined
   /** The instances to which callers are sent. */
   readonly routes: readonly EntityView[]
+  readonly calls: CallState | undefined
 }
 
 /** Returns undefined for an entity that neither an owner nor a watcher has joined with others. */
 const serviceOf = (
-  { registry: { catalog } }: RouteContext,
+  { registry: { catalog }, ports }: RouteContext,
   { id, record }: EntityView,
   accepts: (entity: EntityView) => boolean = () => true,
 ): Shown | undefined => {
   const service = catalog.of(id)
   if (service === undefined || (record.service ?? record.profile.observedBy) === undefined) return undefined
-  const routes = routable(catalog.entities(service.id).filter(accepts))
-  return { title: titleOf(service), health: catalog.health(service.id), routes }
+  const entities = catalog.entities(service.id)
+  const [routes, calls] = [routable(entities.filter(accepts)), ports.calls?.stateOf(entities)]
+  return { title: titleOf(service), health: catalog.health(service.id), routes, calls }
 }
 
 const get = async (asker: McpAsker, text: string): Promise<Result<object>> => {
@@ -267,10 +269,11 @@ const toolsJson = ({ record }: EntityView) => {
 
 const serviceJson = (service: Shown | undefined) => {
   if (service === undefined) return {}
-  const { title, health, routes } = service
+  const { title, health, routes, calls } = service
   return {
     service: title,
     service_state: health?.is,
+    ...(calls && { calls }),
     instance_count: routes.length,
     instances: routes.slice(0, INSTANCES_MAX).map(({ id, record: { profile } }) => ({
       id,

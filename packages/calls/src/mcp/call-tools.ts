@@ -13,6 +13,7 @@ import {
 import { z } from 'zod'
 import { type Caller, FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type ToolCall, type Tools } from '../tools.ts'
 import type { ExactResult } from './exact-result.ts'
+import { findForModel } from './find-for-model.ts'
 import { resultOf } from './result.ts'
 
 export interface ToolCaller extends Caller {
@@ -25,9 +26,10 @@ const FindInput = z.object({
   query: z
     .string()
     .max(LIMITS.queryCharsMax)
-    .describe('One step of the task, in plain words. Empty lists the tools.')
+    .describe('One step of the task, in plain words. Empty gives an overview of all services and tools.')
     .default(''),
-  limit: z.number().int().min(1).max(FOUND_TOOLS_MAX).default(FOUND_TOOLS_DEFAULT),
+  limit: z.number().int().min(1).max(FOUND_TOOLS_MAX).optional().meta({ default: FOUND_TOOLS_DEFAULT }),
+  offset: z.number().int().min(0).optional().catch(undefined).meta({ description: 'Skips this many tools.' }),
   service: z.string().max(1_500).optional().describe('Returns only tools of this service, such as payments/ledger.'),
 })
 const Id = z.string().max(1_500).describe('An id from find_tools, such as payments/ledger:list_invoices.')
@@ -40,6 +42,9 @@ const CallInput = z.strictObject({
     .optional()
     .meta({ type: 'object', additionalProperties: true, description: 'The arguments of the tool, by name.' }),
 })
+
+/** Otherwise the model of Claude Code spends a step on finding these tools, before it can find any other. */
+const ALWAYS_LOADED = { 'anthropic/alwaysLoad': true }
 
 export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...asker }: ToolCaller): void => {
   const calling =
@@ -61,10 +66,11 @@ export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...
         'Finds tools for a task among all servers that run now, best first. Pass the id of a callable one to call_tool or read_tool. describe_tool has the arguments that a signature omits (…). weak: true means that no tool fits well.',
       inputSchema: FindInput,
       annotations: { readOnlyHint: true },
+      _meta: ALWAYS_LOADED,
     },
-    (query) => {
+    async (query) => {
       // Structured content would put the answer into the context of a model twice.
-      const { structuredContent: _, ...result } = resultOf(tools.find(query, asker.caller))
+      const { structuredContent: _, ...result } = resultOf(await findForModel(tools, query, asker.caller))
       return result
     },
   )
@@ -76,6 +82,7 @@ export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...
         'Returns the whole definition of a tool, with the schema of its arguments. For one that is not callable, also the reason and the address of its server.',
       inputSchema: DescribeInput,
       annotations: { readOnlyHint: true },
+      _meta: ALWAYS_LOADED,
     },
     ({ id }) => resultOf(tools.describe(id, asker.caller)),
   )
@@ -85,7 +92,8 @@ export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...
       title: 'Call a read-only tool',
       description: 'Like call_tool, but only for tools with read_only: true. Prefer it for those.',
       inputSchema: CallInput,
-      annotations: { readOnlyHint: true },
+      annotations: { readOnlyHint: true, openWorldHint: true },
+      _meta: ALWAYS_LOADED,
     },
     calling(true),
   )
@@ -96,7 +104,8 @@ export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...
       description:
         'Calls a callable tool once and returns its own result. Wrong arguments return its schema. If an error says that the call may have run, check that before you repeat it.',
       inputSchema: CallInput,
-      annotations: { readOnlyHint: false, destructiveHint: true },
+      annotations: { readOnlyHint: false, destructiveHint: true, openWorldHint: true },
+      _meta: ALWAYS_LOADED,
     },
     calling(false),
   )

@@ -22,12 +22,12 @@ export const dev = (command: Command) => {
     .description('run a cluster on this machine until stopped, with a demo shop or your own MCP servers')
     .option(
       '--import <file>',
-      'list the servers of this file instead of the demo, as import reads it; repeatable',
+      'list the servers of this file instead of the demo, as import reads it, and follow its changes; repeatable',
       collect,
     )
     .option(
       '--start',
-      'with --import: run its local MCP servers, make all tools callable, and print the line for an editor',
+      'with --import: run its local MCP servers, make all tools callable, and print the entries for the editor',
     )
     .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
     .option(
@@ -55,14 +55,18 @@ export const dev = (command: Command) => {
     const options = { instances: agents === 0 ? 0 : 3, ...given, agents, hasShop }
     checkOptions(options)
     if (given.start && given.import === undefined) throw new UsageError('--start needs --import.')
-    const devPorts = Array.from({ length: options.nodes }, (_, at) => options.httpPort + at)
-    const imported =
-      given.import === undefined
-        ? undefined
-        : await (await import('../import/import.ts')).importForDev(context, given.import, { ...given, devPorts })
+    const ports = Array.from({ length: options.nodes }, (_, at) => options.httpPort + at)
+    const followed =
+      given.import &&
+      new (await import('../dev/followed-import.ts')).FollowedImport(context, {
+        files: given.import,
+        start: given.start === true,
+        ports,
+      })
+    await followed?.open()
     // Imported on demand: other commands start faster without the mesh.
     const { Cluster } = await import('../dev/cluster.ts')
-    return new Cluster({ ...options, imported, data: context.path(options.data, '--data') }).run()
+    return new Cluster({ ...options, followed, data: context.path(options.data, '--data') }).run()
   }
 }
 

@@ -14,25 +14,35 @@ interface ToolSearch {
   readonly service: string | undefined
 }
 
+/** The most that a node returns at once. */
+const PAGE = 50
+
 export const searchTools = async (
   context: Context,
   { words, limit, service }: ToolSearch,
   signal: AbortSignal,
 ): Promise<Answer> => {
-  const query = new URLSearchParams({
-    q: words.join(' '),
-    ...(limit !== undefined && { limit: String(limit) }),
-    ...(service !== undefined && { service }),
-  })
-  const json = await context.progress('searching', context.client().read(`/v1/tools?${query}`, { signal }))
-  const tools = Array.isArray(json.tools) ? json.tools.filter(isJsonObject) : []
+  const tools: JsonObject[] = []
+  let page: JsonObject
+  do {
+    const query = new URLSearchParams({
+      q: words.join(' '),
+      ...(limit !== undefined && { limit: String(Math.min(PAGE, limit - tools.length)) }),
+      ...(tools.length > 0 && { offset: String(tools.length) }),
+      ...(service !== undefined && { service }),
+    })
+    page = await context.progress('searching', context.client().read(`/v1/tools?${query}`, { signal }))
+    tools.push(...(Array.isArray(page.tools) ? page.tools.filter(isJsonObject) : []))
+  } while (page.next_offset === tools.length && tools.length < (limit ?? 0))
+  const json: JsonObject = { ...page, tools }
+  const note = json.next_offset === undefined ? json.note : 'There are more tools. Raise --limit, or search with words.'
   if (json.complete === false) context.warn('results may be incomplete; the node is still indexing tools')
   return {
     exit: EXIT.ok,
     json,
     quiet: tools.map(({ id }) => String(id)),
     human: tools.length === 0 ? ['no results'] : tools.flatMap((tool) => linesOf(context, tool)),
-    notes: [...(typeof json.note === 'string' ? [json.note] : []), ...(await refusalAmong(context, tools, signal))],
+    notes: [...(typeof note === 'string' ? [note] : []), ...(await refusalAmong(context, tools, signal))],
   }
 }
 
@@ -45,8 +55,9 @@ const refusalAmong = async (
   const refused = tools.find(({ callable }) => callable === false)
   if (refused === undefined) return []
   try {
-    const { reason, url } = await describeTool(context, String(refused.id), signal)
+    const { reason, remedy, url } = await describeTool(context, String(refused.id), signal)
     if (typeof reason !== 'string') return []
+    if (typeof remedy === 'string') return [`${refused.id} is not callable: ${reason}. ${remedy}`]
     if (reason.includes('missing token'))
       return [reason, `set ROLLCALL_TOKEN or pass --token.${devTokenHint(context.client().registry)}`]
     return [typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason]

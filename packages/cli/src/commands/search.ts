@@ -1,7 +1,7 @@
 import { RollcallClient, RollcallError, type SearchHit, type SearchPage, type SearchQuery } from '@rollcall/client'
 import { cutText, type EntityType, type Status } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { countsInWords, healthIn, painted, stateOfService } from '../output/health.ts'
+import { callsInWords, countsInWords, healthIn, painted, stateOfService } from '../output/health.ts'
 import { fullNameOf } from '../output/service.ts'
 import { listNotes, serviceTable } from '../output/service-table.ts'
 import { table } from '../output/table.ts'
@@ -144,14 +144,20 @@ const list = async (
     throw error
   })
   if (page?.states === undefined) return undefined
-  const { services } = page
+  // The node sorts by health, so a long list would end before the healthy services that are not callable.
+  const isCut = page.not_callable !== undefined && page.total > page.services.length
+  const blocked = isCut ? (await client.services({ ...query, callable: false }, { signal })).services : []
+  const isShown = new Set(page.services.map(({ service_id: id }) => id))
+  const services = [...page.services, ...blocked.filter(({ service_id: id }) => !isShown.has(id))]
   return {
     exit: EXIT.ok,
     json: {},
     quiet: [],
     human: services.length === 0 ? ['no results'] : serviceTable(context, services),
-    notes: listNotes(page),
-    version: JSON.stringify(services.map(({ service_id, state, counts, cause }) => [service_id, state, counts, cause])),
+    notes: listNotes({ ...page, services }),
+    version: JSON.stringify(
+      services.map(({ service_id, state, counts, cause, calls }) => [service_id, state, counts, cause, calls]),
+    ),
   }
 }
 
@@ -264,7 +270,7 @@ const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string
 const statusText = ({ style }: Context, hit: SearchHit): string =>
   hit.service === undefined
     ? painted(style, healthIn(hit).is)
-    : painted(style, stateOfService(hit.service), countsInWords(hit.service))
+    : painted(style, stateOfService(hit.service), countsInWords(hit.service)) + callsInWords(style, hit.service)
 
 /** For a service: the URL of one instance, and the number of the others to which callers are sent. */
 const urlText = ({ entity_url: url, service }: SearchHit): string => {

@@ -1,7 +1,7 @@
 import type { Entity, ServiceDetail } from '@rollcall/client'
 import { isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { countsInWords, healthIn, healthInWords, painted, stateOfService } from '../output/health.ts'
+import { callsInWords, countsInWords, healthIn, healthInWords, painted, stateOfService } from '../output/health.ts'
 import { fullNameOf, rivalLine, SERVICE_ARGUMENT } from '../output/service.ts'
 import { facts, table } from '../output/table.ts'
 import { span } from '../output/time.ts'
@@ -54,7 +54,7 @@ export const showService = async (context: Context, name: string, options: Optio
 }
 
 const headline = ({ style }: Context, service: ServiceDetail): string =>
-  `${fullNameOf(service)}  ${painted(style, stateOfService(service))}, ${countsInWords(service)}${service.instances.length === 0 && service.cause ? `; ${service.cause}` : ''}`
+  `${fullNameOf(service)}  ${painted(style, stateOfService(service))}${callsInWords(style, service)}, ${countsInWords(service)}${service.instances.length === 0 && service.cause ? `; ${service.cause}` : ''}`
 
 const serviceFacts = (service: ServiceDetail): readonly string[] =>
   facts([
@@ -65,6 +65,8 @@ const serviceFacts = (service: ServiceDetail): readonly string[] =>
     ],
     ['uptime', typeof service.uptime_percent === 'number' ? `${service.uptime_percent} % in 30 days` : undefined],
     ['tools', service.tools_count ? `${service.tools_count}; rollcall tools lists them` : undefined],
+    ['calls', callsFact(service)],
+    ['remedy', service.calls?.remedy],
     ['versions', service.versions.join(', ')],
     [
       'expiry',
@@ -79,6 +81,14 @@ const serviceFacts = (service: ServiceDetail): readonly string[] =>
     ['MCP name', service.mcp_name],
     ['name', service.contested ? 'anybody can join it; call an instance by its id' : rivalLine(service)],
   ])
+
+const callsFact = (service: ServiceDetail): string | undefined => {
+  const { calls } = service
+  if (calls === undefined) return undefined
+  return calls.callable
+    ? `callable; rollcall connect EDITOR ${fullNameOf(service)} prints its entry`
+    : `not callable: ${calls.cause}`
+}
 
 const observersOf = ({ observers }: Entity): string =>
   (Array.isArray(observers) ? observers.filter(isJsonObject) : [])

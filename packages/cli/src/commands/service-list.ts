@@ -1,7 +1,7 @@
 import type { Service, ServicesQuery } from '@rollcall/client'
 import { stateInWords } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { countsInWords, stateOfService } from '../output/health.ts'
+import { callsInWords, countsInWords, stateOfService } from '../output/health.ts'
 import { fullNameOf } from '../output/service.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
@@ -31,7 +31,7 @@ export const serviceList = (command: Command) => {
       const rows = services.map((service) => [
         service.name,
         service.developer_handle ?? service.developer_id,
-        stateInWords(stateOfService(service)),
+        stateInWords(stateOfService(service)) + callsInWords(context.style, service),
         countsInWords(service),
         service.versions.join(', '),
       ])

@@ -9,6 +9,8 @@ export type ChildInit = {
   args: readonly string[]
   env: NodeJS.ProcessEnv
   logFile: string
+  /** It gets a channel for `send`. */
+  takesMessages?: boolean
   /** Called when the process ends unexpectedly. */
   onUnexpectedExit: (child: Child) => void
 }
@@ -30,7 +32,11 @@ export class Child {
     this.logFile = init.logFile
     const log = openSync(init.logFile, 'w')
     // A separate process group keeps Ctrl-C from reaching the child directly: a node exits immediately on a second signal.
-    this.#process = spawn(process.execPath, init.args, { detached: true, env: init.env, stdio: ['ignore', log, log] })
+    this.#process = spawn(process.execPath, init.args, {
+      detached: true,
+      env: init.env,
+      stdio: ['ignore', log, log, ...(init.takesMessages ? ['ipc' as const] : [])],
+    })
     closeSync(log)
     endWithThisProcess(this.#process)
     this.#end = new Promise((done) => {
@@ -47,6 +53,11 @@ export class Child {
 
   get pid(): number | undefined {
     return this.#process.pid
+  }
+
+  /** Resolves when the message is sent, or the process has ended. */
+  send(message: object): Promise<unknown> {
+    return new Promise((done) => this.#process.send(message, done))
   }
 
   /** Returns the last lines of the log. */

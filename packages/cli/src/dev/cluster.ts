@@ -6,12 +6,10 @@
  */
 
 import { spawn } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
-import { originalOf } from '../import/editors/editor.ts'
-import type { Imported } from '../import/import.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { Child } from './child.ts'
@@ -19,9 +17,12 @@ import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { failureFinder } from './failures.ts'
 import { tokenFileOf } from './files.ts'
+import type { FollowedImport } from './followed-import.ts'
+import { removeFormerNodes } from './former-nodes.ts'
+import type { ImportWatcher } from './import-watcher.ts'
 import { LISTED_MS, listingOf } from './listing.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
-import { DevTeam, editorLines } from './team.ts'
+import { DevTeam } from './team.ts'
 import { fetchReport, haveConverged, Screen, tableLines } from './view.ts'
 
 export interface ClusterOptions {
@@ -41,8 +42,7 @@ export interface ClusterOptions {
   readonly start?: boolean
   /** Paths of the files of editors. */
   readonly import?: readonly string[]
-  /** File of a watcher, and the secrets that it refers to. */
-  readonly imported?: Pick<Imported, 'text' | 'variables' | 'added'> | undefined
+  readonly followed?: FollowedImport | undefined
 }
 
 const REDRAW_MS = 1_000
@@ -61,6 +61,7 @@ export class Cluster {
   readonly #dataDir: string
   readonly #plans: NodePlan[]
   readonly #demo: Demo
+  readonly #team: DevTeam
   readonly #screen = new Screen(process.stdout)
   readonly #stopping = new AbortController()
   readonly #nodes: Child[] = []
@@ -78,6 +79,7 @@ export class Cluster {
       const url = `http://127.0.0.1:${http}`
       return { name, http, mesh: options.meshPort + index, url, dir: join(this.#dataDir, name) }
     })
+    this.#team = new DevTeam(this.#dataDir, this.#urls[0] ?? '')
   }
 
   /** Runs until a signal arrives. Resolves with the exit code. */
@@ -88,10 +90,12 @@ export class Cluster {
       const relays = await relayPorts(this.#plans)
       for (const [at, plan] of this.#plans.entries()) this.#nodes.push(this.#startNode(plan, relays[at] ?? 0))
       await this.#waitUntilReady()
+      await this.#removeFormerNodes()
       await this.#startAgents()
       await this.#startInstances()
-      this.#printSummary(await this.#startWatcher())
-      await this.#watch()
+      const watcher = await this.#startWatcher()
+      this.#printSummary()
+      await this.#watch(watcher)
     } finally {
       await this.#stop()
     }
@@ -113,7 +117,7 @@ export class Cluster {
     mkdirSync(join(this.#dataDir, 'logs'), { recursive: true })
     if (this.#options.fresh) {
       // Other files in the folder belong to the user.
-      removeMatches(this.#dataDir, /^(?:node-\d+|(?:cluster|watcher)\.key|(?:editor|watcher)\.token)$/)
+      removeMatches(this.#dataDir, /^(?:node-\d+(?:\.removed)?|(?:cluster|watcher)\.key|(?:editor|watcher)\.token)$/)
       removeMatches(this.#dataDir, AGENT_FOLDER)
       for (const file of [OWNER_FILE, SECRET_FILE]) rmSync(join(this.#dataDir, file), { force: true })
       removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)
@@ -137,6 +141,13 @@ export class Cluster {
         (pair) => ['--set', pair],
       ),
     ])
+  }
+
+  async #removeFormerNodes(): Promise<void> {
+    if (this.#stopping.signal.aborted) return
+    const names = this.#plans.map(({ name }) => name)
+    const removed = await removeFormerNodes(this.#team, this.#dataDir, this.#urls[0] ?? '', names)
+    if (removed.length > 0) this.#screen.print(`removed ${removed.join(', ')} of an earlier start from the cluster`)
   }
 
   async #startAgents(): Promise<void> {
@@ -166,22 +177,26 @@ export class Cluster {
     return this.#plans.map(({ url }) => url)
   }
 
-  /** Returns the token for the editor, if the servers are callable. */
-  async #startWatcher(): Promise<string | undefined> {
-    const { imported, start } = this.#options
-    if (imported === undefined || this.#stopping.signal.aborted) return undefined
-    const team = new DevTeam(this.#dataDir, this.#urls[0] ?? '')
-    // Only the team can change the entries of an earlier run with --start.
-    const hasTeam = start || existsSync(tokenFileOf(this.#dataDir, 'watcher'))
-    const token = hasTeam && { ROLLCALL_TOKEN: await team.tokenOf('watcher'), ROLLCALL_TOKEN_FILE: undefined }
-    const file = join(this.#dataDir, 'imported.yaml')
-    writeFileSync(file, imported.text)
-    const args = ['run', '--file', file, '--watcher', 'dev', '--key', join(this.#dataDir, 'watcher.key')]
-    if (start) args.push('--start')
+  async #startWatcher(): Promise<ImportWatcher | undefined> {
+    const { followed, start = false } = this.#options
+    if (followed === undefined || this.#stopping.signal.aborted) return undefined
+    // Only `--import` needs the code of the watcher.
+    const { ImportWatcher } = await import('./import-watcher.ts')
+    const [team, dataDir, url] = [this.#team, this.#dataDir, this.#urls[0] ?? '']
+    const watcher = new ImportWatcher({
+      followed,
+      team,
+      dataDir,
+      url,
+      isCallable: start,
+      print: (line) => this.#screen.print(line),
+    })
     this.#agents.unshift(
-      this.#start('watcher', [...args, ...this.#registryFlags(1)], undefined, { ...imported.variables, ...token }),
+      await watcher.start((args, variables) =>
+        this.#start('watcher', [...args, ...this.#registryFlags(1)], undefined, variables),
+      ),
     )
-    return start ? team.tokenOf('editor') : undefined
+    return watcher
   }
 
   /** Spreads the entities over the nodes. Each has the other nodes as fallbacks. */
@@ -198,6 +213,7 @@ export class Cluster {
       args: [...process.argv.slice(1, 2), ...args],
       env: { ...process.env, ...variables, ROLLCALL_SERVICE: secret },
       logFile: join(this.#dataDir, 'logs', `${name}.log`),
+      takesMessages: name === 'watcher',
       onUnexpectedExit: (child) => {
         this.#childDied = true
         this.#screen.print(`${child.name} ended unexpectedly (${child.ended})`)
@@ -218,7 +234,7 @@ export class Cluster {
   async #waitUntilReady(): Promise<void> {
     const deadline = Date.now() + READY_MS
     const waiting = new Set(this.#plans)
-    this.#screen.print(`starting ${this.#plans.length} nodes …`)
+    this.#screen.print(`starting ${this.#plans.length === 1 ? 'one node' : `${this.#plans.length} nodes`} …`)
     while (waiting.size > 0 && !this.#stopping.signal.aborted) {
       if (this.#childDied) throw failure('start_failed', 'a node failed to start; see its log above')
       if (Date.now() > deadline) {
@@ -233,7 +249,7 @@ export class Cluster {
     }
   }
 
-  #printSummary(editorToken: string | undefined): void {
+  #printSummary(): void {
     const pids = new Map([...this.#nodes, ...this.#agents].map(({ name, pid }) => [name, pid]))
     for (const { name, url } of this.#plans) this.#screen.print(`${name}  ${url}  (pid ${pids.get(name)})`)
     for (const { name, pid } of this.#agents) this.#screen.print(`${name}  (pid ${pid})`)
@@ -250,24 +266,24 @@ export class Cluster {
       )
     const agent = hasShop ? 'helpdesk' : 'agent-1'
     if (agents > 0) this.#screen.print(`to ban a server: npx rollcall ban ${agent} --data ${shellQuote(data)}`)
-    if (editorToken !== undefined) {
+    if (this.#options.start) {
       const variable = `ROLLCALL_TOKEN_FILE=${shellQuote(tokenFileOf(data, 'editor'))}`
       this.#screen.print(`to call a tool: ${variable} npx rollcall call NAME TOOL --registry ${first?.url}`)
-      const areCopies = this.#options.import?.every((file) => originalOf(file) !== file) === true
-      this.#screen.print(editorLines(first?.url ?? '', editorToken, areCopies))
-    } else if (this.#options.imported !== undefined)
-      this.#screen.print('to run local servers, call tools through a node and get the line for an editor: add --start')
+    } else if (this.#options.followed !== undefined)
+      this.#screen.print(
+        'to run local servers, call tools through a node and get the entries for the editor: add --start',
+      )
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.\n`)
     if (this.#options.open && process.stdout.isTTY === true && first !== undefined) openBrowser(first.url, this.#screen)
   }
 
-  async #watch(): Promise<void> {
+  async #watch(watcher: ImportWatcher | undefined): Promise<void> {
     const names = this.#plans.map(({ name }) => name)
     const joiningUntil = Date.now() + JOINING_MS
-    const { agents, instances, hasShop, imported } = this.#options
-    const servers = agents + (imported?.added.length ?? 0)
+    const { agents, instances, hasShop, followed, start } = this.#options
+    // The report for the editor names each server, and must fit on one screen.
+    const isBrief = start === true && agents + instances === 0
     const expected = {
-      servers,
       areWatched: agents + instances === 0,
       instances,
       withTools: (hasShop ? agents : 0) + instances,
@@ -275,19 +291,25 @@ export class Cluster {
     }
     const waitingUntil = Date.now() + LISTED_MS
     let told: string | undefined
-    let wasComplete = servers + instances === 0
+    let wasComplete = isBrief || (followed === undefined && agents + instances === 0)
     if (!wasComplete) this.#screen.print('the servers are still starting; wait for the line that counts them')
     let isJoining = true
     const logOf = (name: string): string | undefined => this.#agents.find((child) => child.name === name)?.logFile
-    const newFailures = imported && failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf, this.#startedAtMs)
+    const newFailures =
+      followed && !start
+        ? failureFinder(join(this.#dataDir, 'logs', 'watcher.log'), logOf, this.#startedAtMs)
+        : undefined
     while (!this.#stopping.signal.aborted) {
       const reports = await Promise.all(this.#plans.map(({ url }) => fetchReport(url)))
       if (this.#stopping.signal.aborted) return
+      await watcher?.update(reports)
       const isOverdue = told === undefined && Date.now() >= waitingUntil
-      const { isComplete, line } = listingOf(reports, { ...expected, isOverdue })
+      const servers = agents + (followed?.current.added.length ?? 0)
+      const { isComplete, line } = listingOf(reports, { ...expected, servers, isOverdue })
       isJoining &&= Date.now() < joiningUntil && !(isComplete && haveConverged(reports))
-      const isWaiting = !wasComplete && (told ?? line) === undefined
-      this.#screen.draw(tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining, isWaiting }))
+      const isWaiting = watcher?.isWaiting || (!wasComplete && (told ?? line) === undefined)
+      const table = tableLines(names, reports, { rowsMax: this.#screen.rowsMax, isJoining, isWaiting })
+      this.#screen.draw(isBrief ? table.slice(-1) : table)
       for (const cause of newFailures?.(reports) ?? []) this.#screen.print(cause)
       if (!wasComplete && line !== undefined && line !== told) this.#screen.print(line)
       told = line ?? told

@@ -43,7 +43,7 @@ export const listingOf = (reports: readonly (NodeReport | undefined)[], expected
   if (missing > 0)
     return {
       isComplete: false,
-      line: `servers listed on ${nodes}: ${active} of ${total}; if you change an imported file, start again`,
+      line: `servers listed on ${nodes}: ${active} of ${total}`,
     }
   return {
     isComplete: true,

@@ -13,6 +13,7 @@ export const CHECKS = [
   'beat',
   'record',
   'status',
+  'calls',
   'second_node',
   'instances',
   'key',
@@ -44,7 +45,8 @@ export const skipped = (cause: string): Finding => ({ result: 'skipped', cause, 
 export interface Check {
   readonly name: CheckName
   readonly requires: readonly CheckName[]
-  readonly run: () => Promise<Finding>
+  /** Undefined leaves the check out, because it is about something that this instance does not have. */
+  readonly run: () => Promise<Finding | undefined>
 }
 
 /** Runs the checks in order and reports each result as soon as it is known. */
@@ -56,6 +58,7 @@ export const runChecks = async (
   for (const { name, requires, run } of checks) {
     const missing = results.find((result) => requires.includes(result.name) && isBlocking(result))
     const finding = missing === undefined ? await run() : skipped(`${missing.name}: ${outcomeOf(missing)}`)
+    if (finding === undefined) continue
     results.push({ name, ...finding })
     onResult({ name, ...finding })
   }

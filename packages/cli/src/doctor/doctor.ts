@@ -20,7 +20,7 @@ import type { Context } from '../program/context.ts'
 import type { ClusterStatus } from '../remote/cluster-health.ts'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
 import { checkCluster, LIVENESS_WARNINGS, withMissing, withWarnings } from './cluster.ts'
-import { checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'
+import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'
 import { checkBeat, checkHello } from './heartbeat.ts'
 import { checkClock, checkHealth, type DateHeader } from './http.ts'
 import { checkCertificate, checkName, checkPort, endpointOf } from './reach.ts'
@@ -73,6 +73,7 @@ export class Doctor {
       { name: 'beat', requires: ['hello'], run: async () => this.#explained(await this.#beat(), ['clock_differs']) },
       { name: 'record', requires: ['tls'], run: () => this.#record() },
       { name: 'status', requires: ['record'], run: () => this.#status() },
+      { name: 'calls', requires: [], run: () => this.#calls() },
       {
         name: 'second_node',
         requires: ['status'],
@@ -160,6 +161,21 @@ export class Doctor {
     const cluster = await this.#cluster()
     if (cluster instanceof RollcallError) return finding
     return withMissing(withWarnings(finding, cluster, LIVENESS_WARNINGS), cluster)
+  }
+
+  async #calls(): Promise<Finding | undefined> {
+    const entity = this.#entity
+    if (!entity?.callable) return undefined
+    try {
+      const name = entity.service_id ?? `${entity.developer_id}/${entity.name}`
+      return checkCalls(
+        await this.#context.clientOf([this.#target.registry]).service(String(name), { limit: 1 }),
+        entity,
+      )
+    } catch (error) {
+      if (error instanceof RollcallError) return unlessPrivate(error)
+      throw error
+    }
   }
 
   async #secondNode(): Promise<Finding> {

@@ -1,6 +1,6 @@
 /** Checks the record and status of the entity, also on a second node. */
 
-import { type ClusterNode, type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
+import { type ClusterNode, type Entity, type RollcallClient, RollcallError, type Service } from '@rollcall/client'
 import { type EntityId, formatKey, type Health } from '@rollcall/protocol'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { ago } from '../output/time.ts'
@@ -27,7 +27,9 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
   const watcher = entity.observed_by
   if (watcher && health.is !== 'healthy') {
     const text = `${healthInWords(health)}, by the word of the watcher ${watcher}, ${when}`
-    return health.is === 'not_checked' ? passed(text) : failed(text, watchedRemedy(health, watcher), EXIT.failed)
+    return health.is === 'not_checked'
+      ? passed(text)
+      : failed(text, watchedRemedy(health, watcher, entity), EXIT.failed)
   }
   if (health.is === 'suspect') {
     const remedy = 'Check that its process still runs, and the network and proxies between it and its node.'
@@ -42,16 +44,26 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
   return failed(cause, remedy, EXIT.failed)
 }
 
-const watchedRemedy = ({ is }: Health, watcher: string): string => {
+const watchedRemedy = ({ is }: Health, watcher: string, { transport }: Entity): string => {
   if (is === 'unknown')
     return `Start the watcher ${watcher} again, or remove its instances with rollcall deregister --watcher.`
   if (is === 'stopped') return `Start it again, or take it out of what ${watcher} watches.`
+  if (transport === 'stdio')
+    return `Read the log of the watcher ${watcher}. The lines that the server has printed begin with its name.`
   return `Read the log of the service, and request its URL from the machine of the watcher ${watcher}.`
 }
 
 const GOODBYE_REMEDIES: Readonly<Record<string, string>> = {
   check_failed: 'Its own check fails: request the URL of --check on its machine, and read the log of rollcall run.',
   exited: 'Its command has ended: read its log and start it again.',
+}
+
+/** Shows what the node has derived. */
+export const checkCalls = ({ calls }: Service, { status }: Entity): Finding | undefined => {
+  if (calls === undefined) return undefined
+  if (calls.callable)
+    return passed(status === 'active' ? 'calls through a node can pass' : 'another instance takes the calls')
+  return failed(`not callable: ${calls.cause}`, calls.remedy ?? '', EXIT.failed)
 }
 
 /** Waits until any other node shows the entity as active. */

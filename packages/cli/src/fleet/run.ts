@@ -53,7 +53,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
   const name = options.watcher === undefined ? undefined : watcherName(options.watcher, '--watcher')
   const sources: Source[] = []
   if (options.file !== undefined)
-    sources.push(new FileSource(context.path(options.file, '--file'), environment, options.start))
+    sources.push(new FileSource(context.path(options.file, '--file'), followingParent(environment), options.start))
   const engine = options.docker ? new DockerEngine(environment) : undefined
   for (const detail of engine?.warnings ?? []) print(context, { kind: 'problem', detail })
   const identity = engine && (await identityOf(engine, name))
@@ -84,6 +84,15 @@ export const runFleet = async (context: Context, words: readonly string[], optio
   const release = onStopSignal(() => void watcher.stop())
   await watcher.ended.finally(release)
   return EXIT.ok
+}
+
+/** `rollcall dev` sends the secrets of the servers that are added to its files later. */
+const followingParent = (environment: Context['environment']): Context['environment'] => {
+  if (process.channel === undefined) return environment
+  const current = { ...environment }
+  process.on('message', (message) => Object.assign(current, Reflect.get(Object(message), 'variables')))
+  process.channel.unref()
+  return current
 }
 
 const checkOptions = (words: readonly string[], options: Options): void => {

@@ -5,7 +5,8 @@ import { type Draft, objectIn, objectsIn, type Program, textIn } from './found.t
 
 /** The entry that `dev` printed ends up in the file that it imports. @param ports those of the nodes of `dev`. */
 export const pointsAtRollcall = ({ name, members, secrets }: Draft, ports: readonly number[]): boolean => {
-  const [, host, port] = /^https?:\/\/([^/]+?)(?::(\d+))?\/mcp\/?$/.exec(textIn(members.url) ?? '') ?? []
+  const [, host, port] =
+    /^https?:\/\/([^/]+?)(?::(\d+))?\/mcp(?:\/[^/]+\/[^/]+)?\/?$/.exec(textIn(members.url) ?? '') ?? []
   if (host === undefined) return false
   const isOwn = /^(?:127\.0\.0\.1|localhost|\[::1\])$/.test(host) && ports.includes(Number(port))
   return (
@@ -14,20 +15,22 @@ export const pointsAtRollcall = ({ name, members, secrets }: Draft, ports: reado
 }
 
 /** Only the list of all its tools tells which of them are left. */
-export const hidesTools = ({ onlyTools, hiddenTools }: Draft): boolean =>
-  onlyTools === undefined && hiddenTools.length > 0
+export const hidesTools = ({ onlyTools, hidden }: Draft): boolean => onlyTools === undefined && hidden.length > 0
+
+/** Two servers of one name in an editor are not replicas. */
+export const listedNameOf = ({ name, members }: Draft): string =>
+  members.id === undefined ? name : `${name}-${members.id}`
 
 /** Returns the further members of an entry. */
 export const callableMembers = (draft: Draft): JsonObject => {
-  const { members, program, name } = draft
+  const { members, program } = draft
   if (members.protocol !== 'mcp' || (program ?? members.url ?? members.connect) === undefined) return {}
   const known = hidesTools(draft) ? objectsIn(members.tools).map((tool) => String(tool.name)) : draft.onlyTools
   const tools = known?.filter((tool) => draft.offers(tool))
   if (tools?.length === 0) draft.notes.push('is not callable: the editor hides tools of it, and no others are known')
   const hasLogin = members.connect !== undefined || Object.keys(objectIn(members.headers)).length > 0
   return {
-    // Two servers of one name in an editor are not replicas.
-    ...(members.id !== undefined && { name: `${name}-${members.id}` }),
+    name: listedNameOf(draft),
     ...(program && programMembers(draft, program)),
     ...(hasLogin && { private_tools: true }),
     callable: tools === undefined || (tools.length > 0 && tools),

@@ -1,5 +1,6 @@
 /** What the readers of the formats have in common. */
 import { cutText, isJsonObject, type Json, type JsonObject, LIMITS } from '@rollcall/protocol'
+import type { EditorName } from '@rollcall/utils/editors'
 import type { Environment } from '../local/home.ts'
 import type { VariableNames } from './variable-names.ts'
 
@@ -34,6 +35,10 @@ export class Reading {
   readonly environment: Environment
   /** Sentences about the whole file. */
   readonly notes = new Set<string>()
+  /** The other paths on which the result depends, also those that do not exist. */
+  readonly consulted = new Set<string>()
+  /** Returns what to read in place of the entry of a server in the file of an editor. */
+  serverOf: (draft: Draft, written: JsonObject) => JsonObject = (_, written) => written
   readonly #names: VariableNames
 
   constructor(file: string, environment: Environment, names: VariableNames) {
@@ -52,6 +57,7 @@ export class Draft implements Origin {
   readonly name: string
   readonly file: string
   project: string | undefined
+  editor: EditorName | undefined
   /** Members for the file of the watcher. */
   readonly members: Record<string, Json | undefined> = {}
   /** What was left out, as sentences without a secret. */
@@ -61,7 +67,9 @@ export class Draft implements Origin {
   program: Program | undefined
   /** The editor shows only these tools, and none of the hidden ones. */
   onlyTools: readonly string[] | undefined
-  hiddenTools: readonly string[] = []
+  readonly hidden: ((tool: string) => boolean)[] = []
+  /** Why none of its tools may be offered. */
+  withheld: string | undefined
   release: Release | undefined
   /** Tells servers of equal name and `url` apart. It may be secret, and is never written. */
   identity: string | undefined
@@ -86,7 +94,11 @@ export class Draft implements Origin {
   }
 
   offers(tool: string): boolean {
-    return !this.hiddenTools.includes(tool) && this.onlyTools?.includes(tool) !== false
+    return !this.hidden.some((hides) => hides(tool)) && this.onlyTools?.includes(tool) !== false
+  }
+
+  showOnly(tools: readonly string[]): void {
+    if (!tools.includes('*')) this.onlyTools = tools.filter((tool) => this.onlyTools?.includes(tool) !== false)
   }
 
   noteUnread(unread: readonly string[]): void {

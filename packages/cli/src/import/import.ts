@@ -6,12 +6,10 @@ import { replaceFileSync } from '@rollcall/identity/node'
 import type { JsonObject } from '@rollcall/protocol'
 import { parseFileService, readLargeText, ServiceError } from '@rollcall/watcher/file'
 import type { Context } from '../program/context.ts'
-import { UsageError } from '../program/failure.ts'
 import { callableMembers, hidesTools, pointsAtRollcall } from './callable.ts'
-import { copyOf } from './editors/editor.ts'
 import { type Draft, Reading } from './found.ts'
 import { type Entry, Listed } from './listed.ts'
-import { readLocalTools } from './local-tools.ts'
+import { type KnownTools, readLocalTools, readRestricted } from './local-tools.ts'
 import { Output } from './output.ts'
 import { readSource } from './read-source.ts'
 import { VariableNames } from './variable-names.ts'
@@ -23,13 +21,23 @@ export interface ImportOptions {
 }
 
 interface Purpose extends Pick<ImportOptions, 'start'> {
-  /** Present for `rollcall dev`: the ports of its nodes. */
-  readonly devPorts?: readonly number[]
+  /** Present for `rollcall dev`, which imports again after each change. */
+  readonly dev?: {
+    /** Of its nodes. */
+    readonly ports: readonly number[]
+    readonly knownTools: KnownTools
+    /** The screen shows the cluster by now, so nobody can be asked. */
+    readonly isRepeat: boolean
+    /** Gets each reading before it begins. */
+    readonly onReading: (reading: Reading) => void
+  }
 }
 
 export interface Imported {
   readonly text: string
   readonly added: readonly string[]
+  /** The same services, each with whether its tools are offered for calls. */
+  readonly servers: readonly { readonly draft: Draft; readonly isOffered: boolean }[]
   /** Services that were listed, and have gained their tools. */
   readonly completed: readonly string[]
   readonly leftOut: readonly { readonly name: string; readonly what: string }[]
@@ -70,33 +78,21 @@ export const importToFile = async (
   })
 }
 
-/** The watcher of `rollcall dev` gets the secrets as variables. */
-export const importForDev = async (context: Context, files: readonly string[], options: Purpose): Promise<Imported> => {
-  const result = await imported(context, files, options, { text: '', file: '' })
-  const given = Object.keys(result.variables)
-  report(
-    context,
-    result.leftOut.filter(({ what }) => !given.some((name) => what.endsWith(` ${name}`))),
-  )
-  if (result.added.length > 0) return result
-  const copy = files.map(copyOf).find((file) => !files.includes(file) && existsSync(file))
-  const hint = copy === undefined ? '.' : `; did you mean ${copy}?`
-  throw new UsageError(`found no service to list in ${files.join(', ')}${hint}`)
-}
-
 const report = (context: Context, leftOut: Imported['leftOut']): void => {
   for (const { name, what } of leftOut) context.printError(`${name}: ${what}`)
 }
 
-const imported = async (
+/** @throws UsageError */
+export const imported = async (
   context: Context,
   files: readonly string[],
-  { start = false, devPorts }: Purpose,
+  { start = false, dev }: Purpose,
   before: { readonly text: string; readonly file: string },
 ): Promise<Imported> => {
   const output = new Output(before.text, before.file)
   const names = new VariableNames(before.text, context.environment)
   const readings = files.map((file) => new Reading(resolve(context.path(file, 'FILE')), context.environment, names))
+  for (const reading of readings) dev?.onReading(reading)
   let drafts: readonly Draft[] = []
   for (const reading of readings) drafts = drafts.concat(await readSource(reading))
   keepLatest(drafts)
@@ -107,8 +103,10 @@ const imported = async (
   const listed = await Listed.of(output, context.environment)
   const toolless = new Map<Draft, Entry>()
   const claimed = new Set<Entry>()
+  const isCallable = start && dev !== undefined
   for (const draft of drafts) {
-    if (devPorts !== undefined && pointsAtRollcall(draft, devPorts)) draft.skipped ??= 'it is rollcall itself'
+    if (dev !== undefined && pointsAtRollcall(draft, dev.ports)) draft.skipped ??= 'it is rollcall itself'
+    if (isCallable && draft.withheld !== undefined) draft.skipped ??= `${draft.withheld}; leave it in the editor`
     validate(draft)
     if (!isKept(draft)) continue
     const entry = listed.find(draft)
@@ -118,19 +116,15 @@ const imported = async (
       claimed.add(entry)
     } else draft.skipped = 'it is already listed; remove its entry to import it again'
   }
-  const isCallable = start && devPorts !== undefined
-  await readLocalTools(
-    context,
-    drafts.filter((draft) => isKept(draft) && (!isCallable || hidesTools(draft))),
-    start,
-  )
+  if (isCallable) await readRestricted(context, drafts.filter(isKept).filter(hidesTools), dev.knownTools)
+  else await readLocalTools(context, drafts.filter(isKept), start || (dev?.isRepeat ? false : undefined))
   drafts.forEach(validate)
   const added = drafts.filter((draft) => isKept(draft) && !toolless.has(draft))
-  for (const draft of added)
-    output.add(
-      { ...entryOf(draft), ...(isCallable && callableMembers(draft)) },
-      draft.identity === undefined ? undefined : draft,
-    )
+  const servers = added.map((draft) => {
+    const further = isCallable ? callableMembers(draft) : {}
+    output.add({ ...entryOf(draft), ...further }, draft.identity === undefined ? undefined : draft)
+    return { draft, isOffered: Boolean(further.callable) }
+  })
   const completed = [...toolless].filter(([draft]) => isKept(draft) && draft.members.tools !== undefined)
   for (const [draft, { key = '', written }] of completed) {
     const told = Object.entries(entryOf(draft)).filter(([member]) => TOLD.includes(member))
@@ -139,6 +133,7 @@ const imported = async (
   return {
     text: output.text(),
     added: added.map(({ name }) => name),
+    servers,
     completed: completed.map(([{ name }]) => name),
     leftOut: [
       ...drafts.flatMap(({ name, skipped, notes }) =>

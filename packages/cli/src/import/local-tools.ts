@@ -1,7 +1,15 @@
-/** Reads the tools of local MCP servers, which only starting them reveals. */
+/** Reads the tools of MCP servers. Those of a local one only show when it is started. */
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline/promises'
-import { detectedFields, detectStdio, Gate, likelySecrets, withoutSecrets } from '@rollcall/watcher/file'
+import {
+  type Detection,
+  detectedFields,
+  detectRemote,
+  detectStdio,
+  Gate,
+  likelySecrets,
+  withoutSecrets,
+} from '@rollcall/watcher/file'
 import { terminalLine } from '../output/terminal.ts'
 import type { Context } from '../program/context.ts'
 import type { Draft, Program } from './found.ts'
@@ -10,12 +18,17 @@ const AT_ONCE = 4
 /** `npx` and `uvx` first download the server. */
 const START_MS = 120_000
 
-export const readLocalTools = async (context: Context, drafts: readonly Draft[], mayStart: boolean): Promise<void> => {
+/** @param mayStart undefined asks the user, if there is a terminal. */
+export const readLocalTools = async (
+  context: Context,
+  drafts: readonly Draft[],
+  mayStart: boolean | undefined,
+): Promise<void> => {
   const allowed: (readonly [Draft, Program])[] = []
   for (const draft of drafts) {
     const { program } = draft
     if (program === undefined) continue
-    if (mayStart || (await isAllowed(context, draft.name, program))) allowed.push([draft, program])
+    if (mayStart ?? (await isAllowed(context, draft.name, program))) allowed.push([draft, program])
     else draft.notes.push(`left out its tools; --start runs ${basename(program.command[0] ?? '')} once to read them`)
   }
   const gate = new Gate(AT_ONCE)
@@ -36,11 +49,43 @@ const isAllowed = async (context: Context, name: string, { command, environment 
   }
 }
 
+/** Readings that have found tools, by what was read. A further import then starts no server again. */
+export type KnownTools = Map<string, Detection>
+
+/** Reads the servers of which an editor hides some tools, because only the whole list tells which ones are left. */
+export const readRestricted = async (context: Context, drafts: readonly Draft[], known: KnownTools): Promise<void> => {
+  const gate = new Gate(AT_ONCE)
+  const read = async (draft: Draft): Promise<void> => {
+    const { program, members, secrets, name } = draft
+    const key = JSON.stringify([program, members.url, Object.values(secrets)])
+    const entry = JSON.parse(JSON.stringify({ ...members, name }))
+    const detection =
+      known.get(key) ??
+      (await (program === undefined
+        ? detectRemote(entry, { ...context.environment, ...secrets })
+        : start(context, draft, program, true)))
+    if (detection.tools !== undefined) known.set(key, detection)
+    take(draft, detection)
+  }
+  const reachable = drafts.filter(({ program, members }) => (program ?? members.url ?? members.connect) !== undefined)
+  await Promise.all(reachable.map((draft) => gate.pass(() => read(draft))))
+}
+
+const start = (
+  { environment: own }: Context,
+  { name }: Draft,
+  { command, environment, folder }: Program,
+  isSilent = false,
+): Promise<Detection> =>
+  detectStdio(command, { env: { ...own, ...environment }, cwd: folder, timeoutMs: START_MS, name, isSilent })
+
 const readTools = async (context: Context, draft: Draft, program: Program): Promise<void> => {
-  const { command, environment, folder } = program
-  const env = { ...context.environment, ...environment }
   context.note(`starting ${draft.name} …`)
-  const detection = await detectStdio(command, { env, cwd: folder, timeoutMs: START_MS })
+  take(draft, await start(context, draft, program))
+}
+
+const take = (draft: Draft, detection: Detection): void => {
+  const { command = [], environment = {} } = draft.program ?? {}
   const { summary, version, tools } = detectedFields(detection)
   const told = {
     summary: draft.members.summary ?? summary,

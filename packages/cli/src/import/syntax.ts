@@ -1,6 +1,7 @@
 /** Finds out the syntax of a file, and parses it. No message quotes the file: it holds secrets. */
 import { type Json, jsonProblem } from '@rollcall/protocol'
 import { EXCESS, readLargeText } from '@rollcall/watcher/file'
+import * as toml from 'smol-toml'
 import { UsageError } from '../program/failure.ts'
 import { checkBounds, checkSize, endOfString } from './bounds.ts'
 
@@ -66,10 +67,10 @@ export const parseJson = (text: string, file: string): Json => {
   return JSON.parse(json)
 }
 
-const parseToml = async (text: string, file: string): Promise<Json> => {
+/** @throws UsageError that names the file. */
+export const parseToml = (text: string, file: string): Json => {
   checkSize(text, file, 'TOML')
   checkBounds(text, file)
-  const toml = await import('smol-toml')
   try {
     return JSON.parse(JSON.stringify(toml.parse(text)))
   } catch (error) {

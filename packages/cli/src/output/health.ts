@@ -35,6 +35,14 @@ export const healthInWords = ({ is, cause }: Health): string =>
 
 export const stateOfService = ({ state, status }: Service): ServiceState => state ?? status
 
+/** Returns why no call passes to a service whose state does not tell. */
+export const blockOf = ({ calls }: Service): Service['calls'] =>
+  calls?.callable === false && calls.reason !== 'not_running' ? calls : undefined
+
+/** Follows the state of a service. */
+export const callsInWords = (style: Style, service: Service): string =>
+  blockOf(service) === undefined ? '' : `, ${style.red('not callable')}`
+
 /** Returns a text such as `2 of 3 healthy`. */
 export const countsInWords = ({ counts }: Service): string => {
   const { total, healthy, not_checked: unchecked = 0, unknown = 0, starting = 0 } = counts

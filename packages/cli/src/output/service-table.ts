@@ -2,7 +2,7 @@
 import type { Service, ServicePage } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
-import { countsInWords, painted, stateOfService } from './health.ts'
+import { blockOf, callsInWords, countsInWords, painted, stateOfService } from './health.ts'
 import { fullNameOf } from './service.ts'
 import { table } from './table.ts'
 import { ago } from './time.ts'
@@ -12,8 +12,11 @@ const CAUSE_CHARS_MAX = 80
 const shortened = (text: string): string =>
   cutText(text, CAUSE_CHARS_MAX) === text ? text : `${cutText(text, CAUSE_CHARS_MAX - 1)}…`
 
-const whyOf = ({ cause, since, flapping }: Service, nowMs: number): string =>
-  [flapping ? 'flapping' : '', shortened(cause ?? ''), since ? ago(since, nowMs) : ''].filter(Boolean).join(', ')
+const whyOf = (service: Service, nowMs: number): string => {
+  const { cause = '', since, flapping } = service
+  const parts = [blockOf(service)?.cause, flapping && 'flapping', shortened(cause), since && ago(since, nowMs)]
+  return parts.filter(Boolean).join(', ')
+}
 
 export const serviceTable = (context: Context, services: readonly Service[]): readonly string[] => {
   const nowMs = context.nowMs()
@@ -22,7 +25,7 @@ export const serviceTable = (context: Context, services: readonly Service[]): re
     ['NAME', 'STATE', 'INSTANCES', 'UPTIME', 'TOOLS', 'URL', ...(whys.some(Boolean) ? ['WHY'] : [])],
     services.map((service, at) => [
       fullNameOf(service),
-      painted(context.style, stateOfService(service)),
+      painted(context.style, stateOfService(service)) + callsInWords(context.style, service),
       countsInWords(service),
       typeof service.uptime_percent === 'number' ? `${service.uptime_percent} %` : '',
       service.tools_count ? String(service.tools_count) : '',
@@ -32,7 +35,25 @@ export const serviceTable = (context: Context, services: readonly Service[]): re
   )
 }
 
+const REMEDIES_MAX = 3
+
+/** Names each remedy once, with the services that need it. */
+const remedyNotes = (services: readonly Service[]): readonly string[] => {
+  const names = new Map<string, readonly string[]>()
+  for (const service of services) {
+    const remedy = blockOf(service)?.remedy
+    if (remedy !== undefined) names.set(remedy, [...(names.get(remedy) ?? []), fullNameOf(service)])
+  }
+  const notes = [...names].map(
+    ([remedy, [first, ...rest]]) => `${first}${rest.length > 0 ? ` and ${rest.length} more` : ''}: ${remedy}`,
+  )
+  return notes.length > REMEDIES_MAX
+    ? [...notes.slice(0, REMEDIES_MAX), 'rollcall info NAME has the other remedies']
+    : notes
+}
+
 export const listNotes = ({ services, total, states }: ServicePage): readonly string[] => [
+  ...remedyNotes(services),
   ...(total > services.length ? [`showing ${services.length} of ${total}; use --limit to see more`] : []),
   ...(states?.idle ? [`${states.idle} more stopped over a day ago; --status any shows their instances`] : []),
 ]

@@ -12,6 +12,7 @@ import { call } from '../commands/call.ts'
 import { clusterInvite } from '../commands/cluster-invite.ts'
 import { clusterRemove } from '../commands/cluster-remove.ts'
 import { completion } from '../commands/completion.ts'
+import { connect } from '../commands/connect.ts'
 import { contextAdd } from '../commands/context-add.ts'
 import { contextList } from '../commands/context-list.ts'
 import { contextRemove } from '../commands/context-remove.ts'
@@ -70,6 +71,7 @@ export const COMMANDS: Commands = {
   'Commands:': {
     dev,
     import: importFiles,
+    connect,
     run,
     search,
     info,

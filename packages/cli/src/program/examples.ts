@@ -41,6 +41,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'rollcall run --docker',
   ],
   import: ['rollcall import .vscode/mcp.json server.json', 'rollcall import ~/.cursor/mcp.json --start --out -'],
+  connect: ['rollcall connect claude-code', 'rollcall connect codex payments/ledger tides'],
   search: [
     'rollcall search',
     'rollcall search forecast by city',

@@ -24,6 +24,16 @@ export const Headline = ({ list, cluster }: { list: ServiceList | undefined; clu
   return (
     <h1 aria-live="polite">
       {list === undefined ? 'No answer yet. ' : <Phrases phrases={servicesHeadline(list.states)} />}
+      {list?.not_callable === undefined ? null : (
+        <Link href="/services?callable=false">
+          <Phrases
+            phrases={[
+              { text: `${list.not_callable}`, tone: 'gone' },
+              { text: `of them ${list.not_callable === 1 ? 'is' : 'are'} not callable.` },
+            ]}
+          />
+        </Link>
+      )}
       {rest.length === 0 ? null : (
         <Link class="rest" href="/nodes">
           <Phrases phrases={rest} />

@@ -2,7 +2,7 @@
 import type { Entity } from './api.ts'
 import { splitWords } from './hits.ts'
 import { agentPath, Link, servicePath } from './router.tsx'
-import { countText, stateText, toneOf } from './service-words.ts'
+import { blockOf, countText, stateText, toneOf } from './service-words.ts'
 import { agentName } from './words.ts'
 
 /** Addresses that the row of a service names. */
@@ -33,6 +33,7 @@ export const HitRow = ({ hit }: { hit: Entity }) => {
           </b>
           {registry === undefined ? null : <span class="tag linked">in {registry.name}</span>}
           {hit.category === '' ? null : <span class="tag">{hit.category}</span>}
+          {service && blockOf(service) ? <span class="tag warning">not callable</span> : null}
           {hit.duplicate_instance ? <span class="tag warning">two processes</span> : null}
           {hit.observed_by === undefined || service !== undefined ? null : (
             <span class="tag">observed by {hit.observed_by}</span>

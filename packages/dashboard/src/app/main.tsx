@@ -15,11 +15,13 @@ import { Find, isSearch, Search } from './search.tsx'
 import { ServicePage } from './service.tsx'
 import { Services } from './services.tsx'
 import { currentSession, openSession } from './session.ts'
+import { ToolSearch } from './tool-search.tsx'
 import { nodeName } from './words.ts'
 
 const VIEWS = [
   ['/', 'Now'],
   ['/services', 'Services'],
+  ['/tools', 'Tools'],
   ['/nodes', 'Nodes'],
   ['/feed', 'Feed'],
   ['/alerts', 'Alerts'],
@@ -33,6 +35,7 @@ const viewOf = (url: URL) => {
     return <ServicePage key={path} id={decodeURIComponent(path.slice('/services/'.length))} />
   if (isSearch(url)) return <Search />
   if (path === '/services' || path === '/agents') return <Services />
+  if (path === '/tools') return <ToolSearch />
   if (path === '/alerts') return <Alerts />
   if (path === '/nodes') return <Nodes />
   return path === '/feed' ? <Feed /> : <Now />

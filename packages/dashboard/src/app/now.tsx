@@ -35,6 +35,7 @@ export const Now = () => {
         {isWaiting ? <Joining reasons={cluster.reasons} /> : null}
         {error === undefined || isWaiting ? null : <Problem error={error} />}
         <LostNodes live={live} nowMs={nowMs} />
+        {list?.not_callable === undefined ? null : <NotCallable nowMs={nowMs} />}
         {list === undefined ? null : <WorstServices list={list} nowMs={nowMs} />}
       </div>
       <div>
@@ -60,6 +61,21 @@ const WorstServices = ({ list, nowMs }: { list: ServiceList; nowMs: number }) =>
           <Link href="/services">All {plural(count, 'service')}</Link>
         </p>
       ) : null}
+    </Section>
+  )
+}
+
+/** They are healthy, so the list of the worst ones need not have them. */
+const NotCallable = ({ nowMs }: { nowMs: number }) => {
+  const { services = [] } = useServices('callable=false&limit=12', nowMs).value ?? {}
+  return services.length === 0 ? null : (
+    <Section title="Not callable">
+      <ServiceTable
+        services={services}
+        question="not callable"
+        query={new URLSearchParams({ callable: 'false' })}
+        nowMs={nowMs}
+      />
     </Section>
   )
 }

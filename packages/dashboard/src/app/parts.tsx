@@ -65,6 +65,11 @@ export const Phrases = ({ phrases }: { phrases: readonly Phrase[] }) => (
   </>
 )
 
+/** A sentence of the node or of the command, in which backticks mark what one types. */
+export const WithCode = ({ text }: { text: string }) => (
+  <>{text.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>
+)
+
 export const HealthData = ({ health }: Pick<Entity, 'health'>) => (
   <>
     {healthPairs(health).map(([name, text]) => (

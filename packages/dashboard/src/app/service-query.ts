@@ -18,7 +18,7 @@ const NAMING = ['q', 'name', 'developer'] as const
 /** For these the node reads every service, as it does for the choices that the page offers. */
 const COSTLY = ['flapping', 'protocol', 'version'] as const
 /** Parameters of the URL, which the API takes as they are. */
-export const FILTERS = [...NAMING, ...COSTLY, 'state', 'status', 'idle'] as const
+export const FILTERS = [...NAMING, ...COSTLY, 'state', 'status', 'idle', 'callable'] as const
 
 /** Returns the URL of the list with some parameters changed, on its first page. */
 export const pathWith = (old: URLSearchParams, changes: Readonly<Record<string, string>>): string => {

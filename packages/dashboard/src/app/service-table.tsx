@@ -4,7 +4,7 @@ import type { Service } from './api.ts'
 import { State } from './parts.tsx'
 import { Link, servicePath } from './router.tsx'
 import { COLUMNS, sortedPath, sortOf } from './service-query.ts'
-import { countText, ownerName, toneOf } from './service-words.ts'
+import { blockOf, countText, ownerName, toneOf } from './service-words.ts'
 
 /** Time after the last move of the pointer for which rows keep their places. */
 const HOLD_MS = 4_000
@@ -75,6 +75,7 @@ export const Flapping = ({ service }: { service: Service }) =>
 
 const Row = ({ service, nowMs }: { service: Service; nowMs: number }) => {
   const { uptime_percent: percent } = service
+  const block = blockOf(service)
   const [versions, protocols] = [service.versions.join(', '), service.protocols.join(', ')]
   return (
     <tr class={toneOf(service.state)}>
@@ -85,8 +86,13 @@ const Row = ({ service, nowMs }: { service: Service; nowMs: number }) => {
           <Flapping service={service} />
         </Link>
       </th>
-      <td class="worst num" title={service.cause}>
+      <td class="worst num" title={block?.cause ?? service.cause}>
         <State of={service} nowMs={nowMs} />
+        {block === undefined ? null : (
+          <span class="blocked">
+            , <b>not callable</b>: {block.cause}
+          </span>
+        )}
       </td>
       <td class="healthy num" title={countText(service)}>
         {countText(service)}

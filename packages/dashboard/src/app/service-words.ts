@@ -36,6 +36,10 @@ export const stateText = (state = 'unknown'): string => state.replace('_', ' ')
 /** "is healthy", "has failed". */
 export const stateVerb = (state: string): string => `${state === 'failed' ? 'has' : 'is'} ${stateText(state)}`
 
+/** Returns why no call passes to a service whose state does not tell. */
+export const blockOf = ({ calls }: Pick<Service, 'calls'>): Service['calls'] =>
+  calls?.callable === false && calls.reason !== 'not_running' ? calls : undefined
+
 /** "check failed", "unknown: cut off from its node". */
 export const periodText = ({ state, reason }: Period): string => {
   if (reason === undefined) return state

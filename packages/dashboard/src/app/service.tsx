@@ -1,16 +1,18 @@
 /** One service: its instances, its last 30 days, its tools, and how to call it. */
+import { entryNameOf, serviceUrlOf } from '@rollcall/utils/editors'
 import { type ApiError, type ServiceDetail, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { callsOf } from './commands.ts'
+import { EditorEntry } from './editor-entry.tsx'
 import { Instances } from './instances.tsx'
 import { useLive } from './live.ts'
 import { LongText } from './long-text.tsx'
 import { Mute } from './mute.tsx'
-import { FactList, Pages, Problem, Section, Snippets, State, useNow, useTitle } from './parts.tsx'
+import { FactList, Pages, Problem, Section, Snippets, State, useNow, useTitle, WithCode } from './parts.tsx'
 import { Link, servicePath, useUrl } from './router.tsx'
 import { pageOf } from './service-query.ts'
 import { Flapping } from './service-table.tsx'
-import { countText, stateVerb, toneOf } from './service-words.ts'
+import { blockOf, countText, stateVerb, toneOf } from './service-words.ts'
 import { ToolSections, useTools } from './tools.tsx'
 import { TryTool } from './try-tool.tsx'
 import { Uptime } from './uptime.tsx'
@@ -34,12 +36,14 @@ export const ServicePage = ({ id }: { id: string }) => {
   const tools = useTools(service?.service_id, `${lastEvent?.cursor} ${[...hashes].sort()}`)
   if (service === undefined || (error !== undefined && error.code in TITLES)) return <Missing error={error} />
   const { service_id: serviceId, state, instances } = service
+  const block = blockOf(service)
   const hasCounts = service.counts.total + service.counts.starting > 0
   return (
     <main class="tight">
       <h1 aria-live="polite">
         <bdi>{service.title}</bdi> <span class={toneOf(state)}>{stateVerb(state)}</span>
         {hasCounts && state !== 'unknown' && state !== 'not_checked' ? `: ${countText(service)}` : ''}.{' '}
+        {block === undefined ? null : <span class="gone">No call passes. </span>}
         <Flapping service={service} />
       </h1>
       <div class="across">
@@ -49,6 +53,11 @@ export const ServicePage = ({ id }: { id: string }) => {
           </p>
         )}
         {error === undefined ? null : <Problem error={error} />}
+        {block === undefined ? null : (
+          <p class="problem" role="status">
+            It is not callable, because {block.cause}. <WithCode text={block.remedy ?? ''} />
+          </p>
+        )}
         <Mute id={serviceId} team={service.developer_id} version={version} />
         <Section title="Instances">
           {instances.length === 0 ? (
@@ -67,6 +76,7 @@ export const ServicePage = ({ id }: { id: string }) => {
       </div>
       <div>
         <Uptime id={serviceId} state={state} version={live.version} />
+        <OwnEntry service={service} />
         <TryTool service={service} tools={tools.value?.tools ?? []} />
         <ToolSections id={serviceId} loaded={tools} nowMs={nowMs} />
         <Section title="Call it">
@@ -84,6 +94,15 @@ export const ServicePage = ({ id }: { id: string }) => {
       </aside>
     </main>
   )
+}
+
+const OwnEntry = ({ service: { calls, developer_handle: team, name, instances } }: { service: ServiceDetail }) => {
+  if (calls === undefined || team === undefined) return null
+  const server = {
+    name: entryNameOf(instances[0]?.labels?.['rollcall.name'] ?? name),
+    url: serviceUrlOf(NODE_URL, team, name),
+  }
+  return <EditorEntry title="Use it in your editor" server={server} />
 }
 
 const TITLES: Readonly<Record<string, string>> = {

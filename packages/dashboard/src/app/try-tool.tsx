@@ -5,6 +5,7 @@ import { useAction } from './action.tsx'
 import { ApiError, request, type ServiceDetail } from './api.ts'
 import { isAdmin, LoginForm } from './login.tsx'
 import { Section } from './parts.tsx'
+import { useUrl } from './router.tsx'
 import { currentSession } from './session.ts'
 import { draftArguments, membersOf, type Tool } from './tool-arguments.ts'
 
@@ -14,7 +15,7 @@ const SHOWN_CHARS_MAX = 200_000
 const PARTS_MAX = 200
 
 export const TryTool = ({ service, tools }: { service: ServiceDetail; tools: readonly Tool[] }): JSX.Element | null => {
-  const [name, choose] = useState<string>()
+  const [name, choose] = useState(useUrl().searchParams.get('tool'))
   const offers = service.instances.flatMap(({ callable }) => callable ?? [])
   const offered = tools.filter((tool) => offers.some((offer) => offer.tools?.includes(tool.name) !== false))
   const tool = offered.find((one) => one.name === name) ?? offered[0]

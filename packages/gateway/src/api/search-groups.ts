@@ -1,9 +1,10 @@
 /** Adds their services to the hits of a grouped search. The index joins only the instances of declared services. */
 
 import { HIT_INSTANCES_MAX } from '@rollcall/answers'
-import { type Registry, routable, type SearchAnswerHit, serviceIdOfEntity } from '@rollcall/core'
+import { routable, type SearchAnswerHit, serviceIdOfEntity } from '@rollcall/core'
 import type { FoundHit } from '@rollcall/module'
 import type { EntityId, ServiceId } from '@rollcall/protocol'
+import type { GatewayContext } from '../context.ts'
 import { routesJson } from '../views/instance-view.ts'
 import { readService } from '../views/service-view.ts'
 
@@ -12,7 +13,7 @@ export const REPEATED: object = {}
 
 /** Returns the member `service` by the hit that gets it. */
 export const groupsOf = async (
-  registry: Registry,
+  context: GatewayContext,
   hits: readonly FoundHit[],
   hasImplied: boolean,
 ): Promise<ReadonlyMap<SearchAnswerHit, object>> => {
@@ -28,8 +29,8 @@ export const groupsOf = async (
     else found.set(id, { first: hit, matching: new Set(hit.instances ?? [entity]) })
   }
   for (const [id, { first, matching }] of found) {
-    const service = registry.catalog.get(id)
-    const reading = service && (await readService(registry, service))
+    const service = context.registry.catalog.get(id)
+    const reading = service && (await readService(context, service))
     if (reading === undefined) continue
     const routes = routable(reading.entities.filter((instance) => matching.has(instance.id)))
     groups.set(first, { service: { ...reading.json, ...routesJson(routes, HIT_INSTANCES_MAX) } })

@@ -39,7 +39,7 @@ export const serviceDetail = async (
 ): Promise<Result<object>> => {
   const { registry } = context
   const contested = await registry.catalog.isContested(service.id)
-  const reading = await readService(registry, service)
+  const reading = await readService(context, service)
   if (reading === undefined) return fail('service_not_found', 'the service was removed meanwhile')
   const views = new Map(reading.entities.map((view) => [view.id, view]))
   const selector = selectorOf(query)

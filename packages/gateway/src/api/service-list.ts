@@ -60,6 +60,10 @@ export const LIST_FIELDS = {
   protocol: text('One of the protocols of the service.'),
   version: text('One of the versions of the service.'),
   flapping: field.flag({ description: 'Only services that are flapping.' }),
+  callable: field.choice<false | undefined>(
+    { '': undefined, false: false },
+    { description: 'false: only services that run, but to which no call passes.' },
+  ),
   sort: field.choice<Order | undefined>(
     { '': undefined, ...ORDERS },
     { description: `${Object.keys(ORDERS).join(', ')}. Default: name.` },
@@ -78,24 +82,39 @@ export const listServices = async (
   query: Query,
   warn: (text: string) => void,
 ): Promise<ServiceList> => {
+  const blocked = context.calls?.blocked().map(({ service }) => service) ?? []
+  const list = await pageOf(context, query, query.callable === false ? blocked : undefined, warn)
+  return blocked.length === 0 ? list : { ...list, not_callable: blocked.length }
+}
+
+/** @param among the only services to list. */
+const pageOf = async (
+  context: GatewayContext,
+  query: Query,
+  among: readonly CatalogService[] | undefined,
+  warn: (text: string) => void,
+): Promise<ServiceList> => {
   const { registry } = context
   const { name, developer, q, status, state, idle, protocol, version, flapping, sort, reverse, overview } = query
   const developerId = developer === '' ? undefined : (registry.names.holderOf(developer.toLowerCase())?.id ?? developer)
   const needsAll = [status, protocol, version, flapping, reverse, overview].some(Boolean)
+  const chosen = among && cut(await readAll(context, byName(among)), query, developerId, sort)
   if (!query.implied) {
+    if (chosen !== undefined) return chosen
     if (needsAll || q !== '' || (sort ?? state ?? idle) !== undefined)
       return cut(await allServices(context, false), query, developerId, sort)
     const { services, total } = registry.catalog.declared({ ...query, name: name || undefined, developerId })
-    return { services: await readAll(registry, services), total }
+    return { services: await readAll(context, services), total }
   }
   const { counts: states, total: size } = await registry.catalog.list({ order: 'worst', offset: 0, limit: 0 })
+  if (chosen !== undefined) return { ...chosen, states }
   const isServed = !needsAll && [undefined, ORDERS.name, ORDERS.worst].includes(sort)
   if (isServed && (q === '' || size > READ_MAX)) {
     if (q !== '') warn(`q matches only names, because there are more than ${READ_MAX} services`)
     const order = sort === ORDERS.worst ? 'worst' : 'name'
     const accepts = acceptsOf(registry, query, developerId)
     const { services, total } = await registry.catalog.list({ ...query, order, isIdle: idle, accepts })
-    return { services: await readAll(registry, services), total, states }
+    return { services: await readAll(context, services), total, states }
   }
   if (size > READ_MAX) warn(`this filter or order covers only the ${READ_MAX} worst of ${size} services`)
   const order: Order | undefined = sort === ORDERS.worst ? (a, b) => rankOf(a) - rankOf(b) : sort
@@ -173,12 +192,13 @@ interface Snapshot {
 const snapshots = new WeakMap<Registry, Snapshot>()
 
 /** Returns all services by name. Callers share the work until the next event. */
-const allServices = ({ registry, clock }: GatewayContext, hasImplied: boolean): Promise<readonly ServiceJson[]> => {
+const allServices = (context: GatewayContext, hasImplied: boolean): Promise<readonly ServiceJson[]> => {
+  const { registry, clock } = context
   const key = `${hasImplied} ${registry.events.cursor}`
   const known = snapshots.get(registry)
   if (known?.key === key && clock.monotonicMs() < known.untilMs) return known.services
   const services = (hasImplied ? worstServices(registry) : declaredServices(registry)).then((all) =>
-    readAll(registry, all),
+    readAll(context, all),
   )
   snapshots.set(registry, { key, untilMs: clock.monotonicMs() + FRESH_MS, services })
   return services
@@ -189,14 +209,17 @@ const declaredServices = async ({ catalog }: Registry): Promise<readonly Catalog
 
 const worstServices = async ({ catalog }: Registry): Promise<readonly CatalogService[]> => {
   const { services } = await catalog.list({ order: 'worst', offset: 0, limit: READ_MAX })
-  return services.toSorted((a, b) => compareText(foldText(a.name), foldText(b.name)))
+  return byName(services)
 }
 
-const readAll = async (registry: Registry, services: readonly CatalogService[]): Promise<ServiceJson[]> => {
+const byName = (services: readonly CatalogService[]): readonly CatalogService[] =>
+  services.toSorted((a, b) => compareText(foldText(a.name), foldText(b.name)))
+
+const readAll = async (context: GatewayContext, services: readonly CatalogService[]): Promise<ServiceJson[]> => {
   const all: ServiceJson[] = []
   const holders = new Map<string, string | undefined>()
   for await (const page of pagesOf(services))
-    for (const reading of await Promise.all(page.map((service) => readService(registry, service, holders))))
+    for (const reading of await Promise.all(page.map((service) => readService(context, service, holders))))
       if (reading !== undefined) all.push(reading.json)
   return all
 }

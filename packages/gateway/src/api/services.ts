@@ -163,7 +163,7 @@ const change = async <T>(
 const written = async (context: GatewayContext, view: Result<ServiceView>): Promise<Result<ServiceJson>> => {
   if (!view.ok) return view
   const service = context.registry.catalog.get(view.value.id)
-  const reading = service && (await readService(context.registry, service))
+  const reading = service && (await readService(context, service))
   return reading === undefined ? fail('service_not_found', 'the service was removed meanwhile') : ok(reading.json)
 }
 

@@ -14,6 +14,7 @@ const VIEWS = [
   '/services/:handle/:name',
   '/agents',
   '/agents/:id',
+  '/tools',
   '/nodes',
   '/feed',
   '/alerts',

@@ -7,7 +7,6 @@ import {
   isRouted,
   isUp,
   type NameClaim,
-  type Registry,
   routableOrAll,
   type ServiceHealth,
   type ServiceSummary,
@@ -16,6 +15,7 @@ import {
 } from '@rollcall/core'
 import { isoTime, safeUrl } from '@rollcall/http'
 import { formatKey, protocolsOf, type ServiceState } from '@rollcall/protocol'
+import type { GatewayContext } from '../context.ts'
 import { sharedRelayJson } from './relay-view.ts'
 import { percentOf } from './uptime-view.ts'
 
@@ -40,7 +40,7 @@ export interface ServiceReading {
 
 /** Returns undefined if the service was removed meanwhile. */
 export const readService = async (
-  { catalog, history }: Pick<Registry, 'catalog' | 'history'>,
+  { registry: { catalog, history }, calls }: Pick<GatewayContext, 'registry' | 'calls'>,
   service: CatalogService,
   /** The services that names mean, as far as other rows of a list have asked. */
   holders: Map<string, string | undefined> = new Map(),
@@ -54,6 +54,7 @@ export const readService = async (
     if (found !== undefined) holders.set(name, found.ok ? found.value.id : undefined)
     return holders.get(name) === id
   }
+  const callState = calls?.stateOf(entities)
   const json = {
     service_id: id,
     name,
@@ -63,6 +64,7 @@ export const readService = async (
     ...(developerHandle !== undefined && { developer_handle: developerHandle }),
     ...(declared === undefined ? impliedJson(entities, holdsName()) : declaredJson(declared)),
     ...healthJson(health, past),
+    ...(callState && { calls: callState }),
     ...offerJson(entities, instances),
   }
   return { service, entities, instances, json }

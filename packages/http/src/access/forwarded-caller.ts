@@ -9,7 +9,10 @@ import {
   type DeveloperId,
   DOMAINS,
   decodeWith,
+  ERRORS,
+  type ErrorCode,
   encode,
+  type Failure,
   fail,
   fromBase64,
   LIMITS,
@@ -27,6 +30,7 @@ import {
   type Verifier,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
+import { UNKNOWN_TOKEN } from './authenticator.ts'
 import type { Caller } from './caller.ts'
 
 export const CALLER_HEADER = 'x-rollcall-caller'
@@ -35,6 +39,7 @@ export const CALLER_HEADER = 'x-rollcall-caller'
 const REUSE_MS = 10_000
 const KEPT_MAX = 2_000
 const BYTES_MAX = 13 * 1024
+const REJECTION_CHARS_MAX = 500
 export const SUBJECT_CHARS_MAX = 1_024
 
 /** Returns a function that writes the header for a caller. */
@@ -45,6 +50,7 @@ export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller,
     const { subject, scopes, teams, note = '' } = isWrite ? asRegistrant(principal) : principal
     // One who may register for anybody has no `teams` then, but a managed team asks whether the caller belongs to it.
     const memberOf = teams.length === 0 ? principal.teams : []
+    const { rejection } = principal
     const issuedAtMs = Math.floor(clock.wallMs() / REUSE_MS) * REUSE_MS
     const items = [
       node,
@@ -55,6 +61,7 @@ export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller,
       scopes,
       teams,
       [cutText(note, LIMITS.tokenNoteCharsMax), memberOf],
+      ...(rejection === undefined ? [] : [[rejection.code, cutText(rejection.message, REJECTION_CHARS_MAX)]]),
     ]
     return kept.getOrCompute(JSON.stringify(items), () => {
       const payload = encode(items)
@@ -120,6 +127,14 @@ const readPerson = (reader: Reader): { readonly note?: string; readonly memberOf
   return person
 }
 
+/** Why the edge node has not accepted the caller's token. Edge nodes of release 0.3 do not send it. */
+const readRejection = (reader: Reader): Failure => {
+  const [code, message] = [reader.text('code', 64), reader.text('message', 4 * REJECTION_CHARS_MAX)]
+  reader.skipRest()
+  if (message === UNKNOWN_TOKEN.message) return UNKNOWN_TOKEN
+  return fail(Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : 'unauthenticated', message)
+}
+
 const decodeStatement = (payload: Uint8Array): Result<Statement> =>
   decodeWith('caller', payload, BYTES_MAX, (reader) => {
     const [node, issuedAtMs] = [reader.nodeId('node'), reader.uint('issued at')]
@@ -127,8 +142,10 @@ const decodeStatement = (payload: Uint8Array): Result<Statement> =>
     const subject = reader.text('subject', SUBJECT_CHARS_MAX)
     const rights = { subject, scopes: readScopes(reader), teams: readTeams(reader) }
     const { note = '', memberOf = [] } = reader.hasMore() ? reader.nested('person', readPerson) : {}
+    const rejection = reader.hasMore() ? reader.nested('rejection', readRejection) : undefined
     reader.skipRest()
     const unbound = memberOf.length > 0 && { teams: memberOf, registersUnder: [] }
-    const principal = subject === ANONYMOUS.subject ? ANONYMOUS : holder({ ...rights, note, ...unbound })
+    const nobody = rejection === undefined ? ANONYMOUS : { ...ANONYMOUS, rejection }
+    const principal = subject === ANONYMOUS.subject ? nobody : holder({ ...rights, note, ...unbound })
     return { node, issuedAtMs, caller: { principal, address, isDenied } }
   })

@@ -132,7 +132,7 @@ export class Forwarder {
   }
 
   #rejectionOf({ headers, callerAddress, forwarded, declared, principal }: FastifyRequest): Failure | undefined {
-    // The full node would report a missing token. Only this node knows what is wrong with the one that was sent.
+    // A full node of release 0.3 would report a missing token.
     const needsToken = declared?.access === 'registrant' && this.#init.settings.registration.policy === 'token'
     if (needsToken && principal.rejection !== undefined) return principal.rejection
     if (headers.via?.includes(VIA) === true || forwarded !== undefined)

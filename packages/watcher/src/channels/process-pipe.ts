@@ -6,13 +6,14 @@ import { EndpointFault, pause, systemClock } from '@rollcall/client'
 import { Lines, parseMcpMessage } from '@rollcall/protocol'
 import spawn from 'cross-spawn'
 import type { Environment } from '../input.ts'
-import { namedSecrets, withoutSecrets } from '../probes/secrets.ts'
+import { namedSecrets } from '../probes/secrets.ts'
 import { send } from '../process/child.ts'
 import { Descendants, RUN_VARIABLE } from '../process/descendants.ts'
 import { forgetReaping, reapLater } from '../process/reaper.ts'
 import { throttle } from '../process/throttle.ts'
 import { Exited, MESSAGE_BYTES_MAX, NotSent, tooMuch } from './channel.ts'
 import type { Pipe, PipeListener } from './pipe-channel.ts'
+import { passToLog } from './server-log.ts'
 
 export interface ProcessOptions {
   /** Default: that of this process. The server gets none of rollcall's own variables, which hold secrets. */
@@ -21,6 +22,10 @@ export interface ProcessOptions {
   readonly ownEnv?: Environment | undefined
   readonly secrets?: readonly string[] | undefined
   readonly cwd?: string | undefined
+  /** Of the service, if other servers share the log. */
+  readonly name?: string | undefined
+  /** Drops what it prints. */
+  readonly isSilent?: boolean | undefined
 }
 
 /** Time for each step of ending a server: after the end of its input, and after SIGTERM. */
@@ -37,7 +42,7 @@ export class ProcessPipe implements Pipe {
 
   /** @throws EndpointFault */
   constructor(command: readonly string[], options: ProcessOptions, listener: PipeListener) {
-    const { cwd = process.cwd(), ownEnv = {}, secrets: likely } = options
+    const { cwd = process.cwd(), ownEnv = {}, secrets: likely, name, isSilent } = options
     if (!existsSync(cwd)) throw new EndpointFault('cannot be started: its cwd does not exist')
     const secrets = likely === undefined ? [] : [...likely, ...namedSecrets(command, ownEnv)]
     const [program = '', ...args] = command
@@ -45,15 +50,13 @@ export class ProcessPipe implements Pipe {
     const child = spawn(program, args, {
       cwd,
       env: environmentOf(options, this.#runId),
-      stdio: ['pipe', 'pipe', secrets.length > 0 ? 'pipe' : 'inherit'],
+      stdio: ['pipe', 'pipe', isSilent ? 'ignore' : secrets.length > 0 || name !== undefined ? 'pipe' : 'inherit'],
       windowsHide: true,
     })
     this.#child = child
     reapLater(this.#runId, child.pid)
     child.stdin?.on('error', () => undefined)
-    child.stderr?.on('data', (bytes: Buffer) => {
-      if (!process.stderr.writableNeedDrain) process.stderr.write(withoutSecrets(String(bytes), secrets))
-    })
+    if (child.stderr !== null) passToLog(child.stderr, name, secrets)
     const collected = new Lines(MESSAGE_BYTES_MAX)
     child.stdout?.setEncoding('utf8').on('data', (piece: string) => {
       const lines = collected.push(piece)

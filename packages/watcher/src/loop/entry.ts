@@ -1,8 +1,9 @@
 /** Joins the two halves of the loop for one target: what the observer sees is what the publisher tells the registry. */
 import type { Entity } from '@rollcall/client'
-import { entityIdOf, type JsonObject } from '@rollcall/protocol'
+import { type CallObstacle, entityIdOf, type JsonObject } from '@rollcall/protocol'
 import { adviceOnOffer, adviceOnReplicas } from '../calls/advice.ts'
 import { EntryCalls } from '../calls/entry-calls.ts'
+import { Obstacles } from '../calls/obstacles.ts'
 import type { WatcherEvent } from '../event.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 import type { Target } from '../target.ts'
@@ -39,6 +40,9 @@ export class Entry {
   /** Present once the registry has it as callable. */
   #calls: EntryCalls | undefined
   #hasPrivateTools: boolean | undefined
+  #obstacles = new Obstacles()
+  /** The one for which a write was asked last. */
+  #obstacle: CallObstacle | undefined
   #isStopped = false
   #target: Target
   #observer: Observer
@@ -70,7 +74,7 @@ export class Entry {
       rules,
       shared,
       {
-        target: () => this.#target,
+        target: () => this.#published(),
         described: () => this.#description.value,
         isUp: () => this.#isUp,
         isStopped: () => this.#standing.isStopped(this.#target),
@@ -111,6 +115,7 @@ export class Entry {
     else {
       this.#description = new Description()
       this.#hasPrivateTools = undefined
+      this.#obstacles = new Obstacles()
       this.#isReady = false
       this.#isStale = true
       this.#observer = this.#observe(this.#observer.stop(retired))
@@ -141,14 +146,21 @@ export class Entry {
   #publish(): void {
     if (!this.#isReady) return
     const verdictText: string = JSON.stringify(this.#verdictJson()) ?? this.#verdictText
-    const hasNewVerdict = verdictText !== this.#verdictText
+    const obstacle = this.#obstacles.of(this.#target, this.#hasPrivateTools)
+    const hasNewVerdict = verdictText !== this.#verdictText || obstacle !== this.#obstacle
     this.#verdictText = verdictText
+    this.#obstacle = obstacle
     if (this.#isStale || hasNewVerdict) {
       this.#isOnlyVerdict = !this.#isStale && (this.#isOnlyVerdict || !this.publisher.isWriting)
       this.publisher.write()
     }
     if (!this.#isStale) this.publisher.announce()
     this.#isStale = false
+  }
+
+  #published(): Target {
+    const [target, obstacle] = [this.#target, this.#obstacle]
+    return obstacle && target.callable ? { ...target, callable: { ...target.callable, obstacle } } : target
   }
 
   #verdictJson(): ReturnType<Standing['verdictOf']> {
@@ -173,6 +185,7 @@ export class Entry {
     const target = this.#target
     const { self } = target
     const { kind, outcome, tools } = detection
+    this.#obstacles.onReading(detection)
     this.#note('reading', adviceOnReading(detection, target))
     if (outcome === 'answers') this.#note('gap', gapOf(detection, target))
     this.#isReady ||= self !== undefined && (isAlive(detection) || kind !== undefined)
@@ -187,6 +200,7 @@ export class Entry {
   }
 
   #onResult(result: CheckResult): void {
+    if (this.#target.check === undefined) this.#obstacles.onCheck(result)
     const advice = adviceOnCheck(result, this.#target)
     if (advice === undefined || withoutAddress(advice, this.#target) !== this.#problems.reading)
       this.#note('check', advice)

@@ -127,6 +127,7 @@ export class Observer {
       return new StdioServer(command, {
         timeoutMs: this.#timeoutMs,
         listener,
+        name: self === undefined ? [target.name, target.id].join(' ').trim() : undefined,
         callers: callersOf(target),
         ownEnv: target.env,
         cwd: target.cwd,
@@ -188,14 +189,24 @@ export class Observer {
     if (typeof own !== 'object') await this.#judge(NOT_CHECKED)
     else await this.#judge(...(await this.#timed(() => check(own, options))))
     const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
-    if (probe !== undefined && isDue && this.#reading === undefined) await this.#readBesideChecks(probe, signal)
+    if (probe === undefined || this.#reading !== undefined) return
+    if (isDue) await this.#besideChecks(this.#read(probe, signal), signal)
+    else if (this.#target.callable !== undefined && times.wasRead && this.#verdict.failures === 0)
+      await this.#besideChecks(this.#checkForCallers(probe, signal), signal)
+  }
+
+  /** The owner's check does not show whether a call could pass. A reading decides, once the endpoint answers otherwise than at the last. */
+  async #checkForCallers(probe: Probe, signal: AbortSignal): Promise<void> {
+    const [{ outcome }] = await this.#timed(() => probe.check(signal))
+    const expected = this.#login?.isOnlyForTools === false ? 'needs_login' : 'answers'
+    if (outcome !== expected && !signal.aborted && this.#times.failures === 0) await this.#read(probe, signal)
   }
 
   /** An endpoint that hangs must not delay a check of something else. */
-  async #readBesideChecks(probe: Probe, signal: AbortSignal): Promise<void> {
+  async #besideChecks(reading: Promise<unknown>, signal: AbortSignal): Promise<void> {
     const done = new AbortController()
     let isLate = false
-    this.#reading = this.#read(probe, signal).then(() => {
+    this.#reading = reading.then(() => {
       this.#reading = undefined
       done.abort()
       if (!isLate || signal.aborted) return

@@ -1,12 +1,10 @@
 /** Finds the servers that an editor has turned off outside their own entries, also in its other files. */
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Json, JsonObject } from '@rollcall/protocol'
 import { homeOf } from '../../local/home.ts'
-import { UsageError } from '../../program/failure.ts'
 import { objectIn, objectsIn, type Reading, wordsIn } from '../found.ts'
-import { parseJson, textOf } from '../syntax.ts'
 import { originalOf, type Place } from './editor.ts'
+import { settingsAt } from './settings.ts'
 
 /** Returns why the editor does not use a server. */
 export type Disabled = (name: string) => string | undefined
@@ -14,7 +12,12 @@ export type Disabled = (name: string) => string | undefined
 type Lists = Readonly<Record<string, readonly string[]>>
 
 export const disabledIn = (place: Place, reading: Reading): Disabled => {
-  const read = (...path: string[]): JsonObject => settingsAt(join(...path), reading)
+  const read = (...path: string[]): JsonObject => {
+    const settings = settingsAt(join(...path), reading)
+    if (typeof settings !== 'string') return settings
+    reading.notes.add(`may have servers that are disabled in a file that cannot be read: ${settings}`)
+    return {}
+  }
   const lists = Object.entries({ ...ofClaudeCode(place, read), ...ofGemini(place, read) }).map(
     ([list, names]) => [list, new Set(names)] as const,
   )
@@ -72,15 +75,5 @@ const ofGemini = ({ editor, top, environment }: Place, read: (...path: string[])
   return {
     'mcp.excluded': excluded.map(folded),
     'gemini mcp disable': switches.flatMap(([name, state]) => (objectIn(state).enabled === false ? folded(name) : [])),
-  }
-}
-
-const settingsAt = (path: string, reading: Reading): JsonObject => {
-  try {
-    return existsSync(path) ? objectIn(parseJson(textOf(path), path)) : {}
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error
-    reading.notes.add(`may have servers that are disabled in a file that cannot be read: ${error.message}`)
-    return {}
   }
 }

@@ -2,23 +2,27 @@
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { parseEnv } from 'node:util'
 import type { JsonObject } from '@rollcall/protocol'
+import type { EditorName } from '@rollcall/utils/editors'
 import { type Environment, homeOf } from '../../local/home.ts'
 import { objectsIn, textIn } from '../found.ts'
 import { type Syntax, textIfReadable, Variables } from '../variables.ts'
 
 const SYNTAXES = {
+  'amazon-q': 'braces',
   'claude-code': 'braces',
   'claude-desktop': 'none',
   codex: 'none',
   cursor: 'braces',
   gemini: 'shell',
+  kiro: 'braces',
   opencode: 'opencode',
+  roo: 'braces',
   vscode: 'braces',
   windsurf: 'braces',
   zed: 'none',
   // Five editors call their table `mcpServers`, so a copy under another name may be of any of them.
   unknown: 'shell',
-} as const satisfies Record<string, Syntax>
+} as const satisfies Record<EditorName | 'unknown', Syntax>
 
 export type Editor = keyof typeof SYNTAXES
 
@@ -32,28 +36,33 @@ export const TABLES = {
 const BY_PATH: readonly (readonly [RegExp, Editor])[] = [
   [/\/claude_desktop_config\.json$/, 'claude-desktop'],
   [/\/\.(?:mcp|claude)\.json$|\/\.claude(?:-plugin)?\/[^/]+$/, 'claude-code'],
+  [/\/\.roo\/mcp\.json$/, 'roo'],
+  [/\/\.kiro\/(?:settings|agents)\/[^/]+$/, 'kiro'],
+  [/[/.]amazonq\/(?:(?:cli-)?agents\/)?[^/]+$/, 'amazon-q'],
   [/\/(?:settings|gemini-extension)\.json$/, 'gemini'],
   [/\/mcp_config\.json$/, 'windsurf'],
   [/\/mcp\.json$/, 'cursor'],
 ]
 
 /** `mcp.copy.json` is read as `mcp.json`, so that a copy keeps the syntax and the switches of its editor. */
-export const originalOf = (file: string): string => file.replace(/\.copy(?=\.json$)/, '')
-export const copyOf = (file: string): string => file.replace(/\.json$/, '.copy.json')
+export const originalOf = (file: string): string => file.replace(/\.copy(?=\.(?:jsonc?|toml|code-workspace)$)/, '')
+export const copyOf = (file: string): string => file.replace(/\.(?:jsonc?|toml|code-workspace)$/, '.copy$&')
 
 /** Returns the editor of a table `mcpServers`. */
 export const editorOf = (top: JsonObject, file: string): Editor =>
   BY_PATH.find(([pattern]) => pattern.test(originalOf(file).replaceAll(sep, '/')))?.[1] ??
   (top.projects === undefined ? 'unknown' : 'claude-code')
 
-const SETTINGS_FOLDER = /^\.(?:vscode|cursor|zed|codex|gemini|opencode|claude|claude-plugin|devcontainer)$/
+/** The folders in which editors keep their files for a project. Other hidden folders, such as `.dotfiles`, can be projects themselves. */
+const SETTINGS_FOLDER =
+  /[\\/]\.(?:vscode|vs|cursor|zed|codex|gemini|qwen|opencode|claude|claude-plugin|devcontainer|roo|kilocode|kiro|amazonq|windsurf|trae|junie|continue|factory|github|copilot)(?:[\\/](?:settings|agents|cli-agents|mcp|mcpServers))?$/
 
 /** Returns the folder in which the editor starts the servers of a file. */
 export const workspaceOf = (top: JsonObject, file: string): string => {
   const folder = dirname(file)
   const first = textIn(objectsIn(top.folders)[0]?.path)
   if (first !== undefined) return resolve(folder, first)
-  return SETTINGS_FOLDER.test(basename(folder)) ? dirname(folder) : folder
+  return resolve(folder.replace(SETTINGS_FOLDER, sep))
 }
 
 /** One table of servers. */

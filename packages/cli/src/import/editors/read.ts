@@ -1,11 +1,12 @@
-/** Reads the MCP servers of VS Code, Cursor, Claude Desktop, Claude Code, Gemini CLI, Windsurf, Zed, Codex and OpenCode. */
+/** Reads the MCP servers in the file of an editor. */
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import { type Draft, objectIn, type Reading, textIn, wordsIn } from '../found.ts'
+import { type Draft, objectIn, type Reading, textIn } from '../found.ts'
 import { setHeaders, setUrl } from '../secrets.ts'
 import { disabledIn } from './disabled.ts'
 import { type Editor, editorOf, loadedBy, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
 import { readLocal, type Surroundings } from './local.ts'
-import { firstSet, HIDING, READ_ALWAYS, SHOWING, unreadIn } from './unread.ts'
+import { restrictionsIn } from './restrictions.ts'
+import { READ_ALWAYS, unreadIn } from './unread.ts'
 
 /** Gemini CLI prefers `httpUrl` to `url`. */
 const URLS = ['httpUrl', 'url', 'serverUrl']
@@ -35,12 +36,16 @@ export const fromEditor = (top: JsonObject, reading: Reading): readonly Draft[] 
     const place: Place = { editor, top, file, workspace, project: holder, environment }
     const loaded = loadedBy(place)
     const surroundings = { place, loaded, variables: variablesOf(place).with(loaded) }
-    const disabled = disabledIn(place, reading)
+    const [disabled, restrict] = [disabledIn(place, reading), restrictionsIn(place, reading)]
     return Object.entries(servers).map(([name, value]) => {
-      const [draft, server] = [reading.draft(name), objectIn(value)]
+      const draft = reading.draft(name)
       draft.project = project
+      draft.editor = editor === 'unknown' ? undefined : editor
+      const server = reading.serverOf(draft, objectIn(value))
       draft.skipped = server.disabled === true || server.enabled === false ? 'it is disabled' : disabled(name)
-      if (draft.skipped === undefined) readServer(draft, server, surroundings)
+      if (draft.skipped !== undefined) return draft
+      restrict(draft, server)
+      readServer(draft, server, surroundings)
       return draft
     })
   })
@@ -69,9 +74,6 @@ const tablesIn = (top: JsonObject, file: string): readonly Table[] => {
 
 const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings): void => {
   Object.assign(draft.members, { protocol: 'mcp', summary: textIn(server.description) })
-  const only = firstSet(server, SHOWING)
-  draft.onlyTools = Array.isArray(only) ? wordsIn(only) : undefined
-  draft.hiddenTools = wordsIn(firstSet(server, HIDING))
   const url = URLS.map((member) => textIn(server[member])).find((text) => text !== undefined)
   if (url === undefined || (server.type === 'stdio' && server.command !== undefined)) {
     readLocal(draft, server, surroundings)

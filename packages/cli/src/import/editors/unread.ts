@@ -1,5 +1,5 @@
 /** Names the members of a server that have no effect. Without its arguments, a server may allow more than its user meant. */
-import { isJsonObject, type Json, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
+import { isJsonObject, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
 
 /** What is read of a server of any kind. */
 export const READ_ALWAYS: readonly string[] = ['type', 'transport', 'description', 'disabled', 'enabled', 'source']
@@ -10,12 +10,9 @@ export const HIDING: readonly string[] = ['excludeTools', 'disabled_tools', 'dis
 export const TOOL_LISTS: readonly string[] = [...SHOWING, ...HIDING]
 
 /** Of each group, only the first that is set is read. */
-const SYNONYMS = [['env', 'environment'], SHOWING, HIDING]
+const SYNONYMS = [['env', 'environment']]
 const LISTS = ['args', ...TOOL_LISTS]
 const OBJECTS = ['env', 'environment', 'headers', 'http_headers', 'env_http_headers']
-
-export const firstSet = (server: JsonObject, group: readonly string[]): Json | undefined =>
-  group.map((member) => server[member]).find((value) => value !== undefined && value !== null)
 
 export const unreadIn = (server: JsonObject, read: readonly string[]): readonly string[] => {
   const isSet = (member: string): boolean => (server[member] ?? null) !== null

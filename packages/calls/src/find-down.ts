@@ -1,0 +1,36 @@
+/** Finds services that would fit a query if they ran. A model that is not told of them uses a tool that does not fit. */
+import { isRouted, type Registry, titleOf } from '@rollcall/core'
+import { cutText, foldText } from '@rollcall/protocol'
+import type { DownService } from './tools.ts'
+
+/** A service that has been replaced leaves many inactive entities, which come first if they fit. */
+const READ_MAX = 10
+const NAMED_MAX = 2
+const TITLE_CHARS_MAX = 100
+
+const wordsOf = (text: string): readonly string[] => foldText(text).match(/[\p{L}\p{N}]+/gu) ?? []
+
+export const findDown = async ({ search, catalog }: Registry, text: string): Promise<readonly DownService[]> => {
+  const found = await search.query({ text, status: 'inactive', group: 'service', limit: READ_MAX, offset: 0 })
+  if (!found.ok) return []
+  const asked = new Set(wordsOf(text))
+  const down = new Map<string, DownService>()
+  for (const [at, { entity, matchedTools }] of found.value.hits.entries()) {
+    const service = catalog.of(entity.id)
+    if (service === undefined || down.size === NAMED_MAX) continue
+    const { name, profile } = entity.record
+    // A local server that has never started has told no tools, so that only its name can fit.
+    const isNamed =
+      (profile.tools ?? profile.callable) !== undefined &&
+      wordsOf(name).length > 0 &&
+      wordsOf(name).every((word) => asked.has(word))
+    if (!isNamed && (at > 0 || found.value.weak === true || (matchedTools?.() ?? []).length === 0)) continue
+    const health = catalog.health(service.id)
+    if (health === undefined || health.isIdle || catalog.entities(service.id).some(isRouted)) continue
+    down.set(service.id, {
+      service: cutText(titleOf(service), TITLE_CHARS_MAX),
+      cause: health.cause ?? 'it was stopped',
+    })
+  }
+  return [...down.values()]
+}

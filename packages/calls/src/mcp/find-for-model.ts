@@ -1,0 +1,28 @@
+/** `find_tools`: the search of the API, and the overview that only a model needs. */
+import type { Principal } from '@rollcall/core'
+import { ok, type Result } from '@rollcall/protocol'
+import { FOUND_TOOLS_DEFAULT, type ToolQuery, type Tools } from '../tools.ts'
+
+/** Programs read the member `tools` of every answer. Beside an overview, it is shortened until the answer has this size. */
+const BYTES_WANTED = 2_400
+const TO_OVERVIEW = 'find_tools without a query names all tools.'
+
+type Asked = Omit<ToolQuery, 'limit'> & { readonly limit?: number | undefined }
+
+export const findForModel = async (tools: Tools, asked: Asked, caller: Principal): Promise<Result<object>> => {
+  const { query, service = '', limit = FOUND_TOOLS_DEFAULT, offset = 0 } = asked
+  const found = await tools.find({ ...asked, limit }, caller)
+  if (!found.ok) return found
+  if (found.value.weak) return ok({ ...found.value, note: `${found.value.note} ${TO_OVERVIEW}` })
+  if (query.trim() !== '' || service.trim() !== '' || offset > 0 || found.value.tools.length === 0) return found
+  const overview = tools.overview(caller)
+  if (!overview.ok) return overview
+  const { note, next_offset: _, ...list } = found.value
+  if (asked.limit !== undefined)
+    return ok({ ...overview.value, ...found.value, note: [overview.value.note, note].join(' ').trim() })
+  const answer = { ...overview.value, ...list, tools: [...list.tools] }
+  const hasOverview = Object.keys(answer.callable).length > 0 || answer.not_callable !== undefined
+  if (!hasOverview) return found
+  while (answer.tools.length > 1 && Buffer.byteLength(JSON.stringify(answer)) > BYTES_WANTED) answer.tools.pop()
+  return ok(answer)
+}

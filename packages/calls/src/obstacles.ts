@@ -1,0 +1,57 @@
+/** Why no call passes to an instance, and what its team can do. Every surface shows these words (R13). */
+import { type EntityView, healthIn } from '@rollcall/core'
+import type { Obstacle } from '@rollcall/module'
+import { type CallObstacle, cutText } from '@rollcall/protocol'
+
+const NAME_CHARS_MAX = 60
+
+const watcherOf = ({ record }: EntityView): string => {
+  const name = record.profile.observedBy
+  return name === undefined ? 'its `rollcall run`' : `the watcher ${cutText(name, NAME_CHARS_MAX)}`
+}
+
+export const notRunning = (entity: EntityView): Obstacle => ({
+  reason: 'not_running',
+  cause: healthIn(entity).cause ?? 'no instance runs',
+  remedy: `Check that ${watcherOf(entity)} runs, and read its log. That also has what a local server has printed.`,
+})
+
+/** A watcher whose token has ended cannot report that, so no node knows which of the two causes it is. */
+export const noTunnel = (entity: EntityView, team: string): Obstacle => ({
+  reason: 'no_tunnel',
+  cause: 'its watcher has no tunnel to a node',
+  remedy: `Read the log of ${watcherOf(entity)}. If its token was revoked or has expired, give it a new one from \`rollcall team token ${team}\`. Otherwise check that it can open a WebSocket to the nodes in its --registry.`,
+})
+
+const REPORTED: Readonly<Record<CallObstacle, readonly [cause: string, remedy: (watcher: string) => string]>> = {
+  login_refused: [
+    'its server refuses the login of its watcher',
+    (watcher) =>
+      `Renew the login in the headers that ${watcher} sends, and restart the watcher if it is in a variable.`,
+  ],
+  login_missing: [
+    'its server wants a login, and its watcher has none',
+    (watcher) =>
+      `Give ${watcher} an API key in \`headers\` or --header. If the server takes only OAuth, connect the editor to it directly.`,
+  ],
+  private_tools: [
+    'its server marks its tools as private to the login of its watcher',
+    (watcher) => `To let every caller use that login, give ${watcher} \`private_tools\` or --publish-private-tools.`,
+  ],
+  no_answer: [
+    'its check passes, but its server does not answer as an MCP server',
+    (watcher) => `Read the log of ${watcher}, and that of the server.`,
+  ],
+}
+
+/** @param reason the member `obstacle` of its offer. */
+export const reported = (entity: EntityView, reason: string): Obstacle => {
+  if (!Object.hasOwn(REPORTED, reason))
+    return {
+      reason: 'no_answer',
+      cause: 'its watcher cannot use its server',
+      remedy: REPORTED.no_answer[1](watcherOf(entity)),
+    }
+  const [cause, remedy] = REPORTED[reason as CallObstacle]
+  return { reason, cause, remedy: remedy(watcherOf(entity)) }
+}

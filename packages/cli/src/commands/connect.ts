@@ -1,0 +1,141 @@
+/** `rollcall connect`: prints the entry with which an editor reaches the tools of a cluster. It changes no file. */
+import { RollcallError, type ServiceDetail } from '@rollcall/client'
+import { CLUSTER_TOKEN_PREFIX, nearestName, quoteText } from '@rollcall/protocol'
+import {
+  type Access,
+  EDITOR_NAMES,
+  EDITORS,
+  type EditorName,
+  type EditorServer,
+  entryNameOf,
+  entryNotes,
+  fileLines,
+  serviceUrlOf,
+} from '@rollcall/utils/editors'
+import { Argument, type Command, InvalidArgumentError } from 'commander'
+import { devTokenHint } from '../dev/files.ts'
+import { fullNameOf, SERVICE_ARGUMENT } from '../output/service.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
+
+const OTHER_NAMES: Readonly<Record<string, EditorName>> = {
+  claude: 'claude-code',
+  code: 'vscode',
+  'vs-code': 'vscode',
+  'gemini-cli': 'gemini',
+  'roo-code': 'roo',
+}
+
+const parseEditor = (text: string): EditorName => {
+  const word = text
+    .trim()
+    .toLowerCase()
+    .replace(/[\s_]+/g, '-')
+  const editor = EDITOR_NAMES.find((name) => name === word) ?? new Map(Object.entries(OTHER_NAMES)).get(word)
+  if (editor !== undefined) return editor
+  const meant = nearestName(word, EDITOR_NAMES)
+  throw new InvalidArgumentError(`${meant ? `Did you mean ${meant}? ` : ''}Expected one of ${EDITOR_NAMES.join(', ')}.`)
+}
+
+export const connect = (command: Command) => {
+  command
+    .description('print the entry with which an editor calls tools; changes no file')
+    .addArgument(new Argument('<editor>', 'the editor or agent').choices(EDITOR_NAMES).argParser(parseEditor))
+    .argument('[service...]', `${SERVICE_ARGUMENT}, for its own address (default: /mcp, which reaches all)`)
+  return async (context: Context, editor: EditorName, names: readonly string[]): Promise<undefined> => {
+    const access = await accessOf(context)
+    const node = context.client().registry
+    const services = await Promise.all(names.map((name) => findOffered(context, name, access)))
+    const servers = services.length === 0 ? [{ name: 'rollcall', url: `${node}/mcp` }] : serversOf(node, services)
+    const lines = fileLines(editor, servers, access)
+    const notes = [...entryNotes(editor, servers[0]?.name ?? '', access), ...tokenNotes(context, access)]
+    context.result({
+      json: { editor, file: EDITORS[editor].file, servers, text: `${lines.join('\n')}\n`, notes },
+      quiet: lines,
+      human: lines,
+      notes,
+    })
+  }
+}
+
+/** Who has a token of the cluster may have no account at its issuer. */
+const accessOf = async (context: Context): Promise<Access> => {
+  // The key of a team follows the dot, and no editor needs it.
+  const token = context.token?.replace(/^(rcc_[^.]*)\..*/s, '$1')
+  const hasLogin = !token?.startsWith(CLUSTER_TOKEN_PREFIX) && (await hasIssuer(context))
+  return hasLogin ? { by: 'login' } : { by: 'variable', token }
+}
+
+const hasIssuer = async (context: Context): Promise<boolean> => {
+  try {
+    await context.progress('asking the node', context.client().read('/.well-known/oauth-protected-resource/mcp'))
+    return true
+  } catch (error) {
+    if (!(error instanceof RollcallError)) throw error
+    if (error.http !== 404) context.warn(`the entry is not checked, because the node did not answer: ${error.message}`)
+    return false
+  }
+}
+
+const tokenNotes = (context: Context, { by, token }: Access): readonly string[] => {
+  if (by === 'login') return ['To use a token instead of the login, run this command with one of the cluster.']
+  const create = '`rollcall team token TEAM --scope search,call` prints one.'
+  if (context.team !== undefined)
+    return [`Your token has the key of its team, which an editor should not get. ${create}`]
+  const hint = devTokenHint(context.client().registry)
+  return token !== undefined ? [] : [hint === '' ? create : 'That of `rollcall dev` is in .data/cluster/editor.token.']
+}
+
+interface Offered {
+  readonly team: string
+  readonly name: string
+  /** The name that its owner gave it, if that of the service had to be longer or plainer. */
+  readonly given: string | undefined
+}
+
+const findOffered = async (context: Context, text: string, { by }: Access): Promise<Offered> => {
+  let service: ServiceDetail
+  try {
+    service = await context.progress(`looking for ${text}`, findByEitherName(context, text))
+  } catch (error) {
+    const [, team, name] = /^([^/]+)\/([^/]+)$/.exec(text) ?? []
+    // Only the editor logs in, so this command may not read.
+    const isHidden = by === 'login' && error instanceof RollcallError && error.code === 'unauthenticated'
+    if (!isHidden || team === undefined || name === undefined) throw error
+    context.warn(`${text} is not checked, because this command has no token`)
+    return { team, name, given: undefined }
+  }
+  const { developer_handle: team, name, instances, calls } = service
+  if (team === undefined || !instances.some(({ callable }) => callable))
+    throw new CommandError({
+      code: 'forbidden',
+      exit: EXIT.rejected,
+      message: `${fullNameOf(service)} has no address at a node, because no team has made it callable. Its owner can do that with --callable, or \`callable: true\` in a file; \`rollcall info ${quoteText(text)}\` shows the address of the server`,
+    })
+  if (calls?.callable === false) context.warn(`${fullNameOf(service)} is not callable now: ${calls.cause}`)
+  return { team, name, given: instances[0]?.labels?.['rollcall.name'] }
+}
+
+/** A watcher lists `fs` as `dev-fs`, and its owner knows it by the first name. */
+const findByEitherName = async (context: Context, text: string): Promise<ServiceDetail> => {
+  const client = context.client()
+  try {
+    return await client.service(text)
+  } catch (error) {
+    if (!(error instanceof RollcallError) || error.code !== 'service_not_found' || !/^[\w ./-]+$/.test(text))
+      throw error
+    const { results } = await client.search({ labels: [`rollcall.name:${text}`], status: 'any' })
+    const [id, other] = new Set(results.map(({ service_id: one }) => one))
+    if (typeof id !== 'string' || other !== undefined) throw error
+    return client.service(id)
+  }
+}
+
+const serversOf = (node: string, services: readonly Offered[]): readonly EditorServer[] => {
+  const byUrl = new Map(services.map((one) => [serviceUrlOf(node, one.team, one.name), one]))
+  const shortName = ({ name, given }: Offered): string => entryNameOf(given ?? name)
+  return [...byUrl].map(([url, one]) => {
+    const isShared = [...byUrl.values()].some((other) => other !== one && shortName(other) === shortName(one))
+    return { name: isShared ? entryNameOf(`${one.team}-${one.name}`) : shortName(one), url }
+  })
+}

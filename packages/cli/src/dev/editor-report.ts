@@ -1,0 +1,148 @@
+/** What `rollcall dev --import --start` tells about the imported servers: which work, which fail and why, and the editor's entries. */
+import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import type { Service } from '@rollcall/client'
+import { causeOf, cutText } from '@rollcall/protocol'
+import { type EditorName, entryLines, serviceUrlOf } from '@rollcall/utils/editors'
+import { logPrefixOf, serviceNameOf } from '@rollcall/watcher/file'
+import { listedNameOf } from '../import/callable.ts'
+import { copyOf, originalOf } from '../import/editors/editor.ts'
+import type { Draft } from '../import/found.ts'
+import type { Imported } from '../import/import.ts'
+import { terminalLine } from '../output/terminal.ts'
+import { LISTED_MS } from './listing.ts'
+import { TEAM } from './team.ts'
+import { isOfThisStart, type Reported } from './view.ts'
+
+interface ReportInit {
+  readonly url: string
+  readonly token: string
+  readonly watcherLog: string
+  readonly startedAtMs: number
+}
+
+interface Seen {
+  readonly services: readonly Service[]
+  readonly entities: readonly Reported[]
+}
+
+/** A server without either is still starting. */
+interface Outcome {
+  readonly draft: Draft
+  readonly works?: true
+  readonly trouble?: string
+}
+
+const LAST_LINES = 3
+const LINE_CHARS_MAX = 200
+/** Servers that work on the files or the browser of one person. */
+const PERSONAL =
+  /server-filesystem|mcp-server-git\b(?!-)|desktop-commander|playwright|puppeteer|chrome-devtools|browser-?(?:mcp|use|tools)|selenium/i
+
+const serviceOf = (draft: Draft): string => serviceNameOf(TEAM, listedNameOf(draft))
+
+/** Files that belong to no editor get the form that most editors take. */
+const editorOf = (draft: Draft | undefined): EditorName => draft?.editor ?? 'claude-code'
+
+export class EditorReport {
+  readonly #init: ReportInit
+  readonly #waitsUntilMs = Date.now() + LISTED_MS
+  /** What was last said about each service. */
+  readonly #troubles = new Map<string, string>()
+  readonly #withEntry = new Set<string>()
+  /** The entries are printed together, once every server works or has failed. */
+  isWaiting = true
+
+  constructor(init: ReportInit) {
+    this.#init = init
+  }
+
+  /** Returns what is new. */
+  linesFor({ servers }: Imported, seen: Seen): readonly string[] {
+    const outcomes = servers.filter(({ isOffered }) => isOffered).map(({ draft }) => this.#outcomeOf(draft, seen))
+    const lines = outcomes.flatMap((outcome) => this.#troubleLines(outcome))
+    const late = outcomes
+      .filter(({ works, trouble }) => (works ?? trouble) === undefined)
+      .map(({ draft }) => draft.name)
+    if (this.isWaiting && late.length > 0 && Date.now() < this.#waitsUntilMs) return lines.map(terminalLine)
+    const fresh = outcomes
+      .filter(({ works, draft }) => works && !this.#withEntry.has(serviceOf(draft)))
+      .map(({ draft }) => draft)
+    if (this.isWaiting && late.length > 0) lines.push(`still starting: ${late.join(', ')}`)
+    this.isWaiting = false
+    if (fresh.length === 0) return lines.map(terminalLine)
+    const isFirst = this.#withEntry.size === 0
+    for (const draft of fresh) this.#withEntry.add(serviceOf(draft))
+    const personal = fresh
+      .filter(({ program }) => PERSONAL.test(program?.command.join(' ') ?? ''))
+      .map(({ name }) => name)
+    if (personal.length > 0)
+      lines.push(
+        `better left in the editor: ${personal.join(', ')}. They work on your own files or browser, and rollcall is for what people share`,
+      )
+    const count = isFirst ? `${fresh.length} of ${servers.length} servers work. ` : ''
+    return [...lines, ...this.#entryLines(fresh, count), ...(isFirst ? this.#lastLines(fresh) : [])].map(terminalLine)
+  }
+
+  #outcomeOf(draft: Draft, { services, entities }: Seen): Outcome {
+    const name = serviceOf(draft)
+    const { state, calls } = services.find((one) => one.name === name) ?? {}
+    // What an earlier start has left says nothing about this one.
+    const entity = entities.find((one) => one.name === name && isOfThisStart(one, this.#init.startedAtMs))
+    if (entity?.failure !== undefined && entity.failure !== causeOf('no_heartbeat'))
+      return { draft, trouble: `${draft.name} does not work: ${entity.failure}; see ${this.#init.watcherLog}` }
+    if (state !== 'healthy' || calls === undefined || calls.reason === 'no_tunnel') return { draft }
+    if (calls.callable) return { draft, works: true }
+    if (calls.reason === 'login_missing')
+      return {
+        draft,
+        trouble: `leave ${draft.name} in the editor: it wants a login, such as OAuth, that only the editor has`,
+      }
+    return { draft, trouble: `${draft.name} does not work: ${calls.cause}` }
+  }
+
+  #troubleLines({ draft, works, trouble }: Outcome): string[] {
+    const name = serviceOf(draft)
+    if (works && this.#troubles.delete(name) && this.#withEntry.has(name)) return [`${draft.name} works again`]
+    if (trouble === undefined || this.#troubles.get(name) === trouble) return []
+    this.#troubles.set(name, trouble)
+    return [trouble, ...this.#outputOf(draft).map((line) => `  | ${cutText(line, LINE_CHARS_MAX)}`)]
+  }
+
+  /** Returns the last lines that a server has printed. A stack trace would hide the one that names the error. */
+  #outputOf(draft: Draft): readonly string[] {
+    const prefix = logPrefixOf([listedNameOf(draft), draft.members.id ?? ''].join(' ').trim())
+    const lines = readFileSync(this.#init.watcherLog, 'utf8')
+      .split('\n')
+      .filter((line) => line.startsWith(prefix))
+    const telling = lines.map((line) => line.slice(prefix.length)).filter((line) => /^(?!Node\.js v)[^\s}]/.test(line))
+    return [...new Set(telling.reverse())].slice(0, LAST_LINES).reverse()
+  }
+
+  #entryLines(drafts: readonly Draft[], count: string): readonly string[] {
+    const { url, token } = this.#init
+    return [...new Set(drafts.map(({ file }) => file))].flatMap((file, at) => {
+      const own = drafts.filter((draft) => draft.file === file)
+      const servers = own.map((draft) => ({ name: draft.name, url: serviceUrlOf(url, TEAM, serviceOf(draft)) }))
+      const place = originalOf(file) === file ? 'In your editor' : `In ${basename(originalOf(file))}`
+      const what = own.length === 1 ? `the entry of ${own[0]?.name} with this one` : 'their entries with these'
+      return [
+        `${at === 0 ? count : ''}${place}, replace ${what}. The names stay, so your permissions still hold:`,
+        ...entryLines(editorOf(own[0]), servers, { by: 'token', token }),
+      ]
+    })
+  }
+
+  #lastLines(drafts: readonly Draft[]): readonly string[] {
+    const { url, token } = this.#init
+    const original = drafts.map(({ file }) => file).find((file) => originalOf(file) === file)
+    const copy = original === undefined ? '' : basename(copyOf(original))
+    return [
+      'Or use one entry, with which the model finds and calls all tools:',
+      ...entryLines(editorOf(drafts[0]), [{ name: 'rollcall', url: `${url}/mcp` }], { by: 'token', token }),
+      original === undefined
+        ? 'Keep the token out of git. Keep the copy too: each start reads it, and its changes apply at once.'
+        : `Keep the token out of git. If ${basename(original)} is the editor's own file, first import a copy, such as ${copy}: each start reads it.`,
+    ]
+  }
+}

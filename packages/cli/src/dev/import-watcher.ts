@@ -1,0 +1,95 @@
+/** The watcher of `rollcall dev --import`: gives it the imported servers, again after each change, and reports on them. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { RollcallClient, RollcallError } from '@rollcall/client'
+import { replaceFileSync } from '@rollcall/identity/node'
+import { UsageError } from '../program/failure.ts'
+import type { Child } from './child.ts'
+import { EditorReport } from './editor-report.ts'
+import { tokenFileOf } from './files.ts'
+import type { FollowedImport } from './followed-import.ts'
+import { type DevTeam, TEAM } from './team.ts'
+import type { NodeReport } from './view.ts'
+
+interface ImportWatcherInit {
+  readonly followed: FollowedImport
+  readonly team: DevTeam
+  readonly dataDir: string
+  readonly url: string
+  /** The servers run, and are callable. */
+  readonly isCallable: boolean
+  readonly print: (line: string) => void
+}
+
+const SERVICES_MAX = 1_000
+
+export class ImportWatcher {
+  readonly #init: ImportWatcherInit
+  readonly #file: string
+  #child: Child | undefined
+  #report: EditorReport | undefined
+  #importing: Promise<void> | undefined
+
+  constructor(init: ImportWatcherInit) {
+    this.#init = init
+    this.#file = join(init.dataDir, 'imported.yaml')
+  }
+
+  /** True until the entries for the editor are printed. */
+  get isWaiting(): boolean {
+    return this.#report?.isWaiting === true
+  }
+
+  async start(spawn: (args: readonly string[], variables: NodeJS.ProcessEnv) => Child): Promise<Child> {
+    const { followed, team, dataDir, url, isCallable } = this.#init
+    // Only the team can change the entries of an earlier run with --start.
+    const hasTeam = isCallable || existsSync(tokenFileOf(dataDir, 'watcher'))
+    const token = hasTeam && { ROLLCALL_TOKEN: await team.tokenOf('watcher'), ROLLCALL_TOKEN_FILE: undefined }
+    const editorToken = isCallable ? await team.tokenOf('editor') : undefined
+    replaceFileSync(this.#file, followed.current.text)
+    const args = ['run', '--file', this.#file, '--watcher', 'dev', '--key', join(dataDir, 'watcher.key')]
+    const startedAtMs = Date.now()
+    const child = spawn(isCallable ? [...args, '--start'] : args, { ...followed.current.variables, ...token })
+    this.#child = child
+    if (editorToken !== undefined)
+      this.#report = new EditorReport({ url, token: editorToken, watcherLog: child.logFile, startedAtMs })
+    return child
+  }
+
+  /** Call it about once a second. */
+  async update(reports: readonly (NodeReport | undefined)[]): Promise<void> {
+    const { followed, url, print } = this.#init
+    // Reading the tools of a server can take minutes, in which the screen must go on.
+    if (this.#importing === undefined && followed.hasChanged)
+      this.#importing = this.#importAgain().finally(() => {
+        this.#importing = undefined
+      })
+    if (this.#report === undefined) return
+    try {
+      const client = new RollcallClient({ registries: [url], deadlineMs: 1_000 })
+      const { services } = await client.services({ developer: TEAM, limit: SERVICES_MAX })
+      const entities = reports.flatMap((report) => [...(report?.entities.values() ?? [])])
+      for (const line of this.#report.linesFor(followed.current, { services, entities })) print(line)
+    } catch (error) {
+      // The last line of the screen says that the node does not answer.
+      if (!(error instanceof RollcallError)) throw error
+    }
+  }
+
+  async #importAgain(): Promise<void> {
+    const { followed, print } = this.#init
+    const before = followed.current
+    try {
+      for (const line of await followed.read()) print(line)
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error
+      return print(`${error.message}; nothing was changed`)
+    }
+    const { text, variables } = followed.current
+    if (JSON.stringify([text, variables]) === JSON.stringify([before.text, before.variables])) return
+    // No file gets the secrets, and a restart of the watcher would end all sessions.
+    await this.#child?.send({ variables })
+    replaceFileSync(this.#file, text)
+    print('the imported file or the settings of its editor have changed, and are applied')
+  }
+}

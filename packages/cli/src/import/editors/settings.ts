@@ -1,0 +1,18 @@
+/** Reads the other files of an editor, which can turn off servers and tools. */
+import { existsSync } from 'node:fs'
+import type { JsonObject } from '@rollcall/protocol'
+import { UsageError } from '../../program/failure.ts'
+import { objectIn, type Reading } from '../found.ts'
+import { parseJson, parseToml, textOf } from '../syntax.ts'
+
+/** Returns the content, which is empty for a file that does not exist, or else why the file cannot be read. */
+export const settingsAt = (path: string, reading: Reading): JsonObject | string => {
+  reading.consulted.add(path)
+  try {
+    const text = existsSync(path) ? textOf(path) : ''
+    return text.trim() === '' ? {} : objectIn((path.endsWith('.toml') ? parseToml : parseJson)(text, path))
+  } catch (error) {
+    if (error instanceof UsageError) return error.message
+    throw error
+  }
+}

@@ -1,0 +1,29 @@
+/** Whether calls of tools can pass (R13). The module `calls` derives it, and lists and alerts show it. */
+import type { CatalogService, EntityView } from '@rollcall/core'
+import type { ServiceId } from '@rollcall/protocol'
+
+export interface CallsPort {
+  /** Takes the entities of one service. Returns undefined if its team offers none of them. */
+  stateOf(entities: readonly EntityView[]): CallState | undefined
+  /** Returns the services that have a healthy instance, but to which no call passes. */
+  blocked(): readonly BlockedService[]
+  /** Returns true if another node could pass a call, so that the fault is in the view of this one. Never rejects. */
+  passesAtPeers(service: ServiceId): Promise<boolean>
+}
+
+export type CallState = { readonly callable: true } | ({ readonly callable: false } & Obstacle)
+
+export interface Obstacle {
+  readonly reason: string
+  readonly cause: string
+  /** Whole sentences, for the team of the service. */
+  readonly remedy: string
+}
+
+export interface BlockedService {
+  readonly service: CatalogService
+  readonly entities: readonly EntityView[]
+  readonly obstacle: Obstacle
+  /** Id of what is at fault: the service, or the tunnel that it shares with others. */
+  readonly origin: string
+}

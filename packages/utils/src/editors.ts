@@ -1,0 +1,177 @@
+/**
+ * The entry with which each editor reaches a node, for the command and the dashboard alike. Editors differ in every detail, and
+ * most of them ignore a member that they do not know, so that a wrong entry only fails to log in.
+ */
+
+export const TOKEN_VARIABLE = 'ROLLCALL_TOKEN'
+export const TOKEN_PLACEHOLDER = 'TOKEN'
+
+/**
+ * `login`: the editor logs in at the issuer of the cluster. `variable`: it reads `TOKEN_VARIABLE` if it can, and otherwise the
+ * entry has the token. `token`: the entry has it in any case.
+ */
+export interface Access {
+  readonly by: 'login' | 'variable' | 'token'
+  readonly token?: string | undefined
+}
+
+export interface EditorServer {
+  /** Editors put it before the names of tools, also in their permissions. */
+  readonly name: string
+  readonly url: string
+}
+
+/** Undefined if the editor logs in. */
+type Headers = { readonly Authorization: string } | undefined
+
+interface EditorForm {
+  readonly title: string
+  /** Completes "Add it to". */
+  readonly file: string
+  readonly table: string
+  /** How its file refers to the variable. Undefined if it cannot. */
+  readonly variable?: string
+  /** What starts its login, if it does not do so by itself. NAME stands for the name of the entry. */
+  readonly login?: string
+  entry(url: string, headers: Headers): object
+}
+
+const BRACES = `\${${TOKEN_VARIABLE}}`
+const ENV = `\${env:${TOKEN_VARIABLE}}`
+
+const typed = (type: string) => (url: string, headers: Headers) => ({ type, url, headers })
+const untyped = (url: string, headers: Headers): object => ({ url, headers })
+
+/** Its file takes only commands. On Windows, it passes on no argument with a space, so the header is in a variable. */
+const bridged = (url: string, headers: Headers): object => ({
+  command: 'npx',
+  args: [
+    ...['-y', 'mcp-remote', url],
+    ...(url.startsWith('http:') ? ['--allow-http'] : []),
+    ...(headers === undefined ? [] : ['--header', `Authorization:\${AUTHORIZATION}`]),
+  ],
+  env: headers && { AUTHORIZATION: headers.Authorization },
+})
+
+const FORMS = {
+  'amazon-q': { title: 'Amazon Q', file: '.amazonq/mcp.json', table: 'mcpServers', entry: typed('http') },
+  'claude-code': {
+    title: 'Claude Code',
+    file: '.mcp.json in the project',
+    table: 'mcpServers',
+    variable: BRACES,
+    login: '/mcp',
+    entry: typed('http'),
+  },
+  'claude-desktop': {
+    title: 'Claude Desktop',
+    file: 'claude_desktop_config.json (Settings, Developer, Edit Config)',
+    table: 'mcpServers',
+    entry: bridged,
+  },
+  codex: {
+    title: 'Codex',
+    file: '~/.codex/config.toml',
+    table: 'mcp_servers',
+    variable: TOKEN_VARIABLE,
+    login: 'codex mcp login NAME',
+    entry: (url, headers) =>
+      headers?.Authorization === `Bearer ${TOKEN_VARIABLE}`
+        ? { url, bearer_token_env_var: TOKEN_VARIABLE }
+        : { url, http_headers: headers },
+  },
+  cursor: {
+    title: 'Cursor',
+    file: '.cursor/mcp.json in the project, or ~/.cursor/mcp.json',
+    table: 'mcpServers',
+    variable: ENV,
+    entry: untyped,
+  },
+  gemini: {
+    title: 'Gemini CLI',
+    file: '.gemini/settings.json in the project, or ~/.gemini/settings.json',
+    table: 'mcpServers',
+    variable: BRACES,
+    login: '/mcp auth NAME',
+    entry: (httpUrl, headers) => ({ httpUrl, headers }),
+  },
+  kiro: { title: 'Kiro', file: '.kiro/settings/mcp.json', table: 'mcpServers', variable: BRACES, entry: untyped },
+  opencode: {
+    title: 'OpenCode',
+    file: 'opencode.json in the project, or ~/.config/opencode/opencode.json',
+    table: 'mcp',
+    variable: `{env:${TOKEN_VARIABLE}}`,
+    login: 'opencode mcp auth NAME',
+    entry: (url, headers) => ({ type: 'remote', url, headers, oauth: headers && false }),
+  },
+  roo: {
+    title: 'Roo Code',
+    file: '.roo/mcp.json',
+    table: 'mcpServers',
+    variable: ENV,
+    entry: typed('streamable-http'),
+  },
+  vscode: { title: 'VS Code', file: '.vscode/mcp.json', table: 'servers', variable: ENV, entry: typed('http') },
+  windsurf: {
+    title: 'Windsurf',
+    file: '~/.codeium/windsurf/mcp_config.json',
+    table: 'mcpServers',
+    variable: ENV,
+    entry: (serverUrl, headers) => ({ serverUrl, headers }),
+  },
+  zed: { title: 'Zed', file: '~/.config/zed/settings.json', table: 'context_servers', entry: untyped },
+} as const satisfies Record<string, EditorForm>
+
+export type EditorName = keyof typeof FORMS
+
+export const EDITORS: Readonly<Record<EditorName, EditorForm>> = FORMS
+export const EDITOR_NAMES = Object.keys(FORMS) as readonly EditorName[]
+
+const readsVariable = (editor: EditorName, { by }: Access): boolean =>
+  by === 'variable' && EDITORS[editor].variable !== undefined
+
+/** Returns the members of the editor's table of servers. In JSON, each has one line. */
+export const entryLines = (editor: EditorName, servers: readonly EditorServer[], access: Access): readonly string[] => {
+  const { variable, table, entry } = EDITORS[editor]
+  const token = readsVariable(editor, access) ? variable : (access.token ?? TOKEN_PLACEHOLDER)
+  const headers = access.by === 'login' ? undefined : { Authorization: `Bearer ${token}` }
+  if (editor === 'codex')
+    return servers.flatMap(({ name, url }) => [`[${table}.${tomlKey(name)}]`, ...tomlPairs(entry(url, headers))])
+  return servers.map(
+    ({ name, url }, at) =>
+      `${JSON.stringify(name)}: ${JSON.stringify(entry(url, headers))}${at < servers.length - 1 ? ',' : ''}`,
+  )
+}
+
+/** Returns a whole file with only these servers. */
+export const fileLines = (editor: EditorName, servers: readonly EditorServer[], access: Access): readonly string[] => {
+  const lines = entryLines(editor, servers, access)
+  if (editor === 'codex') return lines
+  return ['{', `  "${EDITORS[editor].table}": {`, ...lines.map((line) => `    ${line}`), '  }', '}']
+}
+
+/** Says where the entry goes, and how the editor gets its token. */
+export const entryNotes = (editor: EditorName, name: string, access: Access): readonly string[] => {
+  const { title, file, login } = EDITORS[editor]
+  const place = `Add it to ${file}, beside the servers that are there.`
+  if (access.by === 'login')
+    return [place, login ? `Then log in with \`${login.replace('NAME', name)}\`.` : `${title} then asks you to log in.`]
+  const needed = 'a token with the scopes search and call'
+  if (readsVariable(editor, access)) return [place, `Start ${title} with ${needed} in the variable ${TOKEN_VARIABLE}.`]
+  const holds = access.token === undefined ? `Replace ${TOKEN_PLACEHOLDER} with ${needed}` : 'It has your token'
+  return [place, `${holds}, so keep the file out of git.`]
+}
+
+/** Returns the name for the entry of a service. Some editors take no other characters. */
+export const entryNameOf = (name: string): string => name.replace(/[^\w-]+/g, '-').replace(/^-+|-+$/g, '') || 'service'
+
+export const serviceUrlOf = (node: string, team: string, name: string): string =>
+  `${node}/mcp/${encodeURIComponent(team)}/${encodeURIComponent(name)}`
+
+const tomlKey = (key: string): string => (/^[\w-]+$/.test(key) ? key : JSON.stringify(key))
+
+const tomlPairs = (members: object): readonly string[] =>
+  Object.entries(members).flatMap(([key, value]) => {
+    if (value === undefined) return []
+    return `${key} = ${typeof value === 'object' ? `{ ${tomlPairs(value).join(', ')} }` : JSON.stringify(value)}`
+  })

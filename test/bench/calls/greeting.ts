@@ -1,0 +1,94 @@
+/** Measures what the start of an editor costs a node that offers as many tools as the largest public set has. */
+import { once } from 'node:events'
+import { Agent, createServer, request } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { until } from '../../e2e/support/wait.ts'
+import { onStage, quantile } from './stage.ts'
+
+const TOOLS = 8_327
+const PER_SERVICE = 11
+
+/** Answers as another server at each path. */
+const manyServers = async () => {
+  const server = createServer(async (asked, answer) => {
+    const { id, method } = JSON.parse((await text(asked)) || '{}')
+    const first = PER_SERVICE * Number(asked.url.slice(1))
+    const tools = Array.from({ length: Math.min(PER_SERVICE, TOOLS - first) }, (_, at) => ({
+      name: `list_orders_of_${first + at}`,
+      description: `Lists the orders of the shop ${first + at}, newest first.`,
+      inputSchema: { type: 'object', properties: { limit: { type: 'integer' } } },
+    }))
+    const serverInfo = { name: 'shop', version: '1' }
+    const result = {
+      initialize: { protocolVersion: '2025-11-25', serverInfo, capabilities: { tools: {} } },
+      'tools/list': { tools },
+      ping: {},
+    }[method]
+    if (id === undefined) return answer.writeHead(asked.method === 'POST' ? 202 : 405).end()
+    const body = result ? { result } : { error: { code: -32601, message: 'unknown' } }
+    answer.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ jsonrpc: '2.0', id, ...body }))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return server
+}
+
+export const greeting = ({ quick }) =>
+  onStage(
+    1,
+    ['limits.reads_per_address_per_minute=0', 'limits.registrations_per_address_per_minute=0'],
+    async ({ urls: [url], mint, watch }) => {
+      const [servers, token, agent] = [await manyServers(), await mint(), new Agent({ keepAlive: true })]
+      const count = Math.ceil(TOOLS / PER_SERVICE)
+      const base = `http://127.0.0.1:${servers.address().port}`
+      watch(
+        'shops',
+        Array.from({ length: count }, (_, at) => ({ name: `shop-${at}`, url: `${base}/${at}`, interval: '1h' })),
+      )
+      const headers = {
+        authorization: `Bearer ${token}`,
+        accept: 'application/json, text/event-stream',
+        'content-type': 'application/json',
+      }
+      const ask = async (method, params) => {
+        const startedMs = performance.now()
+        const sent = request(`${url}/mcp`, { agent, method: 'POST', headers }).end(
+          JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
+        )
+        const body = await text((await once(sent, 'response'))[0])
+        return { tookMs: performance.now() - startedMs, result: JSON.parse(body.slice(body.indexOf('{'))).result }
+      }
+      const greet = () =>
+        ask('initialize', {
+          protocolVersion: '2025-11-25',
+          capabilities: {},
+          clientInfo: { name: 'bench', version: '1' },
+        })
+      try {
+        await until(600_000, 'all tools', async () => (await greet()).result?.instructions.includes(`${TOOLS} tools`))
+        const [greetings, pings] = [[], []]
+        for (let round = -500; round < (quick ? 600 : 3_000); round++) {
+          const [greeted, pinged] = [await greet(), await ask('ping')]
+          if (round < 0) continue
+          greetings.push(greeted.tookMs)
+          pings.push(pinged.tookMs)
+        }
+        const overview = await ask('tools/call', { name: 'find_tools', arguments: {} })
+        return [
+          {
+            what: `initialize with ${TOOLS} tools in ${count} services, p50`,
+            value: quantile(greetings, 0.5),
+            unit: 'ms',
+          },
+          { what: 'the same, p99', value: quantile(greetings, 0.99), unit: 'ms', goal: { is: 'at most', value: 10 } },
+          { what: 'ping, p50', value: quantile(pings, 0.5), unit: 'ms' },
+          { what: 'ping, p99', value: quantile(pings, 0.99), unit: 'ms' },
+          { what: 'initialize against ping, p50', value: quantile(greetings, 0.5) / quantile(pings, 0.5), unit: '×' },
+          { what: 'instructions', value: (await greet()).result.instructions.length, unit: 'characters' },
+          { what: 'overview', value: Buffer.byteLength(overview.result.content[0].text), unit: 'bytes' },
+        ]
+      } finally {
+        agent.destroy()
+        servers.close().closeAllConnections()
+      }
+    },
+  )

@@ -1,0 +1,155 @@
+/** `rollcall dev --import --start` as a safe way to try rollcall: what it prints, what it keeps closed, and what it follows. */
+import assert from 'node:assert/strict'
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { test } from 'node:test'
+import { parse as parseToml } from 'smol-toml'
+import { BY_HAND, editor, httpByHand, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
+import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { freePort, freePortRange } from './support/free-port.ts'
+import { until } from './support/wait.ts'
+
+const write = (desk, path, content) => {
+  mkdirSync(dirname(desk.path(path)), { recursive: true })
+  writeFileSync(desk.path(path), typeof content === 'string' ? content : JSON.stringify(content))
+}
+
+const running = async (desk, words, work) => {
+  const port = await freePort()
+  const ports = ['--http-port', `${port}`, '--mesh-port', `${await freePort()}`]
+  const dev = desk.start(['dev', '--data', desk.path('data'), ...ports, ...words])
+  try {
+    await work(dev, `http://127.0.0.1:${port}`)
+  } finally {
+    dev.kill('SIGTERM')
+    await dev.ended
+  }
+}
+
+const trying = (desk, file, work) =>
+  running(desk, ['--import', desk.path(file), '--start', '--nodes', '1'], async (dev, url) => {
+    await dev.printed(/rollcall.*Bearer|Bearer.*rollcall|\[mcp_servers\.rollcall\]/s, 120_000)
+    const token = readFileSync(desk.path('data/editor.token'), 'utf8').trim()
+    const model = await editor(`${url}/mcp`, token)
+    const answers = (id) => until(60_000, id, async () => /^\d+$/.test(await model.text(id)))
+    await work({ dev, url, token, model, answers }).finally(() => model.client.close())
+  })
+
+const entryIn = ({ stdout }, name) =>
+  JSON.parse(new RegExp(`^ *"${name}": (\\{.*\\}),?$`, 'm').exec(stdout)?.[1] ?? '{}')
+
+test('a project of Claude Code', (t) =>
+  atBuiltDesk(async (desk) => {
+    const [remote, boards] = [await httpByHand(), await httpByHand()]
+    t.after(() => [remote, boards].map(({ close }) => close()))
+    boards.refusal = [401, { 'www-authenticate': `Bearer resource_metadata="${boards.url}/metadata"` }]
+    const mcpServers = {
+      invoices: BY_HAND,
+      db: { type: 'http', url: remote.url },
+      guarded: BY_HAND,
+      boards: { command: 'npx', args: ['mcp-remote', boards.url] },
+      broken: {
+        command: process.execPath,
+        args: ['-e', 'console.error("one\\nno module named tides"); process.exit(1)'],
+      },
+    }
+    const deny = ['mcp__invoices__empty', 'mcp__db__emp*', 'mcp__guarded__select(name:live)', 'Bash(rm:*)']
+    write(desk, 'shop/.mcp.copy.json', { mcpServers })
+    write(desk, 'shop/.claude/settings.json', { permissions: { deny } })
+    await trying(desk, 'shop/.mcp.copy.json', async ({ dev, url, token, model, answers }) => {
+      const atOwn = async (name, tool) => {
+        const client = plainClient(`${url}/mcp/dev/${name}`, token)
+        await client.begin()
+        return client.call(tool)
+      }
+      await answers('invoices:about')
+
+      await t.test('what the settings deny stays denied at both addresses, and the other tools work', async () => {
+        for (const name of ['invoices', 'dev-db']) {
+          await answers(`${name}:about`)
+          assert.match(await model.text(`${name}:empty`), /^forbidden/)
+          assert.match(await atOwn(name, 'empty'), /forbidden/)
+        }
+      })
+
+      await t.test('nothing of a server is offered if a restriction of it is not understood', async () => {
+        assert.match(await model.text('guarded:about'), /^service_not_found/)
+        assert.match(dev.stderr, /guarded: .*mcp__guarded__select\(name:live\)/)
+      })
+
+      await t.test('a server that wants OAuth is named as one to leave in the editor', async () => {
+        await dev.printed(/leave boards in the editor: .*login/, 20_000)
+        assert.deepEqual(entryIn(dev, 'boards'), {})
+        assert.doesNotMatch(dev.stdout, /all \d+ servers/)
+      })
+
+      await t.test(
+        'the screen has the last lines of a server that crashes, and the log has its name in each',
+        async () => {
+          await dev.printed(/broken does not work: .*code 1.*\n.*one\n.*no module named tides/, 20_000)
+          const lines = readFileSync(desk.path('data/logs/watcher.log'), 'utf8').match(/^.*no module named tides$/gm)
+          assert.deepEqual(new Set(lines), new Set(['[broken] no module named tides']))
+        },
+      )
+
+      await t.test('each entry keeps the name of its server, and all fits on one screen', async () => {
+        const headers = { Authorization: `Bearer ${token}` }
+        assert.deepEqual(entryIn(dev, 'db'), { type: 'http', url: `${url}/mcp/dev/dev-db`, headers })
+        assert.deepEqual(entryIn(dev, 'invoices'), { type: 'http', url: `${url}/mcp/dev/invoices`, headers })
+        assert.ok((dev.stdout + dev.stderr).split('\n').length <= 24, dev.stdout + dev.stderr)
+      })
+
+      await t.test('a new server and a new restriction take effect, while other sessions go on', async () => {
+        const pid = await model.text('invoices:about')
+        write(desk, 'shop/.mcp.copy.json', '{"mcpServers": {')
+        await dev.printed(/invalid JSON.*nothing was changed/, 20_000)
+        write(desk, 'shop/.mcp.copy.json', {
+          mcpServers: { ...mcpServers, later: { ...BY_HAND, env: { KEY: 'new' } } },
+        })
+        await answers('later:about')
+        await dev.printed(/"later": /)
+        write(desk, 'shop/.claude/settings.local.json', { permissions: { deny: ['mcp__invoices__select'] } })
+        await until(60_000, 'the denial', async () => /^forbidden/.test(await model.text('invoices:select')))
+        assert.equal(await model.text('invoices:about'), pid)
+      })
+
+      await t.test('a server goes on when its entry in the imported file is replaced by the printed one', async () => {
+        write(desk, 'shop/.mcp.copy.json', { mcpServers: { ...mcpServers, invoices: entryIn(dev, 'invoices') } })
+        await dev.printed(/invoices: its entry now leads to rollcall/, 20_000)
+        await until(60_000, 'the end of later', async () => /offline/.test(await model.text('later:about')))
+        assert.match(await model.text('invoices:about'), /^\d+$/)
+      })
+    })
+  }))
+
+test('a server of Roo Code starts in the project, and not in the hidden folder', () =>
+  atBuiltDesk(async (desk) => {
+    mkdirSync(desk.path('shop/tools'), { recursive: true })
+    copyFileSync(BY_HAND.args[0], desk.path('shop/tools/notes.mjs'))
+    write(desk, 'shop/.roo/mcp.copy.json', { mcpServers: { notes: { command: 'node', args: ['tools/notes.mjs'] } } })
+    await trying(desk, 'shop/.roo/mcp.copy.json', async ({ dev, answers }) => {
+      await answers('notes:about')
+      assert.equal(entryIn(dev, 'notes').type, 'streamable-http')
+    })
+  }))
+
+test('Codex gets its entries in TOML, and a copy of its file counts as one', () =>
+  atBuiltDesk(async (desk) => {
+    const server = `[mcp_servers.notes]\ncommand = ${JSON.stringify(BY_HAND.command)}\nargs = ${JSON.stringify(BY_HAND.args)}`
+    write(desk, '.codex/config.copy.toml', server)
+    await trying(desk, '.codex/config.copy.toml', async ({ dev, url, token }) => {
+      assert.doesNotMatch(dev.stdout, /import a copy/)
+      const { mcp_servers: entries } = parseToml(dev.stdout.match(/^(?:\[mcp_servers.*|\w+ = .*)$/gm).join('\n'))
+      assert.equal(entries.notes.url, `${url}/mcp/dev/notes`)
+      assert.equal(entries.rollcall.http_headers.Authorization, `Bearer ${token}`)
+    })
+  }))
+
+test('the cluster converges when it starts with fewer nodes than before', () =>
+  atBuiltDesk(async (desk) => {
+    const ports = ['--http-port', `${await freePortRange(2)}`, '--mesh-port', `${await freePortRange(2)}`]
+    for (const nodes of ['2', '1', '2'])
+      await running(desk, ['--agents', '0', '--nodes', nodes, ...ports], (dev) =>
+        dev.printed(/all nodes have converged/, 60_000),
+      )
+  }))
