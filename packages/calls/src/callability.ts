@@ -4,30 +4,37 @@
  */
 import { type EntityView, isFallback, isRouted, type Principal, type Registry, routeRankOf } from '@rollcall/core'
 import type { BlockedService, CallState, Obstacle } from '@rollcall/module'
-import { callTunnelId, type DeveloperId, type EntityId, type EntityRecord } from '@rollcall/protocol'
+import type { EntityId } from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
 import { noTunnel, notRunning, reported } from './obstacles.ts'
-import type { OfferedService, Offers } from './offers.ts'
-import { callDenial, isOffered } from './refusals.ts'
+import { offerOf, tunnelOf } from './offer.ts'
+import type { OfferedService, OfferedServices } from './offered-services.ts'
+import { callDenial, isOffered, rightsOf } from './refusals.ts'
 import type { Relay } from './relay/relay.ts'
 
 const CALLABLE: CallState = { callable: true }
 
-/** The id is a hash, and a list asks for thousands. */
-const tunnels = new WeakMap<EntityRecord, EntityId>()
+/** Callers with different teams whose lists are kept. */
+const RIGHTS_MAX = 256
 
-export const tunnelOf = ({ id, record }: EntityView): EntityId => {
-  const tunnel =
-    tunnels.get(record) ?? callTunnelId(record.profile.watcherProof?.entity_id ?? id, record.developerId as DeveloperId)
-  tunnels.set(record, tunnel)
-  return tunnel
+/** What follows from the offered services and their tunnels. It is kept until one of them changes. */
+interface Derived {
+  readonly services: readonly OfferedService[]
+  readonly tunnels: readonly EntityId[]
+  /** A digit for each tunnel. */
+  readonly open: string
+  readonly usable: LruMap<string, readonly OfferedService[]>
+  blocked?: readonly BlockedService[]
+  hasDown?: boolean
 }
 
 export class Callability {
   readonly registry: Registry
   readonly #relay: Pick<Relay, 'has'>
-  readonly #offers: Offers
+  readonly #offers: OfferedServices
+  #derived: Derived | undefined
 
-  constructor(registry: Registry, relay: Pick<Relay, 'has'>, offers: Offers) {
+  constructor(registry: Registry, relay: Pick<Relay, 'has'>, offers: OfferedServices) {
     this.registry = registry
     this.#relay = relay
     this.#offers = offers
@@ -36,12 +43,11 @@ export class Callability {
   /** Takes an instance that is offered. */
   obstacleOf(entity: EntityView): Obstacle | undefined {
     if (!isRouted(entity)) return notRunning(entity)
-    const { developerId, profile } = entity.record
     if (!this.#relay.has(tunnelOf(entity)))
       return isFallback(entity)
         ? notRunning(entity)
-        : noTunnel(entity, this.registry.cluster.teams.get(developerId)?.name ?? 'TEAM')
-    const reason = profile.callable?.obstacle
+        : noTunnel(entity, this.registry.cluster.teams.get(entity.record.developerId)?.name ?? 'TEAM')
+    const reason = offerOf(entity)?.callable.obstacle
     return reason === undefined ? undefined : reported(entity, reason)
   }
 
@@ -66,19 +72,27 @@ export class Callability {
   }
 
   blocked(): readonly BlockedService[] {
-    return this.#offers.all().flatMap(({ service, entities }) => {
+    const known = this.#current()
+    known.blocked ??= known.services.flatMap(({ service, entities }) => {
       const { entity, obstacle } = this.faultAmong(entities) ?? {}
       if (entity === undefined || obstacle === undefined || routeRankOf(entity) > 0) return []
       return { service, entities, obstacle, origin: obstacle.reason === 'no_tunnel' ? tunnelOf(entity) : service.id }
     })
+    return known.blocked
   }
 
-  /** Returns the services that this caller can use now, each with the instances to which its calls could pass. */
+  /**
+   * Returns the services that this caller can use now, each with the instances to which its calls could pass. It is the same array
+   * until that changes.
+   */
   usableBy(caller: Principal): readonly OfferedService[] {
-    return this.#offers.all().flatMap(({ service, entities: all }) => {
-      const entities = all.filter((entity) => this.passes(caller, entity, undefined))
-      return entities.length === 0 ? [] : { service, entities }
-    })
+    const { services, usable } = this.#current()
+    const passes = (entity: EntityView): boolean => this.passes(caller, entity, undefined)
+    return usable.getOrCompute(rightsOf(caller), () =>
+      services
+        .map((one) => (one.entities.every(passes) ? one : { ...one, entities: one.entities.filter(passes) }))
+        .filter(({ entities }) => entities.length > 0),
+    )
   }
 
   /** @param tool undefined asks for the use of the service at all. */
@@ -88,6 +102,17 @@ export class Callability {
 
   /** Returns true if some offered service has no instance that runs. */
   hasDown(): boolean {
-    return this.#offers.all().some(({ entities }) => !entities.some(isRouted))
+    const known = this.#current()
+    known.hasDown ??= known.services.some(({ entities }) => !entities.some(isRouted))
+    return known.hasDown
+  }
+
+  #current(): Derived {
+    const services = this.#offers.all()
+    const before = this.#derived?.services === services ? this.#derived : undefined
+    const tunnels = before?.tunnels ?? [...new Set(services.flatMap(({ entities }) => entities.map(tunnelOf)))]
+    const open = tunnels.map((tunnel) => Number(this.#relay.has(tunnel))).join('')
+    this.#derived = before?.open === open ? before : { services, tunnels, open, usable: new LruMap(RIGHTS_MAX) }
+    return this.#derived
   }
 }

@@ -5,7 +5,7 @@
 import { type Principal, titleOf } from '@rollcall/core'
 import { compareText } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
-import type { OfferedService } from './offers.ts'
+import type { OfferedService } from './offered-services.ts'
 import { toolCountOf, toolNamesOf } from './overview.ts'
 
 /** They are part of every request that an editor sends to its model. */
@@ -23,8 +23,16 @@ const SEARCH =
   'rollcall finds the tools of the services that run now. find_tools searches them by words, and without a query it gives an overview.'
 const CALL = `${SEARCH} Before you say that you have no tool for a task, look there. Call one with read_tool or call_tool, by the id SERVICE:TOOL.`
 
+const written = new WeakMap<readonly OfferedService[], string>()
+
 export const instructionsFor = (callability: Callability, caller: Principal): string => {
-  const usable = callability.usableBy(caller).filter((one) => toolCountOf(one) > 0)
+  const usable = callability.usableBy(caller)
+  const text = written.get(usable) ?? textOf(usable.filter((one) => toolCountOf(one) > 0))
+  written.set(usable, text)
+  return text
+}
+
+const textOf = (usable: readonly OfferedService[]): string => {
   if (usable.length === 0) return SEARCH
   return (usable.length <= SERVICES_MAX ? byService(usable) : undefined) ?? byTeam(usable)
 }

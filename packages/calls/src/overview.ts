@@ -3,7 +3,8 @@ import type { Principal, Registry } from '@rollcall/core'
 import { compareText, isForModels, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { candidatesOf } from './candidates.ts'
-import type { OfferedService } from './offers.ts'
+import { offerOf } from './offer.ts'
+import type { OfferedService } from './offered-services.ts'
 import { prefixOf, toolsOf } from './tool-id.ts'
 import type { Overview } from './tools.ts'
 
@@ -15,12 +16,9 @@ const COUNTED_MAX = 300
 
 const HOW = 'The id of a tool is SERVICE:TOOL. Pass a service for signatures.'
 
-/** Reads no list of tools. It may count some that only the user interface of a server calls. */
+/** Parses no list of tools. */
 export const toolCountOf = ({ entities }: OfferedService): number =>
-  entities.reduce((most, { record: { profile } }) => {
-    const count = profile.tools?.count ?? 0
-    return Math.max(most, Math.min(count, profile.callable?.tools?.length ?? count))
-  }, 0)
+  entities.reduce((most, entity) => Math.max(most, offerOf(entity)?.toolCount ?? 0), 0)
 
 /** Returns the tools that a model may call at these instances. */
 export const toolNamesOf = ({ entities }: OfferedService): readonly string[] => {

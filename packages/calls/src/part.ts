@@ -13,7 +13,7 @@ import { instructionsFor } from './instructions.ts'
 import { CallLog } from './log/call-log.ts'
 import { mcpRoute } from './mcp/routes.ts'
 import { serviceRoutes } from './mcp/service-routes.ts'
-import { Offers } from './offers.ts'
+import { OfferedServices } from './offered-services.ts'
 import { overviewFor } from './overview.ts'
 import { answerPeer, cancelAtPeers, findEverywhere, linkAtPeers, passesAtPeers } from './peers.ts'
 import { callerDenial } from './refusals.ts'
@@ -30,7 +30,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
   const log = await CallLog.open(host)
   const calls = new Calls(host, relay, log)
-  const offers = new Offers(host.registry)
+  const offers = new OfferedServices(host.registry)
   const stopFollowing = offers.follow()
   const callability = new Callability(host.registry, relay, offers)
   const tools: Tools = {

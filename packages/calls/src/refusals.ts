@@ -2,6 +2,7 @@
 import { allows, type CatalogService, type EntityView, type Principal, type Registry, titleOf } from '@rollcall/core'
 import { isoTime, scopeDenial } from '@rollcall/http'
 import { type Failure, fail, offerDenial } from '@rollcall/protocol'
+import { offerOf } from './offer.ts'
 
 const NOT_CALLABLE = fail('forbidden', 'its owner has not made it callable')
 
@@ -13,8 +14,11 @@ export const teamsOf = ({ cluster }: Registry, { teams }: Principal): readonly s
   teams.flatMap((id) => [id, cluster.teams.get(id)?.name ?? []].flat())
 
 /** An offer counts only under a managed team. */
-export const isOffered = ({ cluster }: Registry, { record }: EntityView): boolean =>
-  cluster.teams.get(record.developerId) !== undefined && record.profile.callable !== undefined
+export const isOffered = ({ cluster }: Registry, entity: EntityView): boolean =>
+  cluster.teams.get(entity.record.developerId) !== undefined && offerOf(entity) !== undefined
+
+/** Equal for callers to whom `callDenial` gives the same answers. */
+export const rightsOf = (caller: Principal): string => `${allows(caller, 'call')} ${caller.teams}`
 
 export const callDenial = (
   registry: Registry,
@@ -22,9 +26,12 @@ export const callDenial = (
   entity: EntityView,
   tool: string | undefined,
 ): Failure | undefined => {
-  const { callable } = entity.record.profile
-  if (callable === undefined || !isOffered(registry, entity)) return NOT_CALLABLE
-  return callerDenial(caller) ?? offerDenial(callable, tool, teamsOf(registry, caller))
+  const callable = isOffered(registry, entity) ? offerOf(entity)?.callable : undefined
+  if (callable === undefined) return NOT_CALLABLE
+  return (
+    callerDenial(caller) ??
+    offerDenial(callable, tool, callable.allow.includes('callers') ? [] : teamsOf(registry, caller))
+  )
 }
 
 export const offline = (service: CatalogService, last: EntityView | undefined, why: string): Failure => {

@@ -7,6 +7,7 @@ import { onStage, quantile } from './stage.ts'
 
 const TOOLS = 8_327
 const PER_SERVICE = 11
+const WARM_UP = 500
 
 /** Answers as another server at each path. */
 const manyServers = async () => {
@@ -65,13 +66,14 @@ export const greeting = ({ quick }) =>
         })
       try {
         await until(600_000, 'all tools', async () => (await greet()).result?.instructions.includes(`${TOOLS} tools`))
-        const [greetings, pings] = [[], []]
-        for (let round = -500; round < (quick ? 600 : 3_000); round++) {
-          const [greeted, pinged] = [await greet(), await ask('ping')]
-          if (round < 0) continue
-          greetings.push(greeted.tookMs)
-          pings.push(pinged.tookMs)
+        const find = () => ask('tools/call', { name: 'find_tools', arguments: { query: 'orders' } })
+        await until(600_000, 'the index', async () => !(await find()).result.content[0].text.includes('"complete"'))
+        const timesOf = async (send) => {
+          const times = []
+          for (let round = 0; round < WARM_UP + (quick ? 600 : 3_000); round++) times.push((await send()).tookMs)
+          return times.slice(WARM_UP)
         }
+        const [greetings, pings] = [await timesOf(greet), await timesOf(() => ask('ping'))]
         const overview = await ask('tools/call', { name: 'find_tools', arguments: {} })
         return [
           {

@@ -19,7 +19,7 @@ import {
 import { Type } from '@sinclair/typebox'
 import type { Tools } from '../tools.ts'
 import { ExactResult } from './exact-result.ts'
-import type { ServeMcp } from './server.ts'
+import type { Mcp } from './server.ts'
 
 type McpCall = Call<undefined, undefined, string>
 
@@ -58,7 +58,7 @@ const oneMessage: Input<string> = {
 }
 
 export const mcpRoute = (tools: Tools): Route => {
-  let serve: ServeMcp | undefined
+  let mcp: Mcp | undefined
   return route({
     id: 'answerMcp',
     endpoint: 'POST /mcp',
@@ -75,8 +75,8 @@ export const mcpRoute = (tools: Tools): Route => {
     },
     handler: async (call) => {
       // Most nodes never get such a request, and the library needs several MB.
-      serve ??= (await import('./server.ts')).createMcp(call.context, tools)
-      return answer(call, serve, tools)
+      mcp ??= (await import('./server.ts')).createMcp(call.context, tools)
+      return answer(call, mcp, tools)
     },
   })
 }
@@ -85,7 +85,7 @@ const isCall = (message: JsonObject | undefined): boolean =>
   message?.method === 'resources/read' ||
   (message?.method === 'tools/call' && ['call_tool', 'read_tool'].includes(String(objectAt(message, 'params').name)))
 
-const answer = async (call: McpCall, serve: ServeMcp, tools: Tools): Promise<Result<unknown>> => {
+const answer = async (call: McpCall, { serve, greet }: Mcp, tools: Tools): Promise<Result<unknown>> => {
   const { context, request, reply, body } = call
   const { principal: caller, callerAddress: address } = request
   const message = parseCallJson(body)
@@ -93,6 +93,11 @@ const answer = async (call: McpCall, serve: ServeMcp, tools: Tools): Promise<Res
   if (isCall(message) && caller.id === ANONYMOUS.id && context.login !== undefined)
     return scopeDenial(caller, 'call', 'every call of a tool needs one')
   const tag = message && allows(caller, 'call') ? followCancellation(call, message, tools) : undefined
+  const greeting = greet(message, request.headers, caller)
+  if (greeting !== undefined) {
+    reply.type('text/event-stream')
+    return ok(greeting)
+  }
   const leaving = new AbortController()
   reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
   const headers = new Headers({ 'content-type': 'application/json' })

@@ -1,6 +1,15 @@
 /** The MCP server of a node. Requests are independent of each other, so any node can answer. */
 
-import { createMcpHandler, type McpRequestContext, McpServer } from '@modelcontextprotocol/server'
+import type { IncomingHttpHeaders } from 'node:http'
+import {
+  createMcpHandler,
+  isInitializeRequest,
+  isJSONRPCRequest,
+  type McpRequestContext,
+  McpServer,
+  SUPPORTED_PROTOCOL_VERSIONS,
+} from '@modelcontextprotocol/server'
+import type { Principal } from '@rollcall/core'
 import type { RouteContext } from '@rollcall/module'
 import { CALL_LIMITS, type JsonObject, objectAt } from '@rollcall/protocol'
 import type { Tools } from '../tools.ts'
@@ -14,11 +23,23 @@ const GREETINGS: readonly unknown[] = ['initialize', 'server/discover']
 
 export type ServeMcp = (request: Request, message: JsonObject | undefined, asker: Asker) => Promise<Response>
 
-export const createMcp = (context: RouteContext, tools: Tools): ServeMcp => {
+export interface Mcp {
+  readonly serve: ServeMcp
+  /**
+   * Returns the event that answers an ordinary `initialize`, or undefined for any other request. The streams with which the library
+   * answers outlive a collection of young objects, which then takes several times as long as the request.
+   */
+  greet(message: JsonObject | undefined, headers: IncomingHttpHeaders, caller: Principal): string | undefined
+}
+
+const CAPABILITIES = { tools: { listChanged: true }, resources: {} }
+
+export const createMcp = (context: RouteContext, tools: Tools): Mcp => {
+  const serverInfo = { name: 'rollcall', version: context.info.version }
   const serverFor = ({ authInfo }: McpRequestContext): McpServer => {
     const asker = authInfo?.extra?.asker as Asker
     const options = authInfo?.extra?.isGreeting === true ? { instructions: tools.instructions(asker.caller) } : {}
-    const server = new McpServer({ name: 'rollcall', version: context.info.version }, options)
+    const server = new McpServer(serverInfo, options)
     addAgentTools(server, asker)
     addCallTools(server, tools, asker)
     addLinkedResources(server, tools, asker)
@@ -31,11 +52,22 @@ export const createMcp = (context: RouteContext, tools: Tools): ServeMcp => {
     logger: {},
     onerror: (error) => context.log.debug('MCP request failed', { error }),
   })
-  return (request, message, asker) => {
+  const serve: ServeMcp = (request, message, asker) => {
     const extra = { asker, isGreeting: GREETINGS.includes(message?.method) }
     const authInfo = { token: '', clientId: '', scopes: [], extra }
     return handler.fetch(request, { parsedBody: message && withoutHostArguments(message), authInfo })
   }
+  const greet: Mcp['greet'] = (message, headers, caller) => {
+    if (message?.method !== 'initialize' || !isJSONRPCRequest(message) || !isInitializeRequest(message))
+      return undefined
+    const { protocolVersion, _meta: meta } = message.params
+    const isPlain = meta === undefined && !Object.keys(headers).some((name) => name.startsWith('mcp-'))
+    const takesBoth = ['application/json', 'text/event-stream'].every((type) => headers.accept?.includes(type))
+    if (!isPlain || !takesBoth || !SUPPORTED_PROTOCOL_VERSIONS.includes(protocolVersion)) return undefined
+    const result = { protocolVersion, capabilities: CAPABILITIES, serverInfo, instructions: tools.instructions(caller) }
+    return `event: message\ndata: ${JSON.stringify({ result, jsonrpc: '2.0', id: message.id })}\n\n`
+  }
+  return { serve, greet }
 }
 
 /** Gemini CLI adds an argument to the schema of every tool, for its own use, and then sends it on. */

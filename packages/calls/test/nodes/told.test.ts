@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { company, eventually } from './support/company.ts'
+import { plainClient } from './support/servers.ts'
 
-const { payments, support, listed, byHand, editor, watch } = await company([])
+const { b, payments, support, listed, byHand, editor, watch } = await company([])
 
 const serverOf = async (tools) => {
   const server = await byHand()
@@ -74,6 +75,19 @@ test('the instructions name the services that this caller can use, and no other 
   }
   assert.match((await editor(payments)).client.getInstructions(), /^payments\/payroll: get_salary$/m)
   assert.doesNotMatch((await editor(undefined)).client.getInstructions(), /payments/)
+})
+
+test('the short way of initialize answers as the library does', async () => {
+  for (const protocolVersion of ['2025-11-25', '2024-11-05']) {
+    const params = { protocolVersion, capabilities: {}, clientInfo: { name: 'plain', version: '1' } }
+    const [short, long] = await Promise.all(
+      [params, { ...params, _meta: {} }].map((one) =>
+        plainClient(`${b.url}/mcp`, support).send({ id: 'a', method: 'initialize', params: one }),
+      ),
+    )
+    assert.deepEqual([short.text, short.headers.get('content-type')], [long.text, long.headers.get('content-type')])
+    assert.ok(short.headers.has('mcp-session-id'))
+  }
 })
 
 test('find_tools without a query names all 100 tools in less than 2.5 kB', async () => {

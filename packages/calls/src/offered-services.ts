@@ -14,11 +14,12 @@ export interface OfferedService {
 /** Beyond this number of unread changes, it is cheaper to read all teams again. */
 const CHANGED_MAX = 10_000
 
-export class Offers {
+export class OfferedServices {
   readonly #registry: Registry
   readonly #services = new Map<ServiceId, OfferedService>()
   readonly #serviceOf = new Map<EntityId, ServiceId>()
   readonly #changed = new Set<EntityId>()
+  #all: readonly OfferedService[] | undefined
   /** The ids of the teams that were read. Undefined if all must be read again. */
   #teams: string | undefined
 
@@ -38,11 +39,13 @@ export class Offers {
     }
   }
 
+  /** Returns the same array until a service has changed. */
   all(): readonly OfferedService[] {
     const { cluster, entities, catalog } = this.#registry
     const teams = cluster.teams.list().map(({ id }) => id)
     if (this.#teams !== teams.join()) {
       this.#teams = teams.join()
+      this.#all = undefined
       this.#services.clear()
       this.#serviceOf.clear()
       for (const developerId of teams)
@@ -58,7 +61,8 @@ export class Offers {
     }
     this.#changed.clear()
     for (const id of due) if (id !== undefined) this.#read(id)
-    return [...this.#services.values()]
+    this.#all ??= [...this.#services.values()]
+    return this.#all
   }
 
   #read(id: ServiceId): void {
@@ -67,6 +71,7 @@ export class Offers {
       if (this.#serviceOf.get(entity.id) === id) this.#serviceOf.delete(entity.id)
     const service = catalog.get(id)
     const entities = catalog.entities(id).filter(({ record }) => record.profile.callable !== undefined)
+    if (entities.length > 0 || this.#services.has(id)) this.#all = undefined
     if (service === undefined || entities.length === 0) return void this.#services.delete(id)
     this.#services.set(id, { service, entities })
     for (const entity of entities) this.#serviceOf.set(entity.id, id)
