@@ -115,10 +115,35 @@ test('a project of Claude Code', (t) =>
 
       await t.test('a server goes on when its entry in the imported file is replaced by the printed one', async () => {
         write(desk, 'shop/.mcp.copy.json', { mcpServers: { ...mcpServers, invoices: entryIn(dev, 'invoices') } })
-        await dev.printed(/invoices: its entry now leads to rollcall/, 20_000)
+        await dev.printed(/rollcall has replaced invoices in it/, 20_000)
         await until(60_000, 'the end of later', async () => /offline/.test(await model.text('later:about')))
         assert.match(await model.text('invoices:about'), /^\d+$/)
       })
+    })
+  }))
+
+test('a restricted server that fails shows why, and is offered once it works; a bad entry costs only itself', () =>
+  atBuiltDesk(async (desk) => {
+    const mcpServers = {
+      notes: { ...BY_HAND, env: { DESCRIPTION_FILE: desk.path('description') }, disabledTools: ['empty'] },
+      plain: BY_HAND,
+      pasted: {
+        url: `http://127.0.0.1:${await freePort()}/mcp`,
+        headers: { Authorization: 'Bearer …' },
+        disabledTools: ['empty'],
+      },
+    }
+    write(desk, '.cursor/mcp.json', { mcpServers })
+    await trying(desk, '.cursor/mcp.json', async ({ dev, model, answers }) => {
+      assert.match(dev.stdout, /notes does not work: .*code 1.*\| Error: ENOENT/s)
+      assert.match(dev.stdout + dev.stderr, /pasted\b.*(?:left out|does not work)/)
+      write(desk, 'description', 'Tells its process.')
+      await dev.printed(/"notes": /, 120_000)
+      assert.match(await model.text('notes:empty'), /^forbidden/)
+
+      write(desk, '.cursor/mcp.json', { mcpServers: { rollcall: entryIn(dev, 'rollcall') } })
+      await dev.printed(/rollcall has replaced notes, plain/)
+      await answers('plain:about')
     })
   }))
 

@@ -1,7 +1,7 @@
 /** Real runtimes with alerts, on a manual clock and the mesh in memory. All times but the tick are the defaults. */
 import assert from 'node:assert/strict'
 import type { Session } from '@rollcall/core'
-import { rowsOf } from '@rollcall/module'
+import { type CallsPort, rowsOf } from '@rollcall/module'
 import type { GoodbyeReason, JsonObject } from '@rollcall/protocol'
 import { Agent } from '../../runtime/test/support/agent.ts'
 import { TestCluster, type TestNode } from '../../runtime/test/support/cluster.ts'
@@ -46,6 +46,8 @@ export class World {
   /** Returns the answer of a receiver; undefined makes it hang. */
   answer: (sent: Sent) => PostAnswer | undefined = () => ({ status: 204 })
   downAfterMs = 30_000
+  /** Plays the module `calls` of a node. */
+  callsAt = (_: TestNode): CallsPort | undefined => undefined
   readonly receivers = new Map<TestNode, readonly ReceiverSettings[]>()
   readonly #running = new Map<TestNode, AlertService>()
   readonly #beating = new Map<Agent, { readonly node: TestNode; readonly session: Session }>()
@@ -91,6 +93,7 @@ export class World {
     const service = new AlertService({
       config: { node: { name: node.id }, alerts: { downAfterSeconds: this.downAfterMs / 1_000, upAfterSeconds: 30 } },
       receivers,
+      ports: { calls: this.callsAt(node) },
       registry: runtime.registry,
       peers: {
         connected: () => mesh.connectedPeers(),

@@ -36,7 +36,7 @@ export const findTools = async (
     .slice(offset, offset + limit)
     .flatMap((candidate) => toolJson(callability, caller, candidate) ?? [])
   const isList = text.trim() === ''
-  const isPoor = isWeak || tools.length === 0
+  const isPoor = isWeak || best.length === 0
   const mayBeDown = !isList && service === undefined && offset === 0 && (isPoor || callability.hasDown())
   const down = mayBeDown ? await findDown(registry, text) : []
   const hasMore = isList && best.length > offset + limit
@@ -46,6 +46,7 @@ export const findTools = async (
       !hasMore &&
       best.length === CANDIDATES_MAX &&
       'The list ends here. For the other tools, name a service, or search with words.',
+    tools.length === 0 && best.length > 0 && 'There are no more tools.',
     tools.length === 0 && 'No tool that runs now matches. Try other words, or an empty query, which lists the tools.',
     isWeak && WEAK_NOTE,
     hasMore && `There are more tools. Pass the offset ${offset + limit} for the next ones, or search with words.`,

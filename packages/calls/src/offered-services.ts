@@ -20,6 +20,8 @@ export class OfferedServices {
   readonly #serviceOf = new Map<EntityId, ServiceId>()
   readonly #changed = new Set<EntityId>()
   #all: readonly OfferedService[] | undefined
+  /** A cluster without teams needs none. */
+  #subscriptions: readonly (() => void)[] | undefined
   /** The ids of the teams that were read. Undefined if all must be read again. */
   #teams: string | undefined
 
@@ -27,22 +29,20 @@ export class OfferedServices {
     this.#registry = registry
   }
 
-  /** Returns the function that stops it. */
-  follow(): () => void {
-    const { events, catalog } = this.#registry
-    const ends = [
-      events.subscribe({ listener: (event) => this.#onEvent(event) }),
-      catalog.subscribe((id) => this.#note(id)),
-    ]
-    return () => {
-      for (const end of ends) end()
-    }
+  stop(): void {
+    for (const end of this.#subscriptions ?? []) end()
+    this.#subscriptions = []
   }
 
   /** Returns the same array until a service has changed. */
   all(): readonly OfferedService[] {
-    const { cluster, entities, catalog } = this.#registry
+    const { cluster, entities, catalog, events } = this.#registry
     const teams = cluster.teams.list().map(({ id }) => id)
+    if (teams.length > 0)
+      this.#subscriptions ??= [
+        events.subscribe({ listener: (event) => this.#onEvent(event) }),
+        catalog.subscribe((id) => this.#note(id)),
+      ]
     if (this.#teams !== teams.join()) {
       this.#teams = teams.join()
       this.#all = undefined

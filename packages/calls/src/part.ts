@@ -31,7 +31,6 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const log = await CallLog.open(host)
   const calls = new Calls(host, relay, log)
   const offers = new OfferedServices(host.registry)
-  const stopFollowing = offers.follow()
   const callability = new Callability(host.registry, relay, offers)
   const tools: Tools = {
     find: (query, caller) => findTools(callability, query, caller),
@@ -73,7 +72,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     },
     answer: (body) => answerPeer(body, log, calls, callability),
     stop: () => {
-      stopFollowing()
+      offers.stop()
       return log.stop()
     },
   }

@@ -171,7 +171,7 @@ test('a member of a server that has no effect is named, and its value is not', (
       shape: { command: 'c', args: '--key hush', env: ['K=hush'] },
       nested: { command: { path: 'd', envs: { K: 'hush' }, disabled: true }, args: ['hush'] },
       list: { command: ['e', 'hush'], args: ['hush'] },
-      twice: { command: 'f', disabledTools: ['a'], excludeTools: [] },
+      twice: { command: 'f', environment: { K: 'hush' }, env: {} },
       bridge: { command: 'npx', args: ['mcp-remote', `${url}/b`], includeTools: ['a'] },
       remote: { url, header: { K: 'hush' }, http_headers: 'hush', includeTools: ['a'] },
     }
@@ -182,7 +182,7 @@ test('a member of a server that has no effect is named, and its value is not', (
       'shape: left out args (it must be a list), env (it must be an object)',
       'nested: left out args, envs (did you mean "env"?), disabled',
       'list: left out args',
-      'twice: left out disabledTools (excludeTools is read instead)',
+      'twice: left out environment (env is read instead)',
       'bridge: left out includeTools',
       'remote: left out header (did you mean "headers"?), http_headers (it must be an object), includeTools',
     ])

@@ -56,7 +56,33 @@ const CASES = {
   'Claude Code, another server': [claude(denying('mcp__my_mail2', 'mcp__my')), TOOLS],
   'Claude Code, arguments': [claude(denying('mcp__my_mail__send(to:*)')), /cannot apply mcp__my_mail__send\(to/],
   'Claude Code, broken settings': [claude('{"permissions": '), /permissions cannot be read/],
-  'Claude Code, a hook for the server': [hooking('Bash|mcp__.*__send.*'), /hook/],
+  'Claude Code, a hook for some tools': [hooking('Bash|mcp__(my_mail|crm)__(send|delete)$'), ['list', 'send.all']],
+  'Claude Code, a hook for any server': [hooking('.*__list'), ['send', 'send.all']],
+  'Claude Code, a hook that is no pattern': [hooking('mcp__(send'), /cannot apply the hook/],
+  'Claude Code, a copy without the dot': [
+    { 'mcp.copy.json': { mcpServers: { mail: server } }, '.claude/settings.json': denying('mcp__mail__send*') },
+    ['list'],
+  ],
+  'Gemini CLI, a hook': [gemini({ hooks: { BeforeTool: [{ matcher: 'mcp_mail_send' }] } }), ['list']],
+  'Gemini CLI, policies that are no folder': [
+    { '.gemini/settings.json': { mcpServers: { server } }, '.gemini/policies': 'x' },
+    /cannot be read/,
+  ],
+  'an agent of Kiro': [
+    { '.kiro/agents/a.json': { mcpServers: { mail: server }, tools: ['read', '@mail/list'] } },
+    ['list'],
+  ],
+  'Zed, all but one': [
+    zed({ tool_permissions: { default: 'deny', tools: { 'mcp:mail:list': { default: 'allow' } } } }),
+    ['list'],
+  ],
+  'a list that only the original has': [
+    {
+      '.cursor/mcp.copy.json': { mcpServers: { mail: server } },
+      ...entry({ disabled: true, disabledTools: ['send*'] }),
+    },
+    ['list'],
+  ],
   'Claude Code, hooks for others': [hooking('Edit|mcp__other__.*|mcp__.*'), TOOLS],
   'Gemini CLI, excluded tools': [
     gemini({ tools: { exclude: ['list', 'mcp_mail_send', 'run_shell_command(rm)'] } }),

@@ -3,7 +3,7 @@ import type { Principal } from '@rollcall/core'
 import { ok, type Result } from '@rollcall/protocol'
 import { FOUND_TOOLS_DEFAULT, type ToolQuery, type Tools } from '../tools.ts'
 
-/** Programs read the member `tools` of every answer. Beside an overview, it is shortened until the answer has this size. */
+/** Programs read the member `tools` of every answer. Beside an overview, it is shortened if that brings the answer down to this size. */
 const BYTES_WANTED = 2_400
 const TO_OVERVIEW = 'find_tools without a query names all tools.'
 
@@ -17,12 +17,17 @@ export const findForModel = async (tools: Tools, asked: Asked, caller: Principal
   if (query.trim() !== '' || service.trim() !== '' || offset > 0 || found.value.tools.length === 0) return found
   const overview = tools.overview(caller)
   if (!overview.ok) return overview
-  const { note, next_offset: _, ...list } = found.value
+  const { callable, not_callable: others, note } = overview.value
+  if (Object.keys(callable).length === 0 && others === undefined) return found
   if (asked.limit !== undefined)
-    return ok({ ...overview.value, ...found.value, note: [overview.value.note, note].join(' ').trim() })
-  const answer = { ...overview.value, ...list, tools: [...list.tools] }
-  const hasOverview = Object.keys(answer.callable).length > 0 || answer.not_callable !== undefined
-  if (!hasOverview) return found
-  while (answer.tools.length > 1 && Buffer.byteLength(JSON.stringify(answer)) > BYTES_WANTED) answer.tools.pop()
-  return ok(answer)
+    return ok({ ...overview.value, ...found.value, note: `${note} ${found.value.note ?? ''}`.trim() })
+  const { tools: first, next_offset: next } = found.value
+  const withTools = (count: number): object => ({
+    ...found.value,
+    ...overview.value,
+    tools: first.slice(0, count),
+    next_offset: count < first.length ? count : next,
+  })
+  const shortened = first.map((_, at) => withTools(first.length - at))
+  return ok(shortened.find((one) => Buffer.byteLength(JSON.stringify(one)) <= BYTES_WANTED) ?? withTools(first.length))
 }

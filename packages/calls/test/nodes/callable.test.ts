@@ -117,6 +117,19 @@ test('R13: a server that starts to refuse the login is not callable until it tak
   }
 })
 
+test('R13: a server that does not answer is not callable while its own check passes, also if it is read only once', async () => {
+  const [server, other] = [await byHand(), await byHand()]
+  const check = `tcp://127.0.0.1:${other.port}`
+  await watch([{ name: 'mute', url: server.url, callable: true, check, interval: '1s', refresh: 'never' }])
+  await listed('mute')
+  await eventually('a call', async () => /^\d+$/.test(await model.text('mute:about')))
+  server.refusal = [502]
+  await allSay('mute', false)
+  assert.match(await adviceOn('mute'), /^no_answer: /)
+  server.refusal = undefined
+  await allSay('mute', true)
+})
+
 test('R13: a server that wants OAuth, and so shows no tools, is not callable', async () => {
   const server = await byHand()
   server.refusal = [401, { 'www-authenticate': `Bearer resource_metadata="${server.url}/metadata"` }]

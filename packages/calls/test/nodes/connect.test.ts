@@ -45,7 +45,7 @@ test('import reads the address and the login from every printed file, at the pla
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, text)
     const { stdout } = await cluster.command(`import ${path} --out -`)
-    assert.match(stdout, new RegExp(`url: ${mcp}/payments/notes\\n[^]*Authorization: `), editor)
+    assert.match(stdout, new RegExp(`url: ${mcp}/payments/notes\\n.*Authorization: `, 's'), editor)
   }
 })
 

@@ -1,6 +1,6 @@
 /** `rollcall connect`: prints the entry with which an editor reaches the tools of a cluster. It changes no file. */
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
-import { CLUSTER_TOKEN_PREFIX, nearestName, quoteText } from '@rollcall/protocol'
+import { CLUSTER_TOKEN_PREFIX, isJsonObject, nearestName, quoteText } from '@rollcall/protocol'
 import {
   type Access,
   EDITOR_NAMES,
@@ -45,6 +45,7 @@ export const connect = (command: Command) => {
   return async (context: Context, editor: EditorName, names: readonly string[]): Promise<undefined> => {
     const access = await accessOf(context)
     const node = context.client().registry
+    if (await lacksMcp(context)) context.warn(`${node} has http.mcp = false, so no editor can use it`)
     const services = await Promise.all(names.map((name) => findOffered(context, name, access)))
     const servers = services.length === 0 ? [{ name: 'rollcall', url: `${node}/mcp` }] : serversOf(node, services)
     const lines = fileLines(editor, servers, access)
@@ -75,6 +76,12 @@ const hasIssuer = async (context: Context): Promise<boolean> => {
     if (error.http !== 404) context.warn(`the entry is not checked, because the node did not answer: ${error.message}`)
     return false
   }
+}
+
+/** A node that does not answer has already caused a warning. */
+const lacksMcp = async (context: Context): Promise<boolean> => {
+  const [info] = await Promise.allSettled([context.client().read('/v1/info')])
+  return 'value' in info && info.value.mcp === false
 }
 
 const tokenNotes = (context: Context, { by, token }: Access): readonly string[] => {
@@ -111,6 +118,12 @@ const findOffered = async (context: Context, text: string, { by }: Access): Prom
       code: 'forbidden',
       exit: EXIT.rejected,
       message: `${fullNameOf(service)} has no address at a node, because no team has made it callable. Its owner can do that with --callable, or \`callable: true\` in a file; \`rollcall info ${quoteText(text)}\` shows the address of the server`,
+    })
+  if (!instances.some(({ callable }) => isJsonObject(callable) && callable.address === true))
+    throw new CommandError({
+      code: 'feature_unavailable',
+      exit: EXIT.rejected,
+      message: `${fullNameOf(service)} has no address of its own, because its watcher or this node is older than release 0.4. Without a service, this command prints the entry for /mcp, which reaches it`,
     })
   if (calls?.callable === false) context.warn(`${fullNameOf(service)} is not callable now: ${calls.cause}`)
   return { team, name, given: instances[0]?.labels?.['rollcall.name'] }

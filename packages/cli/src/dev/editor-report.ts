@@ -1,14 +1,14 @@
 /** What `rollcall dev --import --start` tells about the imported servers: which work, which fail and why, and the editor's entries. */
-import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Service } from '@rollcall/client'
 import { causeOf, cutText } from '@rollcall/protocol'
 import { type EditorName, entryLines, serviceUrlOf } from '@rollcall/utils/editors'
 import { logPrefixOf, serviceNameOf } from '@rollcall/watcher/file'
-import { listedNameOf } from '../import/callable.ts'
+import { lacksTools, listedNameOf } from '../import/callable.ts'
 import { copyOf, originalOf } from '../import/editors/editor.ts'
 import type { Draft } from '../import/found.ts'
 import type { Imported } from '../import/import.ts'
+import { textIfReadable } from '../import/variables.ts'
 import { terminalLine } from '../output/terminal.ts'
 import { LISTED_MS } from './listing.ts'
 import { TEAM } from './team.ts'
@@ -39,7 +39,7 @@ const LINE_CHARS_MAX = 200
 const PERSONAL =
   /server-filesystem|mcp-server-git\b(?!-)|desktop-commander|playwright|puppeteer|chrome-devtools|browser-?(?:mcp|use|tools)|selenium/i
 
-const serviceOf = (draft: Draft): string => serviceNameOf(TEAM, listedNameOf(draft))
+export const serviceOf = (draft: Draft): string => serviceNameOf(TEAM, listedNameOf(draft))
 
 /** Files that belong to no editor get the form that most editors take. */
 const editorOf = (draft: Draft | undefined): EditorName => draft?.editor ?? 'claude-code'
@@ -59,7 +59,9 @@ export class EditorReport {
 
   /** Returns what is new. */
   linesFor({ servers }: Imported, seen: Seen): readonly string[] {
-    const outcomes = servers.filter(({ isOffered }) => isOffered).map(({ draft }) => this.#outcomeOf(draft, seen))
+    const outcomes = servers
+      .filter(({ isOffered, draft }) => isOffered || lacksTools(draft))
+      .map(({ draft }) => this.#outcomeOf(draft, seen))
     const lines = outcomes.flatMap((outcome) => this.#troubleLines(outcome))
     const late = outcomes
       .filter(({ works, trouble }) => (works ?? trouble) === undefined)
@@ -112,9 +114,7 @@ export class EditorReport {
   /** Returns the last lines that a server has printed. A stack trace would hide the one that names the error. */
   #outputOf(draft: Draft): readonly string[] {
     const prefix = logPrefixOf([listedNameOf(draft), draft.members.id ?? ''].join(' ').trim())
-    const lines = readFileSync(this.#init.watcherLog, 'utf8')
-      .split('\n')
-      .filter((line) => line.startsWith(prefix))
+    const lines = (textIfReadable(this.#init.watcherLog) ?? '').split('\n').filter((line) => line.startsWith(prefix))
     const telling = lines.map((line) => line.slice(prefix.length)).filter((line) => /^(?!Node\.js v)[^\s}]/.test(line))
     return [...new Set(telling.reverse())].slice(0, LAST_LINES).reverse()
   }

@@ -1,8 +1,8 @@
 /** The files that `rollcall dev --import` reads, and reads again when one of them or of their editors' settings changes. */
 import { existsSync, statSync } from 'node:fs'
-import type { JsonObject } from '@rollcall/protocol'
-import { copyOf } from '../import/editors/editor.ts'
-import type { Draft, Reading } from '../import/found.ts'
+import type { Json, JsonObject } from '@rollcall/protocol'
+import { copyOf, originalOf } from '../import/editors/editor.ts'
+import type { Reading } from '../import/found.ts'
 import { type Imported, imported } from '../import/import.ts'
 import type { KnownTools } from '../import/local-tools.ts'
 import type { Context } from '../program/context.ts'
@@ -16,8 +16,10 @@ interface FollowedInit {
   readonly ports: readonly number[]
 }
 
-/** Of what a callable server leaves out, only this keeps it from working as it does in the editor. */
-const MATTERS = /^(?!left out (?!its tools))|^left out, because|did you mean|it must be/
+/** `import` names every member that it does not read, such as `timeout`. Beside the entries, only these notes have room. */
+const IMPORTANT = ['left out, because', 'left out its tools', 'the watcher reads it from', 'did you mean', 'it must be']
+const matters = (note: string): boolean =>
+  !note.startsWith('left out') || IMPORTANT.some((words) => note.includes(words))
 
 const stampOf = (path: string): string => {
   try {
@@ -32,8 +34,8 @@ export class FollowedImport {
   readonly #context: Context
   readonly #init: FollowedInit
   readonly #knownTools: KnownTools = new Map()
-  /** The last entry of each server that did not lead to this cluster. */
-  readonly #entries = new Map<string, JsonObject>()
+  /** The servers that were last read, by file and project. */
+  readonly #tables = new Map<string, JsonObject>()
   #stamps = new Map<string, string>()
   #told: ReadonlySet<string> = new Set()
   #current: Imported | undefined
@@ -71,7 +73,7 @@ export class FollowedImport {
     this.#stamps = stamps
     const readings: Reading[] = []
     const onReading = (reading: Reading): void => {
-      reading.serverOf = (draft, written) => this.#serverOf(draft, written)
+      reading.serversOf = (written, project) => this.#serversOf(reading, written, project)
       readings.push(reading)
     }
     const dev = { ports, onReading, knownTools: this.#knownTools, isRepeat: this.#current !== undefined }
@@ -83,25 +85,32 @@ export class FollowedImport {
     const given = Object.keys(result.variables)
     const lines = result.leftOut
       .filter(({ what }) => !given.some((name) => what.endsWith(` ${name}`)))
-      .filter(({ what }) => !start || MATTERS.test(what) || what.includes('the watcher reads it'))
+      .filter(({ what }) => !start || matters(what))
       .map(({ name, what }) => `${name}: ${what}`)
     const told = this.#told
     this.#told = new Set(lines)
     return lines.filter((line) => !told.has(line))
   }
 
-  /** Whoever imports the editor's own file, and pastes the printed entries into it, must not lose the servers at that moment. */
-  #serverOf(draft: Draft, written: JsonObject): JsonObject {
-    const key = JSON.stringify([draft.file, draft.project, draft.name])
+  /**
+   * Whoever imports the editor's own file, and then puts the printed entries in the place of its servers, must not lose those
+   * servers at that moment.
+   */
+  #serversOf({ file, notes }: Reading, written: JsonObject, project: string | undefined): JsonObject {
+    const key = JSON.stringify([file, project])
     const own = new RegExp(`//(?:127\\.0\\.0\\.1|localhost):(?:${this.#init.ports.join('|')})/mcp\\b`)
-    const earlier = this.#entries.get(key)
-    if (!own.test(JSON.stringify(written))) this.#entries.set(key, written)
-    else if (earlier !== undefined) {
-      draft.notes.push(
-        'its entry now leads to rollcall. It goes on for now, but the next start needs a copy of the file with its old entry',
+    const leadsHere = (entry: Json | undefined): boolean => own.test(JSON.stringify(entry ?? ''))
+    const isReplaced = (name: string): boolean =>
+      name in written ? leadsHere(written[name]) : originalOf(file) === file && leadsHere(written)
+    const kept = Object.entries(this.#tables.get(key) ?? {}).filter(
+      ([name, entry]) => !leadsHere(entry) && isReplaced(name),
+    )
+    if (kept.length > 0)
+      notes.add(
+        `rollcall has replaced ${kept.map(([name]) => name).join(', ')} in it. They go on for now, but the next start needs a copy of the file as it was`,
       )
-      return earlier
-    }
-    return written
+    const servers = { ...written, ...Object.fromEntries(kept) }
+    this.#tables.set(key, servers)
+    return servers
   }
 }

@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { RollcallClient, RollcallError } from '@rollcall/client'
 import { replaceFileSync } from '@rollcall/identity/node'
-import { UsageError } from '../program/failure.ts'
+import { lacksTools } from '../import/callable.ts'
 import type { Child } from './child.ts'
-import { EditorReport } from './editor-report.ts'
+import { EditorReport, serviceOf } from './editor-report.ts'
 import { tokenFileOf } from './files.ts'
 import type { FollowedImport } from './followed-import.ts'
 import { type DevTeam, TEAM } from './team.ts'
-import type { NodeReport } from './view.ts'
+import type { NodeReport, Reported } from './view.ts'
 
 interface ImportWatcherInit {
   readonly followed: FollowedImport
@@ -22,6 +22,7 @@ interface ImportWatcherInit {
 }
 
 const SERVICES_MAX = 1_000
+const RETRY_MS = 30_000
 
 export class ImportWatcher {
   readonly #init: ImportWatcherInit
@@ -29,6 +30,7 @@ export class ImportWatcher {
   #child: Child | undefined
   #report: EditorReport | undefined
   #importing: Promise<void> | undefined
+  #importedMs = 0
 
   constructor(init: ImportWatcherInit) {
     this.#init = init
@@ -60,7 +62,8 @@ export class ImportWatcher {
   async update(reports: readonly (NodeReport | undefined)[]): Promise<void> {
     const { followed, url, print } = this.#init
     // Reading the tools of a server can take minutes, in which the screen must go on.
-    if (this.#importing === undefined && followed.hasChanged)
+    const entities = reports.flatMap((report) => [...(report?.entities.values() ?? [])])
+    if (this.#importing === undefined && (followed.hasChanged || this.#hasRecovered(entities)))
       this.#importing = this.#importAgain().finally(() => {
         this.#importing = undefined
       })
@@ -68,7 +71,6 @@ export class ImportWatcher {
     try {
       const client = new RollcallClient({ registries: [url], deadlineMs: 1_000 })
       const { services } = await client.services({ developer: TEAM, limit: SERVICES_MAX })
-      const entities = reports.flatMap((report) => [...(report?.entities.values() ?? [])])
       for (const line of this.#report.linesFor(followed.current, { services, entities })) print(line)
     } catch (error) {
       // The last line of the screen says that the node does not answer.
@@ -76,20 +78,30 @@ export class ImportWatcher {
     }
   }
 
+  /** Returns true if a restricted server that did not tell its tools now does. */
+  #hasRecovered(entities: readonly Reported[]): boolean {
+    if (!this.#init.isCallable || Date.now() < this.#importedMs + RETRY_MS) return false
+    const waiting = this.#init.followed.current.servers
+      .filter(({ draft }) => lacksTools(draft))
+      .map(({ draft }) => serviceOf(draft))
+    return entities.some(({ name, isHealthy, hasTools }) => isHealthy && hasTools && waiting.includes(name))
+  }
+
   async #importAgain(): Promise<void> {
     const { followed, print } = this.#init
     const before = followed.current
+    this.#importedMs = Date.now()
     try {
       for (const line of await followed.read()) print(line)
     } catch (error) {
-      if (!(error instanceof UsageError)) throw error
-      return print(`${error.message}; nothing was changed`)
+      // Whatever is wrong with an edit, the cluster goes on.
+      return print(`${error instanceof Error ? error.message : error}; nothing was changed`)
     }
     const { text, variables } = followed.current
     if (JSON.stringify([text, variables]) === JSON.stringify([before.text, before.variables])) return
     // No file gets the secrets, and a restart of the watcher would end all sessions.
     await this.#child?.send({ variables })
     replaceFileSync(this.#file, text)
-    print('the imported file or the settings of its editor have changed, and are applied')
+    print('the imported servers have changed, and the watcher follows')
   }
 }

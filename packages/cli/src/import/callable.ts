@@ -17,6 +17,9 @@ export const pointsAtRollcall = ({ name, members, secrets }: Draft, ports: reado
 /** Only the list of all its tools tells which of them are left. */
 export const hidesTools = ({ onlyTools, hidden }: Draft): boolean => onlyTools === undefined && hidden.length > 0
 
+/** It is restricted and has not told its tools, so none can be offered yet. */
+export const lacksTools = (draft: Draft): boolean => hidesTools(draft) && draft.members.tools === undefined
+
 /** Two servers of one name in an editor are not replicas. */
 export const listedNameOf = ({ name, members }: Draft): string =>
   members.id === undefined ? name : `${name}-${members.id}`
@@ -27,7 +30,7 @@ export const callableMembers = (draft: Draft): JsonObject => {
   if (members.protocol !== 'mcp' || (program ?? members.url ?? members.connect) === undefined) return {}
   const known = hidesTools(draft) ? objectsIn(members.tools).map((tool) => String(tool.name)) : draft.onlyTools
   const tools = known?.filter((tool) => draft.offers(tool))
-  if (tools?.length === 0) draft.notes.push('is not callable: the editor hides tools of it, and no others are known')
+  if (tools?.length === 0 && !lacksTools(draft)) draft.notes.push('is not callable: the editor hides all its tools')
   const hasLogin = members.connect !== undefined || Object.keys(objectIn(members.headers)).length > 0
   return {
     name: listedNameOf(draft),

@@ -37,8 +37,8 @@ export class Reading {
   readonly notes = new Set<string>()
   /** The other paths on which the result depends, also those that do not exist. */
   readonly consulted = new Set<string>()
-  /** Returns what to read in place of the entry of a server in the file of an editor. */
-  serverOf: (draft: Draft, written: JsonObject) => JsonObject = (_, written) => written
+  /** Returns the servers to read in place of those that a table in the file of an editor has. */
+  serversOf: (written: JsonObject, project: string | undefined) => JsonObject = (written) => written
   readonly #names: VariableNames
 
   constructor(file: string, environment: Environment, names: VariableNames) {

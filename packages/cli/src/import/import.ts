@@ -98,7 +98,8 @@ export const imported = async (
   keepLatest(drafts)
   const isKept = (draft: Draft): boolean => draft.skipped === undefined
   const validate = (draft: Draft): void => {
-    draft.skipped ??= problemOf(output.before.withDefaults(entryOf(draft)))
+    // The watcher of `dev` gets the secrets, and would refuse its whole file for one that is no valid URL or header.
+    draft.skipped ??= problemOf(output.before.withDefaults(entryOf(draft)), dev === undefined ? {} : draft.secrets)
   }
   const listed = await Listed.of(output, context.environment)
   const toolless = new Map<Draft, Entry>()
@@ -150,9 +151,9 @@ const entryOf = ({ name, members }: Draft): JsonObject => JSON.parse(JSON.string
 const lacksTools = ({ key, written }: Entry, output: Output): boolean =>
   key !== undefined && written.transport === 'stdio' && (written.tools ?? null) === null && output.canChange(key)
 
-const problemOf = (entry: JsonObject): string | undefined => {
+const problemOf = (entry: JsonObject, environment: Readonly<Record<string, string>>): string | undefined => {
   try {
-    parseFileService(entry, {}, { folder: '', environment: {}, mayStart: false })
+    parseFileService(entry, {}, { folder: '', environment, mayStart: false })
     return undefined
   } catch (error) {
     if (!(error instanceof ServiceError)) throw error

@@ -1,6 +1,7 @@
 /** Reads the tools of MCP servers. Those of a local one only show when it is started. */
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline/promises'
+import { cutText } from '@rollcall/protocol'
 import {
   type Detection,
   detectedFields,
@@ -17,6 +18,7 @@ import type { Draft, Program } from './found.ts'
 const AT_ONCE = 4
 /** `npx` and `uvx` first download the server. */
 const START_MS = 120_000
+const NAMES_CHARS_MAX = 100
 
 /** @param mayStart undefined asks the user, if there is a terminal. */
 export const readLocalTools = async (
@@ -65,7 +67,16 @@ export const readRestricted = async (context: Context, drafts: readonly Draft[],
         ? detectRemote(entry, { ...context.environment, ...secrets })
         : start(context, draft, program, true)))
     if (detection.tools !== undefined) known.set(key, detection)
+    if (detection.outcome === 'needs_login' && members.headers === undefined)
+      draft.skipped = 'it wants a login, such as OAuth, that only the editor has; leave it in the editor'
+    // The watcher runs a server whose tools are unknown, and reports why it fails.
+    if (detection.tools === undefined) return
     take(draft, detection)
+    const hidden = detection.tools.map((tool) => tool.name).filter((tool) => !draft.offers(tool))
+    if (hidden.length === detection.tools.length && hidden.length > 0)
+      draft.skipped = 'the editor forbids all its tools'
+    else if (hidden.length > 0)
+      draft.notes.push(`does not offer ${cutText(hidden.join(', '), NAMES_CHARS_MAX)}, which the editor restricts`)
   }
   const reachable = drafts.filter(({ program, members }) => (program ?? members.url ?? members.connect) !== undefined)
   await Promise.all(reachable.map((draft) => gate.pass(() => read(draft))))
@@ -86,6 +97,8 @@ const readTools = async (context: Context, draft: Draft, program: Program): Prom
 
 const take = (draft: Draft, detection: Detection): void => {
   const { command = [], environment = {} } = draft.program ?? {}
+  // A server may repeat its login, with or without the scheme.
+  const logins = Object.values(draft.secrets).flatMap((text) => [text, text.replace(/^\w+ /, '')])
   const { summary, version, tools } = detectedFields(detection)
   const told = {
     summary: draft.members.summary ?? summary,
@@ -93,7 +106,7 @@ const take = (draft: Draft, detection: Detection): void => {
     tools: tools?.filter(({ name }) => draft.offers(name)),
     cause: detection.problem ?? detection.cause,
   }
-  const { cause, ...members } = withoutSecrets(told, likelySecrets(command, environment))
+  const { cause, ...members } = withoutSecrets(told, [...likelySecrets(command, environment), ...logins])
   if (tools === undefined) draft.notes.push(`left out its tools: ${cause}`)
   else Object.assign(draft.members, members)
 }

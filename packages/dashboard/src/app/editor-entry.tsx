@@ -10,6 +10,7 @@ import {
 } from '@rollcall/utils/editors'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { useApi } from './api.ts'
 import { Copy, Section, WithCode } from './parts.tsx'
 import { currentSession } from './session.ts'
 
@@ -35,8 +36,9 @@ const useEditor = (): readonly [EditorName, (name: string) => void] => {
   return [EDITOR_NAMES.find((name) => name === chosen) ?? 'claude-code', choose]
 }
 
-export const EditorEntry = ({ title, server }: { title: string; server: EditorServer }): JSX.Element => {
+export const EditorEntry = ({ title, server }: { title: string; server: EditorServer }): JSX.Element | null => {
   const [editor, choose] = useEditor()
+  if (useApi<{ readonly mcp?: boolean }>('/v1/info').value?.mcp !== true) return null
   // The token of the visitor never goes into a text that may be pasted into a repository.
   const access: Access = { by: currentSession().provider === undefined ? 'variable' : 'login' }
   return (

@@ -40,7 +40,6 @@ export const ToolSearch = (): JSX.Element => {
   })
   const loaded = useApi<Found>(`/v1/tools?${asked}`, `${useLive().version} ${Math.floor(useNow() / REFRESH_MS)}`)
   const { tools = [], down = [], next_offset: next } = loaded.value ?? {}
-  const hasMcp = useApi<{ readonly mcp?: boolean }>('/v1/info').value?.mcp === true
   return (
     <main class="tight tool-search">
       <h1 aria-live="polite">{titleOf(loaded, words.trim(), onlyCallable)}</h1>
@@ -102,9 +101,7 @@ export const ToolSearch = (): JSX.Element => {
         )}
       </div>
       <aside>
-        {hasMcp ? (
-          <EditorEntry title="All tools in your editor" server={{ name: 'rollcall', url: `${NODE_URL}/mcp` }} />
-        ) : null}
+        <EditorEntry title="All tools in your editor" server={{ name: 'rollcall', url: `${NODE_URL}/mcp` }} />
       </aside>
     </main>
   )

@@ -187,6 +187,7 @@ export class ScriptedRegistry implements Registry {
   differences: readonly Difference[] = []
   readonly cluster: Cluster = {
     tokens: new ClusterTokens(),
+    teams: { list: () => [], get: () => undefined },
     knowsRevocations: () => true,
     isClusterKey: () => false,
     isMember: () => true,

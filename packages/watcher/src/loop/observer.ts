@@ -197,9 +197,12 @@ export class Observer {
 
   /** The owner's check does not show whether a call could pass. A reading decides, once the endpoint answers otherwise than at the last. */
   async #checkForCallers(probe: Probe, signal: AbortSignal): Promise<void> {
-    const [{ outcome }] = await this.#timed(() => probe.check(signal))
+    const [result] = await this.#timed(() => probe.check(signal))
+    const { failures } = this.#times
     const expected = this.#login?.isOnlyForTools === false ? 'needs_login' : 'answers'
-    if (outcome !== expected && !signal.aborted && this.#times.failures === 0) await this.#read(probe, signal)
+    // A single failed reading proves nothing, so another follows.
+    const hasChanged = failures === 0 ? result.outcome !== expected : failures === 1 || isAlive(result)
+    if (hasChanged && !signal.aborted) await this.#read(probe, signal)
   }
 
   /** An endpoint that hangs must not delay a check of something else. */

@@ -62,6 +62,8 @@ export const workspaceOf = (top: JsonObject, file: string): string => {
   const folder = dirname(file)
   const first = textIn(objectsIn(top.folders)[0]?.path)
   if (first !== undefined) return resolve(folder, first)
+  // The repository that holds the profile of an organization has this name.
+  if (basename(folder) === '.github' && basename(file).startsWith('.')) return folder
   return resolve(folder.replace(SETTINGS_FOLDER, sep))
 }
 

@@ -3,9 +3,10 @@ import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import { type Draft, objectIn, type Reading, textIn } from '../found.ts'
 import { setHeaders, setUrl } from '../secrets.ts'
 import { disabledIn } from './disabled.ts'
-import { type Editor, editorOf, loadedBy, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
+import { type Editor, editorOf, loadedBy, originalOf, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
 import { readLocal, type Surroundings } from './local.ts'
 import { restrictionsIn } from './restrictions.ts'
+import { settingsAt } from './settings.ts'
 import { READ_ALWAYS, unreadIn } from './unread.ts'
 
 /** Gemini CLI prefers `httpUrl` to `url`. */
@@ -30,6 +31,8 @@ export const fromEditor = (top: JsonObject, reading: Reading): readonly Draft[] 
   const { file, environment } = reading
   const tables = tablesIn(top, file)
   if (tables.length === 0) return undefined
+  const original = originalOf(file) === file ? {} : settingsAt(originalOf(file), reading)
+  const originals = typeof original === 'string' ? [] : tablesIn(original, file)
   return tables.flatMap(({ servers, editor, project }) => {
     const workspace = project ?? workspaceOf(top, file)
     const holder = project === undefined ? undefined : objectIn(objectIn(top.projects)[project])
@@ -37,14 +40,20 @@ export const fromEditor = (top: JsonObject, reading: Reading): readonly Draft[] 
     const loaded = loadedBy(place)
     const surroundings = { place, loaded, variables: variablesOf(place).with(loaded) }
     const [disabled, restrict] = [disabledIn(place, reading), restrictionsIn(place, reading)]
-    return Object.entries(servers).map(([name, value]) => {
-      const draft = reading.draft(name)
+    // People go on to restrict tools in the editor's own file, after they have made the copy.
+    const beside = [servers, ...originals.filter((table) => table.project === project).map((table) => table.servers)]
+    return Object.entries(reading.serversOf(servers, project)).map(([name, value]) => {
+      const [draft, server] = [reading.draft(name), objectIn(value)]
       draft.project = project
       draft.editor = editor === 'unknown' ? undefined : editor
-      const server = reading.serverOf(draft, objectIn(value))
-      draft.skipped = server.disabled === true || server.enabled === false ? 'it is disabled' : disabled(name)
+      const isOff = [server, objectIn(servers[name])].some((one) => one.disabled === true || one.enabled === false)
+      draft.skipped = isOff ? 'it is disabled' : disabled(name)
       if (draft.skipped !== undefined) return draft
-      restrict(draft, server)
+      restrict(
+        draft,
+        server,
+        beside.map((table) => objectIn(table[name])).filter((entry) => entry !== server),
+      )
       readServer(draft, server, surroundings)
       return draft
     })

@@ -2,28 +2,34 @@
  * Finds the tools that an editor forbids. At `/mcp` the editor sees only `call_tool`, so its own rules no longer apply, and the
  * watcher must refuse these tools in its place. In doubt, a rule forbids more here than it does there.
  */
-import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import { homeOf } from '../../local/home.ts'
-import { type Draft, objectIn, objectsIn, type Reading, textIn, wordsIn } from '../found.ts'
+import { type Draft, objectIn, objectsIn, type Reading, wordsIn } from '../found.ts'
 import { type Editor, originalOf, type Place } from './editor.ts'
-import { deny, matches, mayMatch, plainName, withhold } from './patterns.ts'
-import { settingsAt } from './settings.ts'
-import { HIDING, SHOWING } from './unread.ts'
+import { deny, hideHooked, matches, mayMatch, plainName, withhold } from './patterns.ts'
+import { settingsAt, tomlFilesIn } from './settings.ts'
+import { HIDING, SHOWING, TOOL_LISTS } from './unread.ts'
 
 /** Applies the rules of one file to a server. */
 type Rules = (draft: Draft, settings: JsonObject, file: string) => void
 
-export const restrictionsIn = (place: Place, reading: Reading): ((draft: Draft, server: JsonObject) => void) => {
-  const [filesOf, rules] = BY_EDITOR[place.editor] ?? []
-  const files = [...new Set(filesOf?.(place, reading))]
-  const read = files.map((file) => [file, file === place.file ? place.top : settingsAt(file, reading)] as const)
-  return (draft, server) => {
+/** `others` are further entries of the same server, of which only the lists of tools count. */
+type Restrict = (draft: Draft, server: JsonObject, others: readonly JsonObject[]) => void
+
+export const restrictionsIn = (place: Place, reading: Reading): Restrict => {
+  const read = sourcesOf(place).flatMap(([filesOf, rules]) =>
+    [...new Set(filesOf(place, reading))].map(
+      (file) => [rules, file, file === place.file ? place.top : settingsAt(file, reading)] as const,
+    ),
+  )
+  return (draft, server, others) => {
     ofEntry(draft, server)
-    for (const [file, settings] of read)
+    for (const other of others)
+      ofEntry(draft, Object.fromEntries(Object.entries(other).filter(([member]) => TOOL_LISTS.includes(member))))
+    for (const [rules, file, settings] of read)
       if (typeof settings === 'string') draft.withheld ??= `its permissions cannot be read: ${settings}`
-      else rules?.(draft, settings, file)
+      else rules(draft, settings, file)
   }
 }
 
@@ -71,32 +77,24 @@ const ofClaude: Rules = (draft, { permissions, hooks }, file) => {
     if (condition === undefined) deny(draft, pattern, `${server}__`, file)
     else if (mayMatch(pattern, `${server}__`)) withhold(draft, written, file)
   }
-  // A hook is a program, so nobody can tell what it refuses. One for all MCP tools still sees the calls.
-  for (const matcher of objectsIn(objectIn(hooks).PreToolUse).map((hook) => textIn(hook.matcher) ?? '')) {
-    const pattern = (part: string): string => part.replace(/^[\^(]+|[$)]+$/g, '').replace(/\.[*+]|[([.\\].*/g, '*')
-    const parts = matcher
-      .split('|')
-      .filter((part) => part.includes('mcp__'))
-      .map(pattern)
-    if (parts.some((part) => mayMatch(part, `${server}__`) && !matches(part, 'mcp__rollcall__call_tool')))
-      withhold(draft, `the hook for ${matcher}`, file)
-  }
+  hideHooked(draft, objectIn(hooks).PreToolUse, (name) => `mcp__${name}__`, file)
 }
 
 const filesOfGemini = ({ file, workspace, environment }: Place, reading: Reading): readonly string[] => {
   const user = join(environment.GEMINI_CLI_HOME || homeOf(environment), '.gemini')
   const folders = [user, join(workspace, '.gemini'), '/etc/gemini-cli', '/Library/Application Support/GeminiCli']
-  const policies = folders.flatMap((folder) => {
-    const path = join(folder, 'policies')
-    reading.consulted.add(path)
-    return existsSync(path) ? readdirSync(path).flatMap((name) => (name.endsWith('.toml') ? join(path, name) : [])) : []
-  })
+  const policies = folders.flatMap((folder) => tomlFilesIn(join(folder, 'policies'), reading))
   return [file, ...folders.map((folder) => join(folder, 'settings.json')), ...policies]
 }
 
-const ofGemini: Rules = (draft, { tools, excludeTools, rule: policy }, file) => {
+/** Its own tools that people exclude most. Any other name may be that of an MCP tool. */
+const OF_GEMINI_ITSELF = /^(?:run_shell_command|google_web_search|save_memory|write_todos|[A-Z]\w*Tool)$/
+
+const ofGemini: Rules = (draft, { tools, excludeTools, hooks, rule: policy }, file) => {
+  hideHooked(draft, objectIn(hooks).BeforeTool, (name) => `mcp_${name}_`, file)
   const prefixes = [`mcp_${plainName(draft.name)}_`, `${plainName(draft.name)}__`]
   for (const pattern of [...wordsIn(objectIn(tools).exclude), ...wordsIn(excludeTools)]) {
+    if (OF_GEMINI_ITSELF.test(pattern)) continue
     const prefix = prefixes.find((one) => mayMatch(pattern, one))
     if (!pattern.includes('(')) for (const start of ['', ...prefixes]) deny(draft, pattern, start, file)
     else if (prefix !== undefined) withhold(draft, pattern, file)
@@ -115,7 +113,9 @@ const filesOfOpenCode = ({ file, workspace, environment }: Place): readonly stri
   return [
     file,
     originalOf(file),
-    ...[user, workspace].flatMap((folder) => ['json', 'jsonc'].map((type) => join(folder, `opencode.${type}`))),
+    ...[user, workspace, join(workspace, '.opencode')].flatMap((folder) =>
+      ['json', 'jsonc'].map((type) => join(folder, `opencode.${type}`)),
+    ),
   ]
 }
 
@@ -145,6 +145,9 @@ const ofZed: Rules = (draft, { agent }, file) => {
   for (const [pattern, how] of Object.entries(objectIn(objectIn(permissions).tools)))
     if (objectIn(how).default === 'deny' || objectsIn(objectIn(how).always_deny).length > 0)
       deny(draft, pattern, `mcp:${draft.name}:`, file)
+  const { default: usual, tools: listed } = objectIn(permissions)
+  if (usual === 'deny')
+    draft.hidden.push((tool) => objectIn(objectIn(listed)[`mcp:${draft.name}:${tool}`]).default === undefined)
   for (const profile of Object.values(objectIn(profiles))) {
     const { tools } = objectIn(objectIn(objectIn(profile).context_servers)[draft.name])
     for (const [tool, isOn] of Object.entries(objectIn(tools))) if (isOn === false) deny(draft, tool, '', file)
@@ -153,14 +156,28 @@ const ofZed: Rules = (draft, { agent }, file) => {
 
 const ofCursor: Rules = (draft, { permissions }, file) => {
   for (const rule of wordsIn(objectIn(permissions).deny)) {
-    const [, pattern] = /^Mcp\((.*)\)$/i.exec(rule.replaceAll(' ', '')) ?? []
+    const [, pattern] = /^Mcp\((.*)\)$/i.exec(rule.trim().replace(/\s*([(:)])\s*/g, '$1')) ?? []
     if (pattern !== undefined) deny(draft, pattern.includes(':') ? pattern : `${pattern}:*`, `${draft.name}:`, file)
   }
 }
 
+/** An agent of Kiro or Amazon Q lists what it may use, such as `@mail` or `@mail/list`. */
+const ofAmazon: Rules = (draft, { tools }, file) => {
+  const prefix = `@${draft.name}/`
+  const patterns = wordsIn(tools).map((one) => (one === `@${draft.name}` ? `${prefix}*` : one))
+  if (!Array.isArray(tools) || patterns.some((one) => one.endsWith('*') && matches(one, prefix))) return
+  if (!patterns.some((one) => mayMatch(one, prefix))) draft.withheld ??= `${file} lists none of its tools`
+  draft.hidden.push((tool) => !patterns.some((one) => matches(one, prefix + tool)))
+}
+
 type Source = readonly [files: (place: Place, reading: Reading) => readonly string[], Rules]
 
+/** For a file whose name does not tell its editor. A copy of `.mcp.json` under another name lies in the same folder. */
+const CLAUDE_BESIDE: Source = [(place) => filesOfClaude({ ...place, project: {} }), ofClaude]
+const AMAZON: Source = [({ file }) => [file, originalOf(file)], ofAmazon]
+
 const BY_EDITOR: Readonly<Partial<Record<Editor, Source>>> = {
+  'amazon-q': AMAZON,
   'claude-code': [filesOfClaude, ofClaude],
   cursor: [
     ({ workspace, environment }) => [
@@ -170,11 +187,18 @@ const BY_EDITOR: Readonly<Partial<Record<Editor, Source>>> = {
     ofCursor,
   ],
   gemini: [filesOfGemini, ofGemini],
+  kiro: AMAZON,
   opencode: [filesOfOpenCode, ofOpenCode],
-  // A copy under another name lies where the file of Claude Code would.
-  unknown: [(place) => filesOfClaude({ ...place, project: {} }), ofClaude],
+  unknown: CLAUDE_BESIDE,
   zed: [
     ({ file, environment }) => [file, originalOf(file), join(homeOf(environment), '.config', 'zed', 'settings.json')],
     ofZed,
   ],
+}
+
+const sourcesOf = ({ editor, file, workspace }: Place): readonly Source[] => {
+  const own = BY_EDITOR[editor]
+  // Any file named mcp.json counts as one of Cursor.
+  const isGuessed = editor === 'cursor' && dirname(file) === workspace
+  return [...(own ? [own] : []), ...(isGuessed ? [CLAUDE_BESIDE] : [])]
 }

@@ -1,5 +1,6 @@
 /** Reads the other files of an editor, which can turn off servers and tools. */
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import type { JsonObject } from '@rollcall/protocol'
 import { UsageError } from '../../program/failure.ts'
 import { objectIn, type Reading } from '../found.ts'
@@ -14,5 +15,15 @@ export const settingsAt = (path: string, reading: Reading): JsonObject | string 
   } catch (error) {
     if (error instanceof UsageError) return error.message
     throw error
+  }
+}
+
+/** Returns a folder that cannot be listed in the place of its files, so that `settingsAt` reports it. */
+export const tomlFilesIn = (folder: string, reading: Reading): readonly string[] => {
+  reading.consulted.add(folder)
+  try {
+    return readdirSync(folder).flatMap((name) => (name.endsWith('.toml') ? join(folder, name) : []))
+  } catch {
+    return existsSync(folder) ? [folder] : []
   }
 }

@@ -9,8 +9,6 @@ export const SHOWING: readonly string[] = ['includeTools', 'enabled_tools']
 export const HIDING: readonly string[] = ['excludeTools', 'disabled_tools', 'disabledTools']
 export const TOOL_LISTS: readonly string[] = [...SHOWING, ...HIDING]
 
-/** Of each group, only the first that is set is read. */
-const SYNONYMS = [['env', 'environment']]
 const LISTS = ['args', ...TOOL_LISTS]
 const OBJECTS = ['env', 'environment', 'headers', 'http_headers', 'env_http_headers']
 
@@ -22,8 +20,7 @@ export const unreadIn = (server: JsonObject, read: readonly string[]): readonly 
       return meant === undefined || isSet(meant) ? member : `${member} (did you mean ${quoteText(meant)}?)`
     }
     if (value === null) return []
-    const first = SYNONYMS.find((group) => group.includes(member))?.find(isSet) ?? member
-    if (first !== member) return `${member} (${first} is read instead)`
+    if (member === 'environment' && isSet('env')) return 'environment (env is read instead)'
     if (LISTS.includes(member) && !Array.isArray(value)) return `${member} (it must be a list)`
     return OBJECTS.includes(member) && !isJsonObject(value) ? `${member} (it must be an object)` : []
   })
