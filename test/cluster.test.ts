@@ -138,10 +138,7 @@ describe('the listing', () => {
 
   test('does not wait for a server whose watcher has named a cause', () => {
     const failed = { status: 'inactive', heardAtMs: 3_000, failure: 'it exited', isWatched: true }
-    assert.equal(
-      lineOf([nodeWith(active, failed)]),
-      'servers listed on the node: 1 of 2; if you change an imported file, start again',
-    )
+    assert.equal(lineOf([nodeWith(active, failed)]), 'servers listed on the node: 1 of 2')
   })
 
   test('ends the wait when it takes too long, without hiding a result', () => {

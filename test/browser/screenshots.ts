@@ -23,6 +23,7 @@ const VIEWS = {
   services: ['/services', 'is gone'],
   service: ['/services/checkout', 'is degraded'],
   search: ['/agents?q=order', 'result'],
+  tools: ['/tools', 'ool'],
   nodes: ['/nodes', 'nodes'],
   alerts: ['/alerts', 'receiver'],
 } as const

@@ -27,7 +27,7 @@ const REPORTED: Readonly<Record<CallObstacle, readonly [cause: string, remedy: (
   login_refused: [
     'its server refuses the login of its watcher',
     (watcher) =>
-      `Renew the login in the headers that ${watcher} sends, and restart the watcher if it is in a variable.`,
+      `Put a valid login into the headers that ${watcher} sends. If it comes from a variable, that needs a restart.`,
   ],
   login_missing: [
     'its server wants a login, and its watcher has none',

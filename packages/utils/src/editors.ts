@@ -147,7 +147,7 @@ export const entryLines = (editor: EditorName, servers: readonly EditorServer[],
 export const fileLines = (editor: EditorName, servers: readonly EditorServer[], access: Access): readonly string[] => {
   const lines = entryLines(editor, servers, access)
   if (editor === 'codex') return lines
-  return ['{', `  "${EDITORS[editor].table}": {`, ...lines.map((line) => `    ${line}`), '  }', '}']
+  return JSON.stringify({ [EDITORS[editor].table]: JSON.parse(`{${lines.join('')}}`) }, undefined, 2).split('\n')
 }
 
 /** Says where the entry goes, and how the editor gets its token. */

@@ -88,7 +88,7 @@ const tokenNotes = (context: Context, { by, token }: Access): readonly string[] 
   if (by === 'login') return ['To use a token instead of the login, run this command with one of the cluster.']
   const create = '`rollcall team token TEAM --scope search,call` prints one.'
   if (context.team !== undefined)
-    return [`Your token has the key of its team, which an editor should not get. ${create}`]
+    return [`Your token has the key of its team, so give the editor one with fewer rights: ${create}`]
   const hint = devTokenHint(context.client().registry)
   return token !== undefined ? [] : [hint === '' ? create : 'That of `rollcall dev` is in .data/cluster/editor.token.']
 }
