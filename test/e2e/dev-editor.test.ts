@@ -46,9 +46,9 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
       ])
       let pid = 0
       try {
-        await dev.printed(/Keep the token/, 120_000)
+        await dev.printed(/each start reads it/, 120_000)
         assert.equal(/import a copy/.test(dev.stdout), isFirst)
-        assert.equal(/In mcp\.json, replace their entries/.test(dev.stdout), !isFirst)
+        assert.equal(/Keep the copy/.test(dev.stdout), !isFirst)
         servers.all ??= JSON.parse(/"rollcall": (.*)/.exec(dev.stdout)[1])
         assert.equal(/all: left out, because it is rollcall itself/.test(dev.stderr), !isFirst)
         assert.deepEqual(dev.stderr.match(/\w+: starts without \w+/g), ['files: starts without ASKED'])

@@ -26,14 +26,18 @@ const running = async (desk, words, work) => {
   }
 }
 
-const trying = (desk, file, work) =>
-  running(desk, ['--import', desk.path(file), '--start', '--nodes', '1'], async (dev, url) => {
-    await dev.printed(/rollcall.*Bearer|Bearer.*rollcall|\[mcp_servers\.rollcall\]/s, 120_000)
-    const token = readFileSync(desk.path('data/editor.token'), 'utf8').trim()
-    const model = await editor(`${url}/mcp`, token)
-    const answers = (id) => until(60_000, id, async () => /^\d+$/.test(await model.text(id)))
-    await work({ dev, url, token, model, answers }).finally(() => model.client.close())
-  })
+const trying = (desk, files, work) =>
+  running(
+    desk,
+    [...[files].flat().flatMap((file) => ['--import', desk.path(file)]), '--start', '--nodes', '1'],
+    async (dev, url) => {
+      await dev.printed(/rollcall.*Bearer|Bearer.*rollcall|\[mcp_servers\.rollcall\]/s, 120_000)
+      const token = readFileSync(desk.path('data/editor.token'), 'utf8').trim()
+      const model = await editor(`${url}/mcp`, token)
+      const answers = (id) => until(60_000, id, async () => /^\d+$/.test(await model.text(id)))
+      await work({ dev, url, token, model, answers }).finally(() => model.client.close())
+    },
+  )
 
 const entryIn = ({ stdout }, name) =>
   JSON.parse(new RegExp(`^ *"${name}": (\\{.*\\}),?$`, 'm').exec(stdout)?.[1] ?? '{}')
@@ -145,6 +149,24 @@ test('a restricted server that fails shows why, and is offered once it works; a 
       await dev.printed(/rollcall has replaced notes, plain/)
       await answers('plain:about')
     })
+  }))
+
+test('two servers of one name keep their addresses, and one that two editors have keeps the restrictions of both', () =>
+  atBuiltDesk(async (desk) => {
+    const memory = (KEY, more) => ({ ...BY_HAND, env: { KEY }, ...more })
+    const hidden = { disabledTools: ['empty'] }
+    write(desk, '.cursor/mcp.json', { mcpServers: { memory: memory('first'), both: BY_HAND } })
+    write(desk, '.roo/mcp.json', { mcpServers: { memory: memory('second', hidden), both: { ...BY_HAND, ...hidden } } })
+    const files = ['.cursor/mcp.json', '.roo/mcp.json']
+    for (const order of [files, files.toReversed()])
+      await trying(desk, order, async ({ dev, model }) => {
+        assert.equal(dev.stdout.match(/^"both": .*\/mcp\/dev\/both"/gm).length, 2)
+        const told = await Promise.all(['memory', 'memory-2', 'both'].map((name) => model.text(`${name}:empty`)))
+        assert.deepEqual(
+          told.map((text) => text.split(/\W/)[0]),
+          ['emptied', 'forbidden', 'forbidden'],
+        )
+      })
   }))
 
 test('a server of Roo Code starts in the project, and not in the hidden folder', () =>

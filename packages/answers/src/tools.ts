@@ -58,7 +58,7 @@ export const FoundToolsSchema = Type.Object({
   weak: Type.Optional(Type.Boolean({ description: 'True if no tool fits well.' })),
   down: Type.Optional(
     Type.Array(Type.Object({ service: Type.String(), cause: Type.String() }), {
-      description: 'Services that may fit, but do not run.',
+      description: 'Services that may fit, but do not run or have not told their tools.',
     }),
   ),
   note: Type.Optional(Type.String()),

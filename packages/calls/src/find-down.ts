@@ -1,6 +1,9 @@
 /** Finds services that would fit a query if they ran. A model that is not told of them uses a tool that does not fit. */
 import { isRouted, type Registry, titleOf } from '@rollcall/core'
+import type { BlockedService } from '@rollcall/module'
 import { cutText, foldText } from '@rollcall/protocol'
+import type { Callability } from './callability.ts'
+import { offerOf } from './offer.ts'
 import type { DownService } from './tools.ts'
 
 /** A service that has been replaced leaves many inactive entities, which come first if they fit. */
@@ -9,6 +12,21 @@ const NAMED_MAX = 2
 const TITLE_CHARS_MAX = 100
 
 const wordsOf = (text: string): readonly string[] => foldText(text).match(/[\p{L}\p{N}]+/gu) ?? []
+
+const isNamedIn = (asked: ReadonlySet<string>, name: string): boolean =>
+  wordsOf(name).length > 0 && wordsOf(name).every((word) => asked.has(word))
+
+/** Returns the services that have told no tools because they refuse their watcher. No search finds them. */
+export const toolless = (callability: Callability): readonly BlockedService[] =>
+  callability.blocked().filter(({ entities }) => entities.every((entity) => offerOf(entity)?.toolCount === 0))
+
+export const findToolless = (callability: Callability, text: string): readonly DownService[] => {
+  const asked = new Set(wordsOf(text))
+  return toolless(callability)
+    .filter(({ service }) => isNamedIn(asked, service.name))
+    .slice(0, NAMED_MAX)
+    .map(({ service, obstacle }) => ({ service: cutText(titleOf(service), TITLE_CHARS_MAX), cause: obstacle.cause }))
+}
 
 export const findDown = async ({ search, catalog }: Registry, text: string): Promise<readonly DownService[]> => {
   const found = await search.query({ text, status: 'inactive', group: 'service', limit: READ_MAX, offset: 0 })
@@ -20,10 +38,7 @@ export const findDown = async ({ search, catalog }: Registry, text: string): Pro
     if (service === undefined || down.size === NAMED_MAX) continue
     const { name, profile } = entity.record
     // A local server that has never started has told no tools, so that only its name can fit.
-    const isNamed =
-      (profile.tools ?? profile.callable) !== undefined &&
-      wordsOf(name).length > 0 &&
-      wordsOf(name).every((word) => asked.has(word))
+    const isNamed = (profile.tools ?? profile.callable) !== undefined && isNamedIn(asked, name)
     if (!isNamed && (at > 0 || found.value.weak === true || (matchedTools?.() ?? []).length === 0)) continue
     const health = catalog.health(service.id)
     if (health === undefined || health.isIdle || catalog.entities(service.id).some(isRouted)) continue

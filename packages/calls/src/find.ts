@@ -3,7 +3,7 @@ import { isRouted, type Principal, titleOf } from '@rollcall/core'
 import { firstSentence, isReadOnly, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { CANDIDATES_MAX, type Candidate, candidatesOf } from './candidates.ts'
-import { findDown } from './find-down.ts'
+import { findDown, findToolless } from './find-down.ts'
 import { inOrderFor } from './route-call.ts'
 import { signatureOf } from './signature.ts'
 import { idOfTool, toolsOf } from './tool-id.ts'
@@ -38,7 +38,10 @@ export const findTools = async (
   const isList = text.trim() === ''
   const isPoor = isWeak || best.length === 0
   const mayBeDown = !isList && service === undefined && offset === 0 && (isPoor || callability.hasDown())
-  const down = mayBeDown ? await findDown(registry, text) : []
+  const down = [
+    ...(mayBeDown ? await findDown(registry, text) : []),
+    ...findToolless(callability, service?.value.name ?? text),
+  ]
   const hasMore = isList && best.length > offset + limit
   const note = [
     service && among?.size === 0 && `No instance of ${titleOf(service.value)} runs now.`,
@@ -51,7 +54,10 @@ export const findTools = async (
     isWeak && WEAK_NOTE,
     hasMore && `There are more tools. Pass the offset ${offset + limit} for the next ones, or search with words.`,
   ].find(Boolean)
-  const notes = [...down.map(({ service: title }) => `${title} may fit, but is down.`), ...(note ? [note] : [])]
+  const notes = [
+    ...down.map(({ service: title }) => `${title} may fit, but is down or cannot be called.`),
+    ...(note ? [note] : []),
+  ]
   return ok({
     tools,
     ...(!isList && isPoor && { weak: true }),

@@ -3,6 +3,7 @@ import type { Principal, Registry } from '@rollcall/core'
 import { compareText, isForModels, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { candidatesOf } from './candidates.ts'
+import { toolless } from './find-down.ts'
 import { offerOf } from './offer.ts'
 import type { OfferedService } from './offered-services.ts'
 import { prefixOf, toolsOf } from './tool-id.ts'
@@ -36,8 +37,17 @@ export const overviewFor = (callability: Callability, caller: Principal): Result
   const callable = new Map(usable.map((one) => [prefixOf(registry, one.service), toolNamesOf(one)]))
   const others = othersBeside(registry, callable)
   if (!others.ok) return others
+  const silent = toolless(callability).map(({ service, obstacle }) => [
+    prefixOf(registry, service),
+    `(no tools: ${obstacle.cause})`,
+  ])
   const own = { callable: inLines(callable), note: HOW }
-  const all = others.value && { ...own, ...(others.value.size > 0 && { not_callable: inLines(others.value) }) }
+  const all = others.value && {
+    ...own,
+    ...(others.value.size + silent.length > 0 && {
+      not_callable: { ...inLines(others.value), ...Object.fromEntries(silent) },
+    }),
+  }
   const partial = { ...own, note: `${HOW} A query also finds tools that you cannot call.` }
   return ok([all, partial].find((one) => one && JSON.stringify(one).length <= CHARS_MAX) ?? counted(registry, usable))
 }

@@ -162,8 +162,8 @@ export const entryNotes = (editor: EditorName, name: string, access: Access): re
   return [place, `${holds}, so keep the file out of git.`]
 }
 
-/** Returns the name for the entry of a service. Some editors take no other characters. */
-export const entryNameOf = (name: string): string => name.replace(/[^\w-]+/g, '-').replace(/^-+|-+$/g, '') || 'service'
+/** Returns the name for the entry of a service. Editors put `_` in the place of other characters, also in their permissions. */
+export const entryNameOf = (name: string): string => name.replace(/[^\w-]/g, '_')
 
 export const serviceUrlOf = (node: string, team: string, name: string): string =>
   `${node}/mcp/${encodeURIComponent(team)}/${encodeURIComponent(name)}`

@@ -13,8 +13,9 @@ export const findForModel = async (tools: Tools, asked: Asked, caller: Principal
   const { query, service = '', limit = FOUND_TOOLS_DEFAULT, offset = 0 } = asked
   const found = await tools.find({ ...asked, limit }, caller)
   if (!found.ok) return found
-  if (found.value.weak) return ok({ ...found.value, note: `${found.value.note} ${TO_OVERVIEW}` })
-  if (query.trim() !== '' || service.trim() !== '' || offset > 0 || found.value.tools.length === 0) return found
+  if (found.value.weak && found.value.tools.length > 0)
+    return ok({ ...found.value, note: `${found.value.note} ${TO_OVERVIEW}` })
+  if (query.trim() !== '' || service.trim() !== '' || offset > 0) return found
   const overview = tools.overview(caller)
   if (!overview.ok) return overview
   const { callable, not_callable: others, note } = overview.value

@@ -137,6 +137,9 @@ test('R13: a server that wants OAuth, and so shows no tools, is not callable', a
   await listed('boards')
   await allSay('boards', false)
   assert.match(await adviceOn('boards'), /^login_missing: /)
+  for (const input of [{ query: 'search the boards' }, { service: 'boards' }])
+    assert.match(JSON.stringify((await ask('find_tools', input)).down), /payments\/boards.*wants a login/)
+  assert.match((await ask('find_tools', {})).not_callable['payments/boards'], /wants a login/)
 })
 
 test('R13: one replica that works keeps a service callable, and gets the calls', async () => {

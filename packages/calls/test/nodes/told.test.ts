@@ -98,7 +98,7 @@ test('find_tools without a query names all 100 tools in less than 2.5 kB', async
   assert.equal(others['payments/payroll'].split(' ').length, 5)
   for (const noun of NOUNS) for (const verb of VERBS) assert.ok(text.includes(`${verb}_${noun}`))
   assert.ok(tools.length > 0)
-  assert.match((await find({ query: 'sharpen cheap ice skates' })).note, /without a query/)
+  assert.match((await find({ query: 'sharpen cheap ice skates' })).note, /without a query|an empty query/)
 })
 
 test('a list at the highest limit says how to get the rest', async () => {

@@ -19,7 +19,6 @@ import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 
 const OTHER_NAMES: Readonly<Record<string, EditorName>> = {
-  claude: 'claude-code',
   code: 'vscode',
   'vs-code': 'vscode',
   'gemini-cli': 'gemini',
@@ -135,8 +134,7 @@ const findByEitherName = async (context: Context, text: string): Promise<Service
   try {
     return await client.service(text)
   } catch (error) {
-    if (!(error instanceof RollcallError) || error.code !== 'service_not_found' || !/^[\w ./-]+$/.test(text))
-      throw error
+    if (!(error instanceof RollcallError) || error.code !== 'service_not_found' || text.includes(',')) throw error
     const { results } = await client.search({ labels: [`rollcall.name:${text}`], status: 'any' })
     const [id, other] = new Set(results.map(({ service_id: one }) => one))
     if (typeof id !== 'string' || other !== undefined) throw error

@@ -56,17 +56,20 @@ export const dev = (command: Command) => {
     checkOptions(options)
     if (given.start && given.import === undefined) throw new UsageError('--start needs --import.')
     const ports = Array.from({ length: options.nodes }, (_, at) => options.httpPort + at)
+    const data = context.path(options.data, '--data')
     const followed =
       given.import &&
       new (await import('../dev/followed-import.ts')).FollowedImport(context, {
         files: given.import,
         start: given.start === true,
         ports,
+        dataDir: data,
+        isFresh: given.fresh === true,
       })
     await followed?.open()
     // Imported on demand: other commands start faster without the mesh.
     const { Cluster } = await import('../dev/cluster.ts')
-    return new Cluster({ ...options, followed, data: context.path(options.data, '--data') }).run()
+    return new Cluster({ ...options, followed, data }).run()
   }
 }
 

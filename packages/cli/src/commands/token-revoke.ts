@@ -67,7 +67,7 @@ const revokeOfCluster = async (context: Context, id: string, options: Options): 
   const removes = entries.length > 0 && (options.removeInstances || (await isAffirmed(context, 'Remove them?')))
   const { removed, last } = removes ? await removeAll(context, id, found, options) : { removed: 0, last: found }
   const complete = !last.has_more && last.unanswered.length === 0
-  const again = `rollcall token revoke ${id} --remove-instances`
+  const again = `rollcall token revoke ${id} --remove-instances${options.data ? ` --data ${options.data}` : ''}`
   context.result({
     json: { id, revoked: true, entries, removed, complete, unanswered: last.unanswered },
     quiet: [id],

@@ -16,7 +16,7 @@ import { Child } from './child.ts'
 import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { failureFinder } from './failures.ts'
-import { tokenFileOf } from './files.ts'
+import { SERVER_IDS_FILE, tokenFileOf } from './files.ts'
 import type { FollowedImport } from './followed-import.ts'
 import { removeFormerNodes } from './former-nodes.ts'
 import type { ImportWatcher } from './import-watcher.ts'
@@ -119,7 +119,7 @@ export class Cluster {
       // Other files in the folder belong to the user.
       removeMatches(this.#dataDir, /^(?:node-\d+(?:\.removed)?|(?:cluster|watcher)\.key|(?:editor|watcher)\.token)$/)
       removeMatches(this.#dataDir, AGENT_FOLDER)
-      for (const file of [OWNER_FILE, SECRET_FILE]) rmSync(join(this.#dataDir, file), { force: true })
+      for (const file of [OWNER_FILE, SECRET_FILE, SERVER_IDS_FILE]) rmSync(join(this.#dataDir, file), { force: true })
       removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)
       for (const name of SHOP_AGENTS) rmSync(join(this.#dataDir, 'logs', `${name}.log`), { force: true })
     }

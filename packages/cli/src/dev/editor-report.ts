@@ -2,7 +2,7 @@
 import { basename } from 'node:path'
 import type { Service } from '@rollcall/client'
 import { causeOf, cutText } from '@rollcall/protocol'
-import { type EditorName, entryLines, serviceUrlOf } from '@rollcall/utils/editors'
+import { EDITORS, type EditorName, entryLines, serviceUrlOf } from '@rollcall/utils/editors'
 import { logPrefixOf, serviceNameOf } from '@rollcall/watcher/file'
 import { lacksTools, listedNameOf } from '../import/callable.ts'
 import { copyOf, originalOf } from '../import/editors/editor.ts'
@@ -33,6 +33,7 @@ interface Outcome {
   readonly trouble?: string
 }
 
+const TUNNEL_ROUNDS = 15
 const LAST_LINES = 3
 const LINE_CHARS_MAX = 200
 /** Servers that work on the files or the browser of one person. */
@@ -44,12 +45,30 @@ export const serviceOf = (draft: Draft): string => serviceNameOf(TEAM, listedNam
 /** Files that belong to no editor get the form that most editors take. */
 const editorOf = (draft: Draft | undefined): EditorName => draft?.editor ?? 'claude-code'
 
+const troubleOf = ({ name, file, members }: Draft, { reason, cause }: NonNullable<Service['calls']>): string => {
+  if (reason === 'login_refused')
+    return `${name} does not work: it refuses its login (HTTP 401 or 403). Correct its header in ${basename(file)}`
+  if (reason !== 'login_missing') return `${name} does not work: ${cause}`
+  return members.headers === undefined
+    ? `leave ${name} in the editor: it wants a login, such as OAuth, that only the editor has`
+    : `${name} does not work: it wants a login, and the variable for its header is not set`
+}
+
+const personalLines = (drafts: readonly Draft[]): readonly string[] => {
+  const names = drafts.filter(({ program }) => PERSONAL.test(program?.command.join(' ') ?? '')).map(({ name }) => name)
+  if (names.length === 0) return []
+  return [
+    `After this trial, ${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} better left in the editor: nobody shares your own files or browser.`,
+  ]
+}
+
 export class EditorReport {
   readonly #init: ReportInit
   readonly #waitsUntilMs = Date.now() + LISTED_MS
   /** What was last said about each service. */
   readonly #troubles = new Map<string, string>()
   readonly #withEntry = new Set<string>()
+  #roundsWithoutTunnel = 0
   /** The entries are printed together, once every server works or has failed. */
   isWaiting = true
 
@@ -62,7 +81,7 @@ export class EditorReport {
     const outcomes = servers
       .filter(({ isOffered, draft }) => isOffered || lacksTools(draft))
       .map(({ draft }) => this.#outcomeOf(draft, seen))
-    const lines = outcomes.flatMap((outcome) => this.#troubleLines(outcome))
+    const lines = [...outcomes.flatMap((outcome) => this.#troubleLines(outcome)), ...this.#tunnelLines(seen)]
     const late = outcomes
       .filter(({ works, trouble }) => (works ?? trouble) === undefined)
       .map(({ draft }) => draft.name)
@@ -75,15 +94,13 @@ export class EditorReport {
     if (fresh.length === 0) return lines.map(terminalLine)
     const isFirst = this.#withEntry.size === 0
     for (const draft of fresh) this.#withEntry.add(serviceOf(draft))
-    const personal = fresh
-      .filter(({ program }) => PERSONAL.test(program?.command.join(' ') ?? ''))
-      .map(({ name }) => name)
-    if (personal.length > 0)
-      lines.push(
-        `better left in the editor: ${personal.join(', ')}. They work on your own files or browser, and rollcall is for what people share`,
-      )
     const count = isFirst ? `${fresh.length} of ${servers.length} servers work. ` : ''
-    return [...lines, ...this.#entryLines(fresh, count), ...(isFirst ? this.#lastLines(fresh) : [])].map(terminalLine)
+    return [
+      ...lines,
+      ...this.#entryLines(fresh, count),
+      ...personalLines(fresh),
+      ...(isFirst ? this.#lastLines(fresh) : []),
+    ].map(terminalLine)
   }
 
   #outcomeOf(draft: Draft, { services, entities }: Seen): Outcome {
@@ -94,13 +111,19 @@ export class EditorReport {
     if (entity?.failure !== undefined && entity.failure !== causeOf('no_heartbeat'))
       return { draft, trouble: `${draft.name} does not work: ${entity.failure}; see ${this.#init.watcherLog}` }
     if (state !== 'healthy' || calls === undefined || calls.reason === 'no_tunnel') return { draft }
-    if (calls.callable) return { draft, works: true }
-    if (calls.reason === 'login_missing')
-      return {
-        draft,
-        trouble: `leave ${draft.name} in the editor: it wants a login, such as OAuth, that only the editor has`,
-      }
-    return { draft, trouble: `${draft.name} does not work: ${calls.cause}` }
+    return calls.callable ? { draft, works: true } : { draft, trouble: troubleOf(draft, calls) }
+  }
+
+  /** A tunnel is also missing for a moment after each start of a node. */
+  #tunnelLines({ services }: Seen): readonly string[] {
+    this.#roundsWithoutTunnel = services.some(({ calls }) => calls?.reason === 'no_tunnel')
+      ? this.#roundsWithoutTunnel + 1
+      : 0
+    return this.#roundsWithoutTunnel === TUNNEL_ROUNDS
+      ? [
+          `no call passes, perhaps because a token was revoked; see ${this.#init.watcherLog}. A restart of this command creates a new one`,
+        ]
+      : []
   }
 
   #troubleLines({ draft, works, trouble }: Outcome): string[] {
@@ -121,10 +144,18 @@ export class EditorReport {
 
   #entryLines(drafts: readonly Draft[], count: string): readonly string[] {
     const { url, token } = this.#init
-    return [...new Set(drafts.map(({ file }) => file))].flatMap((file, at) => {
-      const own = drafts.filter((draft) => draft.file === file)
-      const servers = own.map((draft) => ({ name: draft.name, url: serviceUrlOf(url, TEAM, serviceOf(draft)) }))
-      const place = originalOf(file) === file ? 'In your editor' : `In ${basename(originalOf(file))}`
+    const urls = new Map(
+      drafts.flatMap((draft) =>
+        [draft, ...draft.twins].map((one) => [one, serviceUrlOf(url, TEAM, serviceOf(draft))] as const),
+      ),
+    )
+    return [...new Set([...urls.keys()].map(({ file }) => file))].flatMap((file, at) => {
+      const own = [...urls.keys()].filter((draft) => draft.file === file)
+      const servers = own.map((draft) => ({ name: draft.name, url: urls.get(draft) ?? '' }))
+      const place =
+        own[0]?.editor === undefined
+          ? 'In your editor'
+          : `In ${basename(originalOf(file))} of ${EDITORS[own[0].editor].title}`
       const what = own.length === 1 ? `the entry of ${own[0]?.name} with this one` : 'their entries with these'
       return [
         `${at === 0 ? count : ''}${place}, replace ${what}. The names stay, so your permissions still hold:`,
@@ -136,13 +167,17 @@ export class EditorReport {
   #lastLines(drafts: readonly Draft[]): readonly string[] {
     const { url, token } = this.#init
     const original = drafts.map(({ file }) => file).find((file) => originalOf(file) === file)
+    const editors = [...new Set(drafts.map(editorOf))]
     const copy = original === undefined ? '' : basename(copyOf(original))
     return [
-      'Or use one entry, with which the model finds and calls all tools:',
-      ...entryLines(editorOf(drafts[0]), [{ name: 'rollcall', url: `${url}/mcp` }], { by: 'token', token }),
+      ...editors.flatMap((editor) => [
+        `Or use one entry${editors.length > 1 ? ` in ${EDITORS[editor].title}` : ''}, with which the model finds and calls all tools:`,
+        ...entryLines(editor, [{ name: 'rollcall', url: `${url}/mcp` }], { by: 'token', token }),
+      ]),
+      'Keep the token out of git: `rollcall connect` prints entries that read it from a variable.',
       original === undefined
-        ? 'Keep the token out of git. Keep the copy too: each start reads it, and its changes apply at once.'
-        : `Keep the token out of git. If ${basename(original)} is the editor's own file, first import a copy, such as ${copy}: each start reads it.`,
+        ? 'Keep the copy: each start reads it, and its changes apply at once.'
+        : `If ${basename(original)} is the editor's own file, first import a copy, such as ${copy}: each start reads it.`,
     ]
   }
 }

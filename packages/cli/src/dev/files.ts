@@ -4,6 +4,8 @@ import { join } from 'node:path'
 
 export const DEFAULT_DATA = '.data/cluster'
 
+export const SERVER_IDS_FILE = 'imported-names.json'
+
 export type Holder = 'watcher' | 'editor'
 
 export const tokenFileOf = (dataDir: string, holder: Holder): string => join(dataDir, `${holder}.token`)

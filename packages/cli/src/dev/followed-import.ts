@@ -1,12 +1,15 @@
 /** The files that `rollcall dev --import` reads, and reads again when one of them or of their editors' settings changes. */
 import { existsSync, statSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { replaceFileSync } from '@rollcall/identity/node'
 import type { Json, JsonObject } from '@rollcall/protocol'
 import { copyOf, originalOf } from '../import/editors/editor.ts'
-import type { Reading } from '../import/found.ts'
+import type { Draft, Reading } from '../import/found.ts'
 import { type Imported, imported } from '../import/import.ts'
 import type { KnownTools } from '../import/local-tools.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import { ServerIds } from './server-ids.ts'
 
 interface FollowedInit {
   readonly files: readonly string[]
@@ -14,6 +17,8 @@ interface FollowedInit {
   readonly start: boolean
   /** Of the nodes. */
   readonly ports: readonly number[]
+  readonly dataDir: string
+  readonly isFresh: boolean
 }
 
 /** `import` names every member that it does not read, such as `timeout`. Beside the entries, only these notes have room. */
@@ -33,6 +38,7 @@ const stampOf = (path: string): string => {
 export class FollowedImport {
   readonly #context: Context
   readonly #init: FollowedInit
+  readonly #ids: ServerIds
   readonly #knownTools: KnownTools = new Map()
   /** The servers that were last read, by file and project. */
   readonly #tables = new Map<string, JsonObject>()
@@ -43,6 +49,7 @@ export class FollowedImport {
   constructor(context: Context, init: FollowedInit) {
     this.#context = context
     this.#init = init
+    this.#ids = new ServerIds(resolve(init.dataDir), init.isFresh)
   }
 
   get current(): Imported {
@@ -52,6 +59,12 @@ export class FollowedImport {
 
   get hasChanged(): boolean {
     return [...this.#stamps].some(([path, stamp]) => stampOf(path) !== stamp)
+  }
+
+  /** Gives the watcher the current servers. */
+  writeTo(file: string): void {
+    this.#ids.save()
+    replaceFileSync(file, this.current.text)
   }
 
   /** The first import. @throws UsageError */
@@ -76,7 +89,13 @@ export class FollowedImport {
       reading.serversOf = (written, project) => this.#serversOf(reading, written, project)
       readings.push(reading)
     }
-    const dev = { ports, onReading, knownTools: this.#knownTools, isRepeat: this.#current !== undefined }
+    const dev = {
+      ports,
+      onReading,
+      idOf: (draft: Draft) => this.#ids.idOf(draft),
+      knownTools: this.#knownTools,
+      isRepeat: this.#current !== undefined,
+    }
     const result = await imported(this.#context, files, { start, dev }, { text: '', file: '' })
     for (const path of readings.flatMap(({ consulted }) => [...consulted]))
       if (!stamps.has(path)) stamps.set(path, stampOf(path))
@@ -86,7 +105,10 @@ export class FollowedImport {
     const lines = result.leftOut
       .filter(({ what }) => !given.some((name) => what.endsWith(` ${name}`)))
       .filter(({ what }) => !start || matters(what))
-      .map(({ name, what }) => `${name}: ${what}`)
+      .map(
+        ({ name, what }) =>
+          `${name}: ${what}${what.includes('the watcher reads it from') ? '. Set that to the whole value before you start' : ''}`,
+      )
     const told = this.#told
     this.#told = new Set(lines)
     return lines.filter((line) => !told.has(line))

@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { RollcallClient, RollcallError } from '@rollcall/client'
-import { replaceFileSync } from '@rollcall/identity/node'
 import { lacksTools } from '../import/callable.ts'
 import type { Child } from './child.ts'
 import { EditorReport, serviceOf } from './editor-report.ts'
@@ -48,7 +47,7 @@ export class ImportWatcher {
     const hasTeam = isCallable || existsSync(tokenFileOf(dataDir, 'watcher'))
     const token = hasTeam && { ROLLCALL_TOKEN: await team.tokenOf('watcher'), ROLLCALL_TOKEN_FILE: undefined }
     const editorToken = isCallable ? await team.tokenOf('editor') : undefined
-    replaceFileSync(this.#file, followed.current.text)
+    followed.writeTo(this.#file)
     const args = ['run', '--file', this.#file, '--watcher', 'dev', '--key', join(dataDir, 'watcher.key')]
     const startedAtMs = Date.now()
     const child = spawn(isCallable ? [...args, '--start'] : args, { ...followed.current.variables, ...token })
@@ -101,7 +100,7 @@ export class ImportWatcher {
     if (JSON.stringify([text, variables]) === JSON.stringify([before.text, before.variables])) return
     // No file gets the secrets, and a restart of the watcher would end all sessions.
     await this.#child?.send({ variables })
-    replaceFileSync(this.#file, text)
+    followed.writeTo(this.#file)
     print('the imported servers have changed, and the watcher follows')
   }
 }

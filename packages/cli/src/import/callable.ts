@@ -1,5 +1,5 @@
 /** What `rollcall dev --import --start` adds to the entries: the watcher runs local servers, and offers all tools. */
-import { CLUSTER_TOKEN_PREFIX, type JsonObject } from '@rollcall/protocol'
+import { CLUSTER_TOKEN_PREFIX, foldText, type JsonObject } from '@rollcall/protocol'
 import { LEFT_OUT_PROGRAM } from './editors/local.ts'
 import { type Draft, objectIn, objectsIn, type Program, textIn } from './found.ts'
 
@@ -12,6 +12,23 @@ export const pointsAtRollcall = ({ name, members, secrets }: Draft, ports: reado
   return (
     isOwn || name === 'rollcall' || Object.values(secrets).some((text) => text.includes(` ${CLUSTER_TOKEN_PREFIX}`))
   )
+}
+
+/** A server that two files have is listed once, so what either editor forbids must hold. */
+export const joinTwins = (drafts: readonly Draft[]): void => {
+  const firsts = new Map<string, Draft>()
+  for (const draft of drafts.filter(({ skipped }) => skipped === undefined)) {
+    const key = JSON.stringify([foldText(draft.name), draft.members.url, draft.identity])
+    const first = firsts.get(key)
+    if (first === undefined) firsts.set(key, draft)
+    else {
+      first.hidden.push(...draft.hidden)
+      if (draft.onlyTools !== undefined) first.showOnly(draft.onlyTools)
+      first.withheld ??= draft.withheld
+      first.twins.push(draft)
+      draft.skipped = 'an earlier file has the same server, and both get its address'
+    }
+  }
 }
 
 /** Only the list of all its tools tells which of them are left. */

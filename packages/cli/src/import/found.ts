@@ -68,6 +68,8 @@ export class Draft implements Origin {
   /** The editor shows only these tools, and none of the hidden ones. */
   onlyTools: readonly string[] | undefined
   readonly hidden: ((tool: string) => boolean)[] = []
+  /** The same server in further files, if it is made callable. */
+  readonly twins: Draft[] = []
   /** Why none of its tools may be offered. */
   withheld: string | undefined
   release: Release | undefined

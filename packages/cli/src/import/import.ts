@@ -6,7 +6,7 @@ import { replaceFileSync } from '@rollcall/identity/node'
 import type { JsonObject } from '@rollcall/protocol'
 import { parseFileService, readLargeText, ServiceError } from '@rollcall/watcher/file'
 import type { Context } from '../program/context.ts'
-import { callableMembers, hidesTools, pointsAtRollcall } from './callable.ts'
+import { callableMembers, hidesTools, joinTwins, pointsAtRollcall } from './callable.ts'
 import { type Draft, Reading } from './found.ts'
 import { type Entry, Listed } from './listed.ts'
 import { type KnownTools, readLocalTools, readRestricted } from './local-tools.ts'
@@ -26,6 +26,8 @@ interface Purpose extends Pick<ImportOptions, 'start'> {
     /** Of its nodes. */
     readonly ports: readonly number[]
     readonly knownTools: KnownTools
+    /** Returns what tells a callable server from others of its name. */
+    readonly idOf: (draft: Draft) => string | undefined
     /** The screen shows the cluster by now, so nobody can be asked. */
     readonly isRepeat: boolean
     /** Gets each reading before it begins. */
@@ -105,12 +107,14 @@ export const imported = async (
   const toolless = new Map<Draft, Entry>()
   const claimed = new Set<Entry>()
   const isCallable = start && dev !== undefined
+  if (isCallable) joinTwins(drafts)
   for (const draft of drafts) {
     if (dev !== undefined && pointsAtRollcall(draft, dev.ports)) draft.skipped ??= 'it is rollcall itself'
     if (isCallable && draft.withheld !== undefined) draft.skipped ??= `${draft.withheld}; leave it in the editor`
     validate(draft)
     if (!isKept(draft)) continue
     const entry = listed.find(draft)
+    if (entry === undefined && isCallable) draft.members.id ??= dev.idOf(draft)
     if (entry === undefined) listed.add(draft)
     else if (draft.program !== undefined && !claimed.has(entry) && lacksTools(entry, output)) {
       toolless.set(draft, entry)

@@ -82,7 +82,7 @@ export const ToolSearch = (): JSX.Element => {
             <Link class="inline" href={servicePath(service)}>
               <bdi>{service}</bdi>
             </Link>{' '}
-            may fit, but is down: <bdi>{cause}</bdi>
+            may fit, but cannot be used: <bdi>{cause}</bdi>
           </p>
         ))}
         {tools.length === 0 ? null : (
