@@ -119,7 +119,7 @@ test('dev --import lists the servers of an editor with their tools, and writes n
     )
     assert.deepEqual([entity.tools_count, servers.logins.get('/mcp/editor')], [10, 'Bearer hush'])
     assert.doesNotMatch(readFileSync(desk.path('dev', 'imported.yaml'), 'utf8'), /hush/)
-    await dev.printed(/the line for an editor: add --start/, 60_000)
+    await dev.printed(/the entries for the editor: add --start/, 60_000)
   } finally {
     dev.kill('SIGTERM')
     await dev.ended
