@@ -127,7 +127,14 @@ test('the links of the former tab Agents lead to the tab Services', { skip }, as
     await page.locator('main .name').getByText(expected, { exact: true }).waitFor()
     assert.equal(await page.locator('nav [aria-current]').textContent(), 'Services', path)
   }
-  assert.deepEqual(await page.locator('nav a').allTextContents(), ['Now', 'Services', 'Nodes', 'Feed', 'Alerts'])
+  assert.deepEqual(await page.locator('nav a').allTextContents(), [
+    'Now',
+    'Services',
+    'Tools',
+    'Nodes',
+    'Feed',
+    'Alerts',
+  ])
 })
 
 test('the page of an implied service shows instances, observers, arguments and the call', { skip }, async (t) => {
