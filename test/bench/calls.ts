@@ -1,3 +1,4 @@
+import { agents } from './calls/agents.ts'
 import { callers } from './calls/callers.ts'
 import { conformance } from './calls/conformance.ts'
 import { greeting } from './calls/greeting.ts'
@@ -24,6 +25,7 @@ export const calls = [
     what: 'the same after 1,000 sessions whose clients have vanished',
     run: callers('visitAs'),
   },
+  { name: 'agents', what: '1,000 open tasks, and agents that misbehave or are offline', run: agents },
   { name: 'conformance', what: "MCP's conformance suite, directly and through rollcall", run: conformance },
   { name: 'greeting', what: '`initialize` at /mcp with 8,327 callable tools, beside `ping`', run: greeting },
   { name: 'editors', what: 'four real editors with the entries of `rollcall connect`', run: editors },

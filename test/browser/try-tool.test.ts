@@ -1,6 +1,7 @@
 /** Calls tools from the page of a service, in Chromium. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { startAgent } from '../../packages/calls/test/nodes/support/agent.ts'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
 import { browserMissing, faultsOf, launchBrowser } from './page.ts'
 
@@ -50,4 +51,30 @@ test('the dashboard keeps all digits of an argument and of a result', { skip: br
   await page.getByLabel('Arguments in JSON').fill('{"parcel": 1311768467463790321}')
   await page.getByRole('button', { name: 'Call', exact: true }).click()
   assert.match(await page.locator('.try pre').textContent(), /"parcel": ?1311768467463790321\b/)
+})
+
+test('the dashboard gives an agent a task, answers its question, and cancels another', {
+  skip: browserMissing,
+}, async (t) => {
+  const agent = await startAgent()
+  t.after(agent.close)
+  await watch([{ name: 'translator', url: agent.url, callable: true }])
+  await listed('translator')
+  const browser = await launchBrowser()
+  t.after(() => browser.close())
+  const page = await browser.newPage()
+  await page.goto(`${b.url}/services/translator`)
+  await page.getByLabel('Token with the scope call').fill(support)
+  await page.keyboard.press('Enter')
+  const say = async (label, text, button, expected) => {
+    await page.getByLabel(label).fill(text)
+    await page.getByRole('button', { name: button, exact: true }).click()
+    await page.getByText(expected, { exact: true }).waitFor()
+  }
+  await say('Message for the agent', 'which?', 'Send', 'Formal or informal?')
+  await say('Your answer', '<b>formal</b>', 'Answer', 'Bonjour (<b>formal</b>)')
+  assert.equal(agent.ran[1].taskId, agent.ran[0].taskId)
+  await say('Message for the agent', 'which?', 'Send', 'Formal or informal?')
+  await say('Your answer', '', 'Cancel', 'The task was canceled.')
+  assert.deepEqual(agent.canceled, [agent.ran[2].taskId])
 })

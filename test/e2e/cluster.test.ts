@@ -72,7 +72,13 @@ const lists = (port: number, expected: readonly string[]) =>
     return true
   })
 
-const SHOP = ['demo/checkout healthy 3', 'helpdesk healthy 1', 'inventory healthy 1', 'shipping healthy 1']
+const SHOP = [
+  'demo/checkout healthy 3',
+  'dev/returns healthy 1',
+  'helpdesk healthy 1',
+  'inventory healthy 1',
+  'shipping healthy 1',
+]
 
 const CALLS = [
   ['inventory list_products', /"title":"Steel kettle/],
@@ -89,12 +95,12 @@ const CALLS = [
 test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops every process', async () => {
   const port = await freePortRange(6)
   const { child, seen, ended, shown } = startWith(CHECKOUT, port)
-  await shown(/^all 6 servers are listed on all 3 nodes$/m)
+  await shown(/^all 7 servers are listed on all 3 nodes$/m)
   await shown(/^all nodes have converged$/m)
   for (let node = 0; node < 3; node++) {
     const answer = await fetch(`http://127.0.0.1:${port + node}/v1/search?status=active`)
     const { total_found }: { total_found: number } = JSON.parse(await answer.text())
-    assert.equal(total_found, 6)
+    assert.equal(total_found, 7)
   }
   await lists(port, SHOP)
   await atDesk(async (desk) => {
@@ -107,10 +113,19 @@ test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops 
       ])
       assert.match(stdout + stderr, answer)
     }
+    const [, file] = /^to give an agent a task: ROLLCALL_TOKEN_FILE=(\S+) /m.exec(seen.text)
+    const environment = { ROLLCALL_TOKEN_FILE: file, ROLLCALL_REGISTRY_URL: `http://127.0.0.1:${port + 2}` }
+    const question = await desk.call(['call', 'returns', 'I want my money back'], environment)
+    assert.match(question.stdout, /^Which product/, question.stderr)
+    const answer = await desk.call(
+      ['call', 'returns', 'the mug', ...question.stderr.match(/--task|task_\w+/g)],
+      environment,
+    )
+    assert.match(answer.stdout, /refund 12 EUR/)
   })
   assert.match(seen.text, /^agents with Zynd's SDKs .* without --fast/m)
   const pids = pidsIn(seen.text)
-  assert.equal(pids.length, 9)
+  assert.equal(pids.length, 10)
   child.kill('SIGINT')
   assert.equal(await ended, 0)
   assert.deepEqual(pids.filter(isRunning), [])
@@ -119,7 +134,7 @@ test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops 
 
 test('a restart reuses the agents; a killed instance is suspect; a killed node is reported and makes the exit code 1', async () => {
   const { child, seen, ended, shown } = startCluster(await freePortRange(6))
-  await shown(/^all 6 servers are listed on all 3 nodes$/m)
+  await shown(/^all 7 servers are listed on all 3 nodes$/m)
   process.kill(Number(/lose an instance: kill -9 (\d+)$/m.exec(seen.text)?.[1]), 'SIGKILL')
   await shown(/^To restart it: ROLLCALL_SERVICE=\$\(cat \S+checkout.secret\) npx rollcall run /m)
   // On a busy machine, the threshold can pass before the table is drawn again.
@@ -153,7 +168,7 @@ test('--agents starts numbered agents, and the next start lists none of them, ev
   shop.child.kill('SIGINT')
   assert.equal(await shop.ended, 0)
   const again = startCluster(port, '--nodes', '1', '--agents', '1', '--instances', '0')
-  await lists(port, ['agent-1 healthy 1', 'demo/checkout stopped 0'])
+  await lists(port, ['agent-1 healthy 1', 'demo/checkout stopped 0', 'dev/returns stopped 0'])
   again.child.kill('SIGINT')
   assert.equal(await again.ended, 0)
 })

@@ -31,8 +31,8 @@ test('the commands of the README work in a row beside the demo, and leave every 
     await machine.clear()
     own.close()
   })
-  await demo.printed(/^all 6 servers are listed on all 3 nodes$/m, Math.ceil(stretched(WAIT_MS)))
-  assert.match(demo.stdout, /^the servers are still starting.*^all 6 servers/ms)
+  await demo.printed(/^all 7 servers are listed on all 3 nodes$/m, Math.ceil(stretched(WAIT_MS)))
+  assert.match(demo.stdout, /^the servers are still starting.*^all 7 servers/ms)
 
   const servicesAt = async (url: string): Promise<string[]> => {
     const { services } = (await (await fetch(`${url}/v1/services?implied=true`)).json()) as { services: Service[] }
@@ -56,7 +56,7 @@ test('the commands of the README work in a row beside the demo, and leave every 
   }
 
   assert.match(printed, /kettle/)
-  const names = ['checkout', 'helpdesk', 'inventory', 'shipping', 'tides']
+  const names = ['checkout', 'helpdesk', 'inventory', 'returns', 'shipping', 'tides']
   assert.deepEqual(
     await servicesAt(registry),
     names.map((name) => `${name} healthy`),

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startWebhook } from '../../packages/alerts/test/nodes/receivers.ts'
+import { SHORT_WAITS, startAgent, taskOf } from '../../packages/calls/test/nodes/support/agent.ts'
 import { editor, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
 import { SMALL_SERVER } from '../../packages/watcher/test/small-pool.ts'
@@ -30,10 +31,11 @@ const SETTINGS = [
   'limits.reads_per_address_per_minute=10000000',
 ]
 
-const onHost = (name) => {
-  const patch = `import os from 'node:os'; import module from 'node:module'; os.hostname = () => '${name}'; module.syncBuiltinESMExports()`
-  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(patch)}` }
-}
+const patched = (patch) => ({ NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(patch)}` })
+const onHost = (name) =>
+  patched(
+    `import os from 'node:os'; import module from 'node:module'; os.hostname = () => '${name}'; module.syncBuiltinESMExports()`,
+  )
 
 test('the story', async (t) => {
   const desk = new Desk(mkdtempSync(join(tmpdir(), 'rollcall-story-')), [])
@@ -358,6 +360,42 @@ test('the story', async (t) => {
     for (const [at, window] of windows.entries())
       assert.equal((await until(60_000, 'the session', () => pidOf(window))).value, pids[at])
     await (await cluster.node(0).start()).ready()
+    await agree()
+  })
+
+  await t.test('10. a long task with a question outlives its entry node, but not its instance', async () => {
+    const translators = [await startAgent(), await startAgent({ version: '0.3' })]
+    for (const { close } of translators) t.after(close)
+    for (const { url } of translators)
+      desk.start(['run', '--name', 'translator', '--url', url, '--callable'], {
+        ...patched(SHORT_WAITS),
+        ROLLCALL_TOKEN: tokens.watchers,
+      })
+    const models = await Promise.all([1, 2].map((at) => editor(`${cluster.node(at).url}/mcp`, tokens.helpdesk)))
+    for (const { client } of models) t.after(() => client.close())
+    wanted.translator = ['healthy', '2 of 2']
+    await agree()
+    const at = (model, values) => models[model].call('translator:proofread', values)
+    const stateAt = async (model, task) => taskOf(await at(model, { task })).state
+    const { task, state } = taskOf(await at(0, { message: 'hold on?' }))
+    assert.deepEqual([state, await stateAt(0, task)], ['working', 'working'])
+    await cluster.node(1).kill()
+    const [holder, spare] = translators.toSorted((one, other) => other.ran.length - one.ran.length)
+    holder.release()
+    const answers = []
+    await until(30_000, 'the question', async () => {
+      answers.unshift(await at(1, { task }))
+      return taskOf(answers[0]).state === 'input_required'
+    })
+    assert.doesNotMatch(JSON.stringify(answers), /task_lost/)
+    assert.equal((await at(1, { task, message: 'formal' })).content[0].text, 'Bonjour (formal)')
+    const second = taskOf(await at(1, { message: 'hold' })).task
+    assert.equal(holder.ran.length, 3)
+    holder.close()
+    assert.match((await at(1, { task: second })).content[0].text, /^task_lost: .*not started again/)
+    assert.deepEqual(spare.ran, [])
+    await (await cluster.node(1).start()).ready()
+    wanted.translator = ['degraded', '1 of 2']
     await agree()
   })
 })

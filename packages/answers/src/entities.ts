@@ -61,7 +61,7 @@ type Typed = Record<
   string
 > & {
   labels: Record<string, string>
-  callable: Pick<Callable, 'allow' | 'tools' | 'resources' | 'roots' | 'address' | 'obstacle'>
+  callable: Pick<Callable, 'allow' | 'tools' | 'resources' | 'roots' | 'address' | 'agent' | 'same_as' | 'obstacle'>
 }
 
 export const EntitySchema = Type.Object(

@@ -1,5 +1,5 @@
 /** Carries one request at the own address of a service to an instance, and its answer back (R12). */
-import { type CatalogService, type EntityView, isFallback, isRouted, titleOf } from '@rollcall/core'
+import { type CatalogService, type EntityView, titleOf } from '@rollcall/core'
 import {
   CALL_BROKE,
   CALL_LIMITS,
@@ -11,6 +11,7 @@ import {
   formatCarriedRequest,
   isListening,
   Lines,
+  objectAt,
   ok,
   parseCarriedLine,
   RESULT_TOO_LARGE,
@@ -18,6 +19,7 @@ import {
 } from '@rollcall/protocol'
 import type { Dispatcher } from './dispatch.ts'
 import type { CallsHost } from './host.ts'
+import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
 import { teamsOf } from './refusals.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
 import type { CarriedCall } from './tools.ts'
@@ -45,22 +47,20 @@ export class Carrier {
     const { registry } = this.#host
     const [, digits, session] = SESSION.exec(call.session ?? '') ?? []
     if (call.session !== undefined && session === undefined) return GONE
-    const holder = (): EntityView | undefined =>
-      registry.catalog.entities(service.id).find((entity) => digitsOf(entity) === digits && isRouted(entity))
+    const values = calledTool(call.message) === undefined ? undefined : objectAt(call.message?.params, 'arguments')
+    const pin: Pin | undefined = digits === undefined ? pinOfTask(registry, service, values) : { digits, gone: GONE }
     const result = await this.#dispatcher.dispatch({
       service,
       signal: call.signal,
+      tunnelWaitMs: pin?.tunnelWaitMs,
       choices: () => {
-        const entities = session === undefined ? instancesOf(registry, service) : [holder() ?? []].flat()
-        return session !== undefined && entities.length === 0 ? GONE : this.#choices(call, service, entities)
+        if (pin === undefined) return this.#choices(call, service, instancesOf(registry, service))
+        const holder = holderOf(registry, service, pin)
+        return holder === undefined ? pin.gone : this.#choices(call, service, [holder])
       },
       send: ({ entity }, hasOthers) => this.#send(call, entity, session, hasOthers),
     })
-    if (result.ok || result.code !== 'agent_offline' || session === undefined) return result
-    // A watcher that was killed stays suspect for minutes. Its client should not wait for it while another instance runs.
-    const held = holder()
-    const isSpare = (one: EntityView): boolean => one.id !== held?.id && this.#dispatcher.isConnected(one)
-    return held === undefined || (isFallback(held) && instancesOf(registry, service).some(isSpare)) ? GONE : result
+    return unlessGone(registry, this.#dispatcher, { service, pin }, result)
   }
 
   #choices(

@@ -19,6 +19,7 @@ export interface Dispatch<Choice extends { readonly entity: EntityView }, T> {
   readonly service: CatalogService
   /** Its reason must be a failure. */
   readonly signal: AbortSignal
+  readonly tunnelWaitMs?: number | undefined
   /** Returns the instances that may take the request, in their order. It is asked again before each try. */
   choices(): Result<readonly Choice[]>
   /** @param hasOthers another instance would be tried if this one has no room. */
@@ -46,7 +47,7 @@ export class Dispatcher {
   async dispatch<Choice extends { readonly entity: EntityView }, T>(asked: Dispatch<Choice, T>): Promise<Result<T>> {
     const { service, signal } = asked
     const { clock } = this.#host
-    const untilMs = clock.monotonicMs() + TUNNEL_WAIT_MS
+    const untilMs = clock.monotonicMs() + (asked.tunnelWaitMs ?? TUNNEL_WAIT_MS)
     const tried = new Set<EntityId>()
     /** They had no room, and are asked once more if no other instance takes the request. */
     const full: Choice[] = []

@@ -20,6 +20,7 @@ import { callerDenial } from './refusals.ts'
 import { Relay } from './relay/relay.ts'
 import { relayRoutes } from './relay/routes.ts'
 import { linkKey } from './resource-links.ts'
+import { SameAgents } from './same-agents.ts'
 import type { Tools } from './tools.ts'
 
 export const createPart = async (host: CallsHost): Promise<Part> => {
@@ -32,7 +33,9 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const calls = new Calls(host, relay, log)
   const offers = new OfferedServices(host.registry)
   const callability = new Callability(host.registry, relay, offers)
+  const sameAgents = new SameAgents(offers, host.verifier)
   const tools: Tools = {
+    standIns: () => sameAgents.standIns(),
     find: (query, caller) => findTools(callability, query, caller),
     instructions: (caller) => instructionsFor(callability, caller),
     overview: (caller) => overviewFor(callability, caller),

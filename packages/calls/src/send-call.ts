@@ -14,6 +14,7 @@ import {
 } from '@rollcall/protocol'
 import type { Dispatcher } from './dispatch.ts'
 import type { CallsHost } from './host.ts'
+import { holderOf, pinOfTask, unlessGone } from './pinned.ts'
 import { teamsOf } from './refusals.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
 import { type NamedTool, providersOf } from './tool-id.ts'
@@ -42,16 +43,21 @@ export class CallSender {
   async call(call: ToolCall, named: NamedTool): Promise<Result<CallResult>> {
     const { registry } = this.#host
     const { service, name } = named
+    const pin = pinOfTask(registry, service, call.arguments)
     let unlisted: Result<never> | undefined
     const result = await this.#dispatcher.dispatch<Choice, CallResult>({
       service,
       signal: call.signal,
+      tunnelWaitMs: pin?.tunnelWaitMs,
       choices: () => {
+        const holder = pin && holderOf(registry, service, pin)
+        if (pin !== undefined && holder === undefined) return pin.gone
         const providers = providersOf(registry, named)
-        if (providers.ok) return inOrderFor(registry, call.caller, named, providers.value)
+        const mayTake = ({ entity }: Choice): boolean => (holder ?? entity).id === entity.id
+        if (providers.ok) return inOrderFor(registry, call.caller, named, providers.value.filter(mayTake))
         if (providers.code !== 'tool_not_found') return providers
         unlisted = providers
-        const allowed = inOrderFor(registry, call.caller, named, offering(registry, service, 'address'))
+        const allowed = inOrderFor(registry, call.caller, named, offering(registry, service, 'address').filter(mayTake))
         return allowed.ok && allowed.value.length > 0 ? allowed : providers
       },
       send: async ({ entity, tool }, hasOthers) => {
@@ -66,7 +72,7 @@ export class CallSender {
     })
     if (!result.ok && unlisted !== undefined && ['tool_not_found', 'agent_offline'].includes(result.code))
       return unlisted
-    return this.#withAddress(result, service)
+    return this.#withAddress(unlessGone(registry, this.#dispatcher, { service, pin }, result), service)
   }
 
   read(call: Caller, service: CatalogService, uri: string): Promise<Result<CallResult>> {

@@ -1,5 +1,13 @@
-import type { Principal } from '@rollcall/core'
-import type { CallProgress, CallResult, CarriedPiece, CarriedRequest, JsonObject, Result } from '@rollcall/protocol'
+import type { EntityView, Principal } from '@rollcall/core'
+import type {
+  CallProgress,
+  CallResult,
+  CarriedPiece,
+  CarriedRequest,
+  EntityId,
+  JsonObject,
+  Result,
+} from '@rollcall/protocol'
 
 /** Answers have the same members at the API and at `/mcp`. */
 export interface Tools {
@@ -8,6 +16,8 @@ export interface Tools {
   instructions(caller: Principal): string
   overview(caller: Principal): Result<Overview>
   describe(id: string, caller: Principal): Result<JsonObject>
+  /** Returns the callable instances that stand for agents which also list themselves, by the ids of those. */
+  standIns(): Promise<ReadonlyMap<EntityId, EntityView>>
   /** Returns the result of the tool, which can itself report an error. */
   call(call: ToolCall): Promise<Result<CallResult>>
   /** Reads a resource to which a result has linked, at whichever node that passed. */

@@ -38,13 +38,20 @@ export interface Callable extends JsonObject {
   readonly roots?: true
   /** The watcher serves the own address of the service. One of release 0.3 does not. */
   readonly address?: true
+  /** It is an A2A agent, whose skills are its tools (R14). */
+  readonly agent?: true
+  /** The agent also lists itself, with this key, which has signed `sameAgentText`. */
+  readonly same_as?: { readonly public_key: string; readonly signature: string }
   /** Why the watcher cannot use the server, although its check passes. A later release may add to `CallObstacle`. */
   readonly obstacle?: string
 }
 
 export type CallObstacle = 'login_refused' | 'login_missing' | 'private_tools' | 'no_answer'
 
-const FLAGS = ['resources', 'roots', 'address']
+const FLAGS = ['resources', 'roots', 'address', 'agent']
+
+const sameAsIn = ({ public_key: key, signature }: JsonObject): Pick<Callable, 'same_as'> =>
+  typeof key === 'string' && typeof signature === 'string' ? { same_as: { public_key: key, signature } } : {}
 
 const readCallable = (value: Json): Callable | undefined =>
   isJsonObject(value) && Array.isArray(value.allow)
@@ -52,6 +59,7 @@ const readCallable = (value: Json): Callable | undefined =>
         allow: textsIn(value.allow),
         ...(value.tools !== undefined && { tools: textsIn(value.tools) }),
         ...Object.fromEntries(FLAGS.flatMap((flag) => (value[flag] === true ? [[flag, true]] : []))),
+        ...sameAsIn(objectAt(value, 'same_as')),
         ...(typeof value.obstacle === 'string' && { obstacle: value.obstacle }),
       }
     : undefined
@@ -66,6 +74,7 @@ export const callable: FieldType<Callable | undefined> = {
       allow: TEXTS,
       tools: TEXTS,
       ...Object.fromEntries(FLAGS.map((flag) => [flag, { type: 'boolean' }])),
+      same_as: { type: 'object', properties: { public_key: { type: 'string' }, signature: { type: 'string' } } },
       obstacle: { type: 'string' },
     },
   },

@@ -294,6 +294,13 @@ export const ERRORS = {
     meaning: "The caller's session at the server has ended, with its state. The call has not run.",
     remedy: 'Repeat what the session had set up, and then the call.',
   },
+  task_lost: {
+    http: 409,
+    exit: 4,
+    retryable: false,
+    meaning: 'The instance of the agent that had the task is gone or has forgotten it, or the caller has no such task.',
+    remedy: 'Find out what the task has already done, and then begin a new one.',
+  },
   agent_error: {
     http: 424,
     exit: 4,

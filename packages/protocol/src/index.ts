@@ -1,4 +1,5 @@
 export * from './address.ts'
+export * from './agent-tasks.ts'
 export * from './audit-head.ts'
 export * from './beat.ts'
 export * from './binding.ts'

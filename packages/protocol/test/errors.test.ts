@@ -68,6 +68,7 @@ describe('every error has a description', () => {
       tool_not_found: 404,
       tool_changed: 409,
       session_ended: 409,
+      task_lost: 409,
       agent_error: 424,
     })
   })

@@ -52,6 +52,8 @@ export interface Target {
   readonly secrets?: readonly string[] | undefined
   /** Who may call which of its tools through this watcher. */
   readonly callable?: Callable | undefined
+  /** `callable` comes from the defaults of a file, which do not count for agents. */
+  readonly isCallableByDefault?: boolean | undefined
   /** All callers use one session, or the one process that is also checked. */
   readonly isShared?: boolean | undefined
   /** The address has a path or query that the public URL lacks, which is taken for a login. */

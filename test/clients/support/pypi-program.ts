@@ -10,14 +10,14 @@ const run = promisify(execFile)
 const INSTALL_MS = 240_000
 
 /**
- * Installs a package from PyPI in a folder that later runs use again. Returns the path of one of its programs, or the
+ * Installs packages from PyPI, with spaces between them, in a folder that later runs use again. Returns the path of one of its programs, or the
  * reason why it is missing.
  */
 export const pypiProgram = async (
   spec: string,
   name: string,
 ): Promise<{ readonly program: string } | { readonly missing: string }> => {
-  const folder = join(repoRoot, 'node_modules/.cache', spec)
+  const folder = join(repoRoot, 'node_modules/.cache', spec.replaceAll(' ', '+'))
   const program = join(folder, 'bin', name)
   const complete = join(folder, 'complete')
   if (existsSync(complete)) return { program }
@@ -28,7 +28,7 @@ export const pypiProgram = async (
     await run(python, ['-m', 'venv', '--without-pip', folder], { signal })
     await run(
       python,
-      ['-m', 'pip', '--python', join(folder, 'bin/python'), 'install', '--quiet', '--no-compile', spec],
+      ['-m', 'pip', '--python', join(folder, 'bin/python'), 'install', '--quiet', '--no-compile', ...spec.split(' ')],
       { signal },
     )
     await writeFile(complete, '')
@@ -37,3 +37,5 @@ export const pypiProgram = async (
     return { missing: `${spec} is not installed: ${String(error).split('\n').slice(0, 2).join(' ')}` }
   }
 }
+
+export const A2A_SDK = 'a2a-sdk[signing,http-server]==1.4.1 uvicorn==0.38.0'

@@ -13,6 +13,7 @@ import { type HeldCards, type Located, protocolOf, protocolsSpokenBy, unanswered
 import type { SearchRequest } from '@rollcall/protocol'
 import {
   cutText,
+  type EntityId,
   fail,
   firstSentence,
   isSelected,
@@ -30,6 +31,8 @@ import {
   toolsIn,
 } from '@rollcall/protocol'
 import { z } from 'zod'
+import { onceEach } from '../same-agents.ts'
+import type { Tools } from '../tools.ts'
 import { resultOf } from './result.ts'
 
 const SUMMARY_CHARS_MAX = 500
@@ -95,7 +98,7 @@ const GetInput = z.object({ id: z.string().max(200).describe('An id from search_
 
 export type McpAsker = Pick<Call, 'context' | 'request'>
 
-export const addAgentTools = (server: McpServer, asker: McpAsker): void => {
+export const addAgentTools = (server: McpServer, asker: McpAsker, tools: Tools): void => {
   server.registerTool(
     'search_agents',
     {
@@ -105,7 +108,7 @@ export const addAgentTools = (server: McpServer, asker: McpAsker): void => {
       inputSchema: SearchInput,
       annotations: { readOnlyHint: true },
     },
-    async (input) => resultOf(await search(asker, input)),
+    async (input) => resultOf(await search(asker, input, await tools.standIns())),
   )
   server.registerTool(
     'get_agent',
@@ -119,7 +122,11 @@ export const addAgentTools = (server: McpServer, asker: McpAsker): void => {
   )
 }
 
-const search = async (asker: McpAsker, input: z.infer<typeof SearchInput>): Promise<Result<object>> => {
+const search = async (
+  asker: McpAsker,
+  input: z.infer<typeof SearchInput>,
+  standIns: ReadonlyMap<EntityId, EntityView>,
+): Promise<Result<object>> => {
   const { context } = asker
   const { query: text, limit, include_inactive: isAny, protocol, name, tool } = input
   const selector = selectorOf(input)
@@ -128,15 +135,19 @@ const search = async (asker: McpAsker, input: z.infer<typeof SearchInput>): Prom
     isSelected(entity.record.profile, selector.value) &&
     (protocol === undefined || protocolsSpokenBy(entity, context.ports.cards).includes(protocol))
   const { anyTags: tags, ...selected } = selector.value
-  const request = { text, status: isAny ? 'any' : 'active', limit, group: 'service' } as const
+  // An agent that lists itself can take two places.
+  const asked = Math.min(limit + standIns.size, 2 * limit)
+  const request = { text, status: isAny ? 'any' : 'active', limit: asked, group: 'service' } as const
   const filtered = { ...request, ...withoutEmpty({ ...selected, tags, name, tool }) }
   const hasLinks = context.finder.hasLinks(asker)
   const found: Result<Found> = await (hasLinks && input.federated
-    ? findWithLinks(asker, filtered, accepts, protocol === undefined ? limit : LINKED_READ_MAX)
+    ? findWithLinks(asker, filtered, accepts, protocol === undefined ? asked : LINKED_READ_MAX)
     : context.finder.routes(asker, filtered, accepts))
   if (!found.ok) return found
-  const { hits, total, weak, partial, report } = found.value
-  const agents = hits.map(({ entity, origin, matchedTools }) => {
+  const { weak, partial, report } = found.value
+  const hits = onceEach(context.registry.catalog, found.value.hits, standIns, accepts)
+  const total = found.value.total - (found.value.hits.length - hits.length)
+  const agents = hits.slice(0, limit).map(({ entity, origin, matchedTools }) => {
     const service = origin === undefined ? serviceOf(context, entity, accepts) : undefined
     const routes = service?.routes ?? []
     // The best match may be inactive while the service runs.

@@ -13,6 +13,7 @@ export interface ExposeFlags {
   readonly shared?: boolean
   readonly resources?: boolean
   readonly roots?: boolean
+  readonly agentKey?: string
 }
 
 export const withExposeOptions = (command: Command): Command =>
@@ -23,11 +24,12 @@ export const withExposeOptions = (command: Command): Command =>
     )
     .option(
       '--callable [tools]',
-      "let tokens call its tools through any node, or only these tools, with commas; needs a team's token",
+      "let tokens call its tools or its agent through any node, or only these tools, with commas; needs a team's token",
     )
     .option('--shared', 'with --callable: all callers share one session, or one process')
     .option('--resources', 'with --callable: also offer its prompts, resources and completions')
     .option('--roots', "with --callable: tell it the callers' folders, which some servers then open on this machine")
+    .option('--agent-key <file>', "with --callable: key of an agent that also lists itself, as Zynd's do")
     .option(
       '--allow <who>',
       'who may call: callers (default: tokens with the scope call), a team, or with --expose anyone; repeatable',

@@ -7,7 +7,7 @@ import { teamInUse } from '../credentials/developer.ts'
 import { tokensForChild } from '../credentials/token-text.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
-import { offerIn } from './callable.ts'
+import { offerIn, sameAgentProof } from './callable.ts'
 import type { EndpointOptions } from './endpoint-options.ts'
 import { endpointPlan } from './endpoint-plan.ts'
 import { type ExposeFlags, exposedUrl, prepareTunnel } from './expose.ts'
@@ -67,6 +67,7 @@ export const runOne = async (context: Context, words: readonly string[], options
     target: {
       ...plan.target,
       ...offer,
+      ...(offer.callable && { callable: { ...offer.callable, ...(await sameAgentProof(context, options, id)) } }),
       name: fields.name ?? id,
       id: '',
       fields: { ...fields, ...withdrawn },

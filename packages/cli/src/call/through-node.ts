@@ -1,6 +1,14 @@
 /** Calls a tool of a callable service: the node passes the call to its watcher. */
 import type { ServiceDetail } from '@rollcall/client'
-import { ERRORS, type JsonObject, readCallAnswer, withoutTeamKey, withTextAt } from '@rollcall/protocol'
+import {
+  type CallProgress,
+  type CallResult,
+  ERRORS,
+  type JsonObject,
+  readCallAnswer,
+  withoutTeamKey,
+  withTextAt,
+} from '@rollcall/protocol'
 import { devTokenHint } from '../dev/files.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
@@ -14,6 +22,22 @@ export const callThroughNode = async (
   tool: ToolCall,
   signal: AbortSignal,
 ): Promise<void> => {
+  const { text, notes } = await askNode(context, service, tool, signal, progressText)
+  const { new_session: isNew, input_schema: expected, address } = notes
+  if (isNew === true) context.note('this was your first call in a new session of the server')
+  if (expected !== undefined) context.note(`the arguments do not fit the schema: ${JSON.stringify(expected)}`)
+  if (address !== undefined) context.note(`an editor that connects to ${address} gets the questions of this server`)
+  return showResult(context, tool.name, text)
+}
+
+/** Prints the progress, and returns the result. @throws CommandError */
+export const askNode = async (
+  context: Context,
+  service: ServiceDetail,
+  tool: Pick<ToolCall, 'name' | 'arguments'>,
+  signal: AbortSignal,
+  inWords: (progress: CallProgress) => string,
+): Promise<CallResult> => {
   // A read may try all nodes, and a call only one.
   const client = context.client()
   await client.service(service.service_id, { limit: 1 })
@@ -26,14 +50,8 @@ export const callThroughNode = async (
   const asked = JSON.stringify({ id: `${service.service_id}:${tool.name}`, stream: true })
   const body = withTextAt(asked, ['arguments'], tool.arguments)
   const response = await send({ context, target, headers, signal }, { url, method: 'POST', body })
-  const result = await readCallAnswer(textOf(response.body), (progress) => context.note(progressText(progress)))
-  if (result.ok) {
-    const { new_session: isNew, input_schema: expected, address } = result.value.notes
-    if (isNew === true) context.note('this was your first call in a new session of the server')
-    if (expected !== undefined) context.note(`the arguments do not fit the schema: ${JSON.stringify(expected)}`)
-    if (address !== undefined) context.note(`an editor that connects to ${address} gets the questions of this server`)
-    return showResult(context, tool.name, result.value.text)
-  }
+  const result = await readCallAnswer(textOf(response.body), (progress) => context.note(inWords(progress)))
+  if (result.ok) return result.value
   signal.throwIfAborted()
   const { code, details } = result
   const [what, told] =

@@ -22,7 +22,7 @@ export const showResult = async (context: Context, tool: string, text: string): 
   throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message: `the tool ${tool} reports an error` })
 }
 
-const print = async (context: Context, result: CallToolResult, written: string): Promise<void> => {
+export const print = async (context: Context, result: CallToolResult, written: string): Promise<void> => {
   const { content, structuredContent } = result
   if (context.json) return context.result({ json: printable(written) as object, quiet: [], human: [] })
   if (content.length === 0 && structuredContent !== undefined)

@@ -1,7 +1,7 @@
 import { constants } from 'node:os'
-import type { ServiceDetail } from '@rollcall/client'
+import type { Entity } from '@rollcall/client'
 import { routableOrAll } from '@rollcall/core'
-import { isJsonObject } from '@rollcall/protocol'
+import { isJsonObject, objectAt, textsIn } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { parseHeaders } from '../agent/headers.ts'
@@ -21,14 +21,18 @@ interface Options {
   readonly header?: readonly string[]
   readonly timeout?: number
   readonly skipCheck?: boolean
+  readonly task?: string
 }
 
 /** `rollcall call`: sends one request to an agent, or calls one of its tools, and streams the output. */
 export const call = (command: Command) => {
   command
-    .description('call a tool of a service, or send it one request')
+    .description('call a tool of a service, give an agent a task, or send one request')
     .argument('<service>', 'NAME or TEAM/NAME, the id of a service or an instance, or SERVICE:TOOL')
-    .argument('[path-or-tool]', '/path on its server, ./path below its URL, or the name of a tool (default: its URL)')
+    .argument(
+      '[path-or-tool]',
+      '/path on its server, ./path below its URL, the name of a tool, or a message for an agent (default: its URL)',
+    )
     .option('-d, --data <data>', 'body, or the arguments of a tool in JSON: a text, @FILE, or - for standard input')
     .option('-X, --method <method>', 'HTTP method (default: GET, or POST with --data)', method)
     .option(
@@ -37,6 +41,7 @@ export const call = (command: Command) => {
       collect,
     )
     .option('--timeout <time>', 'time after which the call is canceled (default: none)', durationMs)
+    .option('--task <handle>', 'the task of an agent that the message answers, or without one to wait for')
     .option('--skip-check', 'call a tool that is not registered, or whose definition has changed')
   return async (context: Context, first: string, what: string | undefined, options: Options): Promise<undefined> => {
     const headers = parseHeaders(options.header ?? [], context.environment)
@@ -46,15 +51,29 @@ export const call = (command: Command) => {
       return { name, arguments: argumentsIn(data), skipsCheck: options.skipCheck === true }
     }
     const given = what === undefined || isPath(what) ? undefined : toolCallOf(what)
-    const { named, text, tool } = await calleeOf(context, first, what)
+    const { named, text, tool, failure } = await calleeOf(context, first, what)
     const toolCall = tool === undefined ? given : toolCallOf(tool)
     const { service } = named
-    if (toolCall !== undefined && service !== undefined && isCallable(service)) {
+    // Stopped instances count only if none runs, so that an owner can take an offer back.
+    const offers = routableOrAll(service?.instances ?? [])
+      .map(({ callable }) => callable)
+      .filter(isJsonObject)
+    const isForAgent = offers.some(({ agent }) => agent) && (what === undefined || !isPath(what))
+    const { task } = options
+    if (tool !== undefined && what !== undefined && !isForAgent) throw failure
+    if (task !== undefined && !isForAgent) throw new UsageError('--task needs a callable agent, and no path')
+    if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0) {
       if (options.header !== undefined || options.skipCheck)
         context.warn(`--header and --skip-check have no effect: the watcher of ${service.name} makes the call`)
-      const { callThroughNode } = await import('../call/through-node.ts')
-      return void (await cancelable(options.timeout, (signal) => callThroughNode(context, service, toolCall, signal)))
+      return void (await cancelable(options.timeout, async (signal) => {
+        if (toolCall !== undefined && !isForAgent)
+          return (await import('../call/through-node.ts')).callThroughNode(context, service, toolCall, signal)
+        const asked = { text: what, skill: tool, data: data && argumentsIn(data), task }
+        return (await import('../call/call-agent.ts')).callAgent(context, service, asked, signal)
+      }))
     }
+    if (toolCall !== undefined && service?.instances.some(speaksA2a))
+      context.warn(`${service.name} is an A2A agent, and takes a message only once its team has made it callable`)
     const target = await findTarget(context, named, text)
     await cancelable(options.timeout, async (signal) => {
       const begun = { context, target, headers, signal }
@@ -70,24 +89,25 @@ export const call = (command: Command) => {
   }
 }
 
-/** A whole name or id wins over its reading as `SERVICE:TOOL`. */
+/** A whole name or id wins over its reading as `SERVICE:TOOL`. Only the skill of an agent can have a message after it. */
 const calleeOf = async (
   context: Context,
   first: string,
   what: string | undefined,
-): Promise<{ readonly named: Named; readonly text: string; readonly tool?: string }> => {
+): Promise<{ readonly named: Named; readonly text: string; readonly tool?: string; readonly failure?: unknown }> => {
   try {
     return { named: await findNamed(context, first), text: first }
   } catch (failure) {
-    if (what !== undefined || !first.includes(':')) throw failure
-    const { service, tool } = await divideToolId(context, first, failure)
-    return { named: await findNamed(context, service), text: service, tool }
+    if ((what !== undefined && isPath(what)) || !first.includes(':')) throw failure
+    const { service, tool } = await divideToolId(context, first, failure).catch((error: unknown) => {
+      throw what === undefined ? error : failure
+    })
+    return { named: await findNamed(context, service), text: service, tool, failure }
   }
 }
 
-/** Stopped instances count only if none runs, so that an owner can take an offer back. */
-const isCallable = (service: ServiceDetail): boolean =>
-  routableOrAll(service.instances).some(({ callable }) => isJsonObject(callable))
+const speaksA2a = ({ capability_summary: summary }: Entity): boolean =>
+  textsIn(objectAt(summary).protocols).includes('a2a')
 
 const method = (text: string): string => {
   if (/^(?!connect$)[a-z]+$/i.test(text)) return text.toUpperCase()

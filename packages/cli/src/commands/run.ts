@@ -29,7 +29,7 @@ const OPTION_GROUPS = {
     '--publish-private-tools',
     '--no-detect',
   ],
-  'Its callers:': ['--callable', '--allow', '--shared', '--resources', '--roots'],
+  'Its callers:': ['--callable', '--allow', '--shared', '--resources', '--roots', '--agent-key'],
   'Its command:': ['--drain', '--foreground', '--keep-daemons'],
   'A watcher of a file:': ['--file', '--start'],
   'A watcher of Docker or Kubernetes:': ['--docker', '--kubernetes', '--team', '--callable-in'],

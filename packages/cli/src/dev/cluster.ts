@@ -13,7 +13,7 @@ import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { Child } from './child.ts'
-import { AGENT_FOLDER, Demo, SHOP_AGENTS } from './demo.ts'
+import { AGENT_FOLDER, Demo, SHOP_A2A, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE, SECRET_FILE } from './demo-service.ts'
 import { failureFinder } from './failures.ts'
 import { SERVER_IDS_FILE, tokenFileOf } from './files.ts'
@@ -121,7 +121,7 @@ export class Cluster {
       removeMatches(this.#dataDir, AGENT_FOLDER)
       for (const file of [OWNER_FILE, SECRET_FILE, SERVER_IDS_FILE]) rmSync(join(this.#dataDir, file), { force: true })
       removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)
-      for (const name of SHOP_AGENTS) rmSync(join(this.#dataDir, 'logs', `${name}.log`), { force: true })
+      for (const name of [...SHOP_AGENTS, SHOP_A2A]) rmSync(join(this.#dataDir, 'logs', `${name}.log`), { force: true })
     }
   }
 
@@ -161,6 +161,11 @@ export class Cluster {
     })
     for (const [index, { name, args }] of runs.entries())
       this.#agents.push(this.#start(name, [...args, ...this.#registryFlags(index + 1)]))
+    if (!hasShop) return
+    const { name, args } = await this.#demo.a2aAgent()
+    const [token] = await Promise.all([this.#team.tokenOf('watcher'), this.#team.tokenOf('editor')])
+    const variables = { ROLLCALL_TOKEN: token, ROLLCALL_KEY: undefined }
+    this.#agents.push(this.#start(name, [...args, ...this.#registryFlags(1)], undefined, variables))
   }
 
   async #startInstances(): Promise<void> {
@@ -258,6 +263,11 @@ export class Cluster {
     const [first] = this.#plans
     if (hasShop)
       this.#screen.print(`to call a tool: npx rollcall call inventory list_products --registry ${first?.url}`)
+    const variable = `ROLLCALL_TOKEN_FILE=${shellQuote(tokenFileOf(data, 'editor'))}`
+    if (hasShop)
+      this.#screen.print(
+        `to give an agent a task: ${variable} npx rollcall call ${SHOP_A2A} "I want my money back" --registry ${first?.url}`,
+      )
     if (this.#options.instances > 0)
       this.#screen.print(`to see the service ${DEMO_HANDLE}/${DEMO_SERVICE} lose an instance: kill -9 ${victim?.pid}`)
     if (this.#options.fast)
@@ -267,7 +277,6 @@ export class Cluster {
     const agent = hasShop ? 'helpdesk' : 'agent-1'
     if (agents > 0) this.#screen.print(`to ban a server: npx rollcall ban ${agent} --data ${shellQuote(data)}`)
     if (this.#options.start) {
-      const variable = `ROLLCALL_TOKEN_FILE=${shellQuote(tokenFileOf(data, 'editor'))}`
       this.#screen.print(`to call a tool: ${variable} npx rollcall call NAME TOOL --registry ${first?.url}`)
     } else if (this.#options.followed !== undefined)
       this.#screen.print(
@@ -286,7 +295,7 @@ export class Cluster {
     const expected = {
       areWatched: agents + instances === 0,
       instances,
-      withTools: (hasShop ? agents : 0) + instances,
+      withTools: (hasShop ? agents + 1 : 0) + instances,
       startedAtMs: this.#startedAtMs,
     }
     const waitingUntil = Date.now() + LISTED_MS
@@ -304,7 +313,7 @@ export class Cluster {
       if (this.#stopping.signal.aborted) return
       await watcher?.update(reports)
       const isOverdue = told === undefined && Date.now() >= waitingUntil
-      const servers = agents + (followed?.current.added.length ?? 0)
+      const servers = agents + Number(hasShop) + (followed?.current.added.length ?? 0)
       const { isComplete, line } = listingOf(reports, { ...expected, servers, isOverdue })
       isJoining &&= Date.now() < joiningUntil && !(isComplete && haveConverged(reports))
       const isWaiting = watcher?.isWaiting || (!wasComplete && (told ?? line) === undefined)

@@ -12,6 +12,8 @@ import { MCP_PATH, serveShop } from './shop-server.ts'
 
 /** The services with one instance. */
 export const SHOP_AGENTS = ['inventory', 'shipping', 'helpdesk'] as const
+/** The A2A agent of the shop. It belongs to a team, because only teams can make anything callable. */
+export const SHOP_A2A = 'returns'
 /** Folders of agents in the data folder. Those of the shop have a prefix, because the user may have a folder `inventory`. */
 export const AGENT_FOLDER = new RegExp(`^agent-(?:\\d+|${SHOP_AGENTS.join('|')})$`)
 
@@ -49,6 +51,13 @@ export class Demo {
     return { name, args: [...served, '--name', name, '--tags', 'demo', ...this.#keyFlags(`agent-${name}`)] }
   }
 
+  async a2aAgent(): Promise<Run> {
+    const { serveShopAgent } = await import('./shop-agent.ts')
+    const port = await this.#listen((at) => serveShopAgent(HOST, at), AGENT_PORTS_FROM + SHOP_AGENTS.length + 1)
+    const args = ['run', '--name', SHOP_A2A, '--url', `http://${HOST}:${port}`, '--protocol', 'a2a', '--callable']
+    return { name: SHOP_A2A, args: [...args, '--category', 'demo', '--tags', 'demo'] }
+  }
+
   async instance(number: number): Promise<Run> {
     const served = await this.#serve(DEMO_SERVICE, INSTANCE_PORTS_FROM + number)
     return { name: `${DEMO_SERVICE}-${number}`, args: [...served, '--label', `instance:${number}`] }
@@ -72,10 +81,14 @@ export class Demo {
   }
 
   /** Takes any free port if this one is in use, as by a second cluster. */
-  async #serve(name: ShopName, wanted: number): Promise<readonly string[]> {
-    const server = await serveShop(name, HOST, wanted).catch(() => serveShop(name, HOST, 0))
+  async #listen(serve: (port: number) => Promise<Server>, wanted: number): Promise<number> {
+    const server = await serve(wanted).catch(() => serve(0))
     this.#servers.push(server)
-    const { port } = server.address() as AddressInfo
+    return (server.address() as AddressInfo).port
+  }
+
+  async #serve(name: ShopName, wanted: number): Promise<readonly string[]> {
+    const port = await this.#listen((at) => serveShop(name, HOST, at), wanted)
     return ['run', '--url', `http://${HOST}:${port}${MCP_PATH}`, '--check', 'auto', '--category', 'demo']
   }
 

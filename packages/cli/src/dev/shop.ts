@@ -1,7 +1,7 @@
 /** The services of the demo, a made-up web shop. Tools keep no state, so that all replicas give the same answers. */
 import { fromJsonSchema, McpServer } from '@modelcontextprotocol/server'
 
-const PRODUCTS = [
+export const PRODUCTS = [
   { sku: 'kettle', title: 'Steel kettle, 1.5 l', price_eur: 39, weight_kg: 1.2, in_stock: 14 },
   { sku: 'mug', title: 'Stoneware mug', price_eur: 12, weight_kg: 0.4, in_stock: 230 },
   { sku: 'teapot', title: 'Glass teapot', price_eur: 24, weight_kg: 0.6, in_stock: 0 },

@@ -10,17 +10,21 @@ export interface ConfirmOptions {
 
 export const withYesOption = (command: Command): Command => command.option('--yes', 'do not ask at a terminal')
 
-const canAsk = (context: Context): boolean => context.hasScreen && process.stdin.isTTY === true
+export const canAsk = (context: Context): boolean => context.hasScreen && process.stdin.isTTY === true
 
-/** Returns false without a terminal. */
-export const isAffirmed = async (context: Context, question: string): Promise<boolean> => {
-  if (!canAsk(context)) return false
+/** Returns undefined without a terminal, and if the user or the signal ends the question. */
+export const answerTo = async (context: Context, prompt: string, signal?: AbortSignal): Promise<string | undefined> => {
+  if (!canAsk(context)) return undefined
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   // Ctrl-C and Ctrl-D close the interface without an answer.
-  const closed = new Promise<string>((resolve) => terminal.once('close', () => resolve('')))
-  const answers = [closed, terminal.question(`${question} [y/N] `).catch(() => '')]
-  return /^y(?:es)?$/i.test((await Promise.race(answers).finally(() => terminal.close())).trim())
+  const closed = new Promise<undefined>((resolve) => terminal.once('close', () => resolve(undefined)))
+  const answers = [closed, terminal.question(prompt, { ...(signal && { signal }) }).catch(() => undefined)]
+  return (await Promise.race(answers).finally(() => terminal.close()))?.trim()
 }
+
+/** Returns false without a terminal. */
+export const isAffirmed = async (context: Context, question: string): Promise<boolean> =>
+  /^y(?:es)?$/i.test((await answerTo(context, `${question} [y/N] `)) ?? '')
 
 /** Says what is about to happen. @throws CommandError if the user at a terminal declines. */
 export const confirm = async (context: Context, { yes }: ConfirmOptions, consequence: string): Promise<void> => {

@@ -1,14 +1,30 @@
 /** Warns the owner of offers that will not work as they seem to. */
 import type { Entity, RollcallClient } from '@rollcall/client'
 import { isJsonObject, quoteText } from '@rollcall/protocol'
+import type { Agent } from '../agents/agent.ts'
 import type { Detection } from '../probes/types.ts'
 import type { Target } from '../target.ts'
+import { NOT_CALLED, obstacleOfAgent } from './offer.ts'
 
-export const adviceOnOffer = ({ kind, tools }: Detection, { callable }: Target): string | undefined => {
+export const adviceOnOffer = ({ kind, tools, agent }: Detection, target: Target): string | undefined => {
+  const { callable } = target
   if (callable === undefined || kind === undefined) return undefined
-  if (kind !== 'mcp') return 'callable has no effect: it is no MCP server'
+  if (kind === 'a2a') return agent && adviceOnAgent(agent, target)
+  if (kind !== 'mcp') return `callable has no effect: ${NOT_CALLED}`
   const unknown = tools && callable.tools?.find((offered) => !tools.some(({ name }) => name === offered))
   return unknown && `the callable tool ${quoteText(unknown)} is not among its tools`
+}
+
+const adviceOnAgent = (agent: Agent, target: Target): string | undefined => {
+  const { callable, isShared, self } = target
+  const obstacle = obstacleOfAgent(target, agent)
+  if (obstacle !== undefined) return `callable has no effect: ${obstacle}`
+  if (isShared === true || (callable?.resources ?? callable?.roots))
+    return 'shared, resources and roots have no effect: an A2A agent has only tasks, and each caller has its own'
+  if (self === undefined || agent.zyndKey === undefined || agent.zyndKey === callable?.same_as?.public_key)
+    return undefined
+  const why = callable?.same_as === undefined ? '' : ', which is not the one that was given'
+  return `the agent also lists itself, so models find it twice. Pass --agent-key with the file of its key${why}`
 }
 
 /** Two people who each list their `filesystem` in one team would get each other's calls. @throws RollcallError */

@@ -5,6 +5,8 @@ import { homedir } from 'node:os'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { EndpointFault, type McpDialect } from '@rollcall/client'
+import type { CalledAgent } from '../agents/called-agent.ts'
+import { AgentChannel } from '../channels/agent-channel.ts'
 import { type Channel, following, untilAborted } from '../channels/channel.ts'
 import { HttpChannel } from '../channels/http-channel.ts'
 import { OwnSession } from '../channels/own-session.ts'
@@ -30,6 +32,7 @@ export interface CalledServerInit {
   /** As of now. Its address and its command stay the same. */
   target(): Target
   readonly local: StdioServer | undefined
+  readonly agent: CalledAgent | undefined
   dialect(): McpDialect | undefined
   /** A server over Streamable HTTP may announce a change for all callers only in the session that has caused it. */
   onToolsChanged(): void
@@ -40,8 +43,12 @@ interface Common {
   users: number
 }
 
+/** The caller of a shared session. */
+const EVERYBODY = ''
+
 export class CalledServer {
   readonly local: StdioServer | undefined
+  readonly agent: CalledAgent | undefined
   readonly #init: CalledServerInit
   readonly #stop = new AbortController()
   /** The session of a shared server over HTTP. */
@@ -50,6 +57,7 @@ export class CalledServer {
   constructor(init: CalledServerInit) {
     this.#init = init
     this.local = init.local
+    this.agent = init.agent
   }
 
   get target(): Target {
@@ -65,15 +73,15 @@ export class CalledServer {
   }
 
   /** For a client that greets the server itself. @throws Error */
-  async connect(): Promise<Link> {
-    const channel = await this.#channel()
+  async connect(caller: string): Promise<Link> {
+    const channel = await this.#channel(caller)
     return { channel, release: () => channel.close() }
   }
 
   /** For a caller whose greeting the watcher does. @throws Error */
-  async open(prefersStateless: boolean, signal: AbortSignal): Promise<Link> {
+  async open(caller: string, prefersStateless: boolean, signal: AbortSignal): Promise<Link> {
     if (this.target.isShared === true) return this.#join(signal)
-    const own = await this.#greeted(prefersStateless, signal)
+    const own = await this.#greeted(caller, prefersStateless, signal)
     return { channel: own.channel, own, release: () => own.channel.close() }
   }
 
@@ -81,7 +89,8 @@ export class CalledServer {
     this.#stop.abort(new EndpointFault('is stopping'))
   }
 
-  async #channel(): Promise<Channel> {
+  async #channel(caller: string): Promise<Channel> {
+    if (this.agent !== undefined) return new AgentChannel(this.agent, caller)
     if (this.local !== undefined) return this.local.connect()
     const { address = '', headers, internalHost, pods = [] } = this.target
     // A Service of Kubernetes sends each connection to another pod, and only one of them knows the session.
@@ -94,7 +103,7 @@ export class CalledServer {
     )
   }
 
-  #greeted(prefersStateless: boolean, stop: AbortSignal): Promise<OwnSession> {
+  #greeted(caller: string, prefersStateless: boolean, stop: AbortSignal): Promise<OwnSession> {
     return following([stop], async (ending) => {
       const { signal } = ending
       const late = (): void => ending.abort(new EndpointFault(`did not answer within ${this.timeoutMs / 1_000} s`))
@@ -103,7 +112,7 @@ export class CalledServer {
         if (this.local !== undefined)
           return await this.local.open({ prefersStateless, roots: ownRoots(this.target), signal })
         const first = this.#init.dialect() === 'stateless' ? 'discover' : 'initialize'
-        return await OwnSession.open(await this.#channel(), { first, signal })
+        return await OwnSession.open(await this.#channel(caller), { first, signal })
       } finally {
         clearTimeout(timer)
       }
@@ -115,7 +124,7 @@ export class CalledServer {
       const own = await this.local.shared(signal)
       return { channel: own.channel, own, release: async () => undefined }
     }
-    this.#common ??= { session: this.#greeted(true, this.#stop.signal), users: 0 }
+    this.#common ??= { session: this.#greeted(EVERYBODY, true, this.#stop.signal), users: 0 }
     const common = this.#common
     const forget = (): void => {
       if (this.#common === common) this.#common = undefined

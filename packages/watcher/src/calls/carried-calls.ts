@@ -100,7 +100,7 @@ export class CarriedCalls {
     const prefersStateless = message !== undefined && isStateless(message)
     const isGreeted = wish === undefined ? server.target.isShared === true : this.#needsGreeting
     const open = (signal: AbortSignal): Promise<Link> =>
-      isGreeted ? server.open(prefersStateless, signal) : server.connect()
+      isGreeted ? server.open(caller, prefersStateless, signal) : server.connect(caller)
     if (wish !== undefined) return this.#seats.add(wish, open)
     const id = randomBytes(16).toString('base64url')
     const seat = this.#seats.add({ caller, name: `session ${id}`, hasOthers }, open)

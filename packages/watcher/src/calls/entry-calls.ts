@@ -15,6 +15,9 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
+import { CalledAgent } from '../agents/called-agent.ts'
+import { AgentTasks } from '../agents/tasks.ts'
+import type { Description } from '../loop/description.ts'
 import type { Observer } from '../loop/observer.ts'
 import type { Shared } from '../loop/shared.ts'
 import { below } from '../probes/url-probe.ts'
@@ -22,6 +25,7 @@ import type { Target } from '../target.ts'
 import { CalledServer } from './called-server.ts'
 import { CarriedCalls } from './carried-calls.ts'
 import { NO_SESSION, published } from './failures.ts'
+import { obstacleOfAgent } from './offer.ts'
 import type { Offer } from './offered.ts'
 import { Places } from './places.ts'
 import { IDLE_MS, Seats, type Wish } from './seats.ts'
@@ -33,8 +37,7 @@ export interface CalledEntry {
   readonly id: EntityId
   readonly owner: TunnelOwner
   target(): Target
-  /** The path of the endpoint, if the address of the target lacks it. */
-  path(): string | undefined
+  description(): Description
   observer(): Pick<Observer, 'localServer' | 'dialect' | 'readSoon'>
   /** Returns why it takes no calls. */
   trouble(): string | undefined
@@ -45,6 +48,7 @@ export interface CalledEntry {
 /** The sessions at one address or command. */
 interface Sessions {
   readonly path: string | undefined
+  readonly isAgent: boolean
   readonly server: CalledServer
   readonly seats: Seats
   readonly tools: ToolCalls
@@ -67,6 +71,8 @@ export class EntryCalls implements Callee {
   }
   /** When each caller was last passed to another instance. It must stay there, also when there is room here again. */
   readonly #passed = new LruMap<string, number>(PASSED_MAX)
+  /** They outlive the sessions, because a change of a header or a timeout does not end them at the agent. */
+  readonly #tasks: AgentTasks
   #sessions: Sessions | undefined
   #retired: Promise<void> = Promise.resolve()
   #withdraw: (() => void) | undefined
@@ -74,6 +80,7 @@ export class EntryCalls implements Callee {
   constructor(shared: Pick<Shared, 'clock' | 'defaults' | 'tunnels'>, entry: CalledEntry) {
     this.#shared = shared
     this.#entry = entry
+    this.#tasks = new AgentTasks(entry.id, shared.clock)
   }
 
   /** Only the record tells the team of an instance that has a secret. Returns false if it has none. */
@@ -100,7 +107,7 @@ export class EntryCalls implements Callee {
 
   stop(): Promise<void> {
     this.#withdraw?.()
-    return this.retire()
+    return this.retire().then(() => this.#tasks.stop())
   }
 
   async call(call: IncomingCall): Promise<Result<CallResult>> {
@@ -139,7 +146,9 @@ export class EntryCalls implements Callee {
   /** The node has checked the record, but that may be older than what the owner says now. */
   #offered(): Offer | Failure {
     const target = this.#entry.target()
-    if (target.callable === undefined) return fail('forbidden', 'its owner has not made it callable')
+    const { agent } = this.#entry.description()
+    if (target.callable === undefined || (agent && obstacleOfAgent(target, agent)))
+      return fail('forbidden', 'its owner has not made it callable')
     return this.#entry.hasPrivateTools() ? PRIVATE_TOOLS : (target as Offer)
   }
 
@@ -172,26 +181,37 @@ export class EntryCalls implements Callee {
   }
 
   #current(): Sessions {
-    const path = this.#entry.path()
-    if (this.#sessions !== undefined && path !== this.#sessions.path) void this.retire()
-    this.#sessions ??= this.#sessionsAt(path)
+    const { path, agent } = this.#entry.description()
+    const [known, isAgent] = [this.#sessions, agent !== undefined]
+    if (known !== undefined && (path !== known.path || isAgent !== known.isAgent)) void this.retire()
+    this.#sessions ??= this.#sessionsAt(path, isAgent)
     return this.#sessions
   }
 
-  #sessionsAt(path: string | undefined): Sessions {
+  #sessionsAt(path: string | undefined, isAgent: boolean): Sessions {
     const { clock, defaults } = this.#shared
     const [first, observer] = [this.#entry.target(), this.#entry.observer()]
     const address = path === undefined || first.address === undefined ? first.address : below(first.address, path)
-    const fixed = { ...first, address, timeoutMs: first.timeoutMs ?? defaults.timeoutMs }
+    // In a shared session, all callers of an agent would be one.
+    const isShared = first.isShared === true && !isAgent
+    const fixed = { ...first, address, isShared, timeoutMs: first.timeoutMs ?? defaults.timeoutMs }
     const local = observer.localServer
     const server = new CalledServer({
       target: () => ({ ...fixed, pods: this.#entry.target().pods }),
       local,
+      agent: isAgent ? new CalledAgent(this.#entry, this.#tasks) : undefined,
       dialect: () => observer.dialect,
       onToolsChanged: () => observer.readSoon(),
     })
-    const seats = new Seats(clock, local === undefined || first.isShared === true ? 'sessions' : 'processes')
-    return { path, server, seats, tools: new ToolCalls(server, seats, clock), carried: new CarriedCalls(server, seats) }
+    const seats = new Seats(clock, local === undefined || isShared ? 'sessions' : 'processes')
+    return {
+      path,
+      isAgent,
+      server,
+      seats,
+      tools: new ToolCalls(server, seats, clock),
+      carried: new CarriedCalls(server, seats),
+    }
   }
 }
 

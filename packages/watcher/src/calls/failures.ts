@@ -1,7 +1,7 @@
 /** Says why a request has no response, and whether it may have run. No failure shows a secret of the owner. */
 import { reasonOf } from '@rollcall/client'
 import { type Failure, fail, RESULT_TOO_LARGE } from '@rollcall/protocol'
-import { Exited, NotSent, TooMuch } from '../channels/channel.ts'
+import { Exited, NotSent, Refused, TooMuch } from '../channels/channel.ts'
 import { withoutAddress } from '../loop/advice.ts'
 import { publishable } from '../probes/requests.ts'
 import { hideSecrets, namedSecrets } from '../probes/secrets.ts'
@@ -25,6 +25,7 @@ export const unusable = (error: unknown): Failure =>
   fail('agent_offline', `its server cannot be used: ${sentenceOf(error)}`)
 
 export const failureOf = (error: unknown): Failure => {
+  if (error instanceof Refused) return error.failure
   if (error instanceof TooMuch) return RESULT_TOO_LARGE
   if (error instanceof NotSent) return unusable(error)
   return fail('call_interrupted', `the call may have run, but its server gave no result: ${sentenceOf(error)}`)

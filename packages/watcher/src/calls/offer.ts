@@ -1,5 +1,8 @@
 /** Reads what an owner says about calls, in options, files and labels alike. */
+import type { EntityFields } from '@rollcall/client'
 import { type Callable, foldHandle, parseDeveloperId, quoteText } from '@rollcall/protocol'
+import type { Agent } from '../agents/agent.ts'
+import type { Described } from '../loop/description.ts'
 import type { Target } from '../target.ts'
 
 /** The field is part of the signed text of a record, which has 16 KiB. */
@@ -34,11 +37,37 @@ export const withAllowedOffer = (target: Target, places: readonly string[]): Tar
   return { ...target, callable: undefined, warnings: [...target.warnings, `callable has no effect: ${why}`] }
 }
 
-const obstacleOf = (
-  { team, place, address, command, protocol = 'mcp', down }: Target,
-  places: readonly string[],
-): string | undefined => {
-  if (protocol !== 'mcp') return 'it is no MCP server'
+export const NOT_CALLED = 'it is no MCP server and no A2A agent'
+
+/** Returns why the offer of a target does not count, given that it is an agent. @param agent undefined before its card is read. */
+export const obstacleOfAgent = ({ callable, isCallableByDefault }: Target, agent?: Agent): string | undefined => {
+  // Releases before 0.4 ignored it for agents, so a file may have it for its MCP servers alone.
+  if (isCallableByDefault === true)
+    return 'it is an A2A agent, for which defaults do not count; set it for this service'
+  if (callable?.tools !== undefined)
+    return 'A2A cannot restrict a message to one skill, so a list of skills offers nothing; offer the whole agent'
+  return agent !== undefined && agent.via === undefined ? 'its card offers neither JSON-RPC nor HTTP+JSON' : undefined
+}
+
+/** Returns the fields of the record that depend on the offer. A server that has not answered yet counts as an MCP server. */
+export const offeredFields = (target: Target, described: Described): EntityFields => {
+  const { fields, isWhole, agent } = described
+  if (target.callable === undefined) return {}
+  const { same_as: proof, resources: _resources, roots: _roots, ...offer } = target.callable
+  if (agent === undefined) {
+    const { same_as: _, ...callable } = target.callable
+    return { callable: !isWhole || typeof fields.transport === 'string' ? callable : null }
+  }
+  if (obstacleOfAgent(target, agent) !== undefined) return { callable: null }
+  const isSame = proof !== undefined && proof.public_key === agent.zyndKey
+  return { callable: { ...offer, agent: true, ...(isSame && { same_as: proof }) } }
+}
+
+const obstacleOf = (target: Target, places: readonly string[]): string | undefined => {
+  const { team, place, address, command, protocol, down } = target
+  if (protocol === 'http') return NOT_CALLED
+  const ofAgent = protocol === 'a2a' ? obstacleOfAgent(target) : undefined
+  if (ofAgent !== undefined) return ofAgent
   if ((address ?? command ?? down) === undefined) return 'the watcher has no address of it, and does not run it'
   if (team === undefined) return 'it needs the token of a team'
   const isAllowed = place === undefined || places.includes('*') || places.includes(place)

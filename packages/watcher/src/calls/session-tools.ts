@@ -21,6 +21,8 @@ export interface SessionToolsInit {
   readonly clock: Clock
   readonly timeoutMs: number
   readonly secrets: readonly string[] | undefined
+  /** Returns the tools without asking. Those of an agent are the same for all sessions. */
+  readonly known: (() => readonly Tool[]) | undefined
   readonly onFirstList: (tools: Json | undefined) => void
 }
 
@@ -70,7 +72,8 @@ export class SessionTools {
   }
 
   #read(): List {
-    const { clock, timeoutMs, onFirstList } = this.#init
+    const { clock, timeoutMs, onFirstList, known } = this.#init
+    if (known !== undefined) return { tools: Promise.resolve(known()), known: new Map(), readMs: clock.monotonicMs() }
     const session = this.#session
     if (this.#wasRead) session.listen()
     const onTools = this.#wasRead ? undefined : onFirstList

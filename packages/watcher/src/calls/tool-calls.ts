@@ -81,7 +81,7 @@ export class ToolCalls {
     const isRegistered = request.definition !== '' || request.uri !== undefined
     const seat =
       this.#seats.find(wish) ??
-      (isRegistered ? this.#seats.add(wish, (signal) => this.#server.open(false, signal)) : NO_TOOL)
+      (isRegistered ? this.#seats.add(wish, (signal) => this.#server.open(request.caller, false, signal)) : NO_TOOL)
     if ('code' in seat) return seat
     return this.#seats.use(seat, 'calls', async () => {
       try {
@@ -130,13 +130,14 @@ export class ToolCalls {
   }
 
   #toolsOf(session: OwnSession): SessionTools {
-    const { target, timeoutMs, local } = this.#server
+    const { target, timeoutMs, local, agent } = this.#server
     const tools =
       this.#tools.get(session) ??
       new SessionTools(session, {
         clock: this.#clock,
         timeoutMs,
         secrets: target.secrets,
+        known: agent && (() => agent.tools()),
         onFirstList: (listed) => local?.onFirstList(listed),
       })
     this.#tools.set(session, tools)

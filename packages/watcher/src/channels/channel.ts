@@ -1,9 +1,9 @@
 /**
- * One session at an MCP server. A channel moves messages as they were written, and behaves like Streamable HTTP whatever is behind
+ * One session at a server of any kind. A channel moves messages as they were written, and behaves like Streamable HTTP whatever is behind
  * it: each request has an answer of its own, and one further request can listen for the rest.
  */
 import { EndpointFault } from '@rollcall/client'
-import { CALL_LIMITS, type McpMessage } from '@rollcall/protocol'
+import { CALL_LIMITS, type Failure, type McpMessage } from '@rollcall/protocol'
 
 export type Headers = Readonly<Record<string, string>>
 
@@ -52,6 +52,16 @@ export class Unreachable extends NotSent {}
 export class Exited extends EndpointFault {}
 
 export class TooMuch extends EndpointFault {}
+
+/** The channel itself knows what to tell the caller. */
+export class Refused extends Error {
+  readonly failure: Failure
+
+  constructor(failure: Failure) {
+    super(failure.message)
+    this.failure = failure
+  }
+}
 
 export const MESSAGE_BYTES_MAX = CALL_LIMITS.resultBytesMax
 

@@ -4,7 +4,7 @@ import { errorIn, type JsonObject, MCP_META, type McpMessage, objectAt, textAt }
 import { following } from './channel.ts'
 
 export const HANDSHAKE_VERSION = '2025-11-25'
-const STATELESS_VERSION = '2026-07-28'
+export const STATELESS_VERSION = '2026-07-28'
 
 export interface Greeting {
   /** The server has answered `server/discover`, and wants the version with each request. */

@@ -2,6 +2,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import type { EntityFields } from '@rollcall/client'
 import { isJsonObject } from '@rollcall/protocol'
+import type { Agent } from '../agents/agent.ts'
 import { detectedFields } from '../probes/fields.ts'
 import type { Detection } from '../probes/types.ts'
 import { below } from '../probes/url-probe.ts'
@@ -12,6 +13,7 @@ export interface Described {
   readonly isWhole: boolean
   /** The path that the given URL lacks. */
   readonly path?: string | undefined
+  readonly agent?: Agent | undefined
 }
 
 export const NOT_DESCRIBED: Described = { fields: {}, isWhole: false }
@@ -20,10 +22,15 @@ export class Description {
   /** The tools of a thousand servers would take hundreds of megabytes as objects. Buffers would each hold 16 KiB. */
   #packed: string | undefined
   #path: string | undefined
+  #agent: Agent | undefined
 
   /** Each call of a tool needs it, so it is kept unpacked too. */
   get path(): string | undefined {
     return this.#path
+  }
+
+  get agent(): Agent | undefined {
+    return this.#agent
   }
 
   get value(): Described {
@@ -40,11 +47,13 @@ export class Description {
       fields: { ...before.fields, ...detectedFields(detection) },
       isWhole: isWhole || before.isWhole,
       path: guessedPath === '/mcp' ? guessedPath : undefined,
+      agent: detection.agent ?? before.agent,
     }
     const packed = deflateRawSync(JSON.stringify(described), { level: 1 }).toString('latin1')
     const hasChanged = packed !== this.#packed
     this.#packed = packed
     this.#path = described.path
+    this.#agent = described.agent
     return hasChanged
   }
 }

@@ -108,8 +108,8 @@ export class Entry {
     }
     for (const warning of target.warnings) if (!before.warnings.includes(warning)) this.#emit('problem', warning)
     this.#isStale ||=
-      JSON.stringify([target.fields, target.tools, target.callable]) !==
-      JSON.stringify([before.fields, before.tools, before.callable])
+      JSON.stringify([target.fields, target.tools, target.callable, target.isCallableByDefault]) !==
+      JSON.stringify([before.fields, before.tools, before.callable, before.isCallableByDefault])
     const retired = sessionPart(target) === sessionPart(before) ? undefined : this.#calls?.retire()
     if (observedPart(target) === observedPart(before)) this.#observer.change(target)
     else {
@@ -234,7 +234,7 @@ export class Entry {
       id,
       owner: { id: watcher ? entityIdOf('agent', watcher.publicKey) : id, signer: watcher ?? signer, token },
       target: () => this.#target,
-      path: () => this.#description.path,
+      description: () => this.#description,
       observer: () => this.#observer,
       trouble: () => (this.#isUp === false ? this.#cause : undefined),
       hasPrivateTools: () => hasLogin(this.#target) && !this.#target.publishesPrivateTools && this.#hasPrivateTools,

@@ -8,6 +8,8 @@ import {
   RollcallError,
 } from '@rollcall/client'
 import { cutText, type Json, type Signer } from '@rollcall/protocol'
+import { toolsOfAgent } from '../agents/agent.ts'
+import { offeredFields } from '../calls/offer.ts'
 import type { Target } from '../target.ts'
 import type { Described } from './description.ts'
 import type { Registration, Registry } from './registry.ts'
@@ -35,8 +37,11 @@ export interface Written {
 
 const SHORT_SUMMARY_CHARS = 200
 
-/** Also true for a server that has not answered yet. */
-const speaksMcp = ({ fields, isWhole }: Described): boolean => !isWhole || typeof fields.transport === 'string'
+/** The skills of a callable agent are tools, and one without skills has a tool too. */
+const withToolsOfAgent = (target: Target, described: Described): Described =>
+  offeredFields(target, described).callable && described.agent !== undefined
+    ? { ...described, fields: { ...described.fields, tools: toolsOfAgent(described) } }
+    : described
 
 export class RecordWriter {
   readonly #registry: Registry
@@ -68,7 +73,7 @@ export class RecordWriter {
     const attempt = async (what: Described, problem?: string): Promise<Written> => {
       const fields = {
         ...(await rules.fieldsOf(target, what, options.signal)),
-        ...(target.callable !== undefined && { callable: speaksMcp(what) ? target.callable : null }),
+        ...offeredFields(target, what),
         ...(verdict !== undefined && { verdict }),
       }
       try {
@@ -90,7 +95,7 @@ export class RecordWriter {
     }
     return this.#registry.pass(record, () => {
       options.signal.throwIfAborted()
-      return attempt(described())
+      return attempt(withToolsOfAgent(target, described()))
     })
   }
 }

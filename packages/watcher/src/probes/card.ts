@@ -1,6 +1,7 @@
 /** Finds and reads the card of an A2A agent. */
 import { asksForLogin, boundedText, type EndpointRequest } from '@rollcall/client'
 import { cardPlaces, describesAgentAt, isJsonObject, type JsonObject, parseJsonObject } from '@rollcall/protocol'
+import { agentOf } from '../agents/agent.ts'
 import { ANSWERS, failed, resultOfStatus } from './requests.ts'
 import { fittingTools, pick, textIn } from './tools.ts'
 import type { CheckResult, Detection } from './types.ts'
@@ -50,6 +51,7 @@ export const describeCard = (card: JsonObject): Detection => ({
   description: textIn(card.description),
   version: textIn(card.version),
   cardUrls: urlsInCard(card),
+  agent: agentOf(card),
   ...fittingTools(
     (Array.isArray(card.skills) ? card.skills : [])
       .filter(isJsonObject)

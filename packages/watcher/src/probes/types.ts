@@ -1,5 +1,6 @@
 /** What probes learn about an endpoint. None rejects because of anything that the endpoint does. */
 import type { Tool } from '@rollcall/protocol'
+import type { Agent } from '../agents/agent.ts'
 
 /** `not_mcp` and `not_a2a`: a server answers, but speaks something else. `unreachable` includes errors and hangs. */
 export type Outcome = 'answers' | 'needs_login' | 'not_mcp' | 'not_a2a' | 'unreachable'
@@ -55,6 +56,8 @@ export interface Detection extends CheckResult {
   readonly instructions?: string | undefined
   /** The URLs at which an A2A card tells clients to call. */
   readonly cardUrls?: readonly string[] | undefined
+  /** How an A2A agent takes messages. */
+  readonly agent?: Agent | undefined
   /** Tools or skills, sorted by name. Undefined if they could not be read: keep the last ones. */
   readonly tools?: readonly Tool[] | undefined
   /** The server says that it has tools, even if it lists none. */

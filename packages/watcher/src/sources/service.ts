@@ -124,6 +124,7 @@ export const parseService = (
     headers,
     publishesPrivateTools: entry.choice('private_tools', ['true', 'false']) === 'true',
     callable: callableOf(entry),
+    ...(own.callable === undefined && written.callable !== undefined && { isCallableByDefault: true }),
     isShared: entry.choice('shared', ['true', 'false']) === 'true',
     intervalMs: entry.period('interval'),
     timeoutMs: entry.period('timeout'),

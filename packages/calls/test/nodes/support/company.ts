@@ -57,7 +57,7 @@ export const company = async (settings = ['access.read=token']) => {
       const inFile = { folder: cluster.folder, environment: {}, mayStart: true }
       const read = (one) => (one.command ? parseFileService(one, one, inFile) : targetOf(one))
       const want = (all) =>
-        listener.want(all.map(({ place, pods, ...one }) => ({ ...read({ interval: '24h', ...one }), place, pods })))
+        listener?.want(all.map(({ place, pods, ...one }) => ({ ...read({ interval: '24h', ...one }), place, pods })))
       const source = {
         name: 'test',
         follow: async (to) => {

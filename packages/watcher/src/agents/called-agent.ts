@@ -1,0 +1,61 @@
+/** Joins what the watcher knows about an agent with the tasks of its callers. */
+import { randomInt } from 'node:crypto'
+import type { JsonObject, Tool } from '@rollcall/protocol'
+import { NotSent } from '../channels/channel.ts'
+import type { Description } from '../loop/description.ts'
+import { Fetcher } from '../probes/fetcher.ts'
+import { textIn } from '../probes/tools.ts'
+import type { Target } from '../target.ts'
+import { endpointOf, toolsOfAgent } from './agent.ts'
+import type { TaskInit, Wait } from './task.ts'
+import type { AgentTasks } from './tasks.ts'
+
+/** Both are as of now. */
+interface Observed {
+  description(): Description
+  target(): Target
+}
+
+export class CalledAgent {
+  readonly #entry: Observed
+  readonly #tasks: AgentTasks
+
+  constructor(entry: Observed, tasks: AgentTasks) {
+    this.#entry = entry
+    this.#tasks = tasks
+  }
+
+  about(): { readonly name: string; readonly version: string; readonly summary: string | undefined } {
+    const { name = this.#entry.target().name, version, summary } = this.#entry.description().value.fields
+    return { name, version: textIn(version) ?? '', summary: textIn(summary) }
+  }
+
+  /** As in its record. */
+  tools(): readonly Tool[] {
+    return toolsOfAgent(this.#entry.description().value)
+  }
+
+  /** Returns the result of the tool. @throws Error, or `NotSent` if nothing has run. */
+  async call(caller: string, values: JsonObject, wait: Wait): Promise<JsonObject> {
+    return this.#tasks.call(caller, values, wait, () => this.#newTask())
+  }
+
+  #newTask(): TaskInit {
+    const entry = this.#entry
+    const [{ agent }, { pods = [] }] = [entry.description(), entry.target()]
+    const via = agent?.via
+    if (agent === undefined || via === undefined) throw new NotSent('has changed, and its card has not been read yet')
+    // A Service of Kubernetes sends each connection to another pod, and only one of them knows the task.
+    const pod = pods[randomInt(Math.max(1, pods.length))]
+    return {
+      agent,
+      connect: async () => {
+        const { address = '', fields, place, headers, internalHost } = entry.target()
+        const url = endpointOf(via, { address, listed: fields.entity_url, isTrusted: place === undefined })
+        const isOwn = new URL(url).origin === new URL(address).origin
+        const { AgentClient } = await import('./agent-client.ts')
+        return AgentClient.of(new Fetcher(url, isOwn ? { headers, internalHost, pod } : {}), via)
+      },
+    }
+  }
+}

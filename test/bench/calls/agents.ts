@@ -1,0 +1,71 @@
+/** What open tasks cost a watcher, and what an agent that misbehaves or is offline costs its callers. */
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { SHORT_WAITS, startAgent, taskOf } from '../../../packages/calls/test/nodes/support/agent.ts'
+import { until } from '../../e2e/support/wait.ts'
+import { answers, onStage, quantile } from './stage.ts'
+
+const AT_ONCE = 50
+
+const timed = async (work) => {
+  const startedMs = performance.now()
+  await work()
+  return performance.now() - startedMs
+}
+
+export const agents = ({ quick }) =>
+  onStage(2, [], async ({ desk, urls, env, mint, server, watcherArgs, caller }) => {
+    const [agent, good] = [await startAgent(), await server()]
+    const services = [
+      { name: 'agent', url: agent.url, callable: true },
+      { name: 'good', url: good.url },
+    ]
+    const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(SHORT_WAITS)}`
+    const watcher = desk.start(watcherArgs('one', services).slice(1), { ...env, NODE_OPTIONS })
+    const megabytes = () => /VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${watcher.child.pid}/status`, 'utf8'))[1] / 1_000
+    const model = await caller(urls[1], await mint())
+    const ask = (values) => model.call('agent:proofread', values)
+    try {
+      await answers(model, 'good')
+      await until(60_000, 'the agent', async () => taskOf(await ask({ message: 'hello' })))
+      const [before, total, tasks] = [megabytes(), quick ? 200 : 1_000, []]
+      while (tasks.length < total)
+        tasks.push(...(await Promise.all(Array.from({ length: AT_ONCE }, () => ask({ message: 'hold' })))).map(taskOf))
+      const grown = megabytes() - before
+      agent.release()
+      for (const { task, state } of tasks)
+        assert.deepEqual([state, taskOf(await ask({ task })).state], ['working', 'completed'])
+
+      const echoes = async (signal) => {
+        const times = []
+        while (!signal.aborted)
+          times.push(await timed(async () => assert.equal(await model.text('good:echo', { text: 'hi' }), 'hi')))
+        return times
+      }
+      const alone = await echoes(AbortSignal.timeout(5_000))
+      const signal = AbortSignal.timeout(quick ? 3_000 : 10_000)
+      const trouble = async (message) => {
+        while (!signal.aborted) assert.equal((await ask({ message })).content.length, 1)
+      }
+      const [beside] = await Promise.all([echoes(signal), trouble('flood'), trouble('huge')])
+
+      agent.close()
+      const offlineMs = await timed(async () =>
+        assert.match((await ask({ message: 'hello' })).content[0].text, /^agent_offline: .*last heartbeat was at/),
+      )
+      const atMost = (value) => ({ is: 'at most', value })
+      return [
+        { what: `growth of the watcher's memory with ${total} open tasks`, value: grown, unit: 'MB', goal: atMost(50) },
+        { what: 'a call of another service, p50', value: quantile(alone, 0.5), unit: 'ms' },
+        {
+          what: '… beside an agent that streams without end and returns 100 MB',
+          value: quantile(beside, 0.5),
+          unit: 'ms',
+        },
+        { what: '… slowest', value: quantile(beside, 1), unit: 'ms' },
+        { what: 'until `agent_offline`', value: offlineMs, unit: 'ms', goal: atMost(3_000) },
+      ]
+    } finally {
+      agent.close()
+    }
+  })
