@@ -12,7 +12,11 @@ export const AGENT_TOOL = {
   inputSchema: {
     type: 'object',
     properties: {
-      message: { type: 'string', description: 'The task in plain words, or the answer to a question of the agent.' },
+      message: {
+        type: 'string',
+        description:
+          'The whole task in plain words, as the agent is not told the name of the tool; or the answer to its question.',
+      },
       data: { type: 'object', additionalProperties: true, description: 'Structured input, if the agent takes any.' },
       task: { type: 'string', description: 'The handle from an earlier result. Without a message, it waits again.' },
       cancel: { type: 'boolean', description: 'Cancels that task.' },

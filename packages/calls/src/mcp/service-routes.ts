@@ -8,12 +8,14 @@ import {
   type Failure,
   fail,
   isRequest,
+  isStateless,
   type McpMessage,
   ok,
   parseMcpMessage,
   quoteText,
   type Result,
   RPC_CODE,
+  responseTo,
   unclearRequest,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
@@ -94,6 +96,15 @@ const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall
 }
 
 const errorOf = (message: McpMessage | undefined, { code, message: words, details }: Failure): string => {
+  // A model can correct these, and many editors show it only the errors that come as a result.
+  if (message?.method === 'tools/call' && (code === 'validation_failed' || code === 'task_lost')) {
+    const result = { content: [{ type: 'text', text: `${code}: ${words}` }], isError: true }
+    return responseTo(
+      message,
+      'result',
+      JSON.stringify({ ...result, ...(isStateless(message) && { resultType: 'complete' }) }),
+    )
+  }
   const invalid = details?.header === undefined ? RPC_CODE.invalidRequest : RPC_CODE.headerMismatch
   const number = code === 'malformed' ? invalid : code === 'forbidden' ? RPC_CODE.invalidParams : RPC_CODE.internal
   return errorTo(message, number, `${code}: ${words}`, { error: code })

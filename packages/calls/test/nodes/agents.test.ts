@@ -153,11 +153,11 @@ test('R14: the handle of another caller is as useless as a mistyped one, also fo
   assert.match(mistyped, /^task_lost: no task of yours/)
   for (const more of [{}, { message: 'informal' }, { cancel: true }]) {
     assert.equal(await text({ task, ...more }, {}, stranger), mistyped)
-    const { error } = await plainOf('secret', payments).ask('tools/call', {
+    const { result } = await plainOf('secret', payments).ask('tools/call', {
       name: 'translate',
       arguments: { task, ...more },
     })
-    assert.match(error.message, /^task_lost: no task of yours/)
+    assert.deepEqual(result, { content: [{ type: 'text', text: mistyped }], isError: true })
   }
   assert.equal(agent.headers.length, requests)
   assert.equal(await text({ task, message: 'formal' }), 'Bonjour (formal)')

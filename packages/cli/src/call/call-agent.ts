@@ -25,6 +25,7 @@ export interface AgentCall {
   /** The JSON text of an object. */
   readonly data: string | undefined
   readonly task: string | undefined
+  readonly cancel: true | undefined
 }
 
 /** A wait changes nothing, so it can be repeated at another node. */
@@ -66,8 +67,9 @@ export const callAgent = async (
       }
       await show(context, result)
       if (isOpenTask(state) && result.value.isError === true) context.warn(NOT_SENT)
+      if (state === 'canceled' && asked.cancel) return context.note(LEFT.message)
       if (!isOpenTask(state)) return endOf(result, state)
-      if (!canAsk(context) || context.json) throw unanswered(service, task)
+      if (!canAsk(context) || context.json) throw unanswered(task)
       const message = await answerTo(context, '> ', signal)
       if (message === undefined) throw signal.reason ?? new CommandError(LEFT)
       result = await ask(JSON.stringify({ task, message }))
@@ -87,11 +89,11 @@ export const callAgent = async (
 const NOT_SENT = 'your message was not sent, because the task had gone on meanwhile'
 const LEFT = { code: 'canceled', exit: EXIT.failed, message: 'the task was canceled' }
 
-const unanswered = ({ title }: ServiceDetail, task: string): CommandError =>
+const unanswered = (task: string): CommandError =>
   new CommandError({
     code: 'input_required',
     exit: EXIT.failed,
-    message: `the agent waits for an answer: rollcall call ${title} "ANSWER" --task ${task}`,
+    message: `the agent waits for an answer; repeat the command with your answer as the message, and \`--task ${task}\``,
     details: { task },
   })
 
@@ -111,14 +113,19 @@ const show = (context: Context, { value, text }: CallResult): Promise<void> => {
 const firstCallOf = async (
   context: Context,
   { instances }: ServiceDetail,
-  { text, skill, data, task }: AgentCall,
+  { text, skill, data, task, cancel }: AgentCall,
 ): Promise<{ readonly name: string; readonly arguments: string }> => {
   const { tools } = await context.client().read(`/v1/tools/${routableOrAll(instances)[0]?.entity_id}`)
   const skills = (Array.isArray(tools) ? tools : []).filter(isJsonObject).map((tool: JsonObject) => String(tool.name))
   // Without a message, a skill is called like any tool.
   const asTool = text === undefined ? skill : data && skills.find((one) => one === text && skill === undefined)
   if (asTool && task === undefined) return { name: asTool, arguments: data ?? '{}' }
-  const members = Object.entries({ message: JSON.stringify(text), data, task: JSON.stringify(task) })
+  const members = Object.entries({
+    message: JSON.stringify(text),
+    data,
+    task: JSON.stringify(task),
+    cancel: JSON.stringify(cancel),
+  })
   return {
     name: skill ?? skills[0] ?? AGENT_TOOL.onlyName,
     arguments: objectText(

@@ -22,6 +22,7 @@ interface Options {
   readonly timeout?: number
   readonly skipCheck?: boolean
   readonly task?: string
+  readonly cancel?: true
 }
 
 /** `rollcall call`: sends one request to an agent, or calls one of its tools, and streams the output. */
@@ -42,6 +43,7 @@ export const call = (command: Command) => {
     )
     .option('--timeout <time>', 'time after which the call is canceled (default: none)', durationMs)
     .option('--task <handle>', 'the task of an agent that the message answers, or without one to wait for')
+    .option('--cancel', 'with --task: cancel that task')
     .option('--skip-check', 'call a tool that is not registered, or whose definition has changed')
   return async (context: Context, first: string, what: string | undefined, options: Options): Promise<undefined> => {
     const headers = parseHeaders(options.header ?? [], context.environment)
@@ -59,7 +61,8 @@ export const call = (command: Command) => {
       .map(({ callable }) => callable)
       .filter(isJsonObject)
     const isForAgent = offers.some(({ agent }) => agent) && (what === undefined || !isPath(what))
-    const { task } = options
+    const { task, cancel } = options
+    if (cancel && task === undefined) throw new UsageError('--cancel needs --task')
     if (tool !== undefined && what !== undefined && !isForAgent) throw failure
     if (task !== undefined && !isForAgent) throw new UsageError('--task needs a callable agent, and no path')
     if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0) {
@@ -68,10 +71,11 @@ export const call = (command: Command) => {
       return void (await cancelable(options.timeout, async (signal) => {
         if (toolCall !== undefined && !isForAgent)
           return (await import('../call/through-node.ts')).callThroughNode(context, service, toolCall, signal)
-        const asked = { text: what, skill: tool, data: data && argumentsIn(data), task }
+        const asked = { text: what, skill: tool, data: data && argumentsIn(data), task, cancel }
         return (await import('../call/call-agent.ts')).callAgent(context, service, asked, signal)
       }))
     }
+    if (isForAgent) context.note('without a message, this is a plain HTTP request; to give the agent a task, add one')
     if (toolCall !== undefined && service?.instances.some(speaksA2a))
       context.warn(`${service.name} is an A2A agent, and takes a message only once its team has made it callable`)
     const target = await findTarget(context, named, text)

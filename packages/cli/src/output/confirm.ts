@@ -18,7 +18,8 @@ export const answerTo = async (context: Context, prompt: string, signal?: AbortS
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   // Ctrl-C and Ctrl-D close the interface without an answer.
   const closed = new Promise<undefined>((resolve) => terminal.once('close', () => resolve(undefined)))
-  const answers = [closed, terminal.question(prompt, { ...(signal && { signal }) }).catch(() => undefined)]
+  signal?.addEventListener('abort', () => terminal.close())
+  const answers = [closed, terminal.question(prompt).catch(() => closed)]
   return (await Promise.race(answers).finally(() => terminal.close()))?.trim()
 }
 

@@ -28,7 +28,7 @@ const isPlain = (word: string): boolean => /^\w[\w./:-]*$/.test(word)
 
 type Callable = Pick<
   ServiceDetail,
-  'service_id' | 'title' | 'name' | 'holds_name' | 'contested' | 'protocols' | 'entity_url' | 'relay_url'
+  'service_id' | 'title' | 'name' | 'holds_name' | 'contested' | 'protocols' | 'entity_url' | 'relay_url' | 'calls'
 >
 
 /** Lists the ways to call a service. `tool` serves as the example. */
@@ -37,7 +37,8 @@ export const callsOf = (service: Callable, tool: Tool | undefined, origin: strin
   const isNamed = isPlain(title) && (service.holds_name || title !== service.name)
   const name = isNamed ? title : service.service_id
   const example = tool !== undefined && service.protocols.includes('mcp') ? ` ${toolCall(tool)}` : ''
-  const call = `rollcall call ${contested ? 'INSTANCE_ID' : name}${example} --registry ${origin}`
+  const message = service.calls !== undefined && service.protocols.includes('a2a') ? ' "MESSAGE"' : ''
+  const call = `rollcall call ${contested ? 'INSTANCE_ID' : name}${example || message} --registry ${origin}`
   const routes = [
     ...(relay === undefined ? [] : [{ label: 'URL through the relay', text: relay }]),
     ...(url === undefined ? [] : [{ label: 'URL of an instance', text: url }]),
