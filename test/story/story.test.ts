@@ -392,7 +392,13 @@ test('the story', async (t) => {
     const second = taskOf(await at(1, { message: 'hold' })).task
     assert.equal(holder.ran.length, 3)
     holder.close()
-    assert.match((await at(1, { task: second })).content[0].text, /^task_lost: .*not started again/)
+    // These waits are shorter than the time for which a watcher tries to reach its agent, so it may take the failed check.
+    await until(60_000, 'the loss', async () => {
+      const { text } = (await at(1, { task: second })).content[0]
+      answers.unshift(text)
+      return !text.includes('the agent has not answered during this wait')
+    })
+    assert.match(answers[0], /^task_lost: .*not started again/)
     assert.deepEqual(spare.ran, [])
     await (await cluster.node(1).start()).ready()
     wanted.translator = ['degraded', '1 of 2']

@@ -25,6 +25,7 @@ export interface TaskInit {
 
 interface Waiter extends Wait {
   readonly end: (outcome: Report | Error) => void
+  hasHeard: boolean
 }
 
 const POLL_MS = { first: 50, max: 1_000 }
@@ -40,6 +41,11 @@ const BUSY = fail(
 )
 
 const TOLD: Report['content'] = [{ type: 'text', text: 'Its result was returned by an earlier call.' }]
+const SILENT: Report = {
+  state: 'working',
+  content: [],
+  remark: 'That is only a guess: the agent has not answered during this wait.',
+}
 const UNSEEN = 'Your message was not sent, because you had not seen this yet.'
 
 /** The outcomes that an agent cannot be asked for again: a plain message, or an error before the task had an id. */
@@ -109,7 +115,7 @@ export class AgentTask {
         seen.outcome ??= outcome
         ending.abort()
       }
-      const waiter = { ...wait, end }
+      const waiter = { ...wait, end, hasHeard: false }
       this.#waiters.add(waiter)
       if (this.#hasOwnEnd) end(this.#kept.get(this) ?? new Refused(lostTask('its result is no longer kept')))
       await this.#poll(ending.signal).catch((error: Error) => ending.signal.aborted || end(error))
@@ -118,7 +124,8 @@ export class AgentTask {
       const { outcome } = seen
       if (outcome instanceof Error) this.isOver ||= this.#hasOwnEnd
       if (outcome instanceof Error) throw outcome
-      return outcome && this.#told(outcome)
+      if (outcome !== undefined) return this.#told(outcome)
+      return this.isNamed && !waiter.hasHeard ? SILENT : undefined
     })
   }
 
@@ -203,6 +210,7 @@ export class AgentTask {
   #take(update: Update): void {
     const turn = this.#turn
     const report = turn.take(update)
+    for (const waiter of this.#waiters) waiter.hasHeard = true
     if (report !== undefined) return this.#end(report, turn.hasMessage || turn.taskId === '')
     const { progress } = turn
     if (progress !== '' && progress !== this.#progress) for (const { onProgress } of this.#waiters) onProgress(progress)
