@@ -27,14 +27,17 @@ export const agents = ({ quick }) =>
     const ask = (values) => model.call('agent:proofread', values)
     try {
       await answers(model, 'good')
-      await until(60_000, 'the agent', async () => taskOf(await ask({ message: 'hello' })))
+      await until(60_000, 'the agent', async () => taskOf(await ask({ message: 'hello' })).state === 'completed')
+      const earlier = agent.ran.length
       const [before, total, tasks] = [megabytes(), quick ? 200 : 1_000, []]
       while (tasks.length < total)
         tasks.push(...(await Promise.all(Array.from({ length: AT_ONCE }, () => ask({ message: 'hold' })))).map(taskOf))
       const grown = megabytes() - before
+      assert.ok(tasks.every(({ state }) => state === 'working'))
+      await until(30_000, 'all tasks at the agent', async () => agent.ran.length === earlier + total)
       agent.release()
-      for (const { task, state } of tasks)
-        assert.deepEqual([state, taskOf(await ask({ task })).state], ['working', 'completed'])
+      for (const { task } of tasks)
+        await until(20_000, 'the result', async () => taskOf(await ask({ task })).state === 'completed')
 
       const echoes = async (signal) => {
         const times = []
