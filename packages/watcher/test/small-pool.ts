@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { mcpMessage, meaningOfTool } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { EntryCalls } from '../src/calls/entry-calls.ts'
+import { Description } from '../src/loop/description.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
 
 export const SMALL_SERVER = [process.execPath, fileURLToPath(new URL('./small-server.mjs', import.meta.url))]
@@ -15,7 +16,7 @@ export const smallPool = async (command = SMALL_SERVER, options = {}) => {
     { clock, defaults: { drainMs: 0 } },
     {
       target: () => target,
-      path: () => undefined,
+      description: () => new Description(),
       observer: () => ({ localServer }),
       trouble: () => undefined,
       hasPrivateTools: () => false,

@@ -22,7 +22,8 @@ class Translator(AgentExecutor):
             await updater.requires_input(updater.new_agent_message([new_text_part("Formal or informal?")]))
             return
         await updater.add_artifact([new_text_part(f"Bonjour ({context.get_user_input()})")])
-        # Until the agent sets a new status, the task still shows the state of the question. It works until that has been read.
+        # Until the agent sets a new status, the task still shows the state of the question.
+        # The agent works until that has been read.
         if not is_rpc:
             await was_read.wait()
         await updater.complete()
