@@ -1,11 +1,16 @@
 /** What open tasks cost a watcher, and what an agent that misbehaves or is offline costs its callers. */
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { SHORT_WAITS, startAgent, taskOf } from '../../../packages/calls/test/nodes/support/agent.ts'
+import { killWithThisProcess } from '../../e2e/support/node-process.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { answers, onStage, quantile } from './stage.ts'
 
 const AT_ONCE = 50
+const AGENT = fileURLToPath(new URL('agent.ts', import.meta.url))
 
 const timed = async (work) => {
   const startedMs = performance.now()
@@ -16,7 +21,11 @@ const timed = async (work) => {
 export const agents = ({ quick }) =>
   onStage(2, [], async ({ desk, urls, env, mint, server, watcherArgs, caller }) => {
     const [agent, good] = [await startAgent(), await server()]
+    // In this process, writing its flood would delay the calls that are measured.
+    const loud = spawn(process.execPath, ['--import', 'tsx', AGENT], { stdio: ['ignore', 'pipe', 'inherit'] })
+    killWithThisProcess(loud)
     const services = [
+      { name: 'loud', url: String(await once(loud.stdout, 'data')).trim(), callable: true },
       { name: 'agent', url: agent.url, callable: true },
       { name: 'good', url: good.url },
     ]
@@ -48,7 +57,8 @@ export const agents = ({ quick }) =>
       const alone = await echoes(AbortSignal.timeout(5_000))
       const signal = AbortSignal.timeout(quick ? 3_000 : 10_000)
       const trouble = async (message) => {
-        while (!signal.aborted) assert.equal((await ask({ message })).content.length, 1)
+        while (!signal.aborted)
+          assert.match(await model.text('loud:proofread', { message }), /^payload_too_large|still running/)
       }
       const [beside] = await Promise.all([echoes(signal), trouble('flood'), trouble('huge')])
 
@@ -69,6 +79,7 @@ export const agents = ({ quick }) =>
         { what: 'until `agent_offline`', value: offlineMs, unit: 'ms', goal: atMost(3_000) },
       ]
     } finally {
+      loud.kill('SIGKILL')
       agent.close()
     }
   })

@@ -1,5 +1,6 @@
 /** Speaks to one instance of an agent with the official client of A2A. Loading that is slow: import this on demand. */
 import { randomUUID } from 'node:crypto'
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
 import { AgentCard, Message, type StreamResponse, type Task } from '@a2a-js/sdk'
 import { type Client, ClientFactory, JsonRpcTransportFactory, RestTransportFactory } from '@a2a-js/sdk/client'
 import { EndpointFault } from '@rollcall/client'
@@ -8,6 +9,7 @@ import { MESSAGE_BYTES_MAX, tooMuch } from '../channels/channel.ts'
 import { request } from '../channels/http-channel.ts'
 import { failureOf } from '../http/request.ts'
 import type { Fetcher } from '../probes/fetcher.ts'
+import { newPace } from '../process/throttle.ts'
 import type { AgentInterface } from './agent.ts'
 
 export type Update = NonNullable<StreamResponse['payload']>
@@ -75,20 +77,28 @@ const unlessUnknown = (task: Promise<Task>): Promise<Task | undefined> =>
 const asFault = (error: unknown): Error =>
   error instanceof EndpointFault ? error : new EndpointFault(`closed the connection: ${failureOf(error)}`)
 
-/** The client would read an answer of any size. */
+/** The client would read an answer of any size, and as fast as it comes. */
 const limited = async (fetcher: Fetcher, url: string, init: RequestInit): Promise<Response> => {
   const response = await request(fetcher, url, init).catch((error: unknown) => Promise.reject(asFault(error)))
   const reader = response.body?.getReader()
   if (reader === undefined) return response
+  const pace = newPace()
   let bytes = 0
   const body = new ReadableStream<Uint8Array>({
     pull: async (stream) => {
       const { done, value } = await reader.read().catch((error: unknown) => Promise.reject(asFault(error)))
       if (done) return stream.close()
       bytes += value.length
-      if (bytes <= MESSAGE_BYTES_MAX) return stream.enqueue(value)
-      await reader.cancel()
-      throw tooMuch()
+      if (bytes > MESSAGE_BYTES_MAX) {
+        await reader.cancel()
+        throw tooMuch()
+      }
+      const startMs = performance.now()
+      stream.enqueue(value)
+      // By then, the client has parsed the piece.
+      await nextTurn()
+      const pauseMs = pace(startMs)
+      if (pauseMs > 0) await pause(pauseMs)
     },
     cancel: () => reader.cancel(),
   })
