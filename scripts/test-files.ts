@@ -11,8 +11,14 @@ const SIMULATED_TESTS = /^packages\/(alerts|core|discovery|runtime|search|simula
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
 
-/** Tests that inject random faults, a crowd of agents, or bugs into the simulator. */
-const FAULT_TESTS = /^(test\/nemesis\/short-run|test\/e2e\/lessons-crowd|packages\/simulator\/test\/mutations)\./
+/** Files of `.ci/run --faults`. They inject random faults, a crowd of agents, or bugs into the simulator, or matter only for a release. */
+const LONG_RUN = [
+  'packages/simulator/test/mutations.test.ts',
+  'test/e2e/git-install.test.ts',
+  'test/e2e/lessons-crowd.test.ts',
+  'test/nemesis/short-run.test.ts',
+  'test/releases/rolling-upgrade-older.test.ts',
+]
 
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
 const QUICK = [
@@ -110,7 +116,7 @@ export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
  * `.ci/run --faults`.
  */
 export function partOf(path: string): 'main' | 'seeds' | 'faults' {
-  if (FAULT_TESTS.test(path)) return 'faults'
+  if (LONG_RUN.includes(path)) return 'faults'
   return /^packages\/(search|simulator)\//.test(path) ? 'seeds' : 'main'
 }
 
