@@ -241,3 +241,12 @@ test('the output of a server is paused when reading it takes much time', (t) => 
   output.emit('data', 15)
   assert.equal(output.isPaused(), true)
 })
+
+test('with callable from the defaults, no message passes before the endpoint has answered as an MCP server', async (t) => {
+  const { calls, close } = await smallPool(SMALL_SERVER, {}, { isCallableByDefault: true })
+  t.after(close)
+  const message = mcpMessage('{"jsonrpc":"2.0","id":1,"method":"tasks/get"}')
+  const request = { caller: 'ann', teams: [], verb: 'POST', headers: {}, message }
+  const failure = await calls.carry({ request, signal: t.signal, write: () => undefined })
+  assert.equal(failure?.message, 'it has not yet answered as an MCP server')
+})

@@ -8,10 +8,10 @@ import { StdioServer } from '../src/probes/stdio.ts'
 export const SMALL_SERVER = [process.execPath, fileURLToPath(new URL('./small-server.mjs', import.meta.url))]
 
 /** The processes of the callers of one server, on a manual clock. */
-export const smallPool = async (command = SMALL_SERVER, options = {}) => {
+export const smallPool = async (command = SMALL_SERVER, options = {}, members = {}) => {
   const [clock, localServer] = [new ManualClock(), new StdioServer(command, { callers: 'each', ...options })]
   const [tool] = (await localServer.read()).tools ?? []
-  const target = { fields: {}, headers: {}, callable: { allow: ['callers'] } }
+  const target = { fields: {}, headers: {}, callable: { allow: ['callers'] }, ...members }
   const calls = new EntryCalls(
     { clock, defaults: { drainMs: 0 } },
     {

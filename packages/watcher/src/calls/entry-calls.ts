@@ -57,6 +57,7 @@ interface Sessions {
 
 const PASSED_MAX = 10_000
 const PRIVATE_TOOLS = fail('forbidden', 'the server marks its tools as private, and its owner has not published them')
+const UNKNOWN_KIND = fail('agent_offline', 'it has not yet answered as an MCP server')
 const AT_OTHER = fail('rate_limited', 'this caller has its session at another instance')
 
 export class EntryCalls implements Callee {
@@ -129,7 +130,9 @@ export class EntryCalls implements Callee {
     const { request } = incoming
     const offer = this.#offered()
     if ('code' in offer) return offer
-    const trouble = this.#trouble()
+    // It could turn out to be an agent, for which defaults do not count.
+    const isUnknown = offer.isCallableByDefault === true && !this.#entry.description().isMcp
+    const trouble = this.#trouble() ?? (isUnknown ? UNKNOWN_KIND : undefined)
     const denial = carriedDenial(offer.callable, request) ?? (trouble && request.session ? NO_SESSION : trouble)
     if (denial !== undefined) return denial
     const { carried } = this.#current()

@@ -23,6 +23,7 @@ export class Description {
   #packed: string | undefined
   #path: string | undefined
   #agent: Agent | undefined
+  #isMcp = false
 
   /** Each call of a tool needs it, so it is kept unpacked too. */
   get path(): string | undefined {
@@ -31,6 +32,10 @@ export class Description {
 
   get agent(): Agent | undefined {
     return this.#agent
+  }
+
+  get isMcp(): boolean {
+    return this.#isMcp
   }
 
   get value(): Described {
@@ -54,6 +59,7 @@ export class Description {
     this.#packed = packed
     this.#path = described.path
     this.#agent = described.agent
+    this.#isMcp = typeof described.fields.transport === 'string'
     return hasChanged
   }
 }
