@@ -1,13 +1,15 @@
 /** Agents on the Python SDKs of A2A and of Zynd, unchanged, each made callable with one `rollcall run`. */
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { startAgent, taskOf } from '../../packages/calls/test/nodes/support/agent.ts'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
-import { Desk } from '../../packages/cli/test/command.ts'
+import { Desk, Running } from '../../packages/cli/test/command.ts'
 import { freePort } from '../e2e/support/free-port.ts'
+import { ROLLCALL } from '../e2e/support/node-process.ts'
 import { Key } from '../zynd/support/keys.ts'
 import { pythonWithSdk } from '../zynd/support/python-sdk.ts'
 import { A2A_SDK, pypiProgram } from './support/pypi-program.ts'
@@ -115,6 +117,7 @@ test('the command prints progress and the answer, and says how to answer a quest
   assert.deepEqual([plain.code, plain.stdout, plain.stderr], [0, 'Bonjour (Good morning)\n', 'reading\nwriting\n'])
   assert.deepEqual(agent.ran[0].parts[1], { data: { to: 'fr' } })
   assert.equal((await call('proofread', '--data', '{"message":"hi"}')).stdout, 'Bonjour (hi)\n')
+  assert.equal((await desk.call(['call', 'translator:proofread', 'hi'], environment)).stdout, 'Bonjour (hi)\n')
   const question = await call('which?')
   const [, task] = /`--task (\w+)`/.exec(question.stderr)
   assert.deepEqual([question.code, question.stdout], [1, 'Formal or informal?\n'])
@@ -129,4 +132,20 @@ test('the command prints progress and the answer, and says how to answer a quest
   await waiting.printed(/reading/)
   waiting.kill('SIGINT')
   await eventually('the cancellation', () => agent.canceled.length === 2)
+})
+
+test('at a terminal, the command asks the question of the agent', async (t) => {
+  const agent = await startAgent()
+  atEnd(agent.close)
+  run('asker', agent.url, [])
+  await callable('asker:proofread')
+  const env = { ...desk.environment, ROLLCALL_TOKEN: support, NODE: process.execPath, ROLLCALL }
+  const terminal = new Running(
+    spawn('script', ['-qec', 'exec "$NODE" "$ROLLCALL" call asker which?', '/dev/null'], { env }),
+  )
+  t.after(() => terminal.kill('SIGKILL'))
+  await terminal.printed(/Formal or informal\?[^>]*> /, 60_000)
+  terminal.child.stdin.write('formal\r')
+  const { code, stdout } = await terminal.ended
+  assert.deepEqual([code, /Bonjour \(formal\)/.test(stdout)], [0, true], stdout)
 })

@@ -400,6 +400,25 @@ test('the story', async (t) => {
     })
     assert.match(answers[0], /^task_lost: .*not started again/)
     assert.deepEqual(spare.ran, [])
+    const interpreter = await startAgent({
+      version: '0.3',
+      more: { 'x-zynd': { publicKey: `ed25519:${'A'.repeat(43)}=` } },
+    })
+    t.after(interpreter.close)
+    desk.start(['run', '--name', 'interpreter', '--url', interpreter.url, '--callable'], {
+      ROLLCALL_TOKEN: tokens.watchers,
+    })
+    const interpret = (values) => models[1].call('interpreter:proofread', values)
+    const { value: asked } = await until(60_000, "an agent of Zynd's kind", async () =>
+      taskOf(await interpret({ message: 'which?' })),
+    )
+    assert.equal((await interpret({ task: asked.task, message: 'formal' })).content[0].text, 'Bonjour (formal)')
+    assert.deepEqual(
+      interpreter.headers.slice(-1).map(({ accept }) => accept),
+      ['application/json'],
+      'an answer is no stream',
+    )
+    wanted.interpreter = ['healthy', '1 of 1']
     await (await cluster.node(1).start()).ready()
     wanted.translator = ['degraded', '1 of 2']
     await agree()

@@ -7,6 +7,7 @@ import { createServer } from 'node:http'
 import { get } from 'node:https'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { startAgent } from '../../packages/calls/test/nodes/support/agent.ts'
 import { Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
@@ -181,6 +182,9 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
         const annotations = { 'rollcall.url': `${servers.url}/mcp/${name}`, 'rollcall.callable': 'true' }
         await servicesOf(api, name).add(`${name}-tools`, annotations)
       }
+      const agent = await startAgent()
+      t.after(agent.close)
+      await servicesOf(api, 'shop').add('translator', { 'rollcall.url': agent.url, 'rollcall.callable': 'true' })
       const values = [
         'teams.payments={shop,billing}',
         'teams.support=desk',
@@ -198,7 +202,14 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
         (await nodes.command('audit log --calls', { ROLLCALL_TOKEN: await nodes.mint('--scope admin') })).stdout,
         /tide_0/,
       )
+      const ask = () => nodes.command('call payments/translator hello', { ROLLCALL_TOKEN: tokens[1] })
+      await until(60_000, 'a task', async () => (await ask()).stdout === 'Bonjour (hello)')
+      assert.match(
+        (await nodes.command('audit log --calls', { ROLLCALL_TOKEN: await nodes.mint('--scope admin') })).stdout,
+        /translator/,
+      )
       await stop(teams)
+      await servicesOf(api, 'shop').remove('translator')
       for (const name of ['shop', 'desk']) await servicesOf(api, name).remove(`${name}-tools`)
     })
 

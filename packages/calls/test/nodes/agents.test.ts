@@ -6,7 +6,7 @@ import { parseFileService } from '../../../watcher/src/sources/local-server.ts'
 import { startAgent, taskOf } from './support/agent.ts'
 import { company, eventually } from './support/company.ts'
 
-const { a, payments, support, listed, server, editor, editorOf, plainOf, watch, atEnd } = await company()
+const { cluster, a, mint, payments, support, listed, server, editor, editorOf, plainOf, watch, atEnd } = await company()
 const [model, stranger] = [await editor(support), await editor(payments, 'legacy', a)]
 
 /** The test decides when 45 s are over. */
@@ -193,6 +193,29 @@ test('R14: a handle leads to its instance, and a lost task is not started again'
   )
   first.close()
   assert.match(await text({ message: 'hello' }), /^agent_offline: .*last heartbeat was at 2.*was not sent$/)
+})
+
+test('a task goes on at an edge node, and stays with the one of two watchers that began it', async () => {
+  const { agent, entries, call, text } = await offer('observed')
+  const ask = async (who) => taskOf(await call({ message: 'which?' }, undefined, who)).task
+  const before = await ask()
+  await watch(entries, { key: `${cluster.folder}/second.json` })
+  const edge = await cluster.start('edge', ['node.mode=edge', 'access.read=token'])
+  const far = await eventually('the edge', () => editor(support, undefined, edge))
+  // A caller stays with one watcher, so it takes several callers to meet both.
+  const holderOf = (task) => task.slice(0, 'task_'.length + 12)
+  const [other, task] = await eventually('a task at the second watcher', async () => {
+    const who = await editor(await mint.support())
+    const its = await ask(who)
+    return holderOf(its) !== holderOf(before) && [who, its]
+  })
+  const begun = agent.ran.length
+  assert.equal(await text({ task, message: 'one' }, undefined, other), 'Bonjour (one)')
+  await eventually('the agent at the edge', () => ask(far))
+  assert.equal(await text({ task: before, message: 'two' }, undefined, far), 'Bonjour (two)')
+  assert.equal(agent.ran.length, begun + 3)
+  await far.client.close()
+  await cluster.stop(edge)
 })
 
 for (const mode of ['legacy', 'auto'])

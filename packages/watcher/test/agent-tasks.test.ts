@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { taskIn } from '@rollcall/protocol'
+import { ManualClock } from '@rollcall/testkit'
+import { AgentTasks } from '../src/agents/tasks.ts'
+
+const INSTANCE = `zns:${'a'.repeat(32)}`
+const [COMPLETED, INPUT_REQUIRED] = [3, 6]
+
+/** Tasks at an agent whose answer to a message is a task in the state that the message names. */
+const newTasks = () => {
+  const [clock, sent] = [new ManualClock(), []]
+  const taskOf = (state) => ({ id: `${state}`, contextId: '', status: { state }, artifacts: [], history: [] })
+  const client = {
+    async *send({ parts: [{ text }] }) {
+      sent.push(text)
+      yield { $case: 'task', value: taskOf(Number(text)) }
+    },
+    get: async (id) => taskOf(Number(id)),
+  }
+  const tasks = new AgentTasks(INSTANCE, clock)
+  const wait = { signal: new AbortController().signal, onProgress: () => undefined }
+  const init = () => ({ agent: { streams: true }, connect: async () => client })
+  const call = async (caller, values) => taskIn(await tasks.call(caller, values, wait, init))
+  const begin = async (caller, state) => (await call(caller, { message: `${state}` })).task
+  return { clock, sent, call, begin }
+}
+
+const refusal =
+  (code, text) =>
+  ({ failure }) =>
+    failure.code === code && text.test(failure.message)
+
+test('at the limit of a caller, a finished task makes room, then one that was left for an hour, and no other', async () => {
+  const { clock, sent, call, begin } = newTasks()
+  const [oldest, finished] = [await begin('ann', INPUT_REQUIRED), await begin('ann', COMPLETED)]
+  for (let count = 2; count <= 5_000; count++) await begin('ann', INPUT_REQUIRED)
+  await assert.rejects(call('ann', { task: finished }), refusal('task_lost', /no task of yours/))
+  await assert.rejects(begin('ann', COMPLETED), refusal('rate_limited', /this caller has 5000 open tasks/))
+  assert.equal(sent.length, 5_001)
+  await begin('bob', INPUT_REQUIRED)
+  clock.advance(3_600_001)
+  assert.equal((await call('ann', { task: oldest })).state, 'input_required')
+  await begin('ann', COMPLETED)
+  assert.equal((await call('ann', { task: oldest })).state, 'input_required')
+})
