@@ -30,6 +30,7 @@ const QUICK = [
 
 /** Beginnings of the other paths that are too slow for `npm test`. */
 const SLOW = [
+  'packages/alerts/test/delivery.test.ts',
   'packages/alerts/test/events.test.ts',
   'packages/alerts/test/incidents.test.ts',
   'packages/client/test/outage.test.ts',
@@ -42,12 +43,15 @@ const SLOW = [
   'packages/node/test/start.test.ts',
   'packages/runtime/test/clocks.test.ts',
   'packages/runtime/test/cluster.test.ts',
+  'packages/runtime/test/contents.test.ts',
+  'packages/runtime/test/edge.test.ts',
   'packages/runtime/test/health.test.ts',
   'packages/runtime/test/hostile-member.test.ts',
   'packages/runtime/test/lessons.test.ts',
   'packages/runtime/test/purge.test.ts',
   'packages/runtime/test/rejected-beats.test.ts',
   'packages/runtime/test/sync-lock.test.ts',
+  'packages/search/test/meaning.test.ts',
   'packages/search/test/saved.test.ts',
   'packages/search/test/search-laws.test.ts',
   'packages/simulator/test/determinism.test.ts',
