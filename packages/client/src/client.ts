@@ -136,7 +136,8 @@ export class RollcallClient {
     this.#onWarning = options.onWarning
     this.#failover = new Failover({
       registries: options.registries,
-      fetch: this.#fetch,
+      fetch,
+      token,
       clock: this.#clock,
       attemptTimeoutMs: options.attemptTimeoutMs ?? 5_000,
       deadlineMs: options.deadlineMs ?? DEADLINE_MS,

@@ -30,7 +30,7 @@ export const instanceKey = (secret: string): InstanceKey => {
 }
 
 const teamInstanceKey = async (token: Token | undefined, given: string | undefined): Promise<InstanceKey> => {
-  const team = token && Team.ofToken(await textOfToken(token), nativeSigner)
+  const team = token && Team.ofToken((await textOfToken(token)) ?? '', nativeSigner)
   if (!team)
     throw new RangeError(
       'an instance needs the option `secret` or the variable ROLLCALL_SERVICE, or a token from `rollcall team token`',

@@ -83,7 +83,7 @@ const guarded = (source: Source): Source => ({
 /** A token that cannot be read yet is reported by the requests that need it. */
 const teamOf = async (token: Token): Promise<Team | undefined> => {
   const [text] = await Promise.allSettled([(async () => (typeof token === 'string' ? token : token()))()])
-  return text.status === 'fulfilled' ? Team.ofToken(text.value, nativeSigner) : undefined
+  return text.status === 'fulfilled' ? Team.ofToken(text.value ?? '', nativeSigner) : undefined
 }
 
 const seedOf = async (path: string): Promise<Uint8Array> => {

@@ -94,7 +94,7 @@ export class KeptTunnel {
     let timer: NodeJS.Timeout | undefined
     const renewed = new Promise<undefined>((resolve) => {
       const compare = async (): Promise<void> => {
-        if ((await textOfToken(token).catch(() => used)) !== used) resolve(undefined)
+        if (((await textOfToken(token).catch(() => used)) ?? used) !== used) resolve(undefined)
       }
       timer = setInterval(() => void compare(), TOKEN_MS).unref()
     })

@@ -10,6 +10,7 @@ import type { Clock } from '../clock.ts'
 import { errorOfAnswer, RollcallError } from '../errors.ts'
 import { type ProxyChoice, proxyFor } from '../proxy.ts'
 import { follow } from './follow.ts'
+import { type Token, textOfToken, withToken } from './with-token.ts'
 
 export interface Request {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
@@ -43,16 +44,19 @@ const ANSWER_BYTES_MAX = 16 * 1024 * 1024
  * `timeoutMs`, else the error of the response. Throws the reason of `signal` if it aborts.
  */
 export const exchange = async (
-  io: { readonly fetch: Fetch; readonly clock: Clock },
+  io: { readonly fetch: Fetch; readonly clock: Clock; readonly token?: Token | undefined },
   registry: string,
   request: Request,
   timeoutMs: number,
 ): Promise<Answer> => {
+  // A function may have to renew its token first. That time must not count against the registry.
+  const token = io.token === undefined || request.adminToken !== undefined ? undefined : await textOfToken(io.token)
+  const fetch = token === undefined ? io.fetch : withToken(io.fetch, token)
   const limit = new AbortController()
   const cancel = io.clock.schedule(timeoutMs, () => limit.abort())
   const release = follow(limit, request.signal)
   try {
-    const response = await io.fetch(registry + request.path, {
+    const response = await fetch(registry + request.path, {
       method: request.method,
       headers: headersOf(request),
       ...(request.body === undefined ? {} : { body: request.body }),

@@ -14,6 +14,7 @@ import { mayHaveRun, RollcallError } from '../errors.ts'
 import { Roster } from '../roster.ts'
 import { isDenial } from './denial.ts'
 import { type Answer, exchange, type Fetch, type Request } from './exchange.ts'
+import type { Token } from './with-token.ts'
 
 /** Default timeout of a call across all registries. */
 export const DEADLINE_MS = 15_000
@@ -21,6 +22,7 @@ export const DEADLINE_MS = 15_000
 export interface FailoverInit {
   readonly registries: readonly string[]
   readonly fetch: Fetch
+  readonly token?: Token | undefined
   readonly clock: Clock
   /** Timeout per registry in milliseconds. */
   readonly attemptTimeoutMs: number

@@ -2,24 +2,29 @@ import { withoutTeamKey } from '@rollcall/protocol'
 import { RollcallError } from '../errors.ts'
 import type { Fetch } from './exchange.ts'
 
-/** A token, or a function that is called for each request, for tokens that rotate. */
-export type Token = string | (() => string | Promise<string>)
+/**
+ * A token, or a function that is called for each request, for tokens that rotate. If the function returns null, the request has
+ * no token.
+ */
+export type Token = string | (() => string | null | Promise<string | null>)
 
 /** Returns a `fetch` that sends the token without the key of a team, except in requests that have their own. */
 export const withToken =
   (fetch: Fetch, token: Token): Fetch =>
   async (url, init) => {
     const headers = new Headers(init.headers)
-    if (!headers.has('authorization'))
-      headers.set('authorization', `Bearer ${withoutTeamKey(await textOfToken(token))}`)
+    const text = headers.has('authorization') ? undefined : await textOfToken(token)
+    if (text !== undefined) headers.set('authorization', `Bearer ${withoutTeamKey(text)}`)
     return fetch(url, { ...init, headers })
   }
 
 /** @throws RollcallError `unauthenticated` */
-export const textOfToken = async (token: Token): Promise<string> => {
+export const textOfToken = async (token: Token): Promise<string | undefined> => {
   let text: string
   try {
-    text = (typeof token === 'string' ? token : await token()).trim()
+    const given = typeof token === 'string' ? token : await token()
+    if (given === null) return undefined
+    text = given.trim()
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause)
     throw new RollcallError('unauthenticated', `cannot get the token: ${reason}`, { cause })
