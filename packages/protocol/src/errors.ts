@@ -26,7 +26,8 @@ export const ERRORS = {
     exit: 4,
     retryable: false,
     meaning: 'The request lacks a valid token, or the signature that a write needs.',
-    remedy: 'Send a valid token; commands read --token, ROLLCALL_TOKEN and ROLLCALL_TOKEN_FILE.',
+    remedy:
+      'Send a valid token; commands read --token, ROLLCALL_TOKEN, ROLLCALL_TOKEN_FILE and what `rollcall login` saved.',
   },
   forbidden: {
     http: 403,

@@ -27,7 +27,7 @@ export const offerIn = (
     throw new UsageError(
       '--callable needs an MCP server or an A2A agent that is read: pass --url, or --stdio and its command.',
     )
-  const hasSecret = Boolean(context.environment.ROLLCALL_SERVICE?.trim() && context.token)
+  const hasSecret = Boolean(context.environment.ROLLCALL_SERVICE?.trim() && context.hasTokenOrLogin)
   if (teamInUse(context) === undefined && !hasSecret)
     throw new UsageError(
       "--callable needs the token of a team in ROLLCALL_TOKEN, and no --key; `rollcall team token NAME` prints one. The key of one of Zynd's agents goes into --agent-key.",

@@ -35,12 +35,12 @@ const ERROR_CHARS_MAX = 64 * 1024
 /** Returns the answer of the agent. @throws the error of the relay, or one that says whether the request may have run. */
 export const send = async (call: Call, { url, method, body, ...own }: Sent): Promise<Dispatcher.ResponseData> => {
   const { context, target } = call
-  const token = target.isRelayed ? context.token && withoutTeamKey(context.token) : undefined
+  const token = target.isRelayed ? await context.currentToken() : undefined
   const headers = {
     'user-agent': `rollcall/${VERSION}`,
     ...own.headers,
     ...call.headers,
-    ...(token && { 'rollcall-authorization': `Bearer ${token}` }),
+    ...(token && { 'rollcall-authorization': `Bearer ${withoutTeamKey(token)}` }),
   }
   const proxy = proxyFor(url)
   const dispatcher: Dispatcher = proxy

@@ -28,7 +28,7 @@ export const findTarget = async (context: Context, named: Named, text: string): 
   const name = named.service?.name ?? entity?.name ?? text
   if (entity?.status !== 'active') throw offline(context, name, entity?.last_heartbeat, notSent(entity))
   const isRelayed = typeof entity.relay_url === 'string'
-  if (!isRelayed && entity.relay_allow !== undefined && context.token !== undefined)
+  if (!isRelayed && entity.relay_allow !== undefined && context.hasTokenOrLogin)
     context.warn(
       `your token is not sent, because the node has no relay to ${name}; use --registry with a node that has one`,
     )

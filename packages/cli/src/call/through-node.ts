@@ -43,9 +43,10 @@ export const askNode = async (
   await client.service(service.service_id, { limit: 1 })
   const url = `${client.registry}/v1/calls`
   const target = { id: service.service_id, name: 'the node', url, root: url, isRelayed: false }
+  const token = await context.currentToken()
   const headers = {
     'content-type': 'application/json',
-    ...(context.token && { authorization: `Bearer ${withoutTeamKey(context.token)}` }),
+    ...(token && { authorization: `Bearer ${withoutTeamKey(token)}` }),
   }
   const asked = JSON.stringify({ id: `${service.service_id}:${tool.name}`, stream: true })
   const body = withTextAt(asked, ['arguments'], tool.arguments)
@@ -57,8 +58,8 @@ export const askNode = async (
   const [what, told] =
     details?.tool === undefined ? ['schema', details?.input_schema] : ['new definition', details.tool]
   const schema = told === undefined ? '' : `. The ${what}: ${JSON.stringify(told)}`
-  const remedy =
-    code === 'unauthenticated' ? `. ${ERRORS[code].remedy}${context.token === undefined ? devTokenHint(url) : ''}` : ''
+  const hint = token === undefined ? devTokenHint(url) : ''
+  const remedy = code === 'unauthenticated' ? `. ${context.loginRemedy ?? ERRORS[code].remedy + hint}` : ''
   throw new CommandError({
     code,
     exit: ERRORS[code].exit,

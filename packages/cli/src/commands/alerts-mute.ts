@@ -17,7 +17,7 @@ export const alertsMute = (command: Command) => {
     .requiredOption('--for <time>', 'duration, such as 30m or 2h; at most 30d', durationMs)
     .option('--reason <text>', 'shown with the mute')
   return async (context: Context, service: string, options: MuteOptions): Promise<undefined> => {
-    const token = adminToken(context, 'Muting')
+    const token = await adminToken(context, 'Muting')
     const [client, seconds] = [adminClient(context, token), Math.ceil(options.for / 1_000)]
     const id = await mutedId(client, service)
     const mute = { seconds, reason: options.reason ?? '' }

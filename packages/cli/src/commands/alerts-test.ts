@@ -12,7 +12,7 @@ export const alertsTest = (command: Command) => {
     'name of one receiver (default: all)',
   )
   return async (context: Context, receiver: string | undefined): Promise<number> => {
-    const token = adminToken(context, 'Testing alerts')
+    const token = await adminToken(context, 'Testing alerts')
     const answer = await context.progress('sending', context.client().testAlerts(receiver, token))
     const deliveries = objectsIn(answer.deliveries)
     const rows = deliveries.map((one) => [String(one.receiver), String(one.node), outcomeOf(one)])

@@ -11,7 +11,7 @@ export const alertsUnmute = (command: Command) => {
     'NAME, TEAM/NAME or id of the service, or of a watcher or a node',
   )
   return async (context: Context, service: string): Promise<undefined> => {
-    const token = adminToken(context, 'Unmuting')
+    const token = await adminToken(context, 'Unmuting')
     const client = adminClient(context, token)
     // A removed service can still have a mute.
     const id = parseServiceId(service) ?? (await mutedId(client, service))

@@ -42,9 +42,10 @@ export const auditVerify = (command: Command) => {
     const { verifyNode } = await import('../audit/verify.ts')
     const { collectWitnesses } = await import('../audit/witnesses.ts')
     const trimmed = [...new Set([...named, ...urls])]
-    // The user has named the URLs of --node too, so they get the token. Announced ones do not.
+    // The user has named the URLs of --node too, so they get the token, though not a login at other nodes. Announced ones do not.
     const clientOf = (some: readonly string[], limits = {}): RollcallClient => {
-      const options = context.clientOptions(some.every((url) => trimmed.includes(url)) ? urls : some)
+      const isNamed = context.login === undefined && some.every((url) => trimmed.includes(url))
+      const options = context.clientOptions(isNamed ? urls : some)
       return new RollcallClient({ ...options, ...limits, registries: some })
     }
     const cluster = await context.progress('collecting remembered heads', collectWitnesses(clientOf, trimmed))

@@ -29,7 +29,7 @@ export const backup = (command: Command) => {
         const folder = await dataFolder(context, options)
         return context.progress(`backing up ${folder}`, makeBackup(folder, file, overwrite))
       }
-      const token = adminToken(context, 'A backup of a running node')
+      const token = await adminToken(context, 'A backup of a running node')
       const [registry = ''] = context.registries.urls
       return context.progress(`backing up ${registry}`, saveBackup(bytesFrom(registry, token), file, overwrite))
     })

@@ -13,7 +13,7 @@ export const nodeDrain = (command: Command) => {
     command.description('move the sessions of a node to other nodes and reject new writes, before a shutdown'),
   ).option('--undo', 'accept sessions and writes again')
   return async (context: Context, options: DrainOptions): Promise<number> => {
-    const token = adminToken(context, 'Draining')
+    const token = await adminToken(context, 'Draining')
     // No fallbacks: they would drain another node.
     const registry = context.registries.urls.slice(0, 1)
     const client = context.clientOf(registry)

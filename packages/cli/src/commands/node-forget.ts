@@ -16,7 +16,7 @@ export const nodeForget = (command: Command) => {
     command.description('remove a dead node from the lists of the nodes at --registry, which is repeatable'),
   ).argument('<node>', 'name or id of the node, as shown by `node peers`')
   return async (context: Context, text: string): Promise<number> => {
-    const token = adminToken(context, 'Forgetting a node')
+    const token = await adminToken(context, 'Forgetting a node')
     const { urls } = context.registries
     const views = await context.progress('fetching the list of nodes', clusterViews(context, urls))
     const nodes = [...new Map(views.flatMap((view) => view.nodes).map((node) => [node.node_id, node])).values()]

@@ -7,14 +7,17 @@ import { tokenIn } from './token-text.ts'
 
 /** Tells in the help that the command also takes the admin token. The program reads the option itself. */
 export const withTokenOption = (command: Command): Command =>
-  command.option('--token <token>', 'token (default: $ROLLCALL_ADMIN_TOKEN, then $ROLLCALL_TOKEN)')
+  command.option('--token <token>', 'token (default: $ROLLCALL_ADMIN_TOKEN, then $ROLLCALL_TOKEN, then your login)')
 
-/** @param what operation that needs the token, as the start of a sentence. @throws UsageError if no valid token is given. */
-export const adminToken = (context: Context, what: string): string => {
-  const given = ownToken(context) ?? context.token
+/**
+ * @param what operation that needs the token, as the start of a sentence.
+ * @throws UsageError if no valid token is given and nobody has logged in; CommandError if the login cannot be used.
+ */
+export const adminToken = async (context: Context, what: string): Promise<string> => {
+  const given = ownToken(context) ?? context.token ?? (await context.login?.requireToken())
   if (given !== undefined) return given
   throw new UsageError(
-    `${what} needs an admin token: pass --token or set ROLLCALL_ADMIN_TOKEN. \`rollcall token mint --cluster --scope admin\` creates one for all nodes.`,
+    `${what} needs an admin token: pass --token, set ROLLCALL_ADMIN_TOKEN, or run \`rollcall login\` if the cluster has an issuer. \`rollcall token mint --cluster --scope admin\` creates a token for all nodes.`,
   )
 }
 

@@ -182,7 +182,7 @@ export class Doctor {
     const nodes = await this.#nodes()
     if (nodes instanceof RollcallError) return unlessPrivate(nodes)
     const others = nodes.filter(({ self }) => self !== true)
-    if (others.length === 0 && this.#context.token !== undefined)
+    if (others.length === 0 && this.#context.hasTokenOrLogin)
       return skipped('the token goes only to registries that you name: add a second node with --registry')
     return checkSecondNode(this.#known().entity_id as EntityId, others, (url) => this.#context.clientOf([url]))
   }

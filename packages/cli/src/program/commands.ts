@@ -31,6 +31,8 @@ import { keysDerive } from '../commands/keys-derive.ts'
 import { keysNew } from '../commands/keys-new.ts'
 import { keysShow } from '../commands/keys-show.ts'
 import { links } from '../commands/links.ts'
+import { login } from '../commands/login.ts'
+import { logout } from '../commands/logout.ts'
 import { nameBind } from '../commands/name-bind.ts'
 import { nameRelease } from '../commands/name-release.ts'
 import { nodeCheck } from '../commands/node-check.ts'
@@ -80,6 +82,8 @@ export const COMMANDS: Commands = {
     history,
     doctor,
     status: nodeStatus,
+    login,
+    logout,
     team: {
       about: 'create teams and the tokens of their people',
       verbs: { create: teamCreate, token: teamToken, list: teamList, remove: teamRemove },

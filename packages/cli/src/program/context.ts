@@ -5,6 +5,7 @@ import { type KeyPair, nativeSigner, parsePath, readKeyFile, readTextFile } from
 import { OPERATOR_PROOF_HEADER, type Signer, signOperatorProof } from '@rollcall/protocol'
 import { tokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
+import { Login } from '../login/login.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
 import { drawScreen } from '../output/screen.ts'
 import { type Style, styleFor } from '../output/style.ts'
@@ -55,6 +56,7 @@ export class Context {
   readonly #stderr: Stream
   readonly #warned = new Set<string>()
   #proof: Pick<ClientOptions, 'fetch'> = {}
+  #login: Login | undefined
 
   constructor(options: CommonOptions, io: Streams) {
     this.#options = options
@@ -87,6 +89,9 @@ export class Context {
 
   /** The token goes only to registries that the user has chosen. Each node chooses the URL that the cluster lists for it. */
   clientOptions(registries: readonly string[]): ClientOptions {
+    const { login } = this
+    if (login !== undefined)
+      return { ...this.optionsWithoutToken(registries), token: async () => (await login.tokenFor(registries)) ?? null }
     const hasToken = this.token !== undefined && registries.every((url) => this.registries.urls.includes(url))
     return { ...this.optionsWithoutToken(registries), ...(hasToken && { token: () => this.token ?? '' }) }
   }
@@ -122,6 +127,30 @@ export class Context {
   /** Like `token`, for a watcher, which can have one of each team. */
   get tokens(): readonly string[] {
     return tokensIn(...this.#tokenText())
+  }
+
+  /**
+   * The login at the registries in use, unless the user has given a token. An option or a file without one counts as given, so
+   * that a script whose token is missing does not act as the person.
+   */
+  get login(): Login | undefined {
+    const isGiven = this.hasTokenOption || this.environment.ROLLCALL_TOKEN_FILE?.trim() || this.tokens.length > 0
+    if (!isGiven) this.#login ??= Login.of(this)
+    return this.#login
+  }
+
+  /** What to do about a node that asks for a valid token, if this command has used a login or has tried to. */
+  get loginRemedy(): string | undefined {
+    return this.#login?.remedy
+  }
+
+  get hasTokenOrLogin(): boolean {
+    return (this.token ?? this.login) !== undefined
+  }
+
+  /** Returns `token`, or else that of the login, for a request to the registries in use that no client sends. */
+  async currentToken(): Promise<string | undefined> {
+    return this.token ?? this.login?.tokenFor(this.registries.urls)
   }
 
   /** The team whose key the token carries. */

@@ -78,8 +78,14 @@ const UPGRADE = 'If the node is of an earlier release than this command, upgrade
 const isUnknownRoute = ({ code, message }: RollcallError): boolean =>
   code === 'not_found' && message.startsWith('no such path: /v1/')
 
-/** Converts an error to a report. Returns `isPrinted: true` if commander already printed it, as for help and version. */
-export const reportOf = (error: unknown): Report | { readonly exit: number; readonly isPrinted: true } => {
+/**
+ * Converts an error to a report. Returns `isPrinted: true` if commander already printed it, as for help and version.
+ * @param loginRemedy replaces the advice to send a token.
+ */
+export const reportOf = (
+  error: unknown,
+  loginRemedy?: string,
+): Report | { readonly exit: number; readonly isPrinted: true } => {
   if (error instanceof CommanderError) {
     return { exit: error.exitCode === 0 ? EXIT.ok : EXIT.usage, isPrinted: true }
   }
@@ -96,7 +102,7 @@ export const reportOf = (error: unknown): Report | { readonly exit: number; read
       exit,
       error: error.code,
       message: error.message,
-      remedy: isUnknownRoute(error) ? UPGRADE : remedy,
+      remedy: isUnknownRoute(error) ? UPGRADE : (error.code === 'unauthenticated' && loginRemedy) || remedy,
       ...(error.requestId === undefined ? {} : { request_id: error.requestId }),
       ...(error.registry === undefined ? {} : { registry: error.registry }),
     }

@@ -36,9 +36,13 @@ export const main = async (args: readonly string[]): Promise<number> => {
 export const runCommand = async (args: readonly string[], streams: Streams): Promise<number> => {
   const { stdout, stderr } = streams
   let exit = 0
+  let context: Context | undefined
   const program = makeProgram(
     await commandsFor(args),
-    (options) => new Context(options, streams),
+    (options) => {
+      context = new Context(options, streams)
+      return context
+    },
     (code) => {
       exit = code
     },
@@ -49,7 +53,7 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
     await program.parseAsync(withoutCarriageReturns(args), { from: 'user' })
     return exit
   } catch (error) {
-    const report = reportOf(error)
+    const report = reportOf(error, context?.loginRemedy)
     if (!('isPrinted' in report)) {
       const asJson = program.opts<{ json?: boolean }>().json === true
       const lines = asJson ? [jsonReport(report)] : [reportText(report), ...candidateLines(report)].map(terminalLine)

@@ -34,7 +34,10 @@ export const makeProgram = (
     .option('--registry <url>', 'URL of a node; repeatable, later ones are fallbacks', collect)
     .option('--context <name>', 'saved context whose nodes to use')
     .option('--key <file>', 'key file (default: $ROLLCALL_KEY or ~/.rollcall/key.json)')
-    .option('--token <token>', 'token for the nodes (default: $ROLLCALL_TOKEN, or the file $ROLLCALL_TOKEN_FILE)')
+    .option(
+      '--token <token>',
+      'token for the nodes (default: $ROLLCALL_TOKEN, the file $ROLLCALL_TOKEN_FILE, or your login)',
+    )
     .option('--json', 'print JSON')
     .option('-q, --quiet', 'print only essential values, for scripts')
     .helpOption('-h, --help', 'print help')

@@ -29,6 +29,6 @@ export const viewFrom = async (context: Context, url: string): Promise<ClusterVi
 }
 
 export const warnOfWithheldToken = (context: Context, url: string, { details }: RollcallError): void => {
-  if (details?.scope !== undefined && context.token !== undefined && !context.registries.urls.includes(url))
+  if (details?.scope !== undefined && context.hasTokenOrLogin && !context.registries.urls.includes(url))
     context.warn(`the token goes only to registries that you name: add --registry ${url}`)
 }

@@ -1,0 +1,51 @@
+import { constants } from 'node:os'
+import { isJsonObject, type JsonObject, textsIn } from '@rollcall/protocol'
+import type { Command } from 'commander'
+import type { LoginOptions } from '../login/log-in.ts'
+import type { SavedLogin } from '../login/login-file.ts'
+import { facts } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError } from '../program/failure.ts'
+import { onStopSignal } from '../program/signals.ts'
+
+/** `rollcall login`: logs a person in at the first issuer of the registry, for all later commands. */
+export const login = (command: Command) => {
+  command
+    .description('log in at the issuer of the registry; later commands use that login')
+    .option('--device', 'confirm a code on any device (default where no browser can be opened)')
+    .option('--client-id <id>', 'public client at the issuer (default: that of the dashboard)')
+  return async (context: Context, options: LoginOptions): Promise<undefined> => {
+    // Imported on demand: other commands start faster without the OAuth library.
+    const { logIn } = await import('../login/log-in.ts')
+    const stop = new AbortController()
+    const release = onStopSignal((signal) => {
+      const message = `the login was canceled by ${signal}; nothing was saved`
+      stop.abort(new CommandError({ code: 'canceled', exit: 128 + constants.signals[signal], message }))
+    })
+    const { login, caller } = await logIn(context, options, stop.signal).finally(release)
+    print(context, login, caller)
+  }
+}
+
+const print = (context: Context, login: SavedLogin, caller: JsonObject): void => {
+  const { name, subject, issuer, registries, refreshToken, expiresAtMs } = login
+  const handles = Object.entries(isJsonObject(caller.handles) ? caller.handles : {})
+  const teams = textsIn(caller.teams).map((id) => handles.find(([, held]) => held === id)?.[0] ?? id)
+  const scopes = textsIn(caller.scopes)
+  context.result({
+    json: { name, subject, issuer, registries, scopes, teams },
+    quiet: [name],
+    human: facts([
+      ['logged in as', `${name} (${subject})`],
+      ['registry', registries.join(', ')],
+      ['scopes', scopes.join(', ') || 'none'],
+      ['teams', teams.join(', ') || 'none'],
+    ]),
+  })
+  if (refreshToken === undefined)
+    context.warn(
+      `this login ends at ${new Date(expiresAtMs).toISOString()}, because the issuer gave no refresh token; many give one only if access.login_scopes has offline_access`,
+    )
+  if (context.login === undefined)
+    context.warn('commands use this login only without --token, ROLLCALL_TOKEN and ROLLCALL_TOKEN_FILE')
+}

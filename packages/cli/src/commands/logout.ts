@@ -1,0 +1,52 @@
+import { existsSync } from 'node:fs'
+import type { Command } from 'commander'
+import { withLock } from '../login/lock.ts'
+import { isForAny, loginFileOf, readLogins, type SavedLogin, writeLogins } from '../login/login-file.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError } from '../program/failure.ts'
+
+/** `rollcall logout`: deletes the login at the registries in use, and revokes its refresh token. It asks no node. */
+export const logout = (command: Command) => {
+  command.description('delete your login at the registry, and revoke it at the issuer')
+  return async (context: Context): Promise<undefined> => {
+    const [path, { urls }] = [loginFileOf(context.environment), context.registries]
+    const { deleted, kept } = existsSync(path) ? await withLock(path, () => remove(context, path, urls)) : NOTHING
+    const logins = await Promise.all(
+      deleted.map(async (login) => {
+        const { name, issuer, registries } = login
+        return { name, issuer, registries, revoked: await revoke(context, login) }
+      }),
+    )
+    const lines = logins.map(({ name, registries }) => `logged out ${name} at ${registries.join(', ')}`)
+    context.result({
+      json: { logged_out: logins },
+      quiet: logins.map(({ name }) => name),
+      human: lines.length > 0 ? lines : [`not logged in at ${urls.join(', ')}`],
+      notes: kept.map(({ registries }) => `still logged in at ${registries.join(', ')}`),
+    })
+  }
+}
+
+const NOTHING: Readonly<Record<'deleted' | 'kept', readonly SavedLogin[]>> = { deleted: [], kept: [] }
+
+const remove = (context: Context, path: string, urls: readonly string[]): typeof NOTHING => {
+  const before = readLogins(path)
+  if (!before.ok) context.warn(`${before.message}; deleting it, without revoking its logins`)
+  const logins = before.ok ? before.value : []
+  const kept = logins.filter((one) => !isForAny(one, urls))
+  writeLogins(path, kept)
+  return { deleted: logins.filter((one) => !kept.includes(one)), kept }
+}
+
+const revoke = async (context: Context, login: SavedLogin): Promise<boolean> => {
+  if (login.refreshToken === undefined) return false
+  const { Issuer } = await import('../login/issuer.ts')
+  try {
+    if (await (await Issuer.discover(login)).revoke(login.refreshToken)) return true
+    context.note(`the refresh token is deleted, but not revoked: ${login.issuer} does not offer that`)
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error
+    context.warn(`the refresh token is deleted, but not revoked: ${error.message}`)
+  }
+  return false
+}

@@ -1,0 +1,22 @@
+/** What both ways to log in share. */
+import type { Clock } from '@rollcall/client'
+import { calculatePKCECodeChallenge, generateRandomCodeVerifier } from 'oauth4webapi'
+import type { Context } from '../program/context.ts'
+import type { BrowserCommand } from './browser.ts'
+import type { Issuer } from './issuer.ts'
+import type { Provider } from './provider.ts'
+
+export interface Attempt extends Pick<Provider, 'parameters'> {
+  readonly context: Context
+  readonly issuer: Issuer
+  readonly browser: BrowserCommand | undefined
+  readonly clock: Clock
+  readonly signal: AbortSignal
+}
+
+/** Returns a new secret for PKCE, and the parameters that announce it. */
+export const challengeOf = async () => {
+  const verifier = generateRandomCodeVerifier()
+  const challenge = { code_challenge: await calculatePKCECodeChallenge(verifier), code_challenge_method: 'S256' }
+  return { verifier, challenge }
+}

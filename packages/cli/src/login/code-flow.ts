@@ -1,0 +1,67 @@
+/** Logs in through a browser on this machine: the authorization code flow with PKCE and a loopback redirect (RFC 8252). */
+import { once } from 'node:events'
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import * as oauth from 'oauth4webapi'
+import { type Attempt, challengeOf } from './attempt.ts'
+import { openPage } from './browser.ts'
+import { EXPIRED, loginFailed } from './issuer.ts'
+
+const WAIT_MS = 10 * 60_000
+const HEADERS = { 'content-type': 'text/plain; charset=utf-8', 'cache-control': 'no-store', connection: 'close' }
+
+/** @throws CommandError, or the reason of the signal. */
+export const codeFlow = async (attempt: Attempt): Promise<oauth.TokenEndpointResponse> => {
+  const { context, issuer, parameters, browser } = attempt
+  const { server, client } = issuer
+  const [state, nonce] = [oauth.generateRandomState(), oauth.generateRandomNonce()]
+  const { verifier, challenge } = await challengeOf()
+  const url = authorizationUrl(attempt)
+  const listener = createServer()
+  try {
+    await once(listener.listen(0, '127.0.0.1'), 'listening')
+    const redirect = `http://127.0.0.1:${(listener.address() as AddressInfo).port}/login`
+    const own = { response_type: 'code', client_id: client.client_id, redirect_uri: redirect, state, nonce }
+    for (const [name, value] of Object.entries({ ...parameters, ...own, ...challenge }))
+      url.searchParams.set(name, value)
+    context.printError('To log in, open this URL in a browser on this machine:')
+    context.printError(`  ${url.href}`)
+    if (browser !== undefined) openPage(context, browser, url.href)
+    const answer = await answerAt(listener, state, attempt)
+    return await issuer.ask(async (options) => {
+      const code = oauth.validateAuthResponse(server, client, answer, state)
+      const sent = [server, client, oauth.None(), code, redirect, verifier, options] as const
+      const response = await oauth.authorizationCodeGrantRequest(...sent)
+      return oauth.processAuthorizationCodeResponse(server, client, response, { expectedNonce: nonce })
+    })
+  } finally {
+    listener.close().closeAllConnections()
+  }
+}
+
+/** The system opens any scheme, and some of them start programs. */
+const authorizationUrl = ({ issuer: { server, allowsHttp } }: Attempt): URL => {
+  const { authorization_endpoint: text = '' } = server
+  if (URL.canParse(text) && (allowsHttp ? /^https?:$/ : /^https:$/).test(new URL(text).protocol)) return new URL(text)
+  throw loginFailed(`the issuer ${server.issuer} names no page for logins with https`)
+}
+
+/** Any page and any user of this machine can reach the port, so requests without the state do not end the wait. */
+const answerAt = (listener: Server, state: string, { signal, clock }: Attempt): Promise<URLSearchParams> =>
+  new Promise((resolve, reject) => {
+    signal.throwIfAborted()
+    signal.addEventListener('abort', () => reject(signal.reason))
+    listener.once(
+      'close',
+      clock.schedule(WAIT_MS, () => reject(loginFailed(EXPIRED))),
+    )
+    listener.on('request', ({ url = '' }, response) => {
+      const answer = new URLSearchParams(url.slice(url.indexOf('?') + 1))
+      if (answer.get('state') !== state)
+        response.writeHead(400, HEADERS).end('This is not the login that rollcall waits for.')
+      else {
+        response.once('close', () => resolve(answer))
+        response.writeHead(200, HEADERS).end('You can close this tab. rollcall shows the result in your terminal.')
+      }
+    })
+  })

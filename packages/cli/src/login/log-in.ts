@@ -1,0 +1,67 @@
+/** Gets tokens from the issuer of the registries in use, and saves them once a node has accepted them. */
+import { RollcallClient, systemClock } from '@rollcall/client'
+import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { getValidatedIdTokenClaims, type TokenEndpointResponse } from 'oauth4webapi'
+import type { Context } from '../program/context.ts'
+import { CommandError } from '../program/failure.ts'
+import type { Attempt } from './attempt.ts'
+import { browserCommand } from './browser.ts'
+import { codeFlow } from './code-flow.ts'
+import { deviceFlow, requestDeviceCode } from './device-flow.ts'
+import { Issuer, loginFailed } from './issuer.ts'
+import { withLock } from './lock.ts'
+import { loginFileOf, readLogins, type SavedLogin, writeLogins } from './login-file.ts'
+import { providerOf } from './provider.ts'
+
+export interface LoginOptions {
+  readonly device?: true
+  readonly clientId?: string
+}
+
+/** Returns the saved login, and the `caller` of `GET /v1/login` for it. */
+export const logIn = async (
+  context: Context,
+  options: LoginOptions,
+  signal: AbortSignal,
+): Promise<{ readonly login: SavedLogin; readonly caller: JsonObject }> => {
+  const { urls } = context.registries
+  const nodes = context.optionsWithoutToken(urls)
+  const { client, parameters } = await providerOf(new RollcallClient(nodes), options.clientId?.trim(), signal)
+  const issuer = await Issuer.discover(client, signal)
+  const browser = browserCommand(context.environment)
+  const answer = await authorize({ context, issuer, parameters, browser, clock: systemClock, signal }, options)
+  const tokens = issuer.tokensIn(answer)
+  const { caller, rejection } = await new RollcallClient({ ...nodes, token: tokens.token }).read('/v1/login', {
+    signal,
+  })
+  if (!isJsonObject(caller)) throw loginFailed(`the issuer has logged you in, but the node refuses: ${rejection}`)
+  const claims = getValidatedIdTokenClaims(answer)
+  const subject = String(caller.subject)
+  const name = [claims?.preferred_username, claims?.email].find((text) => typeof text === 'string') ?? subject
+  const login = { registries: urls, name, subject, ...client, ...tokens }
+  await save(context, login)
+  return { login, caller }
+}
+
+const authorize = async (attempt: Attempt, { device }: LoginOptions): Promise<TokenEndpointResponse> => {
+  if (device === undefined && attempt.browser !== undefined) return codeFlow(attempt)
+  const code = await requestDeviceCode(attempt).catch((error: unknown) => {
+    // An issuer may offer device codes, but not to this client.
+    if (device || !(error instanceof CommandError && error.code === 'login_failed')) throw error
+    attempt.context.note(`found no browser to open, and got no device code: ${error.message}`)
+  })
+  return code === undefined ? codeFlow(attempt) : deviceFlow(attempt, code)
+}
+
+/** An earlier login is not revoked, because at Keycloak it can share its session with the new one. */
+const save = (context: Context, login: SavedLogin): Promise<void> => {
+  const path = loginFileOf(context.environment)
+  return withLock(path, () => {
+    const before = readLogins(path)
+    if (!before.ok) context.warn(`${before.message}; replacing it`)
+    const others = (before.ok ? before.value : [])
+      .map((one) => ({ ...one, registries: one.registries.filter((url) => !login.registries.includes(url)) }))
+      .filter(({ registries }) => registries.length > 0)
+    writeLogins(path, [...others, login])
+  })
+}

@@ -1,0 +1,115 @@
+/** Gives a command the token of a saved login. Each use reads the file again, because other commands renew it too. */
+import { type Failure, fail, ok, type Result } from '@rollcall/protocol'
+import type { Context } from '../program/context.ts'
+import { LocalError } from '../program/failure.ts'
+import { isForAll, isForAny, loginFileOf, readLogins, type SavedLogin } from './login-file.ts'
+
+/** Time after a failed renewal in which requests do not wait for another one. */
+const RETRY_MS = 15_000
+const LOG_IN = 'run `rollcall login`'
+
+const unusable = (cause: string, remedy = LOG_IN): Failure => fail('unauthenticated', `${cause}; ${remedy}`)
+
+export class Login {
+  readonly #context: Context
+  readonly #path: string
+  /** The registries at the start of the command. `rollcall context use` must not change the login of one that runs. */
+  readonly #urls: readonly string[]
+  #renewal: Promise<void> | undefined
+  #failed: { readonly token: string; readonly atMs: number; readonly reason: string } | undefined
+  #remedy: string | undefined
+
+  /** Returns undefined if the user has not logged in at any of the registries in use. */
+  static of(context: Context): Login | undefined {
+    let path: string
+    try {
+      path = loginFileOf(context.environment)
+    } catch {
+      // The user of a service may have no home directory.
+      return undefined
+    }
+    const logins = readLogins(path)
+    if (logins.ok && !logins.value.some((one) => isForAny(one, context.registries.urls))) return undefined
+    return new Login(context, path)
+  }
+
+  private constructor(context: Context, path: string) {
+    this.#context = context
+    this.#path = path
+    this.#urls = context.registries.urls
+  }
+
+  /** A sentence for the error of a node that asks for a valid token. Undefined until a request has needed the login. */
+  get remedy(): string | undefined {
+    return this.#remedy
+  }
+
+  /** Returns the login as it is saved now, which may have expired. */
+  saved(): Result<SavedLogin> {
+    const logins = readLogins(this.#path)
+    if (!logins.ok) return unusable(logins.message)
+    const login = logins.value.find((one) => isForAny(one, this.#urls))
+    if (login === undefined) return unusable('you have logged out')
+    if (isForAll(login, this.#urls)) return ok(login)
+    const others = this.#urls.filter((url) => !login.registries.includes(url))
+    return unusable(`your login is not for ${others.join(', ')}`, `${LOG_IN} with the same registries as this command`)
+  }
+
+  /** Returns undefined for other nodes than those of the login. Only warns of an unusable login: the node may need no token. */
+  async tokenFor(registries: readonly string[]): Promise<string | undefined> {
+    const login = await this.#current()
+    if (login.ok) return isForAll(login.value, registries) ? this.#send(login.value) : undefined
+    this.#context.warn(`continuing without a token: ${login.message}`)
+    this.#remedy = `No token was sent: ${login.message}.`
+    return undefined
+  }
+
+  /** For requests that always need a token. @throws LocalError */
+  async requireToken(): Promise<string> {
+    const login = await this.#current()
+    if (!login.ok) throw new LocalError(login)
+    return this.#send(login.value)
+  }
+
+  #send({ name, token }: SavedLogin): string {
+    this.#remedy = `The token is that of your login as ${name}; ${LOG_IN} for a new one.`
+    return token
+  }
+
+  async #current(): Promise<Result<SavedLogin>> {
+    let login = this.saved()
+    if (login.ok && this.#isDue(login.value)) {
+      this.#renewal ??= this.#renew(login.value).finally(() => {
+        this.#renewal = undefined
+      })
+      await this.#renewal
+      login = this.saved()
+    }
+    if (!login.ok || this.#context.nowMs() < login.value.expiresAtMs) return login
+    const { issuer, token, refreshToken } = login.value
+    const reason = this.#failed?.token === token ? ` (${this.#failed.reason})` : ''
+    return refreshToken === undefined
+      ? unusable(`your login at ${issuer} has ended${reason}`)
+      : unusable(`cannot renew your login${reason}`, `try again, or ${LOG_IN}`)
+  }
+
+  #isDue({ token, refreshToken, renewAtMs }: SavedLogin): boolean {
+    const nowMs = this.#context.nowMs()
+    const hasJustFailed = this.#failed?.token === token && nowMs - this.#failed.atMs < RETRY_MS
+    return refreshToken !== undefined && nowMs >= renewAtMs && !hasJustFailed
+  }
+
+  async #renew(login: SavedLogin): Promise<void> {
+    try {
+      // Imported on demand: most commands need no OAuth library.
+      const { renew } = await import('./renew.ts')
+      await renew(this.#path, login)
+    } catch (error) {
+      this.#failed = {
+        token: login.token,
+        atMs: this.#context.nowMs(),
+        reason: error instanceof Error ? error.message : String(error),
+      }
+    }
+  }
+}
