@@ -7,12 +7,13 @@ import { after, before, type TestContext, test } from 'node:test'
 import { Client, StreamableHTTPClientTransport, UnauthorizedError } from '@modelcontextprotocol/client'
 import type { Browser, Page } from 'playwright-core'
 import { BY_HAND, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
-import { Desk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk, Desk } from '../../packages/cli/test/command.ts'
 import { serve } from '../clients/support/mcp-servers.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { createCheckout, outputOf, recipe } from '../e2e/support/login-recipes.ts'
 import { NodeProcess } from '../e2e/support/node-process.ts'
 import { stretched, until } from '../e2e/support/wait.ts'
+import { logInAndOut } from './command-login.ts'
 import { editor } from './editor.ts'
 import { type Keycloak, keycloakMissing, startKeycloak } from './keycloak.ts'
 import { browserMissing, headline, launchBrowser } from './page.ts'
@@ -145,6 +146,22 @@ test('the dashboard tells a user without a grant which claims the token had', { 
   const hasText = /matches no entry of access.grants.*groups = \["\/guests"\].*"preferred_username"/
   await page.getByRole('alert').filter({ hasText }).waitFor()
 })
+
+test('the command logs in with a browser and with a device code, renews its login, and logs out', { skip }, (t) =>
+  atBuiltDesk((own) => {
+    own.environment.ROLLCALL_REGISTRY_URL = node.url
+    const run = ['run', '--url', `${other.url}/by-login`, '--no-detect']
+    return logInAndOut({
+      desk: own,
+      startInstance: () => own.start(run, { ROLLCALL_SERVICE: secret }),
+      signInAt: async (url) => {
+        const page = await openPage(t, url)
+        await signIn(page, 'engineer')
+        return page
+      },
+    })
+  }),
+)
 
 test('the official MCP client logs in with the id of the client, and cannot register itself', { skip }, async (t) => {
   let authorization = ''
