@@ -1,5 +1,12 @@
 /** Maps the claims of a verified token to scopes and teams. */
-import { type DeveloperId, handleProblem, isJsonObject, parseDeveloperId, type Scope } from '@rollcall/protocol'
+import {
+  type DeveloperId,
+  handleProblem,
+  isJsonObject,
+  matchesPattern,
+  parseDeveloperId,
+  type Scope,
+} from '@rollcall/protocol'
 import type { Grant } from './settings.ts'
 
 export type Claims = Readonly<Record<string, unknown>>
@@ -42,7 +49,9 @@ const teamNames = ({ teams, teamsClaim }: Grant, claims: Claims): readonly strin
   [...teams, ...textsOf(claims, teamsClaim)].map((written) => written.replace(/^[/@]/, '').toLowerCase())
 
 const applies = (grant: Grant, claims: Claims): boolean =>
-  Object.entries(grant.claims).every(([name, pattern]) => textsOf(claims, name).some((text) => matches(pattern, text)))
+  Object.entries(grant.claims).every(([name, pattern]) =>
+    textsOf(claims, name).some((text) => matchesPattern(pattern, text)),
+  )
 
 const rightsFrom = (grant: Grant, claims: Claims, teamOf: TeamOf): Rights => {
   const { scopes } = grant
@@ -67,19 +76,4 @@ const claimAt = (value: unknown, path: string): unknown => {
     if (found !== undefined) return found
   }
   return undefined
-}
-
-/** `*` stands for any characters. */
-const matches = (pattern: string, text: string): boolean => {
-  const [first = '', ...middle] = pattern.split('*')
-  const last = middle.pop()
-  if (last === undefined) return text === pattern
-  if (!text.startsWith(first)) return false
-  let end = first.length
-  for (const part of middle) {
-    const found = text.indexOf(part, end)
-    if (found < 0) return false
-    end = found + part.length
-  }
-  return text.slice(end).endsWith(last)
 }

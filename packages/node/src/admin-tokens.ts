@@ -120,7 +120,7 @@ export class AdminTokens implements TokenSource {
       this.#holders = new Map(
         listTokens(this.#file).map(({ id, sha256, scope, note }) => [
           sha256,
-          holder({ subject: `token:${id}`, note, scopes: [scope], teams: [] }),
+          holder({ subject: `token:${id}`, note, scopes: [scope], teams: [], isLocal: true }),
         ]),
       )
     } catch (error) {

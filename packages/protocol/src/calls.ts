@@ -9,6 +9,7 @@ import { type Failure, fail, ok, type Result } from './result.ts'
 import { sha256 } from './sha256.ts'
 import { base16, utf8 } from './text.ts'
 import { hashOfTools, normalTool, type Tool } from './tools.ts'
+import { type Trace, traceIn } from './trace.ts'
 import { cutText } from './user-text.ts'
 
 export const CALL_LIMITS = {
@@ -129,10 +130,15 @@ export interface CallRequest {
   readonly window?: string | undefined
   /** Refuses a tool that is not marked as read-only. */
   readonly onlyReads?: boolean | undefined
+  /** The cluster requires approval, and an admin has approved `definition`. No other one may run or be returned. */
+  readonly isApproved?: boolean | undefined
   /** The caller is a model, which relies on its session for as long as its conversation lasts. */
   readonly isModel?: boolean | undefined
   /** The node would try another instance if this one has no room. */
   readonly hasOthers?: boolean | undefined
+  /** That of the line in the log of the node. */
+  readonly callId?: string | undefined
+  readonly trace?: Trace | undefined
   /** Reads the resource with this URI instead of calling a tool. */
   readonly uri?: string | undefined
 }
@@ -144,10 +150,15 @@ export const parseCallRequest = (text: string): CallRequest | undefined => {
   const given = parseCallJson(text) ?? {}
   const hasTexts =
     ['instance', 'caller', 'tool', 'definition'].every((member) => typeof given[member] === 'string') &&
-    ['window', 'uri'].every((member) => typeof (given[member] ?? '') === 'string')
+    ['window', 'uri', 'callId'].every((member) => typeof (given[member] ?? '') === 'string')
   if (!hasTexts || !isJsonObject(given.arguments)) return undefined
   const values = asOneLine(textAt(text, 'arguments') ?? '')
-  return { ...given, teams: textsIn(given.teams), arguments: values } as unknown as CallRequest
+  return {
+    ...given,
+    teams: textsIn(given.teams),
+    ...('trace' in given && { trace: traceIn(given.trace) }),
+    arguments: values,
+  } as unknown as CallRequest
 }
 
 export interface CallProgress extends JsonObject {

@@ -3,6 +3,7 @@
 import { type Callable, failureInLine, offerDenial } from './calls.ts'
 import { type JsonObject, parseJsonObject, textsIn } from './canonical-json.ts'
 import { ambiguityIn, contradictingHeader, type McpMessage, objectAt, parseMcpMessage } from './mcp-message.ts'
+import { type PermitJson, permitIn } from './permit.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
 
 export const CARRY_PATH = '/mcp'
@@ -20,12 +21,16 @@ export interface CarriedRequest {
   /** The watcher's part of the id of the session. */
   readonly session: string | undefined
   readonly headers: Headers
+  /** Present if the node logs the request. */
+  readonly callId?: string | undefined
+  /** Absent if no rule concerns the service. */
+  readonly permit?: PermitJson | undefined
   /** Of a POST. */
   readonly message: McpMessage | undefined
 }
 
 /** The caller's token, its cookies and all that describes its connection stay at the node. */
-const REQUEST_HEADER = /^(?:accept|last-event-id|mcp-(?:protocol-version|method|name|param-.+))$/
+const REQUEST_HEADER = /^(?:accept|last-event-id|trace(?:parent|state)|mcp-(?:protocol-version|method|name|param-.+))$/
 /** A server's `WWW-Authenticate` would send the caller's login elsewhere, and its cookies would be those of the node. */
 const ANSWER_HEADER = /^(?:content-type|allow|retry-after|mcp-protocol-version)$/
 
@@ -66,7 +71,8 @@ export const formatCarriedRequest = ({ message, ...rest }: CarriedRequest): stri
 
 export const parseCarriedRequest = (text: string): CarriedRequest | undefined => {
   const end = text.indexOf('\n')
-  const { instance, caller, teams, hasOthers, verb, session, headers } = parseJsonObject(text.slice(0, end)) ?? {}
+  const { instance, caller, teams, hasOthers, verb, session, headers, callId, permit } =
+    parseJsonObject(text.slice(0, end)) ?? {}
   const message = verb === 'POST' ? parseMcpMessage(text.slice(end + 1)) : undefined
   if (typeof instance !== 'string' || typeof caller !== 'string') return undefined
   if (verb !== 'GET' && verb !== 'DELETE' && message === undefined) return undefined
@@ -78,6 +84,8 @@ export const parseCarriedRequest = (text: string): CarriedRequest | undefined =>
     verb: verb as CarriedRequest['verb'],
     session: typeof session === 'string' ? session : undefined,
     headers: carriedRequestHeaders(objectAt(headers)),
+    ...(typeof callId === 'string' && { callId }),
+    ...(permit !== undefined && { permit: permitIn(permit) }),
     message,
   }
 }

@@ -1,5 +1,5 @@
 /**
- * A signed gossip message: origin, type, payload and the certificate of the origin (C1). The signature covers the
+ * A signed gossip message or rule: origin, type, payload and the certificate of the origin (C1). The signature covers the
  * encoded payload (G2) but no routing metadata, so it remains valid when peers relay the message.
  */
 import { CERTIFICATE_BYTES } from './certificate.ts'
@@ -12,7 +12,7 @@ import type { Result } from './result.ts'
 import { DOMAINS, signedBytes } from './signed-bytes.ts'
 
 /** Append only. */
-export const ENVELOPE_TYPES = ['transitions', 'status'] as const
+export const ENVELOPE_TYPES = ['transitions', 'status', 'rule'] as const
 export type EnvelopeType = (typeof ENVELOPE_TYPES)[number]
 
 export interface Envelope {

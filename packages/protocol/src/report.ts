@@ -16,6 +16,7 @@ export const FEATURES = {
   contents: 'tools, summaries above 200 characters and more than 20 tags',
   tokens: 'tokens of the cluster',
   teams: 'managed teams',
+  rules: 'rules about calls',
 } as const
 export type Feature = keyof typeof FEATURES
 export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]
@@ -53,6 +54,8 @@ export interface Report {
   readonly isPrivate: boolean
   /** The node accepts registrations of anyone. Earlier versions do not report it. */
   readonly isOpenToAll: boolean
+  /** Fingerprint of its rules, or empty if it has none (Q3). */
+  readonly rules: Uint8Array
 }
 
 export const REPORT_BYTES_MAX: number = 128 * 1024
@@ -105,6 +108,7 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
   isLeaving: flag,
   isPrivate: flag,
   isOpenToAll: flag,
+  rules: { absent: new Uint8Array(), layout: (digest) => digest, read: (reader, name) => reader.bytes(name, 32) },
 }
 const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
 

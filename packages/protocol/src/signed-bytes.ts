@@ -29,6 +29,7 @@ export const DOMAINS = {
   operator: 'rollcall/operator/1',
   team_key: 'rollcall/team-key/1',
   instances_key: 'rollcall/instances-key/1',
+  rule: 'rollcall/rule/1',
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 

@@ -84,6 +84,7 @@ test('V3: entries, operations and beats of unknown kinds are skipped, and the re
 test('V4: a report round-trips, and its reader skips unknown items and fills in absent ones', () => {
   const report: Report = {
     run: 7,
+    rules: new Uint8Array(16).fill(7),
     ready: true,
     isFounding: false,
     isLeaving: true,

@@ -24,6 +24,7 @@ import { LostConnections } from './api/lost-connections.ts'
 import { NameService } from './api/names.ts'
 import { Readiness } from './api/readiness.ts'
 import { RejectedBeats } from './api/rejected-beats.ts'
+import { RuleService } from './api/rules.ts'
 import { SearchService } from './api/search.ts'
 import { OwnedServices } from './api/services.ts'
 import { Sessions } from './api/sessions.ts'
@@ -145,6 +146,7 @@ class NodeRuntime implements Runtime {
   readonly #readiness: Readiness
   readonly #engine: EngineClient
   readonly #cluster: ClusterService
+  readonly #rules: RuleService
   readonly #health: ClusterHealth
   readonly #timers: Timers
   /** A step left work for the next tick, which is already scheduled. */
@@ -225,6 +227,7 @@ class NodeRuntime implements Runtime {
       views,
     }
     this.#cluster = new ClusterService({ ...service, url: settings.url, peers: this.#peers, history })
+    this.#rules = new RuleService({ ...service, sync: this.#peers.rules })
     const entities = new EntityService(service)
     const services = new OwnedServices(service)
     this.#catalog = new ServiceCatalog({ ...service, services, uptime: this.#uptime })
@@ -237,6 +240,7 @@ class NodeRuntime implements Runtime {
       catalog: this.#catalog,
       search: new SearchService(service),
       cluster: this.#cluster,
+      rules: this.#rules,
       vitals: new VitalsService(service),
       audit: {
         links: (page) => this.#audit.links(page),
@@ -354,6 +358,7 @@ class NodeRuntime implements Runtime {
     this.#catalog.observe(effects)
     for (const change of effects.claims) this.#observer.claim(change)
     this.#tools.observe(effects)
+    this.#rules.observe()
     for (const notice of effects.notices) {
       this.#observer.notice(notice)
       // After a shorter stall, missed gossip is still in the socket buffers.

@@ -32,7 +32,9 @@ export interface Outcome {
 /** Runs the history of a seed. Deterministic: equal options give equal outcomes and identical traces. */
 export const runHistory = async (options: HistoryOptions): Promise<Outcome> => {
   const { seed, mutation, onLine } = options
-  const plan = drawPlan(new SeededRandom(seed).split('plan'), { ...mutation?.plan, ...options.plan })
+  // Changes of rules shift all later messages, and a mutation is caught in one certain history.
+  const wanted = { hasRules: mutation === undefined, ...mutation?.plan, ...options.plan }
+  const plan = drawPlan(new SeededRandom(seed).split('plan'), wanted)
   const world = new World({
     seed,
     plan,

@@ -16,6 +16,7 @@ export interface Plan {
   /** Duration of the recovery phase without faults, before the final checks. */
   readonly recoveryMs: number
   readonly faults: Faults
+  readonly hasRules: boolean
 }
 
 export interface PlanOptions {
@@ -26,6 +27,8 @@ export interface PlanOptions {
   readonly profile?: Profile
   readonly faultPhaseMs?: number
   readonly faults?: Partial<Faults>
+  /** Rules are changed too. Default true. */
+  readonly hasRules?: boolean
   readonly settings?: Partial<RuntimeSettings>
 }
 
@@ -46,6 +49,7 @@ export const drawPlan = (random: SeededRandom, options: PlanOptions = {}): Plan 
     faultPhaseMs: options.faultPhaseMs ?? intervals * settings.intervalMs,
     recoveryMs: recoveryMs(settings),
     faults,
+    hasRules: options.hasRules ?? true,
   }
 }
 

@@ -15,6 +15,7 @@ import type { Watcher } from './node/watch.ts'
 import type { Plan } from './plan.ts'
 import { Tally } from './tally.ts'
 import { Trace } from './trace.ts'
+import type { RuleChange } from './workload/rule-workload.ts'
 
 /** Violation that ended a history. */
 export interface Failure {
@@ -56,6 +57,7 @@ export class World {
   /** Peers with a certificate of another cluster. */
   readonly outsiders: ByzantinePeer[] = []
   readonly ledger: Ledger
+  readonly ruleChanges: RuleChange[] = []
   readonly paths: Paths
   readonly #watchers: Watcher[] = []
   /** Watchers by event, cached because events are frequent. */

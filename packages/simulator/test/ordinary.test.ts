@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { NO_FAULTS, runHistory } from '@rollcall/simulator'
+import { CONTESTED_RULES } from '../src/workload/rule-workload.ts'
 
 const SEEDS = 4 * Number(process.env.ROLLCALL_TEST_DEPTH ?? 1)
 
@@ -26,4 +27,14 @@ test('C6: a node that rejects searches while its clock is wrong passes the check
     plan: { profile: 'fast', faultPhaseMs: 300_000, agents: 10, faults },
   })
   assert.equal(failure, undefined)
+})
+
+test('Q2: on both sides of a partition, a disable wins against an enable that has not seen it', async () => {
+  let contested = 0
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const { failure, tally } = await runHistory({ seed: `${seed}`, plan: CONTESTED_RULES })
+    assert.equal(failure, undefined)
+    contested += tally.actions.get('rule_contested') ?? 0
+  }
+  assert.ok(contested > 0)
 })

@@ -22,7 +22,7 @@ import { developerOperation } from '../operations/developer-operations.ts'
 import { nameOperation } from '../operations/name-operations.ts'
 import { deregister, type OperationResult, register, update } from '../operations/operations.ts'
 import { serviceOperation } from '../services/service-operations.ts'
-import { putDecision, putSynced } from '../state/rows.ts'
+import { delRule, putDecision, putRule, putSynced } from '../state/rows.ts'
 import type { RegistryState } from '../state/state.ts'
 import type { Effects } from './effects.ts'
 import type { OperationInput, RegistryInput } from './events.ts'
@@ -84,6 +84,8 @@ const processEvent = (context: StepContext, event: RegistryInput): void => {
       return completeSync(context, event)
     case 'decision':
       return addDecision(context, event)
+    case 'rules':
+      return addRules(context, event)
     case 'change':
       return context.record(event.change)
     case 'forget':
@@ -138,6 +140,17 @@ const addDecision = (context: StepContext, { decision, changes = [] }: Input<'de
   context.notices.push({ type: 'decision', decision })
   queueRemovals(context, decision)
   if (context.state.removals.length > 0) context.isUnfinished = true
+}
+
+const addRules = (context: StepContext, { rules, change }: Input<'rules'>): void => {
+  for (const rule of rules) {
+    const replaced = context.state.rules.add(rule)
+    if (replaced === undefined) continue
+    context.store.push(putRule(rule), ...replaced.map(delRule))
+    useFeature(context, 'rules')
+    context.durable = true
+  }
+  context.record(change, rules.at(-1)?.timeMs)
 }
 
 const forgetGone = (context: StepContext, node: NodeId): void => {

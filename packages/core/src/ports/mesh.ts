@@ -91,6 +91,8 @@ export const MESH_PROTOCOLS = [
   '/rollcall/content/1',
   /** Requests the changes in the audit chain of the peer, with their actors (A2). */
   '/rollcall/changes/1',
+  /** Compares and fetches rules (Q3). */
+  '/rollcall/rules/1',
 ] as const
 export type MeshProtocol = (typeof MESH_PROTOCOLS)[number] | ModuleProtocol
 /** A protocol that a module has declared. The mark keeps a mistyped name from passing for one. */

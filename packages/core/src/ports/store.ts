@@ -83,6 +83,8 @@ export const TABLES = {
    * removed MCP server. Value: JSON in UTF-8.
    */
   tools: 13,
+  /** Changes of rules that no later one has replaced, as they were signed (Q1). Key: id, ASCII. */
+  rule: 14,
 } as const
 
 export type Table = keyof typeof TABLES

@@ -27,6 +27,7 @@ import {
   restoreRecord,
   type SignedAuditHead,
   type SignedDecision,
+  type SignedRule,
   Slabs,
   uint32At,
   utf8,
@@ -177,6 +178,11 @@ const readMemberDetails = (reader: Reader): Pick<MemberRow, 'supported' | 'name'
 
 /** Table `decision`: the signed bytes. */
 export const putDecision = ({ id, bytes }: SignedDecision): StoreOp => put('decision', id, bytes)
+
+/** Table `rule`: the signed bytes. */
+export const putRule = ({ id, bytes }: SignedRule): StoreOp => put('rule', id, bytes)
+
+export const delRule = ({ id }: SignedRule): StoreOp => del('rule', id)
 
 /** Table `meta`, key `clock`: an upper limit for the run numbers used by this node so far. */
 export const putClock = (wallMs: number): StoreOp => put('meta', 'clock', encode([Math.ceil(wallMs)]))

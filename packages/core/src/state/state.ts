@@ -29,6 +29,7 @@ import { type Item, itemOf } from '../merge/item.ts'
 import { sameRegistration, standing } from '../merge/order.ts'
 import { ClaimIndex } from '../names/claims.ts'
 import { OwnedIndex } from '../names/owned.ts'
+import { Rules } from '../rules/rules.ts'
 import { ServiceIndex } from '../services/service-index.ts'
 import { ItemSet } from '../sync/item-set.ts'
 import { type AuditHead, GENESIS } from './audit.ts'
@@ -103,6 +104,7 @@ export class RegistryState {
   readonly services: ServiceIndex = new ServiceIndex(() => this.entities.values())
   readonly contents: ContentIndex = new ContentIndex()
   readonly decisions: Decisions = new Decisions()
+  readonly rules: Rules = new Rules()
   readonly inherited: Inherited = new Inherited()
   /** Entries that may be invalid because of a decision. They are removed in batches (C3). */
   readonly removals: EntityId[] = []

@@ -24,6 +24,7 @@ import {
 import {
   Content,
   decodeDecision,
+  decodeRule,
   fillContents,
   fromUtf8,
   type NodeId,
@@ -70,6 +71,10 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
   for await (const [, value] of init.store.scan('decision')) {
     const decision = okOrLogged(decodeDecision(value), init.log)
     if (decision !== undefined) state.decisions.add(decision)
+  }
+  for await (const [, value] of init.store.scan('rule')) {
+    const rule = okOrLogged(decodeRule(value), init.log)
+    if (rule !== undefined) state.rules.add(rule)
   }
   queueVoid(state)
   for await (const [, value] of init.store.scan('audit', { reverse: true, limit: 1 })) {

@@ -17,6 +17,8 @@ export const workOf = (
       return event.deltas.reduce((sum, delta) => sum + (delta.kind === 'entry' ? unitsOf(delta.entry) : 1), 0)
     case 'connections':
       return event.changes.length
+    case 'rules':
+      return event.rules.length
     case 'register':
       return Math.floor(event.operation.text.length / CHARS_PER_DELTA)
     case 'update':

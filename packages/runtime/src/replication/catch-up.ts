@@ -5,6 +5,7 @@ import type { QueueSelection } from '../engine/inbox.ts'
 import type { DecisionExchange } from './decision-exchange.ts'
 import { connectedFullNodes } from './full-nodes.ts'
 import type { ReportExchange } from './report-exchange.ts'
+import type { RuleSync } from './rule-sync.ts'
 import type { BeatCatchUp } from './sync/beat-catch-up.ts'
 import type { SyncClient } from './sync/client.ts'
 
@@ -14,6 +15,7 @@ export interface CatchUpInit {
   readonly clock: Clock
   readonly reports: Pick<ReportExchange, 'with' | 'own'>
   readonly decisions: Pick<DecisionExchange, 'compare'>
+  readonly rules: Pick<RuleSync, 'compare'>
   readonly sync: Pick<SyncClient, 'with'>
   readonly beats: Pick<BeatCatchUp, 'missed'>
   readonly submit: (event: RegistryInput) => boolean
@@ -50,7 +52,7 @@ export class CatchUp {
     this.#decide()
   }
 
-  /** Takes the decisions, entries and heartbeats of a peer. Never rejects. */
+  /** Takes the decisions, rules, entries and heartbeats of a peer. Never rejects. */
   async with(peer: NodeId): Promise<void> {
     if (this.#running.has(peer)) return
     this.#running.add(peer)
@@ -60,7 +62,7 @@ export class CatchUp {
   }
 
   async #take(peer: NodeId): Promise<void> {
-    const { state, reports, decisions, sync, beats, settled } = this.#init
+    const { state, reports, decisions, rules, sync, beats, settled } = this.#init
     const report = await reports.with(peer)
     // The sync needs the report to know whether the peer has dormant tombstones.
     await settled('both')
@@ -69,8 +71,10 @@ export class CatchUp {
     if (state.caughtUpWith.has(peer) && (this.#hasReadySource || !isPeerReady)) return
     await decisions.compare(peer)
     await settled('both')
+    const known = report ?? member?.report
+    const hasRules = known ? await rules.compare(peer, known.rules) : !state.usedFeatures.has('rules')
     beats.missed(peer, 0)
-    const result = await sync.with(peer)
+    const result = hasRules ? await sync.with(peer) : 'failed'
     if (result === 'complete' && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady
     else if (result !== 'yielded' && this.#waitedMs() >= CONNECT_MS)
       this.#failures.set(peer, (this.#failures.get(peer) ?? 0) + 1)

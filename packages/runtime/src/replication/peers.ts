@@ -36,6 +36,7 @@ import { Gossip } from './gossip/gossip.ts'
 import { Retransmission } from './gossip/retransmission.ts'
 import type { Membership } from './membership.ts'
 import { ReportExchange } from './report-exchange.ts'
+import { RuleSync } from './rule-sync.ts'
 import type { SignatureVerifier } from './signature-verifier.ts'
 import { StatusBoard } from './status-board.ts'
 import { BeatCatchUp } from './sync/beat-catch-up.ts'
@@ -88,6 +89,7 @@ export class Peers {
   readonly fetcher: Fetcher
   readonly board: StatusBoard
   readonly decisions: DecisionExchange
+  readonly rules: RuleSync
   readonly comparer: Comparer
   readonly agreement: Agreement
   readonly earlyBeats: EarlyBeats
@@ -114,6 +116,7 @@ export class Peers {
     const fairQueue = new FairQueue(clock)
     this.#fairQueue = fairQueue
     this.decisions = new DecisionExchange(init)
+    this.rules = new RuleSync(init)
     this.#beats = new BeatCatchUp(init.state)
     this.agreement = new Agreement(init)
     this.earlyBeats = new EarlyBeats(init)
@@ -142,7 +145,13 @@ export class Peers {
       dormant: this.dormant,
       onReport: (peer, report) => this.#onReport(peer, report),
     })
-    this.#catchUp = new CatchUp({ ...sync, sync: this.#sync, reports: this.#reports, decisions: this.decisions })
+    this.#catchUp = new CatchUp({
+      ...sync,
+      sync: this.#sync,
+      reports: this.#reports,
+      decisions: this.decisions,
+      rules: this.rules,
+    })
     const { askTimeoutMs, answerTimeoutMs } = settings
     const firstConnection = new Promise<void>((resolve) => {
       this.#noteConnection = resolve
@@ -320,8 +329,9 @@ export class Peers {
     else if (this.#needsSync(origin, status)) this.#syncSoon(origin)
   }
 
-  #onReport(peer: NodeId, { ready }: Report): void {
+  #onReport(peer: NodeId, { ready, rules }: Report): void {
     const { state } = this.#init
+    void this.rules.compare(peer, rules)
     // Not for every report: each attempt begins with another exchange.
     if (ready && !state.ready && state.members.get(peer)?.report?.ready === false) this.#syncWith(peer)
   }
@@ -378,6 +388,8 @@ export class Peers {
         return this.fetcher.answer(body)
       case '/rollcall/decisions/1':
         return this.decisions.answer(body)
+      case '/rollcall/rules/1':
+        return this.rules.answer(body, from)
       case '/rollcall/audit/1':
         return this.#init.audit.answer(from)
       case '/rollcall/changes/1':

@@ -19,6 +19,7 @@ import {
 } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
 import type { DormantSync } from './dormant-sync.ts'
+import { digestOfRules } from './rule-sync.ts'
 
 export interface ReportExchangeInit {
   readonly state: RegistryState
@@ -130,6 +131,7 @@ export class ReportExchange {
       members: Math.max(members.length, connected),
       missing: members.flatMap((member) => (state.members.state(member, nowMs) === 'alive' ? [] : [member.id])),
       duplicates: state.members.duplicates(nowMs),
+      rules: digestOfRules(state),
     }
   }
 }

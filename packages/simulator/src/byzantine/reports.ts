@@ -22,12 +22,13 @@ export const AGREEING_REPORT: Report = {
   members: 0,
   missing: [],
   duplicates: [],
+  rules: new Uint8Array(),
 }
 
 /** Returns a report in which about a third of the items are lies. */
 export const falseReport = (random: SeededRandom, nodes: readonly NodeId[], trueMs: number): Report => {
   const someTime = (): number => pick(random, [0, Math.floor(trueMs), Number.MAX_SAFE_INTEGER])
-  const lies: Report = {
+  const lies: Omit<Report, 'rules'> = {
     run: random.below(3),
     ready: true,
     isFounding: false,

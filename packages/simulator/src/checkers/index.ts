@@ -8,6 +8,7 @@ import { detectionTime } from './detection-time.ts'
 import { filterCompleteness } from './filter-completeness.ts'
 import { finalStatus } from './final-status.ts'
 import { harmlessSuspicion } from './harmless-suspicion.ts'
+import { lastingRules } from './lasting-rules.ts'
 import { noFalseActive } from './no-false-active.ts'
 import { noFalseInactive } from './no-false-inactive.ts'
 import { noInternalError } from './no-internal-error.ts'
@@ -26,6 +27,7 @@ export const CHECKERS: readonly CheckerKind[] = [
   convergence,
   noResurrection,
   noLostWrites,
+  lastingRules,
   trueHealth,
   trueReadiness,
   signedEntries,

@@ -2,6 +2,7 @@
 
 import { makeRecord, operationsOf } from '@rollcall/protocol'
 import { NO_FAULTS } from '../faults.ts'
+import { CONTESTED_RULES } from '../workload/rule-workload.ts'
 import type { Mutation } from './mutation.ts'
 
 export const omittedUpdate: Mutation = {
@@ -183,6 +184,18 @@ export const overlookedMembers: Mutation = {
   },
 }
 
+export const latestRuleWins: Mutation = {
+  name: 'latest rule wins',
+  breaks: 'Of two changes of a rule that did not see each other, the later one counts (Q2).',
+  caughtBy: 'lasting-rules',
+  seed: '1',
+  plan: CONTESTED_RULES,
+  inside: ({ state: { rules } }) => {
+    rules.get = ({ item }) =>
+      [...rules.items.range({ lower: undefined, upper: undefined })].findLast((one) => one.item === item)
+  },
+}
+
 export const STATE_MUTATIONS: readonly Mutation[] = [
   omittedUpdate,
   endlessLeases,
@@ -200,4 +213,5 @@ export const STATE_MUTATIONS: readonly Mutation[] = [
   uncountedBeats,
   throwingStep,
   overlookedMembers,
+  latestRuleWins,
 ]

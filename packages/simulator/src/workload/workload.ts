@@ -6,15 +6,18 @@ import { Agent } from './agent.ts'
 import { AgentWorkload } from './agent-workload.ts'
 import { Developer } from './developer.ts'
 import { DeveloperWorkload } from './developer-workload.ts'
+import { RuleWorkload } from './rule-workload.ts'
 
 /** All entities and developers of a simulated world. */
 export class Workload {
   readonly agents: readonly AgentWorkload[]
   readonly developers: readonly DeveloperWorkload[]
+  readonly #rules: RuleWorkload | undefined
   readonly #random: SeededRandom
 
   constructor(world: World) {
     this.#random = world.random.split('workload')
+    this.#rules = world.plan.hasRules ? new RuleWorkload(world) : undefined
     const developers = [0, 1].map((number) => world.keys.signer(`developer ${number}`))
     this.agents = Array.from(
       { length: world.plan.agents },
@@ -27,12 +30,14 @@ export class Workload {
   begin(): void {
     for (const agent of this.agents) agent.begin()
     for (const developer of this.developers) developer.begin()
+    this.#rules?.begin()
   }
 
   /** Ends all actions. About 60 % of the entities keep sending beats, the others stop. */
   faultsEnded(): void {
     for (const agent of this.agents) agent.faultsEnded(this.#random.next() < 0.6)
     for (const developer of this.developers) developer.faultsEnded()
+    this.#rules?.faultsEnded()
   }
 
   #developer(world: World, number: number, signer: Signer): DeveloperWorkload {

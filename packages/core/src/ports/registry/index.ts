@@ -15,6 +15,7 @@ import type { Events } from './events.ts'
 import type { Heartbeats } from './heartbeats.ts'
 import type { History } from './history.ts'
 import type { Names } from './names.ts'
+import type { RuleBook } from './rules.ts'
 import type { Search } from './search.ts'
 import type { Services } from './services.ts'
 import type { ToolHistory } from './tools.ts'
@@ -29,6 +30,7 @@ export interface Registry {
   readonly catalog: Catalog
   readonly search: Search
   readonly cluster: Cluster
+  readonly rules: RuleBook
   readonly audit: AuditChain
   readonly events: Events
   readonly history: History
@@ -47,6 +49,7 @@ export * from './history.ts'
 export type * from './names.ts'
 export * from './observed.ts'
 export * from './principal.ts'
+export type * from './rules.ts'
 export type * from './search.ts'
 export * from './server-identity.ts'
 export * from './services.ts'

@@ -15,6 +15,8 @@ export interface Principal {
   readonly registersUnder?: readonly DeveloperId[]
   /** The caller has proven the cluster key. */
   readonly hasClusterKey?: true
+  /** Only this node knows the token. */
+  readonly isLocal?: true
   readonly expiresAtMs?: number
   /** Reason why the token of the caller was not accepted. It then has no scopes. */
   readonly rejection?: Failure

@@ -1,0 +1,34 @@
+/** The rules of the cluster, as they are stored. The module `calls` decides what they mean, and who may change them. */
+import type { Result, RuleDraft } from '@rollcall/protocol'
+import type { Rules } from '../../rules/rules.ts'
+import type { Deed } from '../../state/change.ts'
+import type { RequestContext } from './entities.ts'
+
+export interface RuleBook extends Pick<Rules, 'get' | 'of' | 'all'> {
+  readonly size: number
+  /** Grows with each change of a rule, and with each decision of the operator, such as the removal of a team. */
+  readonly version: number
+  /** False after a start, until this node has the changes that it has missed, or has found no peer. */
+  readonly isCurrent: boolean
+  /**
+   * Signs and stores the changes that `plan` returns, all or none, and waits a moment for the other nodes. It calls `plan` once the
+   * earlier changes of this node are in effect. Fails with `feature_unavailable` while a member knows no rules.
+   */
+  change(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<RuleOutcome>>
+  /** Calls `listener` after `version` has grown. It must neither throw nor block. Returns the unsubscribe function. */
+  subscribe(listener: () => void): () => void
+}
+
+export interface RulePlan {
+  /** Peers that catch up apply them in this order. */
+  readonly drafts: readonly RuleDraft[]
+  /** For the audit log. */
+  readonly deed: Deed
+}
+
+export interface RuleOutcome {
+  /** That of the plan. Undefined if there was nothing to change. */
+  readonly deed: Deed | undefined
+  /** Names of the members that have not confirmed the change. They fetch it when they can. */
+  readonly unconfirmed: readonly string[]
+}

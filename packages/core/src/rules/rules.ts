@@ -1,0 +1,101 @@
+/**
+ * All rules of the cluster (Q1, Q2). For each one, a node keeps the changes that no other has replaced. That is mostly one. Several
+ * did not see each other, and the stricter of them counts.
+ */
+import {
+  compareText,
+  type EntityId,
+  RULE_LIMITS,
+  type Rule,
+  type RuleKey,
+  type RuleScope,
+  type SignedRule,
+  STRICTER,
+} from '@rollcall/protocol'
+import { ItemSet } from '../sync/item-set.ts'
+
+interface Slot {
+  readonly changes: readonly SignedRule[]
+  readonly rule: Rule
+}
+
+/** Neither a team nor a kind has a slash. */
+const scopeKey = ({ team, service }: RuleScope): string => `${team}/${service}`
+const slotKey = ({ kind, isOfAdmin, item }: RuleKey): string => `${kind}/${Number(isOfAdmin)}/${item}`
+
+export class Rules {
+  /** The changes in the order of a sync. */
+  readonly items: ItemSet<SignedRule> = new ItemSet<SignedRule>()
+  /** Grows with each change. */
+  version = 0
+  /** Number of rules, with those that are off. */
+  size = 0
+  readonly #byId = new Map<EntityId, SignedRule>()
+  readonly #scopes = new Map<string, Map<string, Slot>>()
+  readonly #ofTeam = new Map<string, number>()
+
+  /** Returns the changes that this one has replaced, or undefined if it is known or was itself replaced. */
+  add(change: SignedRule): readonly SignedRule[] | undefined {
+    const slots = this.#scopes.get(scopeKey(change)) ?? new Map<string, Slot>()
+    const held = slots.get(slotKey(change))?.changes ?? []
+    if (held.some(({ id, replaces }) => id === change.id || replaces.includes(change.id))) return undefined
+    const replaced = held.filter(({ id }) => change.replaces.includes(id))
+    const changes = [change, ...held.filter((one) => !replaced.includes(one))]
+    this.#scopes.set(scopeKey(change), slots.set(slotKey(change), { changes, rule: strictestOf(change, changes) }))
+    for (const one of replaced) {
+      this.items.remove(one)
+      this.#byId.delete(one.id)
+    }
+    this.items.insert(change)
+    this.#byId.set(change.id, change)
+    this.version++
+    if (held.length === 0) {
+      this.size++
+      this.#ofTeam.set(change.team, this.countOf(change.team) + 1)
+    }
+    return replaced
+  }
+
+  get(key: RuleKey): Rule | undefined {
+    return this.#slot(key)?.rule
+  }
+
+  /** Also returns those that are off. */
+  of(scope: RuleScope): readonly Rule[] {
+    return Array.from(this.#scopes.get(scopeKey(scope))?.values() ?? [], ({ rule }) => rule)
+  }
+
+  *all(): Generator<Rule> {
+    for (const slots of this.#scopes.values()) for (const { rule } of slots.values()) yield rule
+  }
+
+  countOf(team: string): number {
+    return this.#ofTeam.get(team) ?? 0
+  }
+
+  change(id: EntityId): SignedRule | undefined {
+    return this.#byId.get(id)
+  }
+
+  /** Returns what the next change of this rule replaces, and the time that it must not precede. */
+  predecessors(key: RuleKey): { readonly ids: readonly EntityId[]; readonly latestMs: number } {
+    const held = this.#slot(key)?.changes ?? []
+    const earlier = held.flatMap(({ replaces }) => replaces.map((id, age) => ({ id, age })))
+    const ids = new Set([...held, ...earlier.sort((one, other) => one.age - other.age)].map(({ id }) => id))
+    return { ids: [...ids].slice(0, RULE_LIMITS.replacedMax), latestMs: Math.max(0, ...held.map((one) => one.timeMs)) }
+  }
+
+  #slot(key: RuleKey): Slot | undefined {
+    return this.#scopes.get(scopeKey(key))?.get(slotKey(key))
+  }
+}
+
+const strictestOf = (first: SignedRule, changes: readonly SignedRule[]): Rule => {
+  if (changes.length === 1) return first
+  const strict = changes.filter(({ kind, isOn }) => isOn === (STRICTER[kind] === 'on'))
+  const [latest = first, ...others] = (strict.length > 0 ? strict : changes).toSorted(
+    (one, other) => other.timeMs - one.timeMs || compareText(one.id, other.id),
+  )
+  const permitted = others.map(({ values }) => new Set(values))
+  return { ...latest, values: latest.values.filter((value) => permitted.every((set) => set.has(value))) }
+}

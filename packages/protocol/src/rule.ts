@@ -1,0 +1,138 @@
+/**
+ * One change of a rule (Q1). The node that has accepted it signs it, and names the changes of that rule which it had seen. Clocks
+ * therefore never decide between two changes.
+ */
+import { certificateCheck } from './certificate.ts'
+import { decodeWith, encode, type Reader } from './codec.ts'
+import { WALL_MS_MAX } from './compare.ts'
+import type { SignatureCheck } from './crypto.ts'
+import { envelopeCheck, type MemberSigner, openEnvelope, sealEnvelope } from './envelope.ts'
+import type { EntityId } from './ids.ts'
+import { fail, ok, type Result } from './result.ts'
+import { sha256 } from './sha256.ts'
+import { base16, fromBase16 } from './text.ts'
+
+/** Each kind, and whether it is stricter while it is on or off. Append only; a new kind needs a feature. */
+export const STRICTER = {
+  /** `item` is a pattern of tools, or empty for all. Without a service, it holds for the whole team. */
+  disable: 'on',
+  /** `item` is `allow` or `watcher`: only what such rules name passes. That of an admin lists the team's rules that still count. */
+  limit: 'on',
+  /** `item` is the name of a team or `callers`, a space, and a pattern of tools. */
+  allow: 'off',
+  /** `item` is the id of a watcher, and `note` its name. */
+  watcher: 'off',
+  /** The whole cluster requires approval. */
+  approval: 'on',
+  /** `values` are the approved fingerprints. */
+  approved: 'off',
+  /** `item` is the subject of logins. Those that began up to `timeMs` are refused. */
+  logout: 'on',
+} as const
+export type RuleKind = keyof typeof STRICTER
+const KINDS = Object.keys(STRICTER) as readonly RuleKind[]
+
+export const RULE_LIMITS = {
+  /** Of the cluster, with those that were taken back. */
+  rulesMax: 50_000,
+  /** Room beyond that, so that an admin can still stop things. */
+  reserve: 10_000,
+  ofTeamMax: 20_000,
+  ofServiceMax: 1_000,
+  valuesMax: 4_000,
+  noteCharsMax: 300,
+  itemCharsMax: 1_100,
+  /** Earlier changes that one names. If an even older one returns, it counts as concurrent. */
+  replacedMax: 64,
+  bytesMax: 320 * 1024,
+} as const
+
+/** Both are names, so that rules outlast a removal. Both are empty for the cluster. */
+export interface RuleScope {
+  readonly team: string
+  readonly service: string
+}
+
+export interface RuleKey extends RuleScope {
+  readonly kind: RuleKind
+  /** A team and an admin can each have their own rule about one thing. */
+  readonly isOfAdmin: boolean
+  readonly item: string
+}
+
+export interface RuleDraft extends RuleKey {
+  readonly isOn: boolean
+  /** What it permits. Of concurrent changes, only the common values count. */
+  readonly values?: readonly string[]
+  readonly note?: string
+}
+
+export interface Rule extends Required<RuleDraft> {
+  readonly timeMs: number
+}
+
+export interface SignedRule extends Rule {
+  /** Has the form of the id of an entity, which the messages of a sync expect. */
+  readonly id: EntityId
+  readonly hash: Uint8Array
+  /** The latest first. */
+  readonly replaces: readonly EntityId[]
+  readonly bytes: Uint8Array
+}
+
+const ID_BYTES = 16
+const idOf = (hash: Uint8Array): EntityId => `zns:${base16(hash.subarray(0, ID_BYTES))}` as EntityId
+
+export const signRule = (node: MemberSigner, rule: Rule, replaces: readonly EntityId[]): Uint8Array => {
+  const { kind, team, service, isOfAdmin, item, isOn, values, note, timeMs } = rule
+  const earlier = replaces.map((id) => fromBase16(id.slice(-2 * ID_BYTES)) ?? null)
+  const fields = [kind, team, service, Number(isOfAdmin), item, Number(isOn), values, note, timeMs, earlier]
+  return sealEnvelope('rule', encode(fields), node)
+}
+
+export const decodeRule = (bytes: Uint8Array): Result<SignedRule> => {
+  const envelope = openEnvelope(bytes)
+  if (!envelope.ok) return envelope
+  if (envelope.value.type !== 'rule') return fail('malformed', 'the envelope holds no rule')
+  const rule = decodeWith('rule', envelope.value.payload, RULE_LIMITS.bytesMax, readRule)
+  const hash = sha256(bytes)
+  return rule.ok ? ok({ ...rule.value, id: idOf(hash), hash, bytes }) : rule
+}
+
+/** Returns the signatures of the signer's certificate and of the rule. A later removal of the signer does not count. */
+export const ruleChecks = (clusterKey: Uint8Array, { bytes }: SignedRule): Result<readonly SignatureCheck[]> => {
+  const envelope = openEnvelope(bytes)
+  if (!envelope.ok) return envelope
+  const admission = certificateCheck(clusterKey, envelope.value.origin, envelope.value.certificate)
+  return admission ? ok([admission, envelopeCheck(envelope.value)]) : fail('malformed', 'invalid certificate')
+}
+
+const readRule = (reader: Reader): Rule & Pick<SignedRule, 'replaces'> => {
+  const { itemCharsMax, valuesMax, noteCharsMax, replacedMax } = RULE_LIMITS
+  return {
+    kind: reader.kind('kind', KINDS),
+    team: reader.text('team', itemCharsMax),
+    service: reader.text('service', itemCharsMax),
+    isOfAdmin: reader.uint('of an admin', 1) === 1,
+    item: reader.text('item', itemCharsMax),
+    isOn: reader.uint('on', 1) === 1,
+    values: reader.list('values', valuesMax, (items) => items.text('value', itemCharsMax)),
+    // The reader counts UTF-16 units.
+    note: reader.text('note', 2 * noteCharsMax),
+    timeMs: reader.uint('time', WALL_MS_MAX),
+    replaces: reader.list('replaces', replacedMax, (items) => idOf(items.viewExactly('id', ID_BYTES))),
+  }
+}
+
+/** What a team or an admin can ask for at `POST /v1/rules`. */
+export const RULE_ACTIONS = [
+  'disable',
+  'enable',
+  'allow',
+  'disallow',
+  'open',
+  'add_watchers',
+  'remove_watchers',
+  'any_watcher',
+] as const
+export type RuleAction = (typeof RULE_ACTIONS)[number]

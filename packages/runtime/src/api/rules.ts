@@ -1,0 +1,141 @@
+/** Signs and stores the changes of rules that this node accepts. */
+import {
+  type Clock,
+  type Deed,
+  featureProblem,
+  nodeName,
+  type Random,
+  type RegistryState,
+  type RequestContext,
+  type RuleBook,
+  type RuleOutcome,
+  type RulePlan,
+} from '@rollcall/core'
+import {
+  decodeRule,
+  type Failure,
+  fail,
+  type MemberSigner,
+  ok,
+  type Result,
+  RULE_LIMITS,
+  type RuleDraft,
+  type SignedRule,
+  STRICTER,
+  signRule,
+} from '@rollcall/protocol'
+import type { Loop } from '../engine/loop.ts'
+import type { RuleSync } from '../replication/rule-sync.ts'
+import { changeOf } from './deeds.ts'
+import type { Readiness } from './readiness.ts'
+
+export interface RuleServiceInit {
+  readonly state: RegistryState
+  readonly loop: Pick<Loop, 'submit' | 'settled' | 'unlessFailing'>
+  readonly clock: Clock
+  readonly random: Random
+  readonly signer: MemberSigner
+  readonly readiness: Readiness
+  readonly sync: Pick<RuleSync, 'spread'>
+}
+
+const AT_EDGE = fail('forbidden', 'an edge node changes no rules; send this request to a full node')
+
+export class RuleService implements RuleBook {
+  readonly get: RuleBook['get']
+  readonly of: RuleBook['of']
+  readonly all: RuleBook['all']
+  readonly #init: RuleServiceInit
+  readonly #listeners = new Set<() => void>()
+  #notified: number
+  /** Two changes at one node must see each other. */
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(init: RuleServiceInit) {
+    const { rules } = init.state
+    this.#init = init
+    this.get = (key) => rules.get(key)
+    this.of = (scope) => rules.of(scope)
+    this.all = () => rules.all()
+    this.#notified = this.version
+  }
+
+  get size(): number {
+    return this.#init.state.rules.size
+  }
+
+  get version(): number {
+    const { rules, decisions } = this.#init.state
+    return rules.version + decisions.size
+  }
+
+  get isCurrent(): boolean {
+    const { ready, usedFeatures } = this.#init.state
+    return ready || !usedFeatures.has('rules')
+  }
+
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  /** Call it after each step. */
+  observe(): void {
+    if (this.#notified === this.version) return
+    this.#notified = this.version
+    for (const listener of this.#listeners) listener()
+  }
+
+  async change(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<RuleOutcome>> {
+    const { state, sync } = this.#init
+    const storing = this.#last.then(() => this.#store(plan, context))
+    this.#last = Promise.allSettled([storing])
+    const stored = await storing
+    if (!stored.ok) return stored
+    const confirmed = stored.value ? await sync.spread() : undefined
+    const others = [...state.members.all()].filter(({ id }) => confirmed?.includes(id) === false)
+    return ok({ deed: stored.value, unconfirmed: others.map((member) => nodeName(member.id, member)) })
+  }
+
+  /** Resolves with undefined if there was nothing to change. */
+  async #store(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<Deed | undefined>> {
+    const { state, loop, readiness, random } = this.#init
+    const planned = state.isEdge() ? AT_EDGE : (readiness.rejectsWrites() ?? plan())
+    if (!planned.ok) return planned
+    const { drafts, deed } = planned.value
+    if (drafts.length === 0) return ok(undefined)
+    const problem = featureProblem(state, 'rules') ?? this.#excess(drafts)
+    if (problem !== undefined) return problem
+    const rules: SignedRule[] = []
+    for (const draft of drafts) {
+      const signed = this.#sign(draft, rules.at(-1)?.timeMs ?? 0)
+      if (!signed.ok) return fail('payload_too_large', `the rule is too large: ${signed.message}`)
+      rules.push(signed.value)
+    }
+    if (!loop.submit({ type: 'rules', rules, change: changeOf(deed, context, random) }))
+      return fail('rate_limited', 'queue full; the request was not applied, retry later')
+    return (await loop.unlessFailing(loop.settled('clients').then(() => ok(deed)))) ?? readiness.unfinishedWrite()
+  }
+
+  #sign(draft: RuleDraft, beforeMs: number): Result<SignedRule> {
+    const { state, clock, signer } = this.#init
+    const { ids, latestMs } = state.rules.predecessors(draft)
+    const timeMs = Math.max(Math.floor(clock.wallMs()), latestMs + 1, beforeMs + 1)
+    return decodeRule(signRule(signer, { values: [], note: '', ...draft, timeMs }, ids))
+  }
+
+  #excess(drafts: readonly RuleDraft[]): Failure | undefined {
+    const { rules } = this.#init.state
+    const { rulesMax, reserve, ofTeamMax, ofServiceMax } = RULE_LIMITS
+    const added = drafts.filter((draft) => rules.get(draft) === undefined)
+    const [first] = added
+    if (first === undefined) return undefined
+    const full = (who: string, max: number): Failure =>
+      fail('registry_full', `${who} would have more than ${max} rules, with those that were taken back`)
+    const stops = added.every(({ kind, isOfAdmin }) => isOfAdmin && STRICTER[kind] === 'on')
+    if (rules.size + added.length > rulesMax + (stops ? reserve : 0)) return full('the cluster', rulesMax)
+    if (stops || first.kind === 'approved') return undefined
+    if (rules.countOf(first.team) + added.length > ofTeamMax) return full('the team', ofTeamMax)
+    return rules.of(first).length + added.length > ofServiceMax ? full('the service', ofServiceMax) : undefined
+  }
+}

@@ -1,0 +1,79 @@
+/** Random changes of a few rules at random nodes, so that both sides of a partition often change the same one. */
+import type { RulePlan } from '@rollcall/core'
+import { ok, type Result, type RuleKey } from '@rollcall/protocol'
+import type { SeededRandom } from '@rollcall/testkit'
+import { NO_FAULTS } from '../faults.ts'
+import { LOST, type SimNode } from '../node/sim-node.ts'
+import type { PlanOptions } from '../plan.ts'
+import { pick, waitMs } from '../random.ts'
+import type { World } from '../world.ts'
+
+export interface RuleChange {
+  readonly key: RuleKey
+  readonly isOn: boolean
+  readonly node: SimNode
+  /** The earlier changes of this rule that its node knew, directly or through a later one. */
+  readonly seen: ReadonlySet<RuleChange>
+  isAcknowledged: boolean
+}
+
+export const RULE_KEYS: readonly RuleKey[] = ['delete', 'refund'].map((item) => ({
+  kind: 'disable',
+  team: 'payments',
+  service: 'ledger',
+  isOfAdmin: true,
+  item,
+}))
+
+/** A history that mostly ends while a node is cut off, so that the last changes have not seen each other. */
+export const CONTESTED_RULES: PlanOptions = {
+  profile: 'fast',
+  nodes: 3,
+  agents: 1,
+  faultPhaseMs: 40_000,
+  hasRules: true,
+  faults: { ...NO_FAULTS, isolate: { everyMs: 4_000, lastsMs: 60_000 } },
+}
+
+const CONTEXT = { requestId: 'rule', address: '10.0.0.1' }
+
+export class RuleWorkload {
+  readonly #world: World
+  readonly #random: SeededRandom
+  #isFinished = false
+
+  constructor(world: World) {
+    this.#world = world
+    this.#random = world.random.split('rules')
+  }
+
+  begin(): void {
+    this.#world.after(waitMs(this.#random, 3 * this.#world.settings.intervalMs), () => void this.#act())
+  }
+
+  faultsEnded(): void {
+    this.#isFinished = true
+  }
+
+  async #act(): Promise<void> {
+    if (this.#isFinished) return
+    const { nodes, ruleChanges, tally, trace } = this.#world
+    const [node, key, isOn] = [pick(this.#random, nodes), pick(this.#random, RULE_KEYS), this.#random.next() < 0.4]
+    const made: { change?: RuleChange } = {}
+    // The note of a change is its number, by which a later one tells what it has seen.
+    const plan = (): Result<RulePlan> => {
+      const held = [...(node.runtime?.inside.state.rules.items.range({ lower: undefined, upper: undefined }) ?? [])]
+      const known = held.flatMap(({ item, note }) => (item === key.item && ruleChanges[Number(note)]) || [])
+      const seen = new Set(known.flatMap((one) => [one, ...one.seen]))
+      made.change = { key, isOn, node, seen, isAcknowledged: false }
+      const note = String(ruleChanges.push(made.change) - 1)
+      return ok({ drafts: [{ ...key, isOn, note }], deed: { action: 'disable', subject: key.item } })
+    }
+    const result = await node.call((registry) => registry.rules.change(plan, CONTEXT))
+    const outcome = result === LOST ? 'lost' : result.ok ? 'ok' : result.code
+    if (made.change !== undefined) made.change.isAcknowledged = outcome === 'ok'
+    tally.action(`rule_${outcome === 'ok' ? 'ok' : 'failed'}`)
+    trace.line('op', node.name, `${isOn ? 'disable' : 'enable'} ${key.item}: ${outcome}`)
+    this.begin()
+  }
+}
