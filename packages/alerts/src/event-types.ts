@@ -13,6 +13,7 @@ export const ALERT_TYPES = [
   'service.stopped',
   'calls.down',
   'calls.up',
+  'approval.waiting',
 ] as const
 
 /** Reasons for the end of an instance that are no failure. */
@@ -28,4 +29,5 @@ export const typeOf = ({ type, reason, failed }: AlertEvent): string =>
 
 /** Returns true for an event that lasts until the next one of its subject. */
 export const isOpen = (event: AlertEvent | undefined): boolean =>
-  event !== undefined && (event.type.endsWith('.down') || event.type === 'service.degraded')
+  event !== undefined &&
+  (event.type.endsWith('.down') || event.type === 'service.degraded' || event.type === 'approval.waiting')

@@ -3,10 +3,12 @@
  * describe them in OpenAPI. The client, the command and the dashboard import only types, and so load none of this code.
  */
 export * from './alerts.ts'
+export * from './calls.ts'
 export * from './cluster.ts'
 export * from './entities.ts'
 export * from './history.ts'
 export * from './parts.ts'
+export * from './rules.ts'
 export * from './search.ts'
 export * from './services.ts'
 export * from './tools.ts'

@@ -16,11 +16,13 @@ const CallsSchema = Type.Object(
     callable: Type.Boolean({ description: 'A call through a node could pass now, if its caller is allowed.' }),
     reason: Type.Optional(
       Type.String({
-        description: 'not_running, no_tunnel, login_refused, login_missing, private_tools or no_answer.',
+        description:
+          'not_running, no_tunnel, login_refused, login_missing, private_tools, no_answer, disabled, other_watcher or not_approved.',
       }),
     ),
     cause: Type.Optional(Type.String({ description: 'The reason in words.' })),
     remedy: Type.Optional(Type.String({ description: 'What its team can do.' })),
+    warning: Type.Optional(Type.String({ description: 'Its instances allow different callers or tools.' })),
   },
   { description: 'Present if its team offers it for calls.' },
 )

@@ -11,17 +11,19 @@ import { offerOf, tunnelOf } from './offer.ts'
 import type { OfferedService, OfferedServices } from './offered-services.ts'
 import { callDenial, isOffered, rightsOf } from './refusals.ts'
 import type { Relay } from './relay/relay.ts'
+import { fingerprintsOf } from './rules/definitions.ts'
+import { isFree, permitAt, policyAt, ruleObstacle, unapproved } from './rules/verdict.ts'
 
 const CALLABLE: CallState = { callable: true }
 
 /** Callers with different teams whose lists are kept. */
 const RIGHTS_MAX = 256
 
-/** What follows from the offered services and their tunnels. It is kept until one of them changes. */
+/** What follows from the offered services and their tunnels. It is kept until one of them or a rule changes. */
 interface Derived {
   readonly services: readonly OfferedService[]
   readonly tunnels: readonly EntityId[]
-  /** A digit for each tunnel. */
+  /** A digit for each tunnel, and the version of the rules. */
   readonly open: string
   readonly usable: LruMap<string, readonly OfferedService[]>
   blocked?: readonly BlockedService[]
@@ -42,7 +44,10 @@ export class Callability {
 
   /** Takes an instance that is offered. */
   obstacleOf(entity: EntityView): Obstacle | undefined {
+    const ruled = ruleObstacle(this.registry, entity) ?? unapproved(this.registry, entity)
+    if (ruled?.reason === 'disabled') return ruled
     if (!isRouted(entity)) return notRunning(entity)
+    if (ruled !== undefined) return ruled
     if (!this.#relay.has(tunnelOf(entity)))
       return isFallback(entity)
         ? notRunning(entity)
@@ -58,7 +63,8 @@ export class Callability {
     const offered = current.filter((entity) => isOffered(this.registry, entity))
     if (offered.length === 0) return undefined
     const fault = this.faultAmong(offered)
-    return fault === undefined ? CALLABLE : { callable: false, ...fault.obstacle }
+    const state: CallState = fault === undefined ? CALLABLE : { callable: false, ...fault.obstacle }
+    return offersDiffer(this.registry, current) ? { ...state, warning: OFFERS_DIFFER } : state
   }
 
   /** Returns undefined if a call could pass to one of these offered instances, and else the one that explains best why not. */
@@ -91,7 +97,8 @@ export class Callability {
     return usable.getOrCompute(rightsOf(caller), () =>
       services
         .map((one) => (one.entities.every(passes) ? one : { ...one, entities: one.entities.filter(passes) }))
-        .filter(({ entities }) => entities.length > 0),
+        .filter(({ entities }) => entities.length > 0)
+        .map((one) => this.#withPermitted(caller, one)),
     )
   }
 
@@ -107,12 +114,33 @@ export class Callability {
     return known.hasDown
   }
 
+  #withPermitted(caller: Principal, usable: OfferedService): OfferedService {
+    const { registry } = this
+    if (usable.entities.every((entity) => isFree(permitAt(registry, caller, entity)))) return usable
+    const namesAt = (entity: EntityView): readonly string[] =>
+      [...fingerprintsOf(entity).keys()].filter((name) => callDenial(registry, caller, entity, name) === undefined)
+    return { ...usable, permitted: new Set(usable.entities.flatMap(namesAt)) }
+  }
+
   #current(): Derived {
     const services = this.#offers.all()
     const before = this.#derived?.services === services ? this.#derived : undefined
     const tunnels = before?.tunnels ?? [...new Set(services.flatMap(({ entities }) => entities.map(tunnelOf)))]
-    const open = tunnels.map((tunnel) => Number(this.#relay.has(tunnel))).join('')
+    const open = `${tunnels.map((tunnel) => Number(this.#relay.has(tunnel))).join('')} ${this.registry.rules.version}`
     this.#derived = before?.open === open ? before : { services, tunnels, open, usable: new LruMap(RIGHTS_MAX) }
     return this.#derived
   }
+}
+
+const OFFERS_DIFFER =
+  'its instances allow different callers or tools, and the most open one decides; `rollcall service allow` sets one rule for all'
+
+const offersDiffer = (registry: Registry, entities: readonly EntityView[]): boolean => {
+  const offered =
+    entities.length < 2 ? [] : entities.filter((entity) => isRouted(entity) && isOffered(registry, entity))
+  const terms = offered.map((entity) => {
+    const { allow = [], tools } = offerOf(entity)?.callable ?? {}
+    return JSON.stringify([allow.toSorted(), tools?.toSorted()])
+  })
+  return new Set(terms).size > 1 && offered.some((entity) => policyAt(registry, entity)?.allows === undefined)
 }

@@ -1,12 +1,12 @@
 /** The calls that entered at this node, by whichever way: their limits, their early end, and their lines in the log. */
-import { ANONYMOUS, type CatalogService } from '@rollcall/core'
+import type { CatalogService } from '@rollcall/core'
 import { rateLimited } from '@rollcall/http'
+import { namesakeWarning } from '@rollcall/module'
 import {
   CALL_LIMITS,
   type CallResult,
   type CarriedOutcome,
   calledTool,
-  cutText,
   fail,
   isListening,
   isRequest,
@@ -17,11 +17,11 @@ import {
 import { Carrier } from './carry.ts'
 import { Dispatcher } from './dispatch.ts'
 import type { CallsHost } from './host.ts'
-import type { CallLog } from './log/call-log.ts'
-import { NAME_CHARS_MAX } from './log/line.ts'
-import { callerDenial } from './refusals.ts'
+import type { CallRecorder, Recording } from './log/recorder.ts'
+import { callerDenial, concealed } from './refusals.ts'
 import type { Relay } from './relay/relay.ts'
 import { ResourceLinks } from './resource-links.ts'
+import { onRulesOf } from './rules/policy.ts'
 import { CallSender } from './send-call.ts'
 import { type NamedTool, parseToolId } from './tool-id.ts'
 import type { Caller, CarriedCall, ToolCall } from './tools.ts'
@@ -34,6 +34,8 @@ const LISTEN_CHARS_MAX = 64 * 1024
 const CANCELED = fail('call_interrupted', 'the call was canceled, and may have run')
 const TOKEN_ENDED = fail('call_interrupted', 'the token was revoked; the call may have run')
 const STOPPING = fail('node_not_ready', 'the node is stopping')
+const RULES_CHANGED = fail('call_interrupted', 'the rules of the service have changed')
+const LIST_CHANGED = 'event: message\ndata: {"jsonrpc":"2.0","method":"notifications/tools/list_changed"}\n\n'
 const TOO_LONG = fail(
   'call_interrupted',
   `the call was canceled after ${durationMsMax / 60_000} minutes, and may have run`,
@@ -56,25 +58,36 @@ export class Calls {
   readonly #host: CallsHost
   readonly #sender: CallSender
   readonly #carrier: Carrier
-  readonly #log: CallLog
+  readonly #recorder: CallRecorder
   readonly #open = new Map<Caller, AbortController>()
   /** Those that only wait for notifications. */
   readonly #streams = new Set<AbortController>()
   #heldBytes = 0
 
-  constructor(host: CallsHost, relay: Relay, log: CallLog) {
+  constructor(host: CallsHost, relay: Relay, recorder: CallRecorder) {
     const dispatcher = new Dispatcher(host, relay)
     this.#host = host
     this.#sender = new CallSender(host, dispatcher)
     this.#carrier = new Carrier(host, dispatcher)
-    this.#log = log
+    this.#recorder = recorder
   }
 
   run(call: ToolCall): Promise<Result<CallResult>> {
-    return this.#logged(call, parseToolId(this.#host.registry, call.id), async (named) => {
-      const result = await this.#within(call, call.arguments, (signal) => this.#sender.call({ ...call, signal }, named))
+    return this.#logged(call, parseToolId(this.#host.registry, call.id), async (named, callId) => {
+      const result = await this.#within(call, call.arguments, (signal) =>
+        this.#sender.call({ ...call, callId, signal }, named),
+      )
       if (result.ok && call.isModel === true) this.links.add(call.caller, named.service.id, result.value.value)
-      return result
+      const warning = namesakeWarning(
+        this.#host.registry,
+        call.caller,
+        call.id.slice(0, -named.name.length - 1),
+        named.service,
+      )
+      if (warning === undefined) return result
+      return result.ok
+        ? ok({ ...result.value, notes: { ...result.value.notes, warning } })
+        : { ...result, message: `${result.message}; ${warning}` }
     })
   }
 
@@ -82,20 +95,25 @@ export class Calls {
   read(call: Caller, uri: string, id: ServiceId | undefined): Promise<Result<CallResult>> {
     const service = id && this.#host.registry.catalog.get(id)
     const named = service ? ok({ service, name: 'resources/read' }) : NO_LINK
-    return this.#logged(call, named, (linking) =>
-      this.#within(call, uri, (signal) => this.#sender.read({ ...call, signal }, linking.service, uri)),
+    return this.#logged(
+      call,
+      named,
+      (linking, callId) =>
+        this.#within(call, uri, (signal) => this.#sender.read({ ...call, callId, signal }, linking.service, uri)),
+      false,
     )
   }
 
   carry(call: CarriedCall, service: CatalogService): Promise<Result<CarriedOutcome>> {
     const { message } = call
-    const send = (signal: AbortSignal): Promise<Result<CarriedOutcome>> =>
-      this.#carrier.carry({ ...call, signal }, service)
-    if (isListening(call)) return this.#listen(call, send)
-    const limited = (): Promise<Result<CarriedOutcome>> => this.#within(call, message?.text ?? '', send)
+    const send = (signal: AbortSignal, callId?: string): Promise<Result<CarriedOutcome>> =>
+      this.#carrier.carry({ ...call, callId, signal }, service)
+    if (isListening(call)) return this.#listen(call, service, send)
+    const limited = (_?: NamedTool, callId?: string): Promise<Result<CarriedOutcome>> =>
+      this.#within(call, message?.text ?? '', (signal) => send(signal, callId))
     const method = message !== undefined && isRequest(message) ? message.method : undefined
     const name = calledTool(message) ?? (method === undefined || UNLOGGED.test(method) ? undefined : method)
-    return name === undefined ? limited() : this.#logged(call, ok({ service, name }), limited)
+    return name === undefined ? limited() : this.#logged(call, ok({ service, name }), limited, method === 'tools/call')
   }
 
   /** Returns false if no such call runs here. */
@@ -113,30 +131,13 @@ export class Calls {
   async #logged<T extends CallResult | CarriedOutcome>(
     call: Caller,
     named: Result<NamedTool>,
-    work: (named: NamedTool) => Promise<Result<T>>,
+    work: (named: NamedTool, callId: string) => Promise<Result<T>>,
+    isOfTool = true,
   ): Promise<Result<T>> {
-    const { clock, metrics } = this.#host
-    const { caller } = call
-    const startedMs = clock.monotonicMs()
-    // Strangers could otherwise push all other lines out of the log.
-    const complete = named.ok && caller.id !== ANONYMOUS.id ? this.#begin(call, named.value) : undefined
-    const result = callerDenial(caller) ?? (named.ok ? await work(named.value) : named)
-    const [outcome, durationMs] = [outcomeOf(result), clock.monotonicMs() - startedMs]
-    complete?.({ outcome, durationMs: Math.round(durationMs) })
-    metrics.count('tool_calls_total', { outcome })
-    metrics.count('tool_call_seconds_total', { outcome }, durationMs / 1_000)
-    return result
-  }
-
-  #begin({ caller, address }: Caller, { service, name }: NamedTool): ReturnType<CallLog['begin']> {
-    return this.#log.begin({
-      subject: caller.subject,
-      note: cutText(caller.note ?? '', NAME_CHARS_MAX),
-      address,
-      team: service.developerId ?? '',
-      service: service.name,
-      tool: cutText(name, NAME_CHARS_MAX),
-    })
+    const { id, end } = this.#recorder.begin(call, named.ok ? named.value : undefined)
+    const result = callerDenial(call.caller) ?? (named.ok ? await work(named.value, id).catch(endWith(end)) : named)
+    end(outcomeOf(result))
+    return result.ok || !isOfTool ? result : concealed(this.#host.registry, call, named, result)
   }
 
   /** @param held what the node keeps in memory until the call ends. */
@@ -162,20 +163,38 @@ export class Calls {
   }
 
   /** Has no time limit, and so also ends when its token expires. */
-  async #listen<T>(call: CarriedCall, work: (signal: AbortSignal) => Promise<Result<T>>): Promise<Result<T>> {
+  async #listen<T>(
+    call: CarriedCall,
+    service: CatalogService,
+    work: (signal: AbortSignal) => Promise<Result<T>>,
+  ): Promise<Result<T>> {
     if ((call.message?.text.length ?? 0) > LISTEN_CHARS_MAX)
       return fail('payload_too_large', 'the subscription is larger than 64 KiB')
     const ending = endingOf(call)
     const stopWatching = this.#host.authenticator.watch(call.caller, () => ending.abort(TOKEN_ENDED))
+    const stopFollowing = onRulesOf(this.#host.registry, service, () => {
+      // The client reads the list again, and opens a stream that has the new rules.
+      if (call.verb === 'GET') void call.onPiece({ text: LIST_CHANGED })
+      ending.abort(RULES_CHANGED)
+    })
     this.#streams.add(ending)
     try {
       return await work(ending.signal)
     } finally {
       stopWatching()
+      stopFollowing()
       this.#streams.delete(ending)
     }
   }
 }
+
+/** A line that never ends would hold up the cursor of the log. */
+const endWith =
+  (end: Recording['end']) =>
+  (error: unknown): never => {
+    end('internal_error')
+    throw error
+  }
 
 const endingOf = ({ signal }: Caller): AbortController => {
   const ending = new AbortController()

@@ -1,6 +1,7 @@
 /** Turns the matches of the search for tools into tools of services that run. */
 import { type CatalogService, type EntityView, isRouted, type Registry, type ToolMatch } from '@rollcall/core'
 import { compareText, type EntityId, isForModels } from '@rollcall/protocol'
+import { isShown, type Viewer } from './refusals.ts'
 import { type NamedTool, toolsOf } from './tool-id.ts'
 
 /** Tools of equal score among which the callable ones are preferred. */
@@ -15,18 +16,29 @@ export interface Candidate extends NamedTool, Running {
   readonly score: number
 }
 
-/** Yields each tool of a service once, with its best score at a routed instance. */
-export function* candidatesOf(registry: Registry, matches: Iterable<ToolMatch>): Generator<Candidate> {
+/** Yields each tool of a service once, with its best score at a routed instance. `routed` has the instances at which the viewer may see it. */
+export function* candidatesOf(registry: Registry, viewer: Viewer, matches: Iterable<ToolMatch>): Generator<Candidate> {
   const servicesOf = serviceReader(registry)
   const seen = new Set<string>()
+  const showsAll = viewer.sees === 'all' || (viewer.sees === 'unrefused' && registry.rules.size === 0)
   for (const { name, score, entityIds } of matches) {
-    for (const { service, routed } of servicesOf(entityIds)) {
+    for (const { service, routed: all } of servicesOf(entityIds)) {
       const key = `${service.id} ${name}`
-      if (!seen.has(key) && !hides(routed[0], name)) yield { service, routed, name, score }
+      if (seen.has(key)) continue
+      const routed = showsAll
+        ? all
+        : all.filter((entity) => isShown(registry, viewer, entity, name) && has(all, entity, name))
+      // A definition that the viewer may not see must not lend its score to one that it may.
+      if (!showsAll && !routed.some(({ id }) => entityIds.includes(id))) continue
+      if (!hides(routed[0], name)) yield { service, routed, name, score }
       seen.add(key)
     }
   }
 }
+
+/** With one instance, the match says that it has the tool, and its list need not be parsed. */
+const has = (all: readonly EntityView[], entity: EntityView, name: string): boolean =>
+  all.length === 1 || toolsOf(entity).has(name)
 
 /** Few lists have such a tool, so the others need not be parsed. */
 const hides = (entity: EntityView | undefined, name: string): boolean =>

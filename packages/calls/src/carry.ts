@@ -13,6 +13,7 @@ import {
   Lines,
   objectAt,
   ok,
+  Permit,
   parseCarriedLine,
   RESULT_TOO_LARGE,
   type Result,
@@ -22,6 +23,7 @@ import type { CallsHost } from './host.ts'
 import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
 import { teamsOf } from './refusals.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
+import { isFree, permitAt } from './rules/verdict.ts'
 import type { CarriedCall } from './tools.ts'
 
 /** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
@@ -90,9 +92,11 @@ export class Carrier {
     session: string | undefined,
     hasOthers: boolean,
   ): Promise<Result<CarriedOutcome>> {
-    const { verb, headers, message, signal } = call
+    const { verb, headers, message, callId, signal } = call
     const caller = call.caller.subject
     const teams = teamsOf(this.#host.registry, call.caller)
+    const permit = permitAt(this.#host.registry, call.caller, entity)
+    if (!(permit instanceof Permit)) return permit
     const text = formatCarriedRequest({
       instance: entity.id,
       caller,
@@ -101,6 +105,8 @@ export class Carrier {
       verb,
       session,
       headers,
+      callId,
+      permit: isFree(permit) ? undefined : permit.json,
       message,
     })
     const answer = await this.#dispatcher.ask(entity, {

@@ -4,6 +4,7 @@ import type { BlockedService } from '@rollcall/module'
 import { cutText, foldText } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { offerOf } from './offer.ts'
+import { isShown, type Viewer } from './refusals.ts'
 import type { DownService } from './tools.ts'
 
 /** A service that has been replaced leaves many inactive entities, which come first if they fit. */
@@ -17,29 +18,37 @@ const isNamedIn = (asked: ReadonlySet<string>, name: string): boolean =>
   wordsOf(name).length > 0 && wordsOf(name).every((word) => asked.has(word))
 
 /** Returns the services that have told no tools because they refuse their watcher. No search finds them. */
-export const toolless = (callability: Callability): readonly BlockedService[] =>
-  callability.blocked().filter(({ entities }) => entities.every((entity) => offerOf(entity)?.toolCount === 0))
+export const toolless = (callability: Callability, viewer: Viewer): readonly BlockedService[] =>
+  callability
+    .blocked()
+    .filter(
+      ({ entities }) =>
+        entities.every((entity) => offerOf(entity)?.toolCount === 0) &&
+        entities.some((entity) => isShown(callability.registry, viewer, entity, undefined)),
+    )
 
-export const findToolless = (callability: Callability, text: string): readonly DownService[] => {
+export const findToolless = (callability: Callability, viewer: Viewer, text: string): readonly DownService[] => {
   const asked = new Set(wordsOf(text))
-  return toolless(callability)
+  return toolless(callability, viewer)
     .filter(({ service }) => isNamedIn(asked, service.name))
     .slice(0, NAMED_MAX)
     .map(({ service, obstacle }) => ({ service: cutText(titleOf(service), TITLE_CHARS_MAX), cause: obstacle.cause }))
 }
 
-export const findDown = async ({ search, catalog }: Registry, text: string): Promise<readonly DownService[]> => {
+export const findDown = async (registry: Registry, viewer: Viewer, text: string): Promise<readonly DownService[]> => {
+  const { search, catalog } = registry
   const found = await search.query({ text, status: 'inactive', group: 'service', limit: READ_MAX, offset: 0 })
   if (!found.ok) return []
   const asked = new Set(wordsOf(text))
   const down = new Map<string, DownService>()
   for (const [at, { entity, matchedTools }] of found.value.hits.entries()) {
     const service = catalog.of(entity.id)
-    if (service === undefined || down.size === NAMED_MAX) continue
+    if (service === undefined || down.size === NAMED_MAX || !isShown(registry, viewer, entity, undefined)) continue
     const { name, profile } = entity.record
     // A local server that has never started has told no tools, so that only its name can fit.
     const isNamed = (profile.tools ?? profile.callable) !== undefined && isNamedIn(asked, name)
-    if (!isNamed && (at > 0 || found.value.weak === true || (matchedTools?.() ?? []).length === 0)) continue
+    const fits = (): boolean => (matchedTools?.() ?? []).some((tool) => isShown(registry, viewer, entity, tool.name))
+    if (!isNamed && (at > 0 || found.value.weak === true || !fits())) continue
     const health = catalog.health(service.id)
     if (health === undefined || health.isIdle || catalog.entities(service.id).some(isRouted)) continue
     down.set(service.id, {

@@ -1,9 +1,10 @@
 /** Finds single tools of the services that run now. */
 import { isRouted, type Principal, titleOf } from '@rollcall/core'
-import { firstSentence, isReadOnly, ok, type Result } from '@rollcall/protocol'
+import { fail, firstSentence, isReadOnly, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { CANDIDATES_MAX, type Candidate, candidatesOf } from './candidates.ts'
 import { findDown, findToolless } from './find-down.ts'
+import { mayKnow, type Viewer } from './refusals.ts'
 import { inOrderFor } from './route-call.ts'
 import { signatureOf } from './signature.ts'
 import { idOfTool, toolsOf } from './tool-id.ts'
@@ -12,26 +13,33 @@ import type { FoundTool, FoundTools, ToolQuery } from './tools.ts'
 const SUMMARY_CHARS_MAX = 100
 /** Scores within this factor count as equal: a word more in a description changes them as much. */
 const CALLABLE_LEAD = 1.03
+const NO_SERVICE = fail(
+  'service_not_found',
+  'no service that you may use has this name; find_tools without a query lists them',
+)
 const WEAK_NOTE = 'No tool fits this query well. Those listed are only the nearest.'
 
 export const findTools = async (
   callability: Callability,
   asked: ToolQuery,
-  caller: Principal,
+  viewer: Viewer,
 ): Promise<Result<FoundTools>> => {
-  const { registry } = callability
+  const [{ registry }, { caller }] = [callability, viewer]
   const { catalog, search } = registry
   const { query: text, limit, offset = 0 } = asked
   const service = asked.service?.trim() ? catalog.find(asked.service.trim()) : undefined
+  if (viewer.sees === 'usable' && service !== undefined && !(service.ok && mayKnow(registry, viewer, service.value)))
+    return NO_SERVICE
   if (service?.ok === false) return service
   const entities = service
     ? catalog.entities(service.value.id).filter(isRouted)
-    : asked.onlyCallable && callability.usableBy(caller).flatMap((usable) => usable.entities)
+    : (asked.onlyCallable || viewer.sees === 'usable') &&
+      callability.usableBy(caller).flatMap((usable) => usable.entities)
   const among = entities ? new Set(entities.map(({ id }) => id)) : undefined
   const found = search.tools({ text, among })
   if (!found.ok) return found
   const { matches, isWeak, isPartial } = found.value
-  const best = bestOf(callability, caller, candidatesOf(registry, matches), asked)
+  const best = bestOf(callability, caller, candidatesOf(registry, viewer, matches), asked)
   const tools = best
     .slice(offset, offset + limit)
     .flatMap((candidate) => toolJson(callability, caller, candidate) ?? [])
@@ -39,8 +47,8 @@ export const findTools = async (
   const isPoor = isWeak || best.length === 0
   const mayBeDown = !isList && service === undefined && offset === 0 && (isPoor || callability.hasDown())
   const down = [
-    ...(mayBeDown ? await findDown(registry, text) : []),
-    ...findToolless(callability, service?.value.name ?? text),
+    ...(mayBeDown ? await findDown(registry, viewer, text) : []),
+    ...findToolless(callability, viewer, service?.value.name ?? text),
   ]
   const hasMore = isList && best.length > offset + limit
   const note = [

@@ -18,6 +18,11 @@ export const METRICS = {
     labels: ['outcome'],
     help: 'Calls of tools that entered at this node: ok, tool_error, canceled, or the code of an error.',
   },
+  service_calls_total: {
+    kind: 'counter',
+    labels: ['service', 'outcome'],
+    help: 'Those calls by service: ok, refused or failed. After 1,000 services, further ones count as other. If access.read is token, the name is empty without metrics.service_names.',
+  },
   tool_call_seconds_total: { kind: 'counter', labels: ['outcome'], help: 'Time that those calls took.' },
   tool_calls_open: { kind: 'gauge', labels: [], help: 'Calls of tools that entered at this node and still run.' },
 } as const satisfies ModuleMetrics

@@ -9,6 +9,8 @@ export interface OfferedService {
   readonly service: CatalogService
   /** Those with an offer, of any status. */
   readonly entities: readonly EntityView[]
+  /** The tools that one caller may call. Absent if no rule concerns the service. */
+  readonly permitted?: ReadonlySet<string>
 }
 
 /** Beyond this number of unread changes, it is cheaper to read all teams again. */

@@ -1,11 +1,12 @@
 /** Names all services and their tools, so that a model need not guess words until one fits. */
-import type { Principal, Registry } from '@rollcall/core'
+import type { Registry } from '@rollcall/core'
 import { compareText, isForModels, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { candidatesOf } from './candidates.ts'
 import { toolless } from './find-down.ts'
 import { offerOf } from './offer.ts'
 import type { OfferedService } from './offered-services.ts'
+import type { Viewer } from './refusals.ts'
 import { prefixOf, toolsOf } from './tool-id.ts'
 import type { Overview } from './tools.ts'
 
@@ -18,26 +19,26 @@ const COUNTED_MAX = 300
 const HOW = 'The id of a tool is SERVICE:TOOL. Pass a service for signatures.'
 
 /** Parses no list of tools. */
-export const toolCountOf = ({ entities }: OfferedService): number =>
-  entities.reduce((most, entity) => Math.max(most, offerOf(entity)?.toolCount ?? 0), 0)
+export const toolCountOf = ({ entities, permitted }: OfferedService): number =>
+  permitted?.size ?? entities.reduce((most, entity) => Math.max(most, offerOf(entity)?.toolCount ?? 0), 0)
 
 /** Returns the tools that a model may call at these instances. */
-export const toolNamesOf = ({ entities }: OfferedService): readonly string[] => {
+export const toolNamesOf = ({ entities, permitted }: OfferedService): readonly string[] => {
   const names = new Set<string>()
   for (const entity of entities)
     for (const [name, tool] of toolsOf(entity))
       if (isForModels(tool) && entity.record.profile.callable?.tools?.includes(name) !== false) names.add(name)
-  return [...names]
+  return [...names].filter((name) => permitted?.has(name) !== false)
 }
 
-export const overviewFor = (callability: Callability, caller: Principal): Result<Overview> => {
+export const overviewFor = (callability: Callability, viewer: Viewer): Result<Overview> => {
   const { registry } = callability
-  const usable = callability.usableBy(caller).filter((one) => toolCountOf(one) > 0)
+  const usable = callability.usableBy(viewer.caller).filter((one) => toolCountOf(one) > 0)
   if (usable.reduce((count, one) => count + toolCountOf(one), 0) > NAMES_MAX) return ok(counted(registry, usable))
   const callable = new Map(usable.map((one) => [prefixOf(registry, one.service), toolNamesOf(one)]))
-  const others = othersBeside(registry, callable)
+  const others = othersBeside(registry, viewer, callable)
   if (!others.ok) return others
-  const silent = toolless(callability).map(({ service, obstacle }) => [
+  const silent = toolless(callability, viewer).map(({ service, obstacle }) => [
     prefixOf(registry, service),
     `(no tools: ${obstacle.cause})`,
   ])
@@ -55,13 +56,13 @@ export const overviewFor = (callability: Callability, caller: Principal): Result
 type Names = ReadonlyMap<string, readonly string[]>
 
 /** Returns the other tools that run, or undefined if they are too many. */
-const othersBeside = (registry: Registry, callable: Names): Result<Names | undefined> => {
+const othersBeside = (registry: Registry, viewer: Viewer, callable: Names): Result<Names | undefined> => {
   const found = registry.search.tools({ text: '' })
   if (!found.ok) return found
   const others = new Map<string, string[]>()
   const prefixes = new Map<string, string>()
   let count = 0
-  for (const { service, name } of candidatesOf(registry, found.value.matches)) {
+  for (const { service, name } of candidatesOf(registry, viewer, found.value.matches)) {
     if (++count > NAMES_MAX) return ok(undefined)
     const prefix = prefixes.get(service.id) ?? prefixOf(registry, service)
     prefixes.set(service.id, prefix)

@@ -1,8 +1,10 @@
 import { listenAt, publicUrl, ReadAccess, withPort } from '@rollcall/http'
 import type { Part } from '@rollcall/module'
 import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/protocol'
+import { approvalRoutes } from './api/approvals.ts'
 import { callRoute } from './api/call.ts'
-import { logRoute } from './api/log.ts'
+import { logRoutes } from './api/log.ts'
+import { ruleRoutes } from './api/rules.ts'
 import { toolRoutes } from './api/tools.ts'
 import { Callability } from './callability.ts'
 import { Calls } from './calls.ts'
@@ -11,15 +13,19 @@ import { findTools } from './find.ts'
 import type { CallsHost } from './host.ts'
 import { instructionsFor } from './instructions.ts'
 import { CallLog } from './log/call-log.ts'
+import { Gaps } from './log/gaps.ts'
+import { MergedLog } from './log/merge.ts'
+import { CallRecorder } from './log/recorder.ts'
 import { mcpRoute } from './mcp/routes.ts'
 import { serviceRoutes } from './mcp/service-routes.ts'
 import { OfferedServices } from './offered-services.ts'
 import { overviewFor } from './overview.ts'
-import { answerPeer, cancelAtPeers, findEverywhere, linkAtPeers, passesAtPeers } from './peers.ts'
+import { answerPeer, cancelAtPeers, linkAtPeers, passesAtPeers } from './peers.ts'
 import { callerDenial } from './refusals.ts'
 import { Relay } from './relay/relay.ts'
 import { relayRoutes } from './relay/routes.ts'
 import { linkKey } from './resource-links.ts'
+import { Approvals } from './rules/approvals.ts'
 import { SameAgents } from './same-agents.ts'
 import type { Tools } from './tools.ts'
 
@@ -29,17 +35,19 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const address = at && addressOf(host, at)
   const access = new ReadAccess(host.config.access)
   const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
-  const log = await CallLog.open(host)
-  const calls = new Calls(host, relay, log)
+  const gaps = await Gaps.open(host)
+  const log = await CallLog.open({ ...host, gaps: () => gaps.list() })
+  const calls = new Calls(host, relay, new CallRecorder(host, log))
   const offers = new OfferedServices(host.registry)
   const callability = new Callability(host.registry, relay, offers)
   const sameAgents = new SameAgents(offers, host.verifier)
+  const approvals = new Approvals(host.registry, offers)
   const tools: Tools = {
     standIns: () => sameAgents.standIns(),
-    find: (query, caller) => findTools(callability, query, caller),
+    find: (query, viewer) => findTools(callability, query, viewer),
     instructions: (caller) => instructionsFor(callability, caller),
-    overview: (caller) => overviewFor(callability, caller),
-    describe: (id, caller) => describeTool(callability, id, caller),
+    overview: (viewer) => overviewFor(callability, viewer),
+    describe: (id, viewer) => describeTool(callability, id, viewer),
     call: (call) => calls.run(call),
     read: async (uri, call) => {
       const key = linkKey(call.caller, uri)
@@ -54,13 +62,16 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       ...relayRoutes(relay, address),
       ...toolRoutes(tools),
       callRoute(tools),
-      logRoute((filter) => findEverywhere(host, log, filter)),
+      ...ruleRoutes(approvals),
+      ...approvalRoutes(approvals),
+      ...logRoutes(new MergedLog(host, log)),
       ...(host.config.http.mcp ? [mcpRoute(tools), ...serviceRoutes(calls)] : []),
     ],
     ports: {
       calls: {
         stateOf: (entities) => callability.stateOf(entities),
         blocked: () => callability.blocked(),
+        awaitingApproval: () => approvals.awaited(),
         passesAtPeers: (service) => passesAtPeers(host, service),
       },
       ...(address && { relay: { address, requestCard: (...card) => relay.requestCard(address, ...card) } }),
@@ -76,7 +87,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     answer: (body) => answerPeer(body, log, calls, callability),
     stop: () => {
       offers.stop()
-      return log.stop()
+      return gaps.stop().then(() => log.stop())
     },
   }
 }

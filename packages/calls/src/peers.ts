@@ -5,7 +5,7 @@ import type { Callability } from './callability.ts'
 import type { Calls } from './calls.ts'
 import type { CallsHost } from './host.ts'
 import type { CallLog } from './log/call-log.ts'
-import { Filter, fromBytes, type Line, Page, toBytes } from './log/line.ts'
+import { Filter, fromBytes, Page, toBytes } from './log/line.ts'
 
 const Question = Type.Object({
   find: Type.Optional(Filter),
@@ -16,7 +16,7 @@ const Question = Type.Object({
 const Linked = Type.Object({ service: Type.String() })
 const Passes = Type.Object({ passes: Type.Literal(true) })
 
-const LIMITS = { timeoutMs: 12_000, maxResponseBytes: 576 * 1024 }
+const LIMITS = { timeoutMs: 12_000, maxResponseBytes: 1024 * 1024 }
 
 export const answerPeer = async (
   body: Uint8Array,
@@ -58,35 +58,5 @@ export const passesAtPeers = async ({ peers }: CallsHost, callable: ServiceId): 
   )
 }
 
-export interface NamedNode {
-  readonly node_id: NodeId
-  readonly name: string
-}
-
-export interface MergedLog {
-  /** Newest first. */
-  readonly lines: readonly (Line & { readonly node: NamedNode })[]
-  readonly hasMore: boolean
-  readonly unanswered: readonly NamedNode[]
-}
-
-export const findEverywhere = async (host: CallsHost, log: CallLog, filter: Filter): Promise<MergedLog> => {
-  const { vitals, cluster } = host.registry
-  // An edge node passes its calls to a full node, which logs them.
-  const others = vitals.members().filter((id) => vitals.member(id)?.isEdge !== true)
-  const nodes = [
-    { node_id: cluster.nodeId, name: host.info.name },
-    ...others.map((id) => ({ node_id: id, name: vitals.member(id)?.name ?? id })),
-  ]
-  const answers = await Promise.allSettled([
-    log.find(filter),
-    ...others.map(async (id) => fromBytes(Page, await host.peers.request(id, toBytes({ find: filter }), LIMITS))),
-  ])
-  const pages = answers.map((answer) => (answer.status === 'fulfilled' ? answer.value : undefined))
-  const lines = nodes.flatMap((node, at) => pages[at]?.lines.map((line) => ({ ...line, node })) ?? [])
-  return {
-    lines: lines.sort((one, other) => other.atMs - one.atMs).slice(0, filter.limit),
-    hasMore: lines.length > filter.limit || pages.some((page) => page?.isCut),
-    unanswered: nodes.filter((_, at) => pages[at] === undefined),
-  }
-}
+export const askPeerForLog = async ({ peers }: CallsHost, peer: NodeId, find: Filter): Promise<Page | undefined> =>
+  fromBytes(Page, await peers.request(peer, toBytes({ find }), LIMITS))

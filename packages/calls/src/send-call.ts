@@ -8,6 +8,7 @@ import {
   isReadOnly,
   meaningOfTool,
   ok,
+  Permit,
   type Result,
   readCallAnswer,
   type Tool,
@@ -17,6 +18,8 @@ import type { CallsHost } from './host.ts'
 import { holderOf, pinOfTask, unlessGone } from './pinned.ts'
 import { teamsOf } from './refusals.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
+import { needsApproval } from './rules/policy.ts'
+import { NOT_WHOLE, permitAt } from './rules/verdict.ts'
 import { type NamedTool, providersOf } from './tool-id.ts'
 import type { Caller, ToolCall } from './tools.ts'
 
@@ -28,7 +31,7 @@ interface Choice {
   readonly tool?: Tool
 }
 
-type Asked = Pick<CallRequest, 'tool' | 'definition' | 'arguments' | 'onlyReads' | 'uri'>
+type Asked = Pick<CallRequest, 'tool' | 'definition' | 'arguments' | 'onlyReads' | 'isApproved' | 'uri'>
 
 export class CallSender {
   readonly #host: CallsHost
@@ -52,7 +55,7 @@ export class CallSender {
       choices: () => {
         const holder = pin && holderOf(registry, service, pin)
         if (pin !== undefined && holder === undefined) return pin.gone
-        const providers = providersOf(registry, named)
+        const providers = providersOf(registry, named, call)
         const mayTake = ({ entity }: Choice): boolean => (holder ?? entity).id === entity.id
         if (providers.ok) return inOrderFor(registry, call.caller, named, providers.value.filter(mayTake))
         if (providers.code !== 'tool_not_found') return providers
@@ -63,7 +66,8 @@ export class CallSender {
       send: async ({ entity, tool }, hasOthers) => {
         if (call.onlyReads === true && tool !== undefined && !isReadOnly(tool)) return MAY_WRITE
         const definition = tool === undefined ? '' : meaningOfTool(tool)
-        const asked = { tool: name, definition, arguments: call.arguments, onlyReads: call.onlyReads }
+        const isApproved = needsApproval(registry) || undefined
+        const asked = { tool: name, definition, arguments: call.arguments, onlyReads: call.onlyReads, isApproved }
         const answer = await this.#send(call, entity, asked, hasOthers)
         if (answer.ok || answer.details?.needs_input === true) return answer
         if (!['validation_failed', 'agent_error'].includes(answer.code)) return answer
@@ -83,7 +87,9 @@ export class CallSender {
       choices: () => {
         const choices = offering(registry, service, 'resources')
         if (choices.length === 0) return fail('forbidden', `the owner of ${titleOf(service)} offers only its tools`)
-        return inOrderFor(registry, call.caller, { service, name: undefined }, choices)
+        const allowed = inOrderFor(registry, call.caller, { service, name: undefined }, choices)
+        const permit = allowed.ok && allowed.value[0] && permitAt(registry, call.caller, allowed.value[0].entity)
+        return permit instanceof Permit && !permit.isWhole ? NOT_WHOLE : allowed
       },
       send: ({ entity }, hasOthers) =>
         this.#send(call, entity, { tool: '', definition: '', arguments: '{}', uri }, hasOthers),
@@ -91,9 +97,19 @@ export class CallSender {
   }
 
   async #send(call: Caller, entity: EntityView, asked: Asked, hasOthers: boolean): Promise<Result<CallResult>> {
-    const { caller, window = '', isModel, signal } = call
+    const { caller, window = '', isModel, callId, trace, signal } = call
     const teams = teamsOf(this.#host.registry, caller)
-    const request = { instance: entity.id, caller: caller.subject, teams, window, isModel, hasOthers, ...asked }
+    const request = {
+      instance: entity.id,
+      caller: caller.subject,
+      teams,
+      window,
+      isModel,
+      hasOthers,
+      callId,
+      trace,
+      ...asked,
+    }
     const text = formatCallRequest(request)
     const answer = await this.#dispatcher.ask(entity, { path: '/call', caller: caller.subject, text, signal })
     return answer.ok ? readCallAnswer(answer.value, call.onProgress) : answer

@@ -101,6 +101,20 @@ export const CALL_SETTINGS = [
     default: 8 * GIB,
     reason: 'Bytes that one agent may send and receive. Beyond it, its calls slow down. 0 means no limit.',
   },
+  {
+    key: 'log.calls',
+    kind: 'flag',
+    default: false,
+    reason:
+      'Also writes each call of a tool as a line of the level info, so that a collector has it when this node is lost.',
+  },
+  {
+    key: 'metrics.service_names',
+    kind: 'flag',
+    default: false,
+    reason:
+      'Names the called services in the metrics of a private node too. Whoever reads those may be unable to read the registry.',
+  },
 ] as const satisfies readonly Setting[]
 
 export const callProblems = ({

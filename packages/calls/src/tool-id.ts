@@ -2,8 +2,9 @@
 import { type CatalogService, type EntityView, healthIn, isRouted, type Registry, titleOf } from '@rollcall/core'
 import { fail, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import { offline } from './refusals.ts'
+import { isShown, offline, type Viewer } from './refusals.ts'
 import { instancesOf } from './route-call.ts'
+import { unlessRebound } from './rules/rebound.ts'
 
 export const ID_CHARS_MAX = 1_500
 const COLONS_MAX = 8
@@ -30,8 +31,15 @@ export const prefixOf = ({ catalog }: Registry, service: CatalogService): string
 export const idOfTool = (registry: Registry, { service, name }: NamedTool): string =>
   `${prefixOf(registry, service)}:${name}`
 
-/** Both names can have colons, so it prefers the division at which the service has the tool. */
 export const parseToolId = (registry: Registry, id: string): Result<NamedTool> => {
+  const named = splitToolId(registry, id)
+  if (!named.ok) return named
+  const reached = unlessRebound(registry, id.slice(0, -named.value.name.length - 1), named.value.service)
+  return reached.ok ? named : reached
+}
+
+/** Both names can have colons, so it prefers the division at which the service has the tool. */
+export const splitToolId = (registry: Registry, id: string): Result<NamedTool> => {
   const readings = [...id.matchAll(/:/g)].slice(0, COLONS_MAX).map(({ index }): Result<NamedTool> => {
     const found = registry.catalog.find(id.slice(0, index).trim())
     return found.ok ? ok({ service: found.value, name: id.slice(index + 1) }) : found
@@ -63,10 +71,14 @@ export const toolsOf = ({ record }: EntityView): ReadonlyMap<string, Tool> => {
   })).byName
 }
 
-/** Returns those that run. If none of the service does, it returns the others, the last one to run first. */
+/**
+ * Returns those that run. If none of the service does, it returns the others, the last one to run first.
+ * @param viewer is offered a similar name if no instance has the tool.
+ */
 export const providersOf = (
   registry: Registry,
   { service, name }: NamedTool,
+  viewer?: Viewer,
 ): Result<readonly [Provider, ...Provider[]]> => {
   const entities = instancesOf(registry, service)
   const [first, ...others] = entities.flatMap((entity) => {
@@ -77,7 +89,10 @@ export const providersOf = (
   const [last] = entities
   if (last === undefined || !isRouted(last))
     return offline(service, last, (last && healthIn(last).cause) ?? 'no instance runs')
-  const meant = nearestName(name, [...toolsOf(last).keys()])
+  const meant = nearestName(
+    name,
+    [...toolsOf(last).keys()].filter((one) => viewer && isShown(registry, viewer, last, one)),
+  )
   const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
   return fail('tool_not_found', `${titleOf(service)} has no tool ${quoteText(name)}${hint}`)
 }

@@ -7,15 +7,17 @@ import type {
   EntityId,
   JsonObject,
   Result,
+  Trace,
 } from '@rollcall/protocol'
+import type { Viewer } from './refusals.ts'
 
 /** Answers have the same members at the API and at `/mcp`. */
 export interface Tools {
-  find(query: ToolQuery, caller: Principal): Promise<Result<FoundTools>>
+  find(query: ToolQuery, viewer: Viewer): Promise<Result<FoundTools>>
   /** Returns what `/mcp` tells a model at its start. */
   instructions(caller: Principal): string
-  overview(caller: Principal): Result<Overview>
-  describe(id: string, caller: Principal): Result<JsonObject>
+  overview(viewer: Viewer): Result<Overview>
+  describe(id: string, viewer: Viewer): Result<JsonObject>
   /** Returns the callable instances that stand for agents which also list themselves, by the ids of those. */
   standIns(): Promise<ReadonlyMap<EntityId, EntityView>>
   /** Returns the result of the tool, which can itself report an error. */
@@ -72,10 +74,12 @@ export interface FoundTool {
 }
 
 /** Who calls, and how. */
-export interface Caller {
-  readonly caller: Principal
+export interface Caller extends Viewer {
   readonly address: string
   readonly signal: AbortSignal
+  readonly trace: Trace | undefined
+  /** That of its line in the log. */
+  readonly callId?: string | undefined
   readonly tag?: string | undefined
   /** The id of its session at `/mcp`, which tells two windows with one token apart. */
   readonly window?: string | undefined

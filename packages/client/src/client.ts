@@ -6,6 +6,7 @@
  * const { entity_id } = await client.register({ name: 'weather', entity_url: 'http://127.0.0.1:5000' })
  * for await (const hit of client.searchAll({ query: 'forecast' })) console.log(hit.name, hit.status)
  */
+import type { ApprovalJson, ApprovedJson, RuleOutcomeJson, ServiceRulesJson } from '@rollcall/answers'
 import {
   base64,
   type DeveloperProof,
@@ -44,6 +45,7 @@ import { proxiedFetch } from './http/proxied-fetch.ts'
 import { type Token, withToken } from './http/with-token.ts'
 import { namePath } from './names.ts'
 import { type LookupOptions, lookupQuery, type SearchQuery, searchPages, searchPath } from './search.ts'
+import type { RuleChange } from './services.ts'
 import {
   type InstancesQuery,
   type ServiceDetail,
@@ -365,6 +367,30 @@ export class RollcallClient {
       adminToken,
       ...options,
     })
+  }
+
+  /** Takes the token of the service's team or of an admin. Returns the rules that the service has afterwards. */
+  changeRules(change: RuleChange, token: string): Promise<RuleOutcomeJson & ServiceRulesJson> {
+    return this.#change('POST', '/v1/rules', change, token)
+  }
+
+  /** Approves exactly these definitions, as `/v1/approvals` has shown them. */
+  approve(service: string, fingerprints: readonly string[], adminToken: string): Promise<ApprovalJson> {
+    return this.#change('POST', '/v1/approvals', { service, fingerprints }, adminToken)
+  }
+
+  /** Turning approval on also approves the definitions that run now. */
+  requireApproval(required: boolean, adminToken: string): Promise<ApprovedJson> {
+    return this.#change('PUT', '/v1/approvals/required', { required }, adminToken)
+  }
+
+  /** Refuses the existing logins of a person. @param subject `ISSUER#SUB` */
+  endLogins(subject: string, adminToken: string): Promise<RuleOutcomeJson> {
+    return this.#change('POST', '/v1/login/refusals', { subject }, adminToken)
+  }
+
+  async #change<T>(method: 'POST' | 'PUT', path: string, body: object, adminToken: string): Promise<T> {
+    return (await this.#send({ method, path, body: JSON.stringify(body), adminToken })) as T
   }
 
   /** Sends an operator decision, signed with the cluster key, to any node. */

@@ -28,7 +28,15 @@ export { type ProxyChoice, proxyFor } from './proxy.ts'
 export { registryUrls } from './registry-urls.ts'
 export * from './search.ts'
 export type { CreationOptions, ExpiryOptions, NewSecret, RotationOptions } from './service-owner.ts'
-export type { InstancesQuery, PageQuery, Service, ServiceDetail, ServicePage, ServicesQuery } from './services.ts'
+export type {
+  InstancesQuery,
+  PageQuery,
+  RuleChange,
+  Service,
+  ServiceDetail,
+  ServicePage,
+  ServicesQuery,
+} from './services.ts'
 export { type SignedFetchOptions, signedFetch } from './signed-fetch.ts'
 export * from './team.ts'
 export * from './version.ts'

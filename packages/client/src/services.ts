@@ -1,5 +1,7 @@
 /** Services as the API returns them, and the requests that read them. */
+
 import type { Members, Received, ServiceDetailSchema, ServiceListSchema, ServiceSchema } from '@rollcall/answers'
+import type { RuleAction } from '@rollcall/protocol'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import { type Entity, unexpectedAnswer } from './answers.ts'
 import type { Answer } from './http/exchange.ts'
@@ -89,4 +91,14 @@ export const servicePageOf = ({ body, registry }: Answer): ServicePage => {
     ...(isJsonObject(states) && { states: states as NonNullable<ServicePage['states']> }),
     ...(typeof not_callable === 'number' && { not_callable }),
   }
+}
+
+export interface RuleChange {
+  readonly action: RuleAction
+  /** `TEAM/NAME`, `TEAM/NAME:TOOL` with `*` for any characters, or `TEAM/*`. */
+  readonly target: string
+  /** Of teams or watchers. */
+  readonly names?: readonly string[]
+  /** Of a disable. */
+  readonly reason?: string
 }

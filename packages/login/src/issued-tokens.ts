@@ -1,6 +1,6 @@
 /** Accepts the tokens of OpenID Connect issuers. A signature is verified once, so that reads keep their rate. */
 import { hash } from 'node:crypto'
-import { type Clock, holder, type Principal } from '@rollcall/core'
+import { type Clock, holder, type Principal, type RuleBook } from '@rollcall/core'
 import { SUBJECT_CHARS_MAX, type TokenSource } from '@rollcall/http'
 import { fail, LIMITS, ok, quoteText, type Result } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
@@ -9,6 +9,7 @@ import { handlesIn, type Rights, rightsOf } from './grants.ts'
 import type { Holders } from './holders.ts'
 import type { Issuer } from './issuer.ts'
 import { GOOGLE_OPAQUE, isOfGoogle } from './providers.ts'
+import { refusalOf } from './refusals.ts'
 import type { Grant } from './settings.ts'
 import { expired, invalid, type Verified, verifyToken } from './verify.ts'
 
@@ -16,6 +17,7 @@ interface IssuedTokensInit {
   readonly issuers: readonly Issuer[]
   readonly grants: readonly Grant[]
   readonly holders: Holders
+  readonly rules: RuleBook
   readonly clock: Clock
   readonly relayUrl?: () => string | undefined
 }
@@ -24,7 +26,7 @@ type Checked = Result<Principal> | Promise<Result<Principal>>
 
 interface Known extends Verified {
   readonly chars: number
-  mapped?: { readonly result: Checked; readonly atMs: number }
+  mapped?: { readonly result: Checked; readonly atMs: number; readonly rules: string }
 }
 
 /** Sum of the lengths of the cached tokens: about 16,000 usual ones. */
@@ -71,8 +73,9 @@ export class IssuedTokens implements TokenSource {
     const { clock } = this.#init
     if (clock.wallMs() >= known.expiresAtMs) return expired(known.expiresAtMs)
     const atMs = clock.monotonicMs()
-    if (known.mapped === undefined || atMs - known.mapped.atMs >= MAPPING_MS)
-      known.mapped = { result: this.#map(known), atMs }
+    const rules = `${this.#init.rules.version} ${this.#init.rules.isCurrent}`
+    if (known.mapped?.rules !== rules || atMs - known.mapped.atMs >= MAPPING_MS)
+      known.mapped = { result: this.#map(known), atMs, rules }
     return known.mapped.result
   }
 
@@ -84,7 +87,7 @@ export class IssuedTokens implements TokenSource {
       const result = principalOf(known, rights)
       if (!result.ok) return fail(result.code, `${result.message}; ${describeClaims(known.claims, grants)}`)
       this.#origins.set(result.value, known)
-      return result
+      return refusalOf(this.#init.rules, result.value.subject, known) ?? result
     }
     return holders.load?.(handlesIn(known.claims, grants))?.then(map) ?? map()
   }

@@ -3,6 +3,7 @@ import type { Host, Part } from '@rollcall/module'
 import { type Holders, remoteHolders } from './holders.ts'
 import { IssuedTokens } from './issued-tokens.ts'
 import { Issuer } from './issuer.ts'
+import { refusalRoute } from './refusals.ts'
 import {
   acceptedAudiences,
   isRelayAudience,
@@ -21,7 +22,7 @@ export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
   const settings = host.config.access
   const issuers = settings.issuers.map((own) => new Issuer(own, { clock, log }))
   const [issuer] = issuers
-  if (issuer === undefined) return { routes: loginRoutes(undefined) }
+  if (issuer === undefined) return { routes: [...loginRoutes(undefined), refusalRoute([])] }
   const holders: Holders =
     fullNodeUrls === undefined
       ? { get: (handle) => registry.names.holderOf(handle)?.id }
@@ -30,7 +31,7 @@ export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
   const listed = (name: string): string | undefined => audiences.find((one) => withoutSlash(one) === withoutSlash(name))
   // The relay is created after this part.
   const relayUrl = (): string | undefined => host.ports.relay?.address.url
-  const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders, clock, relayUrl })
+  const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders, rules: registry.rules, clock, relayUrl })
   const login: Login = {
     tokens,
     describeClaims: (principal) => tokens.describe(principal),
@@ -46,7 +47,8 @@ export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
   const stop = (): void => {
     for (const one of issuers) one.stop()
   }
-  return { routes: loginRoutes({ settings, issuer }), ports: { login }, stop }
+  const routes = [...loginRoutes({ settings, issuer }), refusalRoute(settings.issuers.map((one) => one.issuer))]
+  return { routes, ports: { login }, stop }
 }
 
 const tokenEndpointSource = ({ settings, issuer }: Provider): string | undefined => {

@@ -7,11 +7,22 @@ export interface CallsPort {
   stateOf(entities: readonly EntityView[]): CallState | undefined
   /** Returns the services that have a healthy instance, but to which no call passes. */
   blocked(): readonly BlockedService[]
+  /** Returns the services with definitions that an admin has yet to approve. It reads all tools, so ask rarely. */
+  awaitingApproval(): readonly UnapprovedService[] | 'off' | 'unknown'
   /** Returns true if another node could pass a call, so that the fault is in the view of this one. Never rejects. */
   passesAtPeers(service: ServiceId): Promise<boolean>
 }
 
-export type CallState = { readonly callable: true } | ({ readonly callable: false } & Obstacle)
+export interface UnapprovedService {
+  readonly service: CatalogService
+  /** Of tools, or a word such as `instructions`. */
+  readonly names: readonly string[]
+}
+
+export type CallState = ({ readonly callable: true } | ({ readonly callable: false } & Obstacle)) & {
+  /** Its instances allow different callers or tools, and no rule decides. */
+  readonly warning?: string
+}
 
 export interface Obstacle {
   readonly reason: string

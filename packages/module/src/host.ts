@@ -44,8 +44,8 @@ export interface Peers {
 
 /** What the module keeps on disk. Backups contain it. */
 export interface Rows {
-  /** In the order of their keys. */
-  values(options?: { readonly reverse?: boolean }): AsyncIterable<Uint8Array>
+  /** In the order of their keys. `from` is the least key. */
+  values(options?: { readonly reverse?: boolean; readonly from?: string }): AsyncIterable<Uint8Array>
   /** Applies all changes or none, durably. Undefined deletes a row. @throws StoreError */
   write(changes: readonly (readonly [key: string, value: Uint8Array | undefined])[]): Promise<void>
 }

@@ -19,6 +19,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'node.down': 'RollcallNodeDown',
   'watcher.down': 'RollcallWatcherDown',
   'calls.down': 'RollcallCallsDown',
+  'approval.waiting': 'RollcallApprovalWaiting',
   test: 'RollcallTest',
 }
 

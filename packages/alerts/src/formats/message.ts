@@ -56,6 +56,7 @@ export const sentenceOf = (event: AlertEvent): string => {
     'watcher.down': `Watcher ${name} is down: ${cause ?? 'it was stopped'}; ${unobservedIn(event)}`,
     'calls.down': `No call passes to ${name}${further}: ${cause}. ${event.remedy}`,
     'calls.up': `Calls pass to ${name}${further} again`,
+    'approval.waiting': `Service ${name} has new or changed definitions that wait for an admin: ${cause}. \`rollcall service approve ${name}\` shows the difference`,
     test: `Test of alerts from node ${name}`,
   }
   return maskControls(sentences[typeOf(event)] ?? `The alert about ${name} has ended`)

@@ -20,7 +20,7 @@ const EventRow = Type.Object({
   id: Id,
   /** An `AlertType`, or one of two that no receiver gets: `closed` ends an alert without a recovery, `left` excuses a node. */
   type: Type.String({ maxLength: 64 }),
-  /** Id of an entity, a service, a watcher or a node. For calls, `calls:` and the id of a service or a tunnel. */
+  /** Id of an entity, a service, a watcher or a node. For calls, `calls:` and the id of a service or a tunnel; for approvals, `approval:` and that of a service. */
   subject: Id,
   name: Text,
   atMs: Ms,

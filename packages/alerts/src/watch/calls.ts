@@ -15,6 +15,8 @@ export const CALLS_PREFIX = 'calls:'
 /** No event tells of a tunnel, so the offered services are read at this interval. */
 const READ_MS = 1_000
 const ASK_MS = 5_000
+/** Somebody has chosen the first, and the second has an alert of its own. */
+const INTENDED: ReadonlySet<string> = new Set(['disabled', 'not_approved'])
 
 interface Opinion {
   readonly askedMs: number
@@ -39,6 +41,7 @@ export class CallFaults {
     this.#readMs = clock.monotonicMs()
     this.#blocked = new Map()
     for (const one of ports.calls?.blocked() ?? []) {
+      if (INTENDED.has(one.obstacle.reason)) continue
       const subject = CALLS_PREFIX + one.origin
       if (this.#blocked.get(subject)?.push(one) === undefined) this.#blocked.set(subject, [one])
     }

@@ -8,6 +8,7 @@ import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
+import { APPROVAL_PREFIX, AwaitedApprovals } from './approvals.ts'
 import { CALLS_PREFIX, CallFaults } from './calls.ts'
 import { Conditions } from './conditions.ts'
 import { judgeEntity } from './entities.ts'
@@ -28,7 +29,7 @@ const RECONNECT_MS = 60_000
 
 interface Watched {
   readonly subject: string
-  readonly about: 'entity' | 'service' | 'node' | 'tools' | 'calls'
+  readonly about: 'entity' | 'service' | 'node' | 'tools' | 'calls' | 'approval'
   /** The finding, the event that it follows, and the monotonic times since which it exists and is due. */
   open?: { finding: Finding; readonly after: string | undefined; readonly seenMs: number; dueMs?: number } | undefined
   /** Of a service: its last instance that left the registry. */
@@ -50,6 +51,7 @@ export class Watcher {
   readonly #conditions: Conditions
   readonly #toolNames: ToolNames
   readonly #calls: CallFaults
+  readonly #approvals: AwaitedApprovals
   /** In the order in which they are judged next. */
   readonly #watched = new Map<string, Watched>()
   readonly #lastLabels: Scene['lastLabels'] = new Map()
@@ -61,6 +63,7 @@ export class Watcher {
     this.#conditions = new Conditions(init)
     this.#toolNames = new ToolNames(init)
     this.#calls = new CallFaults(init)
+    this.#approvals = new AwaitedApprovals(init)
     this.#scan = init.registry.vitals.ids()
     ledger.subscribe((_, row) => row?.kind === 'event' && this.#onLedger(row))
   }
@@ -110,6 +113,7 @@ export class Watcher {
     this.#continueScan()
     for (const id of registry.vitals.members()) this.#watch(id, 'node')
     for (const subject of this.#calls.read()) this.#watch(subject, 'calls')
+    for (const subject of this.#approvals.read()) this.#watch(subject, 'approval')
     let left = Math.min(JUDGED_MAX, this.#watched.size)
     for (const [key, watched] of this.#watched) {
       if (left-- === 0) break
@@ -137,6 +141,7 @@ export class Watcher {
     const id = parseEntryId(subject)
     if (type === 'tools.changed') this.#watch(subject, 'tools')
     else if (subject.startsWith(CALLS_PREFIX)) this.#watch(subject, 'calls')
+    else if (subject.startsWith(APPROVAL_PREFIX)) this.#watch(subject, 'approval')
     else if (id !== undefined) this.#watch(subject, isServiceId(id) ? 'service' : 'entity')
     if (serviceId === undefined || type !== 'entity.down') return
     const service = this.#watch(serviceId, 'service')
@@ -169,7 +174,8 @@ export class Watcher {
     const id = subject as EntityId
     if (about === 'node') return judgeNode(scene, subject as NodeId)
     if (about === 'calls') return this.#calls.judge(scene, subject)
-    if (about === 'tools') return judgeTools(scene, id)
+    if (about === 'approval') return this.#approvals.judge(scene, subject)
+    if (about === 'tools') return this.#approvals.isRequired ? undefined : judgeTools(scene, id)
     if (isServiceId(id)) return judgeService(scene, id, removed)
     const record = scene.vitals.entity(id)?.record
     if (record === undefined ? scene.ledger.latest(id)?.type === 'watcher.down' : isWatcher(record))

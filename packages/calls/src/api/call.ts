@@ -12,6 +12,7 @@ import {
   type JsonObject,
   ok,
   textAt,
+  traceIn,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Tools } from '../tools.ts'
@@ -52,6 +53,9 @@ export const callRoute = (tools: Tools): Route =>
             ...AnyObject,
             description: 'The tool reports an error, and the arguments do not fit this schema.',
           }),
+          warning: Type.Optional(
+            Type.String({ description: 'The name has reached the service of another team than that of the caller.' }),
+          ),
           needs_input: Type.Optional(
             Type.Boolean({ description: 'The tool reports that it could not ask its caller.' }),
           ),
@@ -69,8 +73,10 @@ export const callRoute = (tools: Tools): Route =>
         id,
         arguments: values,
         caller: request.principal,
+        sees: 'all' as const,
         address: request.callerAddress,
         signal: leaving.signal,
+        trace: traceIn(request.headers),
       }
       if (!stream) {
         const result = await tools.call(call)

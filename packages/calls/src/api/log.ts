@@ -1,79 +1,137 @@
-/** `GET /v1/audit/calls`: who called which tool, from the logs of all nodes. */
+/** `/v1/audit/calls`: who called which tool, from the logs of all nodes. */
+import { CallLogSchema, type CallSummaryJson, CallSummarySchema, type LoggedCallJson } from '@rollcall/answers'
 import { ANONYMOUS, isOperator, type Registry } from '@rollcall/core'
-import { field, inQuery, isoTime, scopeDenial, serviceFilter, withoutEmpty } from '@rollcall/http'
-import { type Route, route } from '@rollcall/module'
-import { ok, parseDeveloperId } from '@rollcall/protocol'
-import { type Static, Type } from '@sinclair/typebox'
-import { type Filter, PAGE_MAX } from '../log/line.ts'
-import type { MergedLog } from '../peers.ts'
+import {
+  field,
+  inQuery,
+  invalidField,
+  isoTime,
+  mapResult,
+  SUBJECT_CHARS_MAX,
+  scopeDenial,
+  serviceFilter,
+  type Values,
+  withoutEmpty,
+} from '@rollcall/http'
+import { type Call, type Route, route } from '@rollcall/module'
+import { LIMITS, ok, type Result } from '@rollcall/protocol'
+import { AGE_MS_MAX, type Filter, PAGE_MAX, titleIn } from '../log/line.ts'
+import { FIRST_CURSOR, type Merged, type MergedLines, type MergedLog, parseCursor } from '../log/merge.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 
-const NodeSchema = Type.Object({ node_id: Type.String(), name: Type.String() })
+const RULES = { access: 'everyone', view: 'audit', cost: 'read', served: 'forwarded' } as const
+const WHO_SEES = 'A token sees its own calls, and those of the services of its teams. Admins see all.'
 
-const CallSchema = Type.Object({
-  at: Type.String({ format: 'date-time' }),
-  actor: Type.Object({ subject: Type.String(), note: Type.String(), address: Type.String() }),
-  service: Type.String(),
-  tool: Type.String(),
-  outcome: Type.String({
-    description: 'ok, tool_error, canceled or the code of an error. unfinished: it runs, or its node crashed.',
+const FILTERS = {
+  service: field.text(ID_CHARS_MAX, { description: 'NAME or TEAM/NAME, also of a service that was removed.' }),
+  tool: field.text(LIMITS.toolNameCharsMax),
+  caller: field.text(SUBJECT_CHARS_MAX, { description: 'The subject of an actor.' }),
+  since_seconds: field.count({ description: 'Only calls of this many past seconds. Default: all.' }),
+}
+
+const CURSOR = field.convert(
+  field.text(8_000, {
+    description: `${FIRST_CURSOR}, or the last next_cursor. Returns each call once, when it has ended.`,
   }),
-  duration_ms: Type.Optional(Type.Integer()),
-  node: NodeSchema,
-})
+  (text, name) => {
+    const cursor = text === '' ? undefined : parseCursor(text)
+    return cursor === undefined && text !== '' ? invalidField(name, `${FIRST_CURSOR}, or a next_cursor`) : ok(cursor)
+  },
+)
 
-const LogSchema = Type.Object({
-  calls: Type.Array(CallSchema, { description: 'Newest first.' }),
-  has_more: Type.Boolean({ description: 'Older calls may match too.' }),
-  unanswered: Type.Array(NodeSchema, { description: 'Nodes whose calls are missing.' }),
-})
+/** In seconds. A chart has at most 120 of them. */
+const PERIODS = [60, 300, 900, 3_600, 6 * 3_600, 86_400]
 
-export const logRoute = (find: (filter: Filter) => Promise<MergedLog>): Route =>
+export const logRoutes = (log: MergedLog): readonly Route[] => [
   route({
+    ...RULES,
     id: 'listCalls',
     endpoint: 'GET /v1/audit/calls',
-    access: 'everyone',
-    view: 'audit',
-    cost: 'read',
-    served: 'forwarded',
-    query: inQuery({
-      service: field.text(ID_CHARS_MAX, { description: 'NAME or TEAM/NAME, also of a service that was removed.' }),
-      since_seconds: field.count({ description: 'Only calls of this many past seconds. Default: all.' }),
-      limit: field.limit(100, PAGE_MAX),
-    }),
+    query: inQuery({ ...FILTERS, limit: field.limit(100, PAGE_MAX), cursor: CURSOR }),
     docs: {
       summary: 'List who called which tool, at all nodes',
-      description: 'A token sees its own calls, and those of the services of its teams. Admins see all.',
+      description: WHO_SEES,
       tag: 'node',
-      responses: { 200: LogSchema },
+      responses: { 200: CallLogSchema },
     },
-    handler: async ({ context: { registry, clock }, request: { principal }, query }) => {
-      const { id, subject, teams } = principal
-      if (id === ANONYMOUS.id)
-        return scopeDenial(principal, 'search', 'only its caller, its team and admins see a call')
-      const service = query.service === '' ? ok({}) : serviceFilter(registry, query.service)
-      if (!service.ok) return service
-      const { lines, hasMore, unanswered } = await find({
-        ...withoutEmpty(service.value),
-        ...(!isOperator(principal) && { reader: { subject, teams: [...teams] } }),
-        sinceMs: query.since_seconds === 0 ? 0 : clock.wallMs() - 1_000 * query.since_seconds,
-        limit: query.limit,
+    handler: async (call) => {
+      const { limit, cursor } = call.query
+      const filter = mapResult(filterOf(call), (one) => ({ ...one, limit }))
+      if (!filter.ok) return filter
+      const found = await (cursor === undefined ? log.latest(filter.value) : log.after(filter.value, cursor))
+      return ok({
+        calls: found.lines.map((line) => callJson(call.context.registry, line)),
+        has_more: found.hasMore,
+        ...('cursor' in found && { next_cursor: found.cursor }),
+        ...missingJson(found),
       })
-      return ok({ calls: lines.map((line) => callJson(registry, line)), has_more: hasMore, unanswered })
     },
-  })
+  }),
+  route({
+    ...RULES,
+    id: 'countCalls',
+    endpoint: 'GET /v1/audit/calls/summary',
+    query: inQuery(FILTERS),
+    docs: {
+      summary: 'Count calls by time, service, tool and caller',
+      description: WHO_SEES,
+      tag: 'node',
+      responses: { 200: CallSummarySchema },
+    },
+    handler: async (call): Promise<Result<CallSummaryJson>> => {
+      const filter = filterOf(call)
+      if (!filter.ok) return filter
+      const seconds = call.query.since_seconds || AGE_MS_MAX / 1_000
+      const period = PERIODS.find((one) => seconds / one <= 120) ?? 86_400
+      const found = await log.summary(filter.value, 1_000 * period)
+      const titleOf = ([team = '', service = '']: readonly string[]): string =>
+        titleIn(call.context.registry, { team, service })
+      const times = found.times.toSorted((one, other) => Number(one.key[0]) - Number(other.key[0]))
+      return ok({
+        period_seconds: period,
+        times: times.map(({ key: [ms], ...counts }) => ({ at: isoTime(Number(ms)), ...counts })),
+        services: found.services.map(({ key, ...counts }) => ({ service: titleOf(key), ...counts })),
+        tools: found.tools.map(({ key, ...counts }) => ({ service: titleOf(key), tool: key[2] ?? '', ...counts })),
+        callers: found.callers.map(({ key: [subject = '', note = ''], ...counts }) => ({ subject, note, ...counts })),
+        complete: !found.hasMore,
+        ...missingJson(found),
+      })
+    },
+  }),
+]
 
-const callJson = ({ cluster, names }: Registry, line: MergedLog['lines'][number]): Static<typeof CallSchema> => {
-  const { atMs, subject, note, address, service, tool, outcome = 'unfinished', durationMs, node } = line
-  const id = parseDeveloperId(line.team)
-  const team = id && (cluster.teams.get(id)?.name ?? names.handleOf(id))
+const filterOf = ({
+  context: { registry, clock },
+  request: { principal },
+  query,
+}: Call<unknown, Values<typeof FILTERS>>): Result<Filter> => {
+  const { id, subject, teams } = principal
+  if (id === ANONYMOUS.id) return scopeDenial(principal, 'search', 'only its caller, its team and admins see a call')
+  return mapResult(query.service === '' ? ok({}) : serviceFilter(registry, query.service), (service) => ({
+    ...withoutEmpty({ ...service, tool: query.tool, subject: query.caller }),
+    ...(!isOperator(principal) && { reader: { subject, teams: [...teams] } }),
+    sinceMs: query.since_seconds === 0 ? 0 : clock.wallMs() - 1_000 * query.since_seconds,
+    limit: 0,
+  }))
+}
+
+const missingJson = ({ unanswered, gaps }: Merged): Pick<CallSummaryJson, 'unanswered' | 'gaps'> => ({
+  unanswered: [...unanswered],
+  gaps: gaps.map(({ nodeId, name, goneMs }) => ({ node_id: nodeId, name, gone_at: isoTime(goneMs) })),
+})
+
+const callJson = (registry: Registry, line: MergedLines['lines'][number]): LoggedCallJson => {
+  const { atMs, subject, note, address, tool, outcome = 'unfinished', durationMs, traceparent, node } = line
   return {
+    // Release 0.3 wrote no id.
+    id: line.id ?? `${node.node_id.slice(-10)}-${line.number}`,
     at: isoTime(atMs),
     actor: { subject, note, address },
-    service: team === undefined ? service : `${team}/${service}`,
+    service: titleIn(registry, line),
     tool,
     outcome,
     ...(durationMs !== undefined && { duration_ms: durationMs }),
+    ...(traceparent !== undefined && { traceparent }),
     node,
   }
 }

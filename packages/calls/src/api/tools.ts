@@ -46,7 +46,10 @@ export const toolRoutes = (tools: Tools): readonly Route[] => [
       responses: { 200: FoundToolsSchema },
     },
     handler: ({ request, query: { q, limit, offset, callable, service } }) =>
-      tools.find({ query: q, limit, offset, onlyCallable: callable, service }, request.principal),
+      tools.find(
+        { query: q, limit, offset, onlyCallable: callable, service },
+        { caller: request.principal, sees: 'all' },
+      ),
   }),
   route({
     ...RULES,
@@ -54,6 +57,6 @@ export const toolRoutes = (tools: Tools): readonly Route[] => [
     endpoint: 'GET /v1/tools/definition',
     query: inQuery({ id: TOOL_ID }),
     docs: { summary: 'Get the whole definition of a tool', tag: 'search', responses: { 200: DescriptionSchema } },
-    handler: ({ request, query }) => tools.describe(query.id, request.principal),
+    handler: ({ request, query }) => tools.describe(query.id, { caller: request.principal, sees: 'all' }),
   }),
 ]

@@ -1,12 +1,22 @@
 /** The lines of the calls that entered at this node, on its disk (R11). */
 import { WriteBehind } from '@rollcall/utils'
 import type { CallsHost } from '../host.ts'
-import { type Filter, fromBytes, Line, matches, type Page, toBytes } from './line.ts'
+import {
+  AGE_MS_MAX,
+  type Filter,
+  fromBytes,
+  type Gap,
+  Line,
+  matches,
+  type Page,
+  type Position,
+  toBytes,
+} from './line.ts'
+import { Counter } from './summary.ts'
 
-type LogHost = Pick<CallsHost, 'rows' | 'clock' | 'log' | 'metrics'>
+type LogHost = Pick<CallsHost, 'rows' | 'clock' | 'log' | 'metrics'> & { readonly gaps?: () => Gap[] }
 
 const LINES_MAX = 500_000
-const AGE_MS_MAX = 90 * 86_400_000
 /** A crash loses the lines of this time. No call waits for the disk. */
 const FLUSH_MS = 200
 const TRIM_MS = 60_000
@@ -23,6 +33,8 @@ export class CallLog {
   readonly #host: LogHost
   readonly #linesMax: number
   readonly #writer: WriteBehind<Uint8Array>
+  /** The numbers of the calls that have not ended, in ascending order. */
+  readonly #running = new Set<number>()
   #next = 0
   #scans = 0
   #cancelFlush: (() => void) | undefined
@@ -56,16 +68,28 @@ export class CallLog {
       return () => metrics.count('dropped_total', { queue: 'call_log', reason: 'full' })
     const line = { ...call, number: this.#next++, atMs: Math.round(clock.wallMs()) }
     this.#write(line)
-    return (end) => this.#write({ ...line, ...end })
+    this.#running.add(line.number)
+    return (end) => {
+      this.#write({ ...line, ...end })
+      this.#running.delete(line.number)
+    }
   }
 
-  /** Returns the newest lines first. Rejects if too many readers ask at once. */
+  /** Returns the newest lines first, unless the filter asks otherwise. Rejects if too many readers ask at once. */
   async find(filter: Filter): Promise<Page> {
     if (this.#scans === SCANS_MAX) throw new Error('too many scans of the log of calls')
     this.#scans++
     try {
+      const [firstRunning = this.#next] = this.#running
       await this.#writer.flush()
-      return await this.#scan(filter)
+      const unsettled = [...this.#writer.waiting.keys()].reduce(
+        (least, key) => Math.min(least, Number(key)),
+        firstRunning,
+      )
+      const page = await (filter.after === undefined
+        ? this.#scan(filter)
+        : this.#follow(filter, filter.after, unsettled))
+      return { ...page, ...(this.#host.gaps && { gaps: this.#host.gaps() }) }
     } finally {
       this.#scans--
     }
@@ -90,19 +114,52 @@ export class CallLog {
 
   async #scan(filter: Filter): Promise<Page> {
     const { rows, clock } = this.#host
-    const endMs = clock.monotonicMs() + SCAN_MS
-    const lines: Line[] = []
+    const { periodMs } = filter
+    const [endMs, lines, counter] = [clock.monotonicMs() + SCAN_MS, [] as Line[], new Counter()]
+    const page = (isCut: boolean): Page => ({ lines, isCut, ...(periodMs && { summary: counter.summary() }) })
     let bytes = 0
     for await (const row of rows.values({ reverse: true })) {
-      if (clock.monotonicMs() > endMs) return { lines, isCut: true }
+      if (clock.monotonicMs() > endMs) return page(true)
       const line = fromBytes(Line, row)
       if (line !== undefined && line.atMs < filter.sinceMs) break
       if (line === undefined || !matches(line, filter)) continue
-      if (lines.length === filter.limit || bytes > PAGE_BYTES) return { lines, isCut: true }
+      if (periodMs !== undefined) counter.addLine(line, periodMs)
+      else if (lines.length === filter.limit || bytes > PAGE_BYTES) return page(true)
+      else {
+        lines.push(line)
+        bytes += row.length
+      }
+    }
+    return page(false)
+  }
+
+  /** Stops before the line `unsettled`, whose end is not on the disk yet. */
+  async #follow(filter: Filter, after: Position, unsettled: number): Promise<Page> {
+    const { rows, clock } = this.#host
+    const [endMs, lines, isKnown] = [clock.monotonicMs() + SCAN_MS, [] as Line[], await this.#has(after)]
+    let [last, bytes] = [after, 0]
+    for await (const row of rows.values({ from: isKnown ? keyOf(after[0] + 1) : '' })) {
+      const line = fromBytes(Line, row)
+      if (line === undefined) continue
+      if (line.number >= unsettled) break
+      if (lines.length === filter.limit || bytes > PAGE_BYTES || clock.monotonicMs() > endMs)
+        return { lines, isCut: true, last }
+      if (!isKnown && line.atMs <= after[1]) continue
+      last = [line.number, line.atMs]
+      if (line.atMs < filter.sinceMs || !matches(line, filter)) continue
       lines.push(line)
       bytes += row.length
     }
-    return { lines, isCut: false }
+    return { lines, isCut: false, last }
+  }
+
+  /** False for a line that was deleted as old, or lost with a store. */
+  async #has([number, atMs]: Position): Promise<boolean> {
+    for await (const row of this.#host.rows.values({ from: keyOf(number) })) {
+      const line = fromBytes(Line, row)
+      return line?.number === number && line.atMs === atMs
+    }
+    return false
   }
 
   #trimLater(): void {

@@ -1,15 +1,21 @@
 /** A line of the log of calls, as it is stored and sent to peers. It has neither arguments nor results. */
-import { foldText, fromUtf8, parseJsonObject, utf8, WALL_MS_MAX } from '@rollcall/protocol'
+import type { Registry } from '@rollcall/core'
+import { foldText, fromUtf8, parseDeveloperId, parseJsonObject, utf8, WALL_MS_MAX } from '@rollcall/protocol'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
 
 export const NAME_CHARS_MAX = 200
 export const PAGE_MAX = 1_000
+export const AGE_MS_MAX: number = 90 * 86_400_000
+
+const Ms = Type.Integer({ minimum: 0, maximum: WALL_MS_MAX })
 
 export const Line = Type.Object({
   /** Counts the calls of one node. */
   number: Type.Integer({ minimum: 0 }),
-  atMs: Type.Integer({ minimum: 0, maximum: WALL_MS_MAX }),
+  /** Absent in the lines of release 0.3. */
+  id: Type.Optional(Type.String()),
+  atMs: Ms,
   subject: Type.String(),
   note: Type.String(),
   address: Type.String(),
@@ -20,27 +26,63 @@ export const Line = Type.Object({
   /** Absent while the call runs, and if its node crashed meanwhile. */
   outcome: Type.Optional(Type.String()),
   durationMs: Type.Optional(Type.Integer()),
+  traceparent: Type.Optional(Type.String()),
 })
 export type Line = Static<typeof Line>
+
+/** The number and the time of a line. A restored store counts again, so the number alone would not do. */
+export const Position = Type.Tuple([Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }), Ms])
+export type Position = Static<typeof Position>
+export const START: Position = [0, 0]
 
 export const Filter = Type.Object({
   sinceMs: Type.Number(),
   limit: Type.Integer({ minimum: 0, maximum: PAGE_MAX }),
   team: Type.Optional(Type.String()),
   name: Type.Optional(Type.String()),
+  tool: Type.Optional(Type.String()),
+  subject: Type.Optional(Type.String()),
+  /** Asks for the finished calls after this one, oldest first. */
+  after: Type.Optional(Position),
+  /** Asks for a summary with periods of this length, in place of lines. */
+  periodMs: Type.Optional(Type.Integer({ minimum: 1_000 })),
   /** Sees its own calls, and those of the services of its teams. Absent for an admin. */
   reader: Type.Optional(Type.Object({ subject: Type.String(), teams: Type.Array(Type.String()) })),
 })
 export type Filter = Static<typeof Filter>
 
-/** `isCut`: older lines were not read. */
-export const Page = Type.Object({ lines: Type.Array(Line), isCut: Type.Boolean() })
+const Count = Type.Object({ key: Type.Array(Type.String()), calls: Type.Integer(), failed: Type.Integer() })
+export type Count = Static<typeof Count>
+const Counts = Type.Array(Count)
+const Summary = Type.Object({ times: Counts, services: Counts, tools: Counts, callers: Counts })
+export type Summary = Static<typeof Summary>
+
+const Gap = Type.Object({ nodeId: Type.String(), name: Type.String(), goneMs: Ms })
+export type Gap = Static<typeof Gap>
+
+export const Page = Type.Object({
+  lines: Type.Array(Line),
+  /** Further lines were not read. */
+  isCut: Type.Boolean(),
+  /** Answers `after`: the last line that was read, whether or not it matched. */
+  last: Type.Optional(Position),
+  summary: Type.Optional(Summary),
+  gaps: Type.Optional(Type.Array(Gap)),
+})
 export type Page = Static<typeof Page>
 
-export const matches = (line: Line, { team, name, reader }: Filter): boolean =>
+export const matches = (line: Line, { team, name, tool, subject, reader }: Filter): boolean =>
+  (tool ?? line.tool) === line.tool &&
+  (subject ?? line.subject) === line.subject &&
   (reader === undefined || line.subject === reader.subject || reader.teams.includes(line.team)) &&
   (team === undefined || line.team === team) &&
   (name === undefined || foldText(line.service) === foldText(name))
+
+export const titleIn = ({ cluster, names }: Registry, line: Pick<Line, 'team' | 'service'>): string => {
+  const id = parseDeveloperId(line.team)
+  const team = id && (cluster.teams.get(id)?.name ?? names.handleOf(id))
+  return team === undefined ? line.service : `${team}/${line.service}`
+}
 
 export const toBytes = (value: object): Uint8Array => utf8(JSON.stringify(value))
 

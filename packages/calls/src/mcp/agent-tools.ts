@@ -9,7 +9,7 @@ import type { McpServer } from '@modelcontextprotocol/server'
 import { type EntityView, healthIn, routable, routableOrAll, type ServiceHealth, titleOf } from '@rollcall/core'
 import { isoTime, mapResult, safeUrl, statusJson, unknownNames, withoutEmpty } from '@rollcall/http'
 import type { Call, CallState, FoundRoutes, RouteContext } from '@rollcall/module'
-import { type HeldCards, type Located, protocolOf, protocolsSpokenBy, unansweredIn } from '@rollcall/module'
+import { type Located, protocolOf, protocolsSpokenBy, unansweredIn } from '@rollcall/module'
 import type { SearchRequest } from '@rollcall/protocol'
 import {
   cutText,
@@ -28,10 +28,13 @@ import {
   parseLabel,
   type Result,
   type Selector,
-  toolsIn,
 } from '@rollcall/protocol'
 import { z } from 'zod'
+import { isShown, isTextShown, type Viewer } from '../refusals.ts'
+import { hasDefinitions, textsOf } from '../rules/definitions.ts'
+import { isFree, permitAt } from '../rules/verdict.ts'
 import { onceEach } from '../same-agents.ts'
+import { toolsOf } from '../tool-id.ts'
 import type { Tools } from '../tools.ts'
 import { resultOf } from './result.ts'
 
@@ -45,6 +48,7 @@ const TOOLS_MAX = 50
 const TOOL_SUMMARY_CHARS_MAX = 100
 /** Hits that are read for a filter that linked registries cannot apply. */
 const LINKED_READ_MAX = 100
+const NO_AGENT = fail('entity_not_found', 'no agent has this id or name')
 const WEAK_NOTE = 'No agent fits this query well. Those listed are only the nearest, and may be unable to do the task.'
 
 const texts = (description: string) =>
@@ -96,7 +100,10 @@ const SearchInput = z.looseObject({ ...FirstInput.shape, ...UNCHECKED }).transfo
 })
 const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, a name, or team/name.') })
 
-export type McpAsker = Pick<Call, 'context' | 'request'>
+export type McpAsker = Pick<Call, 'context' | 'request'> & Viewer
+
+const shows = (asker: McpAsker, entity: EntityView, tool?: string): boolean =>
+  isShown(asker.context.registry, asker, entity, tool)
 
 export const addAgentTools = (server: McpServer, asker: McpAsker, tools: Tools): void => {
   server.registerTool(
@@ -132,6 +139,7 @@ const search = async (
   const selector = selectorOf(input)
   if (!selector.ok) return selector
   const accepts = (entity: EntityView): boolean =>
+    shows(asker, entity, tool) &&
     isSelected(entity.record.profile, selector.value) &&
     (protocol === undefined || protocolsSpokenBy(entity, context.ports.cards).includes(protocol))
   const { anyTags: tags, ...selected } = selector.value
@@ -152,9 +160,9 @@ const search = async (
     const routes = service?.routes ?? []
     // The best match may be inactive while the service runs.
     const shown = routes.some(({ id }) => id === entity.id) ? entity : (routes[0] ?? entity)
-    const tools = matchedTools?.() ?? []
+    const tools = (matchedTools?.() ?? []).filter(({ name }) => shows(asker, entity, name))
     return {
-      ...agentJson(shown, context.ports.cards),
+      ...agentJson(asker, shown),
       ...(tools.length === 0 ? {} : { matched_tools: tools }),
       ...(origin === undefined ? serviceJson(service) : originJson(origin)),
     }
@@ -235,13 +243,18 @@ const get = async (asker: McpAsker, text: string): Promise<Result<object>> => {
   const found = await entityNamed(asker, text.trim())
   if (!found.ok) return found
   const { entity, origin } = found.value
-  const fetched = await context.ports.cards.get(entity, request.callerAddress)
+  if (!shows(asker, entity)) return NO_AGENT
+  // A card has all skills, and the node fetches it without anybody's approval.
+  const hasCard = !hasDefinitions(entity) || isFree(permitAt(context.registry, asker.caller, entity))
+  const fetched = hasCard ? await context.ports.cards.get(entity, request.callerAddress) : NO_AGENT
   const isTooLarge = fetched.ok && fetched.value.text.length > CARD_CHARS_MAX
   const card = fetched.ok && !isTooLarge ? parseJsonObject(fetched.value.text) : undefined
   return ok({
-    ...agentJson(entity, context.ports.cards),
-    ...(origin === undefined ? serviceJson(serviceOf(context, entity)) : originJson(origin)),
-    ...toolsJson(entity),
+    ...agentJson(asker, entity),
+    ...(origin === undefined
+      ? serviceJson(serviceOf(context, entity, (one) => shows(asker, one)))
+      : originJson(origin)),
+    ...toolsJson(asker, entity),
     // Strict readers reject the whole answer for half a character.
     card: card !== undefined && isWellFormedJson(card) ? card : null,
     ...(isTooLarge ? { note: `The card is too large to show. GET /v1/entities/${entity.id}/card returns it.` } : {}),
@@ -256,10 +269,11 @@ const entityNamed = async (asker: McpAsker, text: string): Promise<Result<Locate
   const bound = name && registry.catalog.resolve(name).bound
   if (bound !== undefined) return ok({ entity: bound })
   const service = registry.catalog.find(text)
-  if (!service.ok)
-    return service.code === 'ambiguous' ? service : fail('entity_not_found', 'no agent has this id or name')
+  if (!service.ok) return service.code === 'ambiguous' ? service : NO_AGENT
   const all = registry.catalog.entities(service.value.id)
-  const selected = all.filter(({ record }) => isSelected(record.profile, { version: name?.version }))
+  const shown = all.filter((one) => shows(asker, one))
+  if (shown.length === 0 && all.length > 0) return NO_AGENT
+  const selected = shown.filter(({ record }) => isSelected(record.profile, { version: name?.version }))
   const routes = routable(selected)
   if (routes.length > 1 && (await registry.catalog.isContested(service.value.id))) {
     const ids = routes.slice(0, INSTANCES_MAX).map((one) => one.id)
@@ -269,8 +283,8 @@ const entityNamed = async (asker: McpAsker, text: string): Promise<Result<Locate
   return entity === undefined ? fail('entity_not_found', 'the service has no such instance') : ok({ entity })
 }
 
-const toolsJson = ({ record }: EntityView) => {
-  const all = toolsIn(record.profile.tools)
+const toolsJson = (asker: McpAsker, entity: EntityView) => {
+  const all = [...toolsOf(entity).values()].filter(({ name }) => shows(asker, entity, name))
   const tools = all.slice(0, TOOLS_MAX).map(({ name, description }) => ({
     name: cutText(name, LIMITS.toolNameCharsMax),
     summary: firstSentence(description ?? '', TOOL_SUMMARY_CHARS_MAX),
@@ -294,16 +308,18 @@ const serviceJson = (service: Shown | undefined) => {
   }
 }
 
-const agentJson = (entity: EntityView, cards: HeldCards) => {
+const agentJson = (asker: McpAsker, entity: EntityView) => {
+  const { registry, ports } = asker.context
+  const isApproved = (text: string): boolean => isTextShown(registry, asker, entity, text)
   const { name, summary, url, serviceEndpoint, tags } = entity.record.profile
   const health = healthIn(entity)
   return {
     id: entity.id,
     name,
-    summary: cutText(summary, SUMMARY_CHARS_MAX),
+    summary: isApproved(summary) ? cutText(summary, SUMMARY_CHARS_MAX) : '',
     url: safeUrl(serviceEndpoint ?? url),
-    protocol: protocolOf(entity, cards),
-    tags: tags.slice(0, TAGS_MAX),
+    protocol: protocolOf(entity, ports.cards),
+    tags: isApproved(textsOf(entity).tags) ? tags.slice(0, TAGS_MAX) : [],
     ...statusJson(entity),
     ...withoutEmpty({ state: health.is, cause: health.cause }),
     last_heartbeat: entity.lastBeatMs === undefined ? null : isoTime(entity.lastBeatMs),

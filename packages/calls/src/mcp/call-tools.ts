@@ -70,7 +70,7 @@ export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...
     },
     async (query) => {
       // Structured content would put the answer into the context of a model twice.
-      const { structuredContent: _, ...result } = resultOf(await findForModel(tools, query, asker.caller))
+      const { structuredContent: _, ...result } = resultOf(await findForModel(tools, query, asker))
       return result
     },
   )
@@ -84,7 +84,7 @@ export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...
       annotations: { readOnlyHint: true },
       _meta: ALWAYS_LOADED,
     },
-    ({ id }) => resultOf(tools.describe(id, asker.caller)),
+    ({ id }) => resultOf(tools.describe(id, asker)),
   )
   server.registerTool(
     'read_tool',

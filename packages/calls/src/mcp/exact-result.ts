@@ -36,6 +36,7 @@ export class ExactResult {
       !hasText && structured,
       notes.input_schema !== undefined && `The schema of the arguments: ${JSON.stringify(notes.input_schema)}`,
       typeof notes.address === 'string' && `rollcall: ${adviceOnQuestions(notes.address)}.`,
+      typeof notes.warning === 'string' && `rollcall: ${notes.warning}.`,
       notes.new_session === true && NEW_SESSION,
     ].flatMap((note) => (note ? JSON.stringify({ type: 'text', text: note }) : []))
     let shown = text

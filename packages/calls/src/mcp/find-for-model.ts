@@ -1,6 +1,6 @@
 /** `find_tools`: the search of the API, and the overview that only a model needs. */
-import type { Principal } from '@rollcall/core'
 import { ok, type Result } from '@rollcall/protocol'
+import type { Viewer } from '../refusals.ts'
 import { FOUND_TOOLS_DEFAULT, type ToolQuery, type Tools } from '../tools.ts'
 
 /** Programs read the member `tools` of every answer. Beside an overview, it is shortened if that brings the answer down to this size. */
@@ -9,14 +9,14 @@ const TO_OVERVIEW = 'find_tools without a query names all tools.'
 
 type Asked = Omit<ToolQuery, 'limit'> & { readonly limit?: number | undefined }
 
-export const findForModel = async (tools: Tools, asked: Asked, caller: Principal): Promise<Result<object>> => {
+export const findForModel = async (tools: Tools, asked: Asked, viewer: Viewer): Promise<Result<object>> => {
   const { query, service = '', limit = FOUND_TOOLS_DEFAULT, offset = 0 } = asked
-  const found = await tools.find({ ...asked, limit }, caller)
+  const found = await tools.find({ ...asked, limit }, viewer)
   if (!found.ok) return found
   if (found.value.weak && found.value.tools.length > 0)
     return ok({ ...found.value, note: `${found.value.note} ${TO_OVERVIEW}` })
   if (query.trim() !== '' || service.trim() !== '' || offset > 0) return found
-  const overview = tools.overview(caller)
+  const overview = tools.overview(viewer)
   if (!overview.ok) return overview
   const { callable, not_callable: others, note } = overview.value
   if (Object.keys(callable).length === 0 && others === undefined) return found

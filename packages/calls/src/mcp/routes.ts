@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { ANONYMOUS, allows } from '@rollcall/core'
-import { bodyText, type Input, scopeDenial } from '@rollcall/http'
+import { bodyText, type Input, readDenial, scopeDenial } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
   fail,
@@ -15,8 +15,10 @@ import {
   ok,
   parseCallJson,
   type Result,
+  traceIn,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import type { Viewer } from '../refusals.ts'
 import type { Tools } from '../tools.ts'
 import { ExactResult } from './exact-result.ts'
 import type { Mcp } from './server.ts'
@@ -34,12 +36,18 @@ const ENDPOINT = 'http://localhost/mcp'
 export const MCP_ROUTE = {
   access: 'everyone',
   view: 'mcp',
+  admitsCallers: true,
   isForeign: true,
   cost: 'read',
   served: 'forwarded',
   needsReady: true,
   checksOrigin: true,
 } as const
+
+export const modelOf = ({ context, request }: Pick<Call, 'context' | 'request'>): Viewer => ({
+  caller: request.principal,
+  sees: readDenial(context, request, MCP_ROUTE.view) === undefined ? 'unrefused' : 'usable',
+})
 
 export const JsonRpcMessage = Type.Object({}, { additionalProperties: true, description: 'A JSON-RPC message.' })
 export const JsonRpcError = Type.Object({
@@ -104,8 +112,21 @@ const answer = async (call: McpCall, { serve, greet }: Mcp, tools: Tools): Promi
   for (const [name, value] of Object.entries(request.headers))
     if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
   const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
+  const trace = traceIn(objectAt(message, 'params', '_meta')) ?? traceIn(request.headers)
   const exact = new ExactResult(objectAt(message, 'params', '_meta')[`${MCP_META}protocolVersion`] !== undefined)
-  const asker = { context, request, caller, address, tag, window, isModel: true, body, exact, signal: leaving.signal }
+  const asker = {
+    context,
+    request,
+    ...modelOf(call),
+    trace,
+    address,
+    tag,
+    window,
+    isModel: true,
+    body,
+    exact,
+    signal: leaving.signal,
+  }
   const response = await serve(new Request(ENDPOINT, { method: 'POST', headers }), message, asker)
   const type = response.headers.get('content-type')
   if (type !== null) reply.type(type)

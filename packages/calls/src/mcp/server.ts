@@ -40,7 +40,8 @@ export const createMcp = (context: RouteContext, tools: Tools): Mcp => {
     const asker = authInfo?.extra?.asker as Asker
     const options = authInfo?.extra?.isGreeting === true ? { instructions: tools.instructions(asker.caller) } : {}
     const server = new McpServer(serverInfo, options)
-    addAgentTools(server, asker, tools)
+    // They read the registry.
+    if (asker.sees !== 'usable') addAgentTools(server, asker, tools)
     addCallTools(server, tools, asker)
     addLinkedResources(server, tools, asker)
     return server

@@ -16,14 +16,16 @@ import {
   type Result,
   RPC_CODE,
   responseTo,
+  traceIn,
   unclearRequest,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Calls } from '../calls.ts'
-import { callerDenial } from '../refusals.ts'
+import { callerDenial, mayKnow } from '../refusals.ts'
+import { unlessRebound } from '../rules/rebound.ts'
 import type { CarriedCall } from '../tools.ts'
 import { ClientAnswer } from './client-answer.ts'
-import { JsonRpcError, JsonRpcMessage, MCP_ROUTE } from './routes.ts'
+import { JsonRpcError, JsonRpcMessage, MCP_ROUTE, modelOf } from './routes.ts'
 
 type ServiceCall = Call<{ readonly team: string; readonly name: string }, undefined, string | undefined>
 
@@ -76,16 +78,30 @@ const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall
   if (unclear !== undefined) return refuse(call, message, unclear)
   const [service] = context.registry.catalog.resolve({ handle: params.team.toLowerCase(), name: params.name }).services
   const title = `${params.team}/${params.name}`
-  if (service === undefined)
+  const viewer = modelOf(call)
+  if (service === undefined || !mayKnow(context.registry, viewer, service))
     return refuse(
       call,
       message,
       fail('service_not_found', `no service has the name ${quoteText(title)}; \`rollcall ls\` shows the names`),
     )
+  const reached = unlessRebound(context.registry, params.name, service)
+  if (!reached.ok) return refuse(call, message, reached)
+  const trace = traceIn(message?.params._meta) ?? traceIn(request.headers)
   const client = new ClientAnswer(reply)
   const session = request.headers['mcp-session-id']?.toString()
   const result = await calls.carry(
-    { caller, address, verb, session, headers, message, signal: client.left, onPiece: (piece) => client.write(piece) },
+    {
+      ...viewer,
+      trace,
+      address,
+      verb,
+      session,
+      headers,
+      message,
+      signal: client.left,
+      onPiece: (piece) => client.write(piece),
+    },
     service,
   )
   if (!client.hasBegun)

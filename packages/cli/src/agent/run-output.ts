@@ -62,7 +62,8 @@ export class RunOutput implements SelfListener {
     else this.#context.printError(`rollcall: warning: ${detail}`)
   }
 
-  readonly onEvent = ({ kind, name, detail = '' }: WatcherEvent): void => {
+  readonly onEvent = ({ kind, name, detail = '', call }: WatcherEvent): void => {
+    if (kind === 'call') return this.#context.json ? this.#context.jsonLine({ kind, call }) : this.log(detail)
     const { id } = this.#entity
     this.#hasAnswered ||= kind === 'up'
     if (kind === 'up' || kind === 'down') this.#isDown = kind === 'down'

@@ -23,6 +23,11 @@ const removed: Phrase = (change) => {
 const muted: Phrase = ({ detail = '' }) =>
   detail.replace(/^for (\d+) s/, (_, seconds) => ` for ${span(Number(seconds))}`)
 
+const ruled =
+  (verb: string): Phrase =>
+  (change) =>
+    `${verb} ${fullName(change)}${change.detail ? ` (${change.detail})` : ''}`
+
 const PHRASES: Readonly<Record<string, Phrase>> = {
   register: (change) => `registered ${entry(change)}`,
   update: (change) => `updated ${entry(change)}`,
@@ -40,6 +45,18 @@ const PHRASES: Readonly<Record<string, Phrase>> = {
   release_handle: (change) => `released the handle of ${team(change)}`,
   mute: (change) => `muted ${fullName(change)}${muted(change)}`,
   unmute: (change) => `unmuted ${fullName(change)}`,
+  disable: ruled('disabled'),
+  enable: ruled('enabled'),
+  allow: ruled('allowed the use of'),
+  disallow: ruled('took back an allow of'),
+  open: ruled('removed all allows of'),
+  add_watchers: ruled('added watchers to the rule of'),
+  remove_watchers: ruled('removed watchers from the rule of'),
+  any_watcher: ruled('admitted any watcher for'),
+  approve: ruled('approved definitions of'),
+  require_approval: ({ detail }) => `turned approval on${detail ? `, and approved ${detail}` : ''}`,
+  end_approval: () => 'turned approval off',
+  end_logins: ({ detail }) => `ended the logins of ${detail || 'a person'}`,
   manage: ({ name }) => `created the team ${name}`,
   grant: (change) => `created ${token(change)}`,
   revoke: (change) => `revoked ${token(change)}`,

@@ -21,13 +21,13 @@ export const divideToolId = async (
   failure: unknown,
 ): Promise<{ readonly service: string; readonly tool: string }> => {
   if (!(failure instanceof CommandError && failure.code === 'entity_not_found')) throw failure
-  const { id, tool } = await describeTool(context, text).catch(async (error: unknown) => {
+  const { tool } = await describeTool(context, text).catch(async (error: unknown) => {
     if (!(error instanceof RollcallError)) throw failure
     if (ABOUT_THE_TOOL.includes(error.code)) throw error
     throw error.code === 'service_not_found' ? await withSuggestion(context, text, failure) : failure
   })
-  if (typeof id !== 'string' || !isJsonObject(tool) || typeof tool.name !== 'string') throw failure
-  return { service: id.slice(0, -`:${tool.name}`.length), tool: tool.name }
+  if (!isJsonObject(tool) || typeof tool.name !== 'string') throw failure
+  return { service: text.slice(0, -`:${tool.name}`.length).trim(), tool: tool.name }
 }
 
 const withSuggestion = async (context: Context, text: string, failure: CommandError): Promise<CommandError> => {

@@ -57,6 +57,8 @@ export const auditLog = (command: Command) => {
       ],
     })
     warnOfUnanswered(context, page.unanswered)
+    for (const { name, gone_at: at } of 'gaps' in page ? page.gaps : [])
+      context.warn(`${name} left the cluster at ${at}, and the calls that entered there are missing for good`)
     return page.unanswered.length === 0 ? EXIT.ok : EXIT.unreachable
   }
 }

@@ -14,6 +14,7 @@ import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { findNamed, type Named } from '../remote/find-service.ts'
+import { rulesOf } from '../remote/rules.ts'
 
 interface Options {
   readonly data?: string
@@ -23,6 +24,7 @@ interface Options {
   readonly skipCheck?: boolean
   readonly task?: string
   readonly cancel?: true
+  readonly direct?: true
 }
 
 /** `rollcall call`: sends one request to an agent, or calls one of its tools, and streams the output. */
@@ -44,6 +46,7 @@ export const call = (command: Command) => {
     .option('--timeout <time>', 'time after which the call is canceled (default: none)', durationMs)
     .option('--task <handle>', 'the task of an agent that the message answers, or without one to wait for')
     .option('--cancel', 'with --task: cancel that task')
+    .option('--direct', "call the server's own address, which no rule guards and no log shows")
     .option('--skip-check', 'call a tool that is not registered, or whose definition has changed')
   return async (context: Context, first: string, what: string | undefined, options: Options): Promise<undefined> => {
     const headers = parseHeaders(options.header ?? [], context.environment)
@@ -62,10 +65,12 @@ export const call = (command: Command) => {
       .filter(isJsonObject)
     const isForAgent = offers.some(({ agent }) => agent) && (what === undefined || !isPath(what))
     const { task, cancel } = options
+    if (task !== undefined && options.direct)
+      throw new UsageError('--task needs a call through a node, and no --direct')
     if (cancel && task === undefined) throw new UsageError('--cancel needs --task')
     if (tool !== undefined && what !== undefined && !isForAgent) throw failure
     if (task !== undefined && !isForAgent) throw new UsageError('--task needs a callable agent, and no path')
-    if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0) {
+    if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0 && !options.direct) {
       if (options.header !== undefined || options.skipCheck)
         context.warn(`--header and --skip-check have no effect: the watcher of ${service.name} makes the call`)
       return void (await cancelable(options.timeout, async (signal) => {
@@ -79,6 +84,9 @@ export const call = (command: Command) => {
     if (toolCall !== undefined && service?.instances.some(speaksA2a))
       context.warn(`${service.name} is an A2A agent, and takes a message only once its team has made it callable`)
     const target = await findTarget(context, named, text)
+    if (!options.direct) await refuseIfRuled(context, named)
+    if (toolCall !== undefined && !target.isRelayed)
+      context.note(`calling ${target.name} directly at its own address, so no node checks or logs this call`)
     await cancelable(options.timeout, async (signal) => {
       const begun = { context, target, headers, signal }
       if (toolCall !== undefined) return (await import('../call/call-tool.ts')).callTool(begun, toolCall)
@@ -108,6 +116,21 @@ const calleeOf = async (
     })
     return { named: await findNamed(context, service), text: service, tool, failure }
   }
+}
+
+/** Somebody whom a rule refuses should not get around it by accident, as when an owner takes an offer back. */
+const refuseIfRuled = async (context: Context, { id, service }: Named): Promise<void> => {
+  const client = context.client()
+  const entity =
+    service === undefined && id !== undefined ? await client.get(id).catch(() => ({}) as Partial<Entity>) : undefined
+  const owner = service?.developer_id ?? entity?.developer_id
+  const rules = owner ? await rulesOf(client, service?.service_id ?? `${owner}/${entity?.name}`) : undefined
+  if (rules === undefined || !(rules.only_allowed || rules.only_watchers || rules.rules.length > 0)) return
+  throw new CommandError({
+    code: 'forbidden',
+    exit: EXIT.rejected,
+    message: `${rules.service} has rules, and this call would go around them to the server's own address; if you mean that, pass --direct`,
+  })
 }
 
 const speaksA2a = ({ capability_summary: summary }: Entity): boolean =>

@@ -1,7 +1,11 @@
+import type { ServiceRulesJson } from '@rollcall/answers'
 import type { Entity, ServiceDetail } from '@rollcall/client'
-import { isJsonObject } from '@rollcall/protocol'
+import { routable } from '@rollcall/core'
+import { isJsonObject, textsIn } from '@rollcall/protocol'
 import type { Command } from 'commander'
+import { counted } from '../output/counted.ts'
 import { callsInWords, countsInWords, healthIn, healthInWords, painted, stateOfService } from '../output/health.ts'
+import { ruleFacts } from '../output/rules.ts'
 import { fullNameOf, rivalLine, SERVICE_ARGUMENT } from '../output/service.ts'
 import { facts, table } from '../output/table.ts'
 import { span } from '../output/time.ts'
@@ -10,6 +14,7 @@ import { EXIT } from '../program/failure.ts'
 import { collect, count } from '../program/options.ts'
 import { printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { ownersClient } from '../remote/find-entity.ts'
+import { rulesOf } from '../remote/rules.ts'
 
 interface Options extends WatchOptions {
   readonly version?: string
@@ -38,15 +43,17 @@ export const showService = async (context: Context, name: string, options: Optio
   return printAnswer(context, options, async (signal) => {
     const service = await client.service(name, { ...options, labels: options.label ?? [], limit: PAGE }, { signal })
     const { instances, instances_total: total } = service
+    const rules = service.developer_handle === undefined ? undefined : await rulesOf(client, service.service_id)
+    const hasRules = ruleFacts(rules).length > 0
     return {
       exit: EXIT.ok,
-      json: service,
+      json: hasRules ? { ...service, rules } : service,
       quiet: [service.status],
       human: [
         headline(context, service),
         ...(instances.length === 0 ? [] : ['', ...instanceTable(context, instances)]),
         '',
-        ...serviceFacts(service),
+        ...serviceFacts(service, rules),
       ],
       notes: instances.length < total ? [`${instances.length} of ${total} instances; --offset shows others`] : [],
     }
@@ -56,7 +63,7 @@ export const showService = async (context: Context, name: string, options: Optio
 const headline = ({ style }: Context, service: ServiceDetail): string =>
   `${fullNameOf(service)}  ${painted(style, stateOfService(service))}${callsInWords(style, service)}, ${countsInWords(service)}${service.instances.length === 0 && service.cause ? `; ${service.cause}` : ''}`
 
-const serviceFacts = (service: ServiceDetail): readonly string[] =>
+const serviceFacts = (service: ServiceDetail, rules: ServiceRulesJson | undefined): readonly string[] =>
   facts([
     ['id', service.service_id],
     [
@@ -67,6 +74,9 @@ const serviceFacts = (service: ServiceDetail): readonly string[] =>
     ['tools', service.tools_count ? `${service.tools_count}; rollcall tools lists them` : undefined],
     ['calls', callsFact(service)],
     ['remedy', service.calls?.remedy],
+    ['warning', service.calls?.warning],
+    ...ruleFacts(rules),
+    ['offered to', offeredTo(service)],
     ['versions', service.versions.join(', ')],
     [
       'expiry',
@@ -88,6 +98,19 @@ const callsFact = (service: ServiceDetail): string | undefined => {
   return calls.callable
     ? `callable; rollcall connect EDITOR ${fullNameOf(service)} prints its entry`
     : `not callable: ${calls.cause}`
+}
+
+/** What the instances themselves allow. A call must pass that as well as the rules. */
+const offeredTo = ({ instances }: ServiceDetail): string | undefined => {
+  const offers = routable(instances)
+    .map(({ callable }) => callable)
+    .filter(isJsonObject)
+  const texts = offers.map(({ allow, tools }) => {
+    const who = textsIn(allow).map((team) => (team === 'callers' ? 'every caller' : team))
+    return `${who.join(', ')}${tools === undefined ? '' : ` (${counted(textsIn(tools).length, 'tool')})`}`
+  })
+  const distinct = [...new Set(texts)]
+  return distinct.join() === 'every caller' ? undefined : distinct.join('; by another instance to ') || undefined
 }
 
 const observersOf = ({ observers }: Entity): string =>

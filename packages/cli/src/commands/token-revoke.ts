@@ -1,6 +1,7 @@
 import { pause, RollcallError, systemClock } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX, parseEntityId } from '@rollcall/protocol'
 import { type Command, Option } from 'commander'
+import { adminClient, adminToken } from '../credentials/admin-token.ts'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { clusterTokenId, isClusterTokenId, revokeClusterToken } from '../credentials/cluster-tokens.ts'
 import { decideAll } from '../credentials/decide.ts'
@@ -10,6 +11,7 @@ import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, LocalError, UsageError } from '../program/failure.ts'
 import { type ChangePage, fullName, readChanges, warnOfUnanswered } from '../remote/changes.ts'
+import { warnOfUnconfirmed } from '../remote/rules.ts'
 
 interface Options extends TokenFileOptions {
   readonly removeInstances?: true
@@ -20,7 +22,10 @@ export const tokenRevoke = (command: Command) => {
   withTokenFileOptions(
     command
       .description('revoke a token, and list the instances that it registered')
-      .argument('<id>', 'id of the token, as shown by `token list`, or a token of the cluster itself'),
+      .argument(
+        '<id>',
+        'id of the token, as shown by `token list`, a token of the cluster itself, or ISSUER#SUB to end the logins of a person',
+      ),
   )
     .option(
       '--remove-instances',
@@ -29,6 +34,7 @@ export const tokenRevoke = (command: Command) => {
     .addOption(new Option('--remove-entries', 'the same as --remove-instances').implies({ removeInstances: true }))
   return async (context: Context, text: string, options: Options): Promise<number | undefined> => {
     const id = text.trim()
+    if (id.includes('#')) return endLogins(context, id)
     if (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
       return revokeOfCluster(context, clusterTokenId(id), options)
     if (options.removeInstances)
@@ -47,6 +53,18 @@ export const tokenRevoke = (command: Command) => {
     context.result({ json: { id, revoked: true, file }, quiet: [id], human: [`revoked ${id}`] })
     return undefined
   }
+}
+
+const endLogins = async (context: Context, subject: string): Promise<undefined> => {
+  const token = await adminToken(context, 'Ending logins')
+  const answer = await context.progress('revoking', adminClient(context, token).endLogins(subject, token))
+  context.result({
+    json: { subject, revoked: true, ...answer },
+    quiet: [subject],
+    human: [`the existing logins of ${subject} are refused`],
+    notes: ['a new login works; to prevent that, disable the account at the issuer'],
+  })
+  warnOfUnconfirmed(context, answer)
 }
 
 const SHOWN_MAX = 20

@@ -61,8 +61,8 @@ const GOODBYE_REMEDIES: Readonly<Record<string, string>> = {
 /** Shows what the node has derived. */
 export const checkCalls = ({ calls }: Service, { status }: Entity): Finding | undefined => {
   if (calls === undefined) return undefined
-  if (calls.callable)
-    return passed(status === 'active' ? 'calls through a node can pass' : 'another instance takes the calls')
+  const passes = status === 'active' ? 'calls through a node can pass' : 'another instance takes the calls'
+  if (calls.callable) return passed(calls.warning === undefined ? passes : `${passes}, but ${calls.warning}`)
   return failed(`not callable: ${calls.cause}`, calls.remedy ?? '', EXIT.failed)
 }
 

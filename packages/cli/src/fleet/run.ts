@@ -160,5 +160,6 @@ const print = (context: Context, event: WatcherEvent): void => {
   else if (kind === 'problem') context.printError(`rollcall: ${name === undefined ? '' : `${name}: `}${detail}`)
   else if (context.quiet) return
   else if (kind === 'up' || kind === 'down') context.line(`${name} is ${kind}${detail ? `: ${detail}` : ''}`)
+  else if (kind === 'call') context.line(`${event.call?.at} ${name}: ${detail}`)
   else context.line(`${kind} ${name} as ${id}`)
 }

@@ -7,6 +7,8 @@ import type { Style } from './style.ts'
 export type ToolsAnswer = Omit<Received<typeof ToolsSchema>, 'tools'> & { readonly tools: readonly Tool[] }
 /** The answer of `/v1/tools/{id}/diff`. */
 export type ToolsDiff = Received<typeof ToolsDiffSchema>
+/** `of` names the text that has changed, if that is no tool. */
+type Change = ToolsDiff['changes'][number] & { readonly of?: string }
 type Part = Received<typeof TextPartSchema>
 
 /** Characters that show as nothing or as a plain space, or that control a terminal. */
@@ -47,14 +49,14 @@ export const variantLines = ({ disagree, variants }: ToolsAnswer, style: Style):
 }
 
 /** Marks words as `git diff --word-diff` does, so that the changes show without colors too. */
-export const changeLines = ({ changes }: ToolsDiff, style: Style): readonly string[] => {
+export const changeLines = ({ changes }: { readonly changes: readonly Change[] }, style: Style): readonly string[] => {
   const partText = ({ text, change }: Part): string => {
     if (change === undefined) return revealed(text)
     const shown = revealed(text).replaceAll('\n', '⟨newline⟩')
     return change === 'added' ? style.green(`{+${shown}+}`) : style.red(`[-${shown}-]`)
   }
-  return changes.flatMap(({ tool, change, fields }) => [
-    `${change} ${style.bold(tool === null ? 'instructions of the server' : revealed(tool))}`,
+  return changes.flatMap(({ tool, of = 'instructions', change, fields }) => [
+    `${change} ${style.bold(tool === null ? `${of} of the server` : revealed(tool))}`,
     ...fields.flatMap(({ field, parts }) =>
       indented(`${style.dim(`${revealed(field)}:`)} ${parts.map(partText).join('')}`, 2),
     ),

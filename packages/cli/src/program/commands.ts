@@ -48,12 +48,18 @@ import { resolve } from '../commands/resolve.ts'
 import { restore } from '../commands/restore.ts'
 import { run } from '../commands/run.ts'
 import { search } from '../commands/search.ts'
+import { serviceAllow } from '../commands/service-allow.ts'
+import { serviceApproval } from '../commands/service-approval.ts'
+import { serviceApprove } from '../commands/service-approve.ts'
 import { serviceCreate } from '../commands/service-create.ts'
+import { serviceDisable } from '../commands/service-disable.ts'
+import { serviceEnable } from '../commands/service-enable.ts'
 import { serviceInfo } from '../commands/service-info.ts'
 import { serviceList } from '../commands/service-list.ts'
 import { serviceRemove } from '../commands/service-remove.ts'
 import { serviceRotate } from '../commands/service-rotate.ts'
 import { serviceUpdate } from '../commands/service-update.ts'
+import { serviceWatchers } from '../commands/service-watchers.ts'
 import { teamCreate } from '../commands/team-create.ts'
 import { teamList } from '../commands/team-list.ts'
 import { teamRemove } from '../commands/team-remove.ts'
@@ -115,8 +121,14 @@ export const COMMANDS: Commands = {
       verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
     },
     service: {
-      about: 'create and remove services, and the secrets that start their instances',
+      about: 'say who may call a service, approve its tools, create and remove it',
       verbs: {
+        allow: serviceAllow,
+        disable: serviceDisable,
+        enable: serviceEnable,
+        watchers: serviceWatchers,
+        approval: serviceApproval,
+        approve: serviceApprove,
         create: serviceCreate,
         list: serviceList,
         info: serviceInfo,

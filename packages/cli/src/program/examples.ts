@@ -18,6 +18,13 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'rollcall token mint --file ./tokens --note "for the pager"',
     'rollcall token mint --file ./tokens --scope read --note prometheus',
   ],
+  'service allow': [
+    'rollcall service allow payments/ledger payments',
+    "rollcall service allow 'payments/ledger:get_*' support",
+  ],
+  'service disable': ['rollcall service disable payments/ledger:delete_account --reason "incident 12"'],
+  'service watchers': ['rollcall service watchers payments/ledger host-a host-b'],
+  'service approve': ['rollcall service approve payments/ledger'],
   'service create': ['rollcall service create checkout'],
   'service info': ['rollcall service info shop/checkout --label env:prod'],
   'service rotate': ['rollcall service rotate checkout --overlap 30m'],

@@ -35,6 +35,8 @@ export interface LoggedCall extends JsonObject, Pick<LoggedChange, 'at' | 'node'
 export interface CallPage extends Omit<ChangePage, 'changes'> {
   /** Newest first. */
   readonly calls: readonly LoggedCall[]
+  /** Nodes that have left the cluster. */
+  readonly gaps: readonly LoggedNode[]
 }
 
 /** The node waits up to 12 s for the others. */
@@ -49,7 +51,7 @@ export const readChanges = async (context: Context, query: Query): Promise<Chang
 
 export const readCalls = async (context: Context, query: Query): Promise<CallPage> => {
   const answer = await ask(context, 'calls', query)
-  return { calls: objectsIn<LoggedCall>(answer.calls), ...gapsIn(answer) }
+  return { calls: objectsIn<LoggedCall>(answer.calls), gaps: objectsIn<LoggedNode>(answer.gaps), ...gapsIn(answer) }
 }
 
 const ask = (context: Context, log: string, query: Query): Promise<JsonObject> =>

@@ -14,6 +14,7 @@ import {
   type Values,
   warn,
 } from '@rollcall/http'
+import { namesakeWarning } from '@rollcall/module'
 import {
   developerIdOf,
   fail,
@@ -99,7 +100,13 @@ export const serviceRoutes: readonly Route[] = [
       const view = await byIdOrName(call)
       return view.ok && view.value.developerId === developerIdOf(key)
     },
-    handler: async (call) => detail(call, await byIdOrName(call)),
+    handler: async (call) => {
+      const found = await byIdOrName(call)
+      const warning =
+        found.ok && namesakeWarning(call.context.registry, call.request.principal, call.params.id, found.value)
+      if (warning) warn(call.reply, [warning])
+      return detail(call, found)
+    },
   }),
   route({
     id: 'getServiceByName',

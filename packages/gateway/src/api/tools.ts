@@ -11,6 +11,7 @@ import {
   payForList,
   REGISTRY_FIELD,
 } from '@rollcall/http'
+import { diffTools } from '@rollcall/module'
 import {
   type EntityId,
   fail,
@@ -28,7 +29,6 @@ import {
 import type { GatewayContext } from '../context.ts'
 import { type Call, type Route, route } from '../route.ts'
 import { omittedOf } from '../views/foreign-view.ts'
-import { diffTools } from '../views/tools-diff.ts'
 
 /** Variants of a service, and instances of a variant, in an answer. */
 const SHOWN_MAX = 20

@@ -15,7 +15,8 @@ export const concealed = (result: Result<unknown>, sent: string): Result<unknown
       ? TAKEN
       : fail(code, masked(message), details && JSON.parse(masked(JSON.stringify(details))))
   }
-  if (!isJsonObject(result.value)) return result
+  // A stream is an object too.
+  if (!isJsonObject(result.value) || Object.getPrototypeOf(result.value) !== Object.prototype) return result
   const { name_rival: _, name_error: nameError, ...rest } = result.value
   if (typeof nameError !== 'string') return ok(rest)
   return ok({ ...rest, name_error: nameError.startsWith(TAKEN.code) ? reasonText(TAKEN) : masked(nameError) })

@@ -1,6 +1,6 @@
 /** Applies the access of a declared route to a request or to the upgrade of a socket. */
 import type { IncomingMessage } from 'node:http'
-import type { Principal } from '@rollcall/core'
+import { allows, type Principal } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
 import type { HttpContext } from '../context.ts'
 import { denialOf } from '../routing/access.ts'
@@ -28,7 +28,12 @@ export const readDenial = (gate: Gate, arrival: Arrival, view: RouteRules['view'
 }
 
 /** Returns the failure for a caller that may not use a route. */
-export const routeDenial = (gate: Gate, arrival: Arrival, { access, view }: RouteRules): Failure | undefined => {
+export const routeDenial = (
+  gate: Gate,
+  arrival: Arrival,
+  { access, view, admitsCallers }: RouteRules,
+): Failure | undefined => {
+  if (admitsCallers && allows(arrival.principal, 'call')) return undefined
   if (access === 'everyone') return readDenial(gate, arrival, view)
   // Otherwise any member could drain or copy this node.
   if (arrival.forwarded !== undefined && (access === 'admin' || access === 'token' || access === 'team'))

@@ -11,6 +11,8 @@ const REQUEST = [
   'content-type',
   'if-none-match',
   'last-event-id',
+  'traceparent',
+  'tracestate',
   'user-agent',
   KEY_PROOF_HEADER,
   OPERATOR_PROOF_HEADER,

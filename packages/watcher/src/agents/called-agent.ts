@@ -1,6 +1,6 @@
 /** Joins what the watcher knows about an agent with the tasks of its callers. */
 import { randomInt } from 'node:crypto'
-import type { JsonObject, Tool } from '@rollcall/protocol'
+import type { JsonObject, Tool, Trace } from '@rollcall/protocol'
 import { NotSent } from '../channels/channel.ts'
 import type { Description } from '../loop/description.ts'
 import { Fetcher } from '../probes/fetcher.ts'
@@ -36,11 +36,12 @@ export class CalledAgent {
   }
 
   /** Returns the result of the tool. @throws Error, or `NotSent` if nothing has run. */
-  async call(caller: string, values: JsonObject, wait: Wait): Promise<JsonObject> {
-    return this.#tasks.call(caller, values, wait, () => this.#newTask())
+  async call(caller: string, values: JsonObject, wait: Wait, trace: Trace | undefined): Promise<JsonObject> {
+    return this.#tasks.call(caller, values, wait, () => this.#newTask(trace))
   }
 
-  #newTask(): TaskInit {
+  /** All requests about a task belong to the trace of the call that began it. */
+  #newTask(trace: Trace | undefined): TaskInit {
     const entry = this.#entry
     const [{ agent }, { pods = [] }] = [entry.description(), entry.target()]
     const via = agent?.via
@@ -54,7 +55,13 @@ export class CalledAgent {
         const url = endpointOf(via, { address, listed: fields.entity_url, isTrusted: place === undefined })
         const isOwn = new URL(url).origin === new URL(address).origin
         const { AgentClient } = await import('./agent-client.ts')
-        return AgentClient.of(new Fetcher(url, isOwn ? { headers, internalHost, pod } : {}), via)
+        return AgentClient.of(
+          new Fetcher(
+            url,
+            isOwn ? { headers: { ...trace, ...headers }, internalHost, pod } : { headers: { ...trace } },
+          ),
+          via,
+        )
       },
     }
   }

@@ -1,6 +1,6 @@
 /** Warns the owner of offers that will not work as they seem to. */
 import type { Entity, RollcallClient } from '@rollcall/client'
-import { isJsonObject, quoteText } from '@rollcall/protocol'
+import { isJsonObject, type JsonObject, quoteText } from '@rollcall/protocol'
 import type { Agent } from '../agents/agent.ts'
 import type { Detection } from '../probes/types.ts'
 import type { Target } from '../target.ts'
@@ -27,10 +27,27 @@ const adviceOnAgent = (agent: Agent, target: Target): string | undefined => {
   return `the agent also lists itself, so models find it twice. Pass --agent-key with the file of its key${why}`
 }
 
-/** Two people who each list their `filesystem` in one team would get each other's calls. @throws RollcallError */
-export const adviceOnReplicas = async (client: RollcallClient, own: Entity): Promise<string | undefined> => {
-  const name = encodeURIComponent(`${own.developer_id}/${own.name}`)
-  const { instances } = await client.read(`/v1/services/${name}`)
+/** @throws RollcallError */
+export const adviceOnService = async (
+  client: RollcallClient,
+  own: Entity,
+  { isLocal, isNew }: { readonly isLocal: boolean; readonly isNew: boolean },
+): Promise<readonly string[]> => {
+  const query = isLocal ? '' : '?limit=1'
+  const service = await client.read(`/v1/services/${encodeURIComponent(`${own.developer_id}/${own.name}`)}${query}`)
+  return [isNew && adviceOnName(service), isLocal && adviceOnReplicas(service, own)].filter(
+    (text) => typeof text === 'string',
+  )
+}
+
+const adviceOnName = ({ name, title, holds_name: holds, name_rival: rival }: JsonObject): string | undefined => {
+  if (holds !== false || !isJsonObject(rival)) return undefined
+  const other = [rival.developer_handle ?? [], rival.name].flat().join('/')
+  return `${other} had the name ${name} first, and gets the calls that name no team; callers reach yours as ${title}`
+}
+
+/** Two people who each list their `filesystem` in one team would get each other's calls. */
+const adviceOnReplicas = ({ instances }: JsonObject, own: Entity): string | undefined => {
   const other = (Array.isArray(instances) ? instances : [])
     .filter(isJsonObject)
     .filter(({ entity_id: id, status, suspect }) => id !== own.entity_id && status === 'active' && suspect !== true)

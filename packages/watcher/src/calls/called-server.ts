@@ -72,6 +72,11 @@ export class CalledServer {
     return this.local !== undefined || this.#init.dialect() === 'sse'
   }
 
+  /** Makes the watcher read the tools again. A local server tells its own reader. */
+  onToolsChanged(): void {
+    if (this.local === undefined) this.#init.onToolsChanged()
+  }
+
   /** For a client that greets the server itself. @throws Error */
   async connect(caller: string): Promise<Link> {
     const channel = await this.#channel(caller)

@@ -3,12 +3,15 @@ import { randomBytes } from 'node:crypto'
 import {
   CALL_LIMITS,
   type CarriedRequest,
+  calledTool,
   errorIn,
   errorTo,
   type Failure,
   isListening,
   isRequest,
   isStateless,
+  isTool,
+  LIMITS,
   type McpMessage,
   mcpMessage,
   objectAt,
@@ -25,9 +28,10 @@ import {
   untilAborted,
 } from '../channels/channel.ts'
 import type { CalledServer, Link } from './called-server.ts'
-import { failedStart, failureOf, isHeldByOther, lostProcess, NO_SESSION } from './failures.ts'
+import { failedStart, failureOf, isHeldByOther, lostProcess, NO_SESSION, NOT_APPROVED } from './failures.ts'
 import { serveGuest } from './guest.ts'
 import { methodRefusal, type Offer, toServer } from './offered.ts'
+import { fingerprintOf } from './permitted.ts'
 import { Reply } from './reply.ts'
 import type { Seat, Seats, Wish } from './seats.ts'
 import { windowOf } from './tool-calls.ts'
@@ -41,6 +45,8 @@ export class CarriedCalls {
   readonly #seats: Seats
   /** Sessions whose first list of tools has passed. */
   readonly #listed = new WeakSet<Seat>()
+  /** Under approval: the fingerprints of the tools that each session has listed last, by name. */
+  readonly #fingerprints = new WeakMap<Seat, Map<string, string>>()
 
   constructor(server: CalledServer, seats: Seats) {
     this.#server = server
@@ -70,6 +76,8 @@ export class CarriedCalls {
     }
     const refusal = message && methodRefusal(message, session !== undefined, offer())
     if (message !== undefined && refusal !== undefined) return void refuse(reply, message, refusal)
+    const withheld = this.#withheld(found, calledTool(message), offer())
+    if (withheld !== undefined) return withheld
     if (message !== undefined && found === undefined && wish !== undefined && this.#needsGreeting) {
       if (!isRequest(message)) return void reply.answer(202)
       if (isStateless(message) && this.#needsHandshake) return void refuse(reply, message, NEEDS_HANDSHAKE, 200)
@@ -84,6 +92,14 @@ export class CarriedCalls {
     const mayRetry =
       failure !== undefined && !reply.hasBegun && isHeldByOther(failure) && this.#seats.endAbandoned(request.caller)
     return mayRetry ? this.#serveIn(this.#add(request, wish, reply), request, reply, signal) : failure
+  }
+
+  /** The node has checked the definition in the registry. That of this session can differ. */
+  #withheld(seat: Seat | undefined, tool: string | undefined, { permit }: Offer): Failure | undefined {
+    if (permit === undefined || tool === undefined) return undefined
+    const listed = seat && this.#fingerprints.get(seat)?.get(tool)
+    const verdict = permit.verdict(tool, () => listed)
+    return verdict === 'passes' || (verdict === 'not_approved' && listed === undefined) ? undefined : NOT_APPROVED
   }
 
   /** Without a session of the client, only a server over Streamable HTTP can take its requests as they are. */
@@ -183,16 +199,26 @@ export class CarriedCalls {
     // A server does not answer a canceled request, which would stay open.
     if (message?.method === 'notifications/cancelled')
       seat.requests.get(JSON.stringify(message.params.requestId))?.abort(CANCELED)
-    if (message?.method === 'tools/list') this.#onList(seat, message, reply)
+    if (message?.method === 'tools/list') this.#onList(seat, message, reply, request.permit?.approved)
     if (isAsking && !reply.isOver && !reply.isResumable && !isListening(request)) throw new Error(LOST_ANSWER)
     reply.end(isAsking && reply.isResumable ? 'resumable' : 'ok')
   }
 
-  #onList(seat: Seat, { params }: McpMessage, { response }: Reply): void {
-    const { local, target } = this.#server
+  #onList(seat: Seat, { params }: McpMessage, { response }: Reply, approved: readonly string[] | undefined): void {
+    const { local, target, agent } = this.#server
+    const { tools } = objectAt(response?.value, 'result')
+    if (approved !== undefined && agent === undefined && Array.isArray(tools)) {
+      const known = (params.cursor !== undefined && this.#fingerprints.get(seat)) || new Map<string, string>()
+      for (const tool of tools.filter(isTool).slice(0, LIMITS.toolsMax - known.size))
+        known.set(tool.name, fingerprintOf(tool, target.secrets))
+      this.#fingerprints.set(seat, known)
+      // An admin can only approve what the registry has.
+      const passing = new Set(approved)
+      if ([...known.values()].some((one) => !passing.has(one))) this.#server.onToolsChanged()
+    }
     if (params.cursor !== undefined || this.#listed.has(seat) || target.isShared === true) return
     this.#listed.add(seat)
-    local?.onFirstList(objectAt(response?.value, 'result').tools)
+    local?.onFirstList(tools)
   }
 }
 

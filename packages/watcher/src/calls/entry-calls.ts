@@ -11,12 +11,14 @@ import {
   isRequest,
   NO_ROOM,
   offerDenial,
+  Permit,
   parseDeveloperId,
   type Result,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { CalledAgent } from '../agents/called-agent.ts'
 import { AgentTasks } from '../agents/tasks.ts'
+import type { WatcherCall } from '../event.ts'
 import type { Description } from '../loop/description.ts'
 import type { Observer } from '../loop/observer.ts'
 import type { Shared } from '../loop/shared.ts'
@@ -25,8 +27,10 @@ import type { Target } from '../target.ts'
 import { CalledServer } from './called-server.ts'
 import { CarriedCalls } from './carried-calls.ts'
 import { NO_SESSION, published } from './failures.ts'
+import { logged } from './logged.ts'
 import { obstacleOfAgent } from './offer.ts'
 import type { Offer } from './offered.ts'
+import { permitOfAgent } from './permitted.ts'
 import { Places } from './places.ts'
 import { IDLE_MS, Seats, type Wish } from './seats.ts'
 import { ToolCalls, windowOf } from './tool-calls.ts'
@@ -43,6 +47,7 @@ export interface CalledEntry {
   trouble(): string | undefined
   /** The server shows its tools only to the login of its owner, who has not published them. Undefined until that is known. */
   hasPrivateTools(): boolean | undefined
+  onCall(call: WatcherCall): void
 }
 
 /** The sessions at one address or command. */
@@ -88,7 +93,13 @@ export class EntryCalls implements Callee {
   offer({ developer_id: developer }: Entity): boolean {
     const { id, owner } = this.#entry
     const team = parseDeveloperId(String(developer))
-    if (team !== undefined) this.#withdraw ??= this.#shared.tunnels.offer(team, id, owner, this)
+    if (team !== undefined)
+      this.#withdraw ??= this.#shared.tunnels.offer(
+        team,
+        id,
+        owner,
+        logged(this, (call) => this.#entry.onCall(call)),
+      )
     return team !== undefined
   }
 
@@ -137,13 +148,19 @@ export class EntryCalls implements Callee {
     if (denial !== undefined) return denial
     const { carried } = this.#current()
     // A stream can outlive the offer with which it began.
-    const latest = (): Offer => ({ ...offer, callable: this.#entry.target().callable ?? offer.callable })
+    const permit = this.#permitOf(request)
+    const latest = (): Offer => ({ ...offer, permit, callable: this.#entry.target().callable ?? offer.callable })
     const isAllowed = (): boolean =>
       !isListening(request) || offerDenial(latest().callable, undefined, request.teams) === undefined
     const write: IncomingRequest['write'] = (piece) => (isAllowed() ? incoming.write(piece) : undefined)
     const serve = (): Promise<Failure | undefined> => carried.serve({ ...incoming, write }, latest)
     const failure = await this.#within(kindOf(request), request.caller, carried.wishOf(request), serve)
     return failure && published(failure, offer)
+  }
+
+  #permitOf({ permit }: CarriedRequest): Permit | undefined {
+    const { agent } = this.#current().server
+    return agent && permit?.approved ? permitOfAgent(permit.approved, agent.tools()) : permit && new Permit(permit)
   }
 
   /** The node has checked the record, but that may be older than what the owner says now. */

@@ -9,6 +9,11 @@ import type { Target } from '../target.ts'
 import type { CalledServer } from './called-server.ts'
 import type { End, Seat, Seats } from './seats.ts'
 
+export const NOT_APPROVED: Failure = fail(
+  'tool_changed',
+  'the server defines this tool otherwise than an admin has approved, so it was not called',
+)
+
 export const NO_SESSION: Failure = fail('session_ended', 'this session has ended, or is not yours; begin a new one')
 
 const RUNS_ALREADY =

@@ -36,7 +36,7 @@ export const serveGuest = async (session: OwnSession, { request, reply, signal, 
   if (message.method === 'initialize') return answer(greetingFor(message, greeting))
   const isOwn = ANSWERED_HERE.has(message.method) && (isShared || greeting.isStateless)
   if (!isStateless(message) && (isOwn || message.method === 'ping')) return answer('{}')
-  const headers = Object.entries(request.headers).filter(([name]) => name.startsWith('mcp-param-'))
+  const headers = Object.entries(request.headers).filter(([name]) => /^(?:mcp-param-|trace)/.test(name))
   // On one connection, nothing tells whose call a line of the log is about.
   const isAnybodys = ({ method, params }: McpMessage): boolean =>
     isShared &&

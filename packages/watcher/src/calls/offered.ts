@@ -12,6 +12,7 @@ import {
   membersIn,
   objectAt,
   objectText,
+  type Permit,
   RPC_CODE,
   textAt,
   withStrings,
@@ -20,6 +21,7 @@ import {
 import { headerSecrets, hideSecrets } from '../probes/secrets.ts'
 import type { Target } from '../target.ts'
 import { withoutOwnersSecrets } from './failures.ts'
+import { permittedResult, tellsOfServer } from './permitted.ts'
 
 /** What a client needs to call tools. `tasks/list` is missing, because it can show the tasks of other callers. */
 const FOR_TOOLS: ReadonlySet<string> = new Set([
@@ -31,7 +33,8 @@ const BEYOND_TOOLS = [['prompts'], ['resources'], ['completions'], ['tasks', 'li
 /** Shorter values of headers, such as `1` or `true`, would hide ordinary words. */
 const SECRET_CHARS_MIN = 8
 
-export type Offer = Target & { readonly callable: Callable }
+/** `permit` is that of the caller, if a rule concerns the service. */
+export type Offer = Target & { readonly callable: Callable; readonly permit?: Permit | undefined }
 
 const takesRoots = ({ callable, isShared }: Offer): boolean => callable.roots === true && isShared !== true
 
@@ -46,8 +49,11 @@ export const methodRefusal = ({ method, text }: McpMessage, hasSession: boolean,
   if (FOR_TOOLS.has(method) || method === 'notifications/roots/list_changed') return undefined
   // A lenient server could run a tool that nobody has checked.
   if (looseName(method).replace(/[^A-Z]/g, '') === 'TOOLSCALL') return 'expected tools/call'
+  if (offer.permit?.isWhole === false) return 'only callers who may use the whole service get more than its tools'
   return offer.callable.resources === true ? undefined : 'the owner of this service offers only its tools'
 }
+
+const hasResources = ({ callable, permit }: Offer): boolean => callable.resources === true && permit?.isWhole !== false
 
 const hasRoots = (answer: string | undefined): boolean =>
   membersIn(answer).some(([name]) => looseName(name) === 'ROOTS')
@@ -65,7 +71,7 @@ export const toServer = (message: McpMessage, offer: Offer): McpMessage => {
   const passed = withheld
     .filter((name) => objectAt(params, ...path)[name] !== undefined)
     .reduce((rest, name) => changedMessage(rest, ['params', ...path, name], undefined), message)
-  if (method !== 'subscriptions/listen' || offer.callable.resources === true) return passed
+  if (method !== 'subscriptions/listen' || hasResources(offer)) return passed
   const kinds = membersIn(textAt(text, 'params', 'notifications')).filter(([name]) => /^(?:tools|task)/.test(name))
   return changedMessage(passed, ['params', 'notifications'], objectText(kinds))
 }
@@ -76,15 +82,17 @@ export const toServer = (message: McpMessage, offer: Offer): McpMessage => {
  */
 export const toClient = (message: McpMessage, offer: Offer): McpMessage | undefined => {
   const { method, value, text } = message
-  const { resources, tools } = offer.callable
+  const [resources, { tools }, { permit }] = [hasResources(offer), offer.callable, offer]
   if (method !== undefined)
-    return resources !== true && /^notifications\/(?:prompts|resources)\//.test(method) ? undefined : message
+    return !resources && /^notifications\/(?:prompts|resources)\//.test(method) ? undefined : message
   if (errorIn(message) !== undefined)
     return changed(message, 'error', (error) => withStrings(error, (one) => cleanText(one, offer)))
   const result = objectAt(value, 'result')
-  if (result.content !== undefined || (result.tools ?? result.capabilities) === undefined) return message
+  const isPlain = result.content !== undefined || (result.tools ?? result.capabilities) === undefined
+  if (permit === undefined ? isPlain : !tellsOfServer(result)) return message
   let shown = textAt(text, 'result') ?? ''
-  if (resources !== true && result.capabilities !== undefined)
+  if (permit !== undefined) shown = permittedResult(shown, permit, offer.secrets)
+  if (!resources && result.capabilities !== undefined)
     for (const path of BEYOND_TOOLS) shown = withTextAt(shown, ['capabilities', ...path], undefined)
   if (tools !== undefined && Array.isArray(result.tools)) {
     const offered = itemsIn(textAt(shown, 'tools')).filter((tool) =>

@@ -26,7 +26,7 @@ import {
 import { following, NotSent, untilAborted } from '../channels/channel.ts'
 import type { OwnSession } from '../channels/own-session.ts'
 import type { CalledServer } from './called-server.ts'
-import { failedStart, failureOf, isHeldByOther, lostProcess, unusable } from './failures.ts'
+import { failedStart, failureOf, isHeldByOther, lostProcess, NOT_APPROVED, unusable } from './failures.ts'
 import { paramHeaders } from './param-headers.ts'
 import type { Seat, Seats, Wish } from './seats.ts'
 import { type SessionTool, SessionTools, Silent } from './session-tools.ts'
@@ -94,15 +94,17 @@ export class ToolCalls {
         return this.#run(call, seat, session, 'resources/read', JSON.stringify({ uri: request.uri }))
       const tool = await this.#toolFor(call, seat, session)
       if ('code' in tool) return tool
-      const params = `{"name":${JSON.stringify(request.tool)},"arguments":${request.arguments},"_meta":{"progressToken":0}}`
+      const meta = JSON.stringify({ progressToken: 0, ...request.trace })
+      const params = `{"name":${JSON.stringify(request.tool)},"arguments":${request.arguments},"_meta":${meta}}`
       return this.#run(call, seat, session, 'tools/call', params, tool)
     })
   }
 
   /** Returns the session's definition of the tool, if the caller knows that and has given what it requires. */
   async #toolFor({ request, signal }: IncomingCall, seat: Seat, session: OwnSession): Promise<SessionTool | Failure> {
-    const { tool: name, definition, onlyReads, window } = request
-    const isKnown = (fingerprint: string): boolean => fingerprint === definition || fingerprint === seat.shown.get(name)
+    const { tool: name, definition, onlyReads, isApproved, window } = request
+    const isKnown = (fingerprint: string): boolean =>
+      fingerprint === definition || (isApproved !== true && fingerprint === seat.shown.get(name))
     let tool: SessionTool | undefined
     try {
       tool = await untilAborted(signal, this.#toolsOf(session).find(name, isKnown))
@@ -115,6 +117,7 @@ export class ToolCalls {
       return definition === ''
         ? NO_TOOL
         : fail('tool_changed', 'the server no longer lists this tool, so it was not called')
+    if (isApproved === true && !isKnown(tool.fingerprint)) return NOT_APPROVED
     // A node of release 0.3 does not say whether it was asked for a tool that only reads.
     const mayDiffer = window !== undefined || isReadOnly(tool.live)
     const isUnseen = definition === '' && !seat.shown.has(name)
@@ -161,7 +164,11 @@ export class ToolCalls {
     try {
       seat.isNew = false
       response = await following([signal, seat.signal], (ending) =>
-        session.ask(method, params, { signal: ending.signal, headers: Object.fromEntries(mirrored), onNotification }),
+        session.ask(method, params, {
+          signal: ending.signal,
+          headers: { ...Object.fromEntries(mirrored), ...request.trace },
+          onNotification,
+        }),
       )
     } catch (error) {
       if (error instanceof NotSent) seat.isNew = isNew

@@ -17,6 +17,7 @@ import {
   RPC_CODE,
   responseTo,
   textAt,
+  traceIn,
 } from '@rollcall/protocol'
 import { forEditors } from '../agents/agent.ts'
 import type { CalledAgent } from '../agents/called-agent.ts'
@@ -105,7 +106,7 @@ export class AgentChannel implements Channel {
     return following([signal, this.ended], (ending) => {
       this.#open.set(ending, textAt(message.text, 'id'))
       const wait = { signal: ending.signal, onProgress }
-      return this.#agent.call(this.#caller, isJsonObject(values) ? values : {}, wait).finally(() => {
+      return this.#agent.call(this.#caller, isJsonObject(values) ? values : {}, wait, traceIn(headers)).finally(() => {
         clearTimeout(timer)
         this.#open.delete(ending)
       })

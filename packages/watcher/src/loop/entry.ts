@@ -1,7 +1,7 @@
 /** Joins the two halves of the loop for one target: what the observer sees is what the publisher tells the registry. */
 import type { Entity } from '@rollcall/client'
 import { type CallObstacle, entityIdOf, type JsonObject } from '@rollcall/protocol'
-import { adviceOnOffer, adviceOnReplicas } from '../calls/advice.ts'
+import { adviceOnOffer, adviceOnService } from '../calls/advice.ts'
 import { EntryCalls } from '../calls/entry-calls.ts'
 import { Obstacles } from '../calls/obstacles.ts'
 import type { WatcherEvent } from '../event.ts'
@@ -224,10 +224,11 @@ export class Entry {
     this.#isOnlyVerdict &&= this.publisher.isDue
     this.#note('registry', problem)
     if (lacksDeveloper && this.team === undefined) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
-    if (this.#target.callable !== undefined && this.#calls === undefined && !this.#isStopped) this.#offer(entity)
+    if (this.#target.callable !== undefined && this.#calls === undefined && !this.#isStopped)
+      this.#offer(entity, outcome === 'registered')
   }
 
-  #offer(entity: Entity): void {
+  #offer(entity: Entity, isNew: boolean): void {
     const { watcher, signer, token } = this.#rules
     const { id } = this.publisher
     this.#calls = new EntryCalls(this.#shared, {
@@ -236,17 +237,21 @@ export class Entry {
       target: () => this.#target,
       description: () => this.#description,
       observer: () => this.#observer,
+      onCall: (call) =>
+        this.#emit(
+          'call',
+          `${call.caller} called ${call.tool}: ${call.outcome} after ${call.duration_ms} ms, id ${call.id ?? 'unknown'}`,
+          call,
+        ),
       trouble: () => (this.#isUp === false ? this.#cause : undefined),
       hasPrivateTools: () => hasLogin(this.#target) && !this.#target.publishesPrivateTools && this.#hasPrivateTools,
     })
     if (!this.#calls.offer(entity)) return this.#emit('problem', 'callable has no effect: it needs the token of a team')
-    if (this.#target.command === undefined) return
+    const isLocal = this.#target.command !== undefined
+    if (!isLocal && !isNew) return
     // A token that may not read gets no advice.
-    void Promise.allSettled([
-      adviceOnReplicas(this.#shared.registry.clientOf(undefined, token), entity).then(
-        (text) => text && this.#emit('problem', text),
-      ),
-    ])
+    const advised = adviceOnService(this.#shared.registry.clientOf(undefined, token), entity, { isLocal, isNew })
+    void Promise.allSettled([advised.then((texts) => texts.map((text) => this.#emit('problem', text)))])
   }
 
   #note(topic: Topic, text: string | undefined): void {
@@ -255,9 +260,15 @@ export class Entry {
     this.#problems[topic] = problem
   }
 
-  #emit(kind: WatcherEvent['kind'], detail?: string): void {
+  #emit(kind: WatcherEvent['kind'], detail?: string, call?: WatcherEvent['call']): void {
     const { id } = this.#target
     const name = id === '' ? this.#name : `${this.#name} (${id})`
-    this.#shared.emit({ kind, name, entity_id: this.publisher.id, ...(detail === undefined ? {} : { detail }) })
+    this.#shared.emit({
+      kind,
+      name,
+      entity_id: this.publisher.id,
+      ...(detail === undefined ? {} : { detail }),
+      ...(call && { call }),
+    })
   }
 }

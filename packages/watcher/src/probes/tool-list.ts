@@ -69,7 +69,7 @@ export const toolsOfSession = (
   })
 
 /** Of `_meta`, a record has only the mark that hides a tool from models. */
-const listedPart = (tool: JsonObject): JsonObject => ({
+export const listedPart = (tool: JsonObject): JsonObject => ({
   ...pick(tool, TOOL_MEMBERS),
   ...(!isForModels(tool) && { _meta: { ui: pick(objectAt(tool, '_meta', 'ui'), ['visibility']) } }),
 })

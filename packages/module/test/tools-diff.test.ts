@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Tool } from '@rollcall/protocol'
-import { diffTools } from '../src/views/tools-diff.ts'
+import { diffTools } from '../src/tools-diff.ts'
 
 const MARKS: Readonly<Record<string, string>> = { added: '+', removed: '-' }
 

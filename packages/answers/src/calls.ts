@@ -1,0 +1,51 @@
+/** The log of calls. */
+import { type Static, Type } from '@sinclair/typebox'
+
+const NODE = { node_id: Type.String(), name: Type.String() }
+
+const MISSING = {
+  unanswered: Type.Array(Type.Object(NODE), { description: 'Nodes whose calls are missing from this answer.' }),
+  gaps: Type.Array(Type.Object({ ...NODE, gone_at: Type.String({ format: 'date-time' }) }), {
+    description: 'Nodes that have left the cluster. Their calls are missing for good.',
+  }),
+}
+
+export const LoggedCallSchema = Type.Object({
+  id: Type.String({ description: 'The same in the logs of the node and of the watcher.' }),
+  at: Type.String({ format: 'date-time' }),
+  actor: Type.Object({ subject: Type.String(), note: Type.String(), address: Type.String() }),
+  service: Type.String(),
+  tool: Type.String(),
+  outcome: Type.String({
+    description: 'ok, tool_error, canceled or the code of an error. unfinished: it runs, or its node crashed.',
+  }),
+  duration_ms: Type.Optional(Type.Integer()),
+  traceparent: Type.Optional(Type.String()),
+  node: Type.Object(NODE),
+})
+export type LoggedCallJson = Static<typeof LoggedCallSchema>
+
+export const CallLogSchema = Type.Object({
+  calls: Type.Array(LoggedCallSchema, { description: 'Newest first; with a cursor, oldest first.' }),
+  has_more: Type.Boolean({ description: 'Further calls may match too.' }),
+  next_cursor: Type.Optional(Type.String({ description: 'Present if the request had a cursor.' })),
+  ...MISSING,
+})
+export type CallLogJson = Static<typeof CallLogSchema>
+
+const COUNTS = { calls: Type.Integer(), failed: Type.Integer({ description: 'Those that did not end with ok.' }) }
+
+export const CallSummarySchema = Type.Object({
+  period_seconds: Type.Integer(),
+  times: Type.Array(Type.Object({ at: Type.String({ format: 'date-time' }), ...COUNTS }), {
+    description: 'The periods that have calls, oldest first.',
+  }),
+  services: Type.Array(Type.Object({ service: Type.String(), ...COUNTS }), {
+    description: 'The 200 with the most calls.',
+  }),
+  tools: Type.Array(Type.Object({ service: Type.String(), tool: Type.String(), ...COUNTS })),
+  callers: Type.Array(Type.Object({ subject: Type.String(), note: Type.String(), ...COUNTS })),
+  complete: Type.Boolean({ description: 'False if a node had more lines than it reads in 8 s.' }),
+  ...MISSING,
+})
+export type CallSummaryJson = Static<typeof CallSummarySchema>

@@ -1,0 +1,78 @@
+/** The rules of services, and what waits for approval. */
+import { type Static, Type } from '@sinclair/typebox'
+import { ToolChangeSchema } from './tools.ts'
+
+const kinds = <Kind extends string>(all: readonly Kind[]) => Type.Unsafe<Kind>({ type: 'string', enum: all })
+
+export const RuleSchema = Type.Object({
+  kind: kinds(['allow', 'disable', 'watcher']),
+  service: Type.String({ description: 'TEAM/NAME, or TEAM/* for all services of a team.' }),
+  tools: Type.Optional(Type.String({ description: 'A name, or a pattern with *. Absent for the whole service.' })),
+  team: Type.Optional(Type.String({ description: 'Who is allowed: the name of a team, or callers.' })),
+  watcher: Type.Optional(Type.Object({ id: Type.String(), name: Type.String() })),
+  reason: Type.Optional(Type.String()),
+  by: kinds(['admin', 'team']),
+  at: Type.String({ format: 'date-time' }),
+})
+export type RuleJson = Static<typeof RuleSchema>
+
+export const ServiceRulesSchema = Type.Object({
+  service: Type.String(),
+  rules: Type.Array(RuleSchema, { description: 'Those that count now.' }),
+  only_allowed: Type.Boolean({ description: 'Whatever no rule allows is refused.' }),
+  only_watchers: Type.Boolean({ description: 'Only instances of the watchers in its rules get calls.' }),
+  waiting: Type.Integer({ description: 'Definitions that wait for approval.' }),
+})
+export type ServiceRulesJson = Static<typeof ServiceRulesSchema>
+
+export const RuleListSchema = Type.Object({
+  services: Type.Array(ServiceRulesSchema, { description: 'By name. Without a filter, those that have rules.' }),
+  total: Type.Integer(),
+  approval_required: Type.Boolean(),
+})
+export type RuleListJson = Static<typeof RuleListSchema>
+
+export const RuleOutcomeSchema = Type.Object({
+  changed: Type.Boolean(),
+  unconfirmed: Type.Array(Type.String(), {
+    description: 'Nodes that have not confirmed the change, and fetch it when they can.',
+  }),
+})
+export type RuleOutcomeJson = Static<typeof RuleOutcomeSchema>
+
+const DefinitionSchema = Type.Object({
+  kind: kinds(['tool', 'instructions', 'summary', 'tags']),
+  name: Type.Optional(Type.String({ description: 'Of a tool.' })),
+  fingerprint: Type.String(),
+  /** `added` also if this node lacks the approved definition. */
+  change: ToolChangeSchema.properties.change,
+  fields: ToolChangeSchema.properties.fields,
+})
+export type DefinitionJson = Static<typeof DefinitionSchema>
+
+export const ApprovalsSchema = Type.Object({
+  required: Type.Boolean(),
+  services: Type.Array(
+    Type.Object({
+      service: Type.String(),
+      service_id: Type.String(),
+      waiting: Type.Integer(),
+      definitions: Type.Optional(Type.Array(DefinitionSchema, { description: 'Only with the filter service.' })),
+    }),
+    { description: 'Those in which something waits, by name.' },
+  ),
+})
+export type ApprovalsJson = Static<typeof ApprovalsSchema>
+
+export const ApprovalSchema = Type.Object({
+  approved: Type.Integer(),
+  waiting: Type.Integer({ description: 'Definitions of the service that still wait.' }),
+})
+export type ApprovalJson = Static<typeof ApprovalSchema> & RuleOutcomeJson
+
+export const ApprovedSchema = Type.Object({
+  was_required: Type.Boolean(),
+  services: Type.Integer({ description: 'Those whose definitions were approved as they run now.' }),
+  tools: Type.Integer(),
+})
+export type ApprovedJson = Static<typeof ApprovedSchema> & RuleOutcomeJson

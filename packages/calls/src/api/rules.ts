@@ -1,0 +1,162 @@
+/** `/v1/rules`: who may call what. */
+import {
+  type RuleJson,
+  RuleListSchema,
+  RuleOutcomeSchema,
+  type ServiceRulesJson,
+  ServiceRulesSchema,
+} from '@rollcall/answers'
+import type { Registry, RulePlan } from '@rollcall/core'
+import { type Field, field, inBody, inQuery, invalidField, isoTime, mapResult, warn } from '@rollcall/http'
+import { changeRules, type Route, route } from '@rollcall/module'
+import {
+  compareText,
+  matchesPattern,
+  nearestName,
+  ok,
+  quoteText,
+  RULE_ACTIONS,
+  RULE_LIMITS,
+  type Rule,
+  type RuleScope,
+  spelling,
+} from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import type { Approvals } from '../rules/approvals.ts'
+import { type Asked, draftsFor } from '../rules/changes.ts'
+import { fingerprintsOf } from '../rules/definitions.ts'
+import { ALL_TOOLS, allowedBy, needsApproval, policyOf } from '../rules/policy.ts'
+import { parseTarget, type Target, titleOfTarget } from '../rules/target.ts'
+import { ID_CHARS_MAX } from '../tool-id.ts'
+
+export const READS_RULES = { access: 'everyone', cost: 'read', served: 'forwarded', needsReady: true } as const
+/** An edge node answers by itself that it changes none. */
+export const CHANGES_RULES = { cost: 'write', served: 'local' } as const
+
+const NAMES_MAX = 100
+
+export const texts = (max: number, description: string): Field<readonly string[]> => ({
+  schema: Type.Optional(Type.Array(Type.String(), { description, maxItems: max })),
+  read: (value = [], name) =>
+    Array.isArray(value) && value.length <= max && value.every((one) => typeof one === 'string' && one.length <= 200)
+      ? ok(value)
+      : invalidField(name, `a list of at most ${max} short texts`),
+})
+
+export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
+  route({
+    ...READS_RULES,
+    id: 'listRules',
+    endpoint: 'GET /v1/rules',
+    query: inQuery({
+      service: field.text(ID_CHARS_MAX, { description: 'NAME or TEAM/NAME, also of a service that does not exist.' }),
+      limit: field.limit(100, 1_000),
+      offset: field.count(),
+    }),
+    docs: { summary: 'List the rules of services', tag: 'search', responses: { 200: RuleListSchema } },
+    handler: ({ context: { registry }, query: { service, limit, offset } }) => {
+      const scopes =
+        service === '' ? ok(scopesWithRules(registry)) : mapResult(parseTarget(registry, service), (one) => [one])
+      return mapResult(scopes, (all) => ({
+        services: all.slice(offset, offset + limit).map((scope) => rulesJson(registry, approvals, scope)),
+        total: all.length,
+        approval_required: needsApproval(registry),
+      }))
+    },
+  }),
+  route({
+    ...CHANGES_RULES,
+    id: 'changeRules',
+    endpoint: 'POST /v1/rules',
+    access: 'team',
+    body: inBody({
+      action: field.choice(Object.fromEntries(RULE_ACTIONS.map((action) => [action, action])), {
+        description: `One of ${RULE_ACTIONS.join(', ')}.`,
+      }),
+      target: field.text(ID_CHARS_MAX, {
+        description: 'TEAM/NAME, or TEAM/NAME:TOOL with * for any characters. TEAM/* disables or enables a whole team.',
+      }),
+      names: texts(NAMES_MAX, 'Teams or callers to allow or disallow, or names or ids of watchers.'),
+      reason: field.text(RULE_LIMITS.noteCharsMax, { description: 'Of a disable. Callers and readers see it.' }),
+    }),
+    docs: {
+      summary: 'Change the rules of a service',
+      description: 'Requires a token or login of its team, or of an admin of the cluster.',
+      tag: 'search',
+      responses: { 200: Type.Composite([RuleOutcomeSchema, ServiceRulesSchema]) },
+    },
+    handler: async (call) => {
+      const { registry } = call.context
+      const target = parseTarget(registry, call.body.target)
+      if (!target.ok) return target
+      const asked = { ...call.body, target: target.value }
+      const outcome = await changeRules(call, () =>
+        mapResult(draftsFor(registry, call.request.principal, asked), (drafts) => ({
+          drafts,
+          deed: deedOf(registry, asked),
+        })),
+      )
+      if (!outcome.ok) return outcome
+      warn(call.reply, warningsOn(registry, asked))
+      return ok({ ...outcome.value, ...rulesJson(registry, approvals, target.value) })
+    },
+  }),
+]
+
+const deedOf = ({ cluster }: Registry, { action, target, names, reason }: Asked): RulePlan['deed'] => ({
+  action,
+  subject: target.found?.id ?? titleOfTarget({ ...target, tools: '' }),
+  team: cluster.teams.list().find(({ name }) => name === target.team)?.id,
+  name: target.found?.name ?? (target.service || '*'),
+  detail: [target.tools && `the tool ${target.tools}`, names.join(', '), reason].filter(Boolean).join('; '),
+})
+
+/** A rule may precede its service or tool, so a mistyped name is no error. */
+const warningsOn = (registry: Registry, { action, target }: Asked): readonly string[] => {
+  const { tools, found, service } = target
+  if (action === 'enable') {
+    const covers = ({ item }: Rule): boolean =>
+      item === '' || tools === '' || matchesPattern(spelling(item), spelling(tools))
+    const left = policyOf(registry, target).disables.filter(covers)
+    return left.map((rule) => `${titleOfTarget({ ...rule, tools: rule.item })} is still disabled`).slice(0, 5)
+  }
+  if (!['disable', 'allow', 'add_watchers'].includes(action) || service === '') return []
+  if (found === undefined)
+    return [`no service has the name ${titleOfTarget({ ...target, tools: '' })} now; the rule holds once one has`]
+  const names = registry.catalog.entities(found.id).flatMap((entity) => [...fingerprintsOf(entity).keys()])
+  if (tools === '' || names.some((name) => matchesPattern(tools, name))) return []
+  const meant = nearestName(tools, names)
+  return [`no tool matches ${quoteText(tools)} now${meant ? `; did you mean ${quoteText(meant)}?` : ''}`]
+}
+
+const scopesWithRules = (registry: Registry): readonly RuleScope[] => {
+  const on = [...registry.rules.all()].filter(({ kind, isOn }) => isOn && (kind === 'disable' || kind === 'limit'))
+  const byTitle = new Map(on.map(({ team, service }) => [titleOfTarget({ team, service }), { team, service }]))
+  return [...byTitle].sort(([one], [other]) => compareText(one, other)).map(([, scope]) => scope)
+}
+
+const rulesJson = (registry: Registry, approvals: Approvals, scope: RuleScope & Partial<Target>): ServiceRulesJson => {
+  const { disables, allows, watchers } = policyOf(registry, scope)
+  const service = titleOfTarget({ ...scope, tools: '' })
+  const [found] = scope.found
+    ? [scope.found]
+    : registry.catalog.resolve({ handle: scope.team, name: scope.service }).services
+  const sorted = (rules: readonly Rule[] = []): readonly Rule[] => rules.toSorted((a, b) => compareText(a.item, b.item))
+  return {
+    service,
+    rules: [...sorted(disables), ...sorted(allows), ...sorted(watchers)].map(ruleJson),
+    only_allowed: allows !== undefined,
+    only_watchers: watchers !== undefined,
+    waiting: found !== undefined && needsApproval(registry) ? approvals.waitingIn(found).length : 0,
+  }
+}
+
+const ruleJson = (rule: Rule): RuleJson => {
+  const { kind, item, note, isOfAdmin, timeMs } = rule
+  const common = { service: titleOfTarget(rule), by: isOfAdmin ? 'admin' : 'team', at: isoTime(timeMs) } as const
+  if (kind === 'watcher') return { kind, ...common, watcher: { id: item, name: note } }
+  if (kind !== 'allow')
+    return { kind: 'disable', ...common, ...(item && { tools: item }), ...(note && { reason: note }) }
+  const { team, tools } = allowedBy(rule)
+  return { kind, ...common, team, ...(tools !== ALL_TOOLS && { tools }) }
+}

@@ -1,0 +1,138 @@
+/** Joins the logs of all full nodes. */
+import type { NodeId } from '@rollcall/protocol'
+import { type Static, Type } from '@sinclair/typebox'
+import type { CallsHost } from '../host.ts'
+import { askPeerForLog } from '../peers.ts'
+import type { CallLog } from './call-log.ts'
+import {
+  type Filter,
+  fromBytes,
+  type Gap,
+  type Line,
+  matches,
+  type Page,
+  Position,
+  START,
+  type Summary,
+  toBytes,
+} from './line.ts'
+import { Counter } from './summary.ts'
+
+export interface NamedNode {
+  readonly node_id: string
+  readonly name: string
+}
+
+export interface Merged {
+  readonly hasMore: boolean
+  readonly unanswered: readonly NamedNode[]
+  /** Nodes that have left the cluster within the time that was asked for. */
+  readonly gaps: readonly Gap[]
+}
+
+export type MergedLines = Merged & { readonly lines: readonly (Line & { readonly node: NamedNode })[] }
+
+/** The last line that a collector has from each node, by the end of its id. */
+const Cursor = Type.Record(Type.String(), Position)
+export type Cursor = Static<typeof Cursor>
+
+export const FIRST_CURSOR = 'start'
+
+export const parseCursor = (text: string): Cursor | undefined =>
+  text === FIRST_CURSOR ? {} : fromBytes(Cursor, Buffer.from(text, 'base64url'))
+
+const formatCursor = (cursor: Cursor): string => Buffer.from(toBytes(cursor)).toString('base64url')
+
+const placeOf = ({ node_id: id }: NamedNode): string => id.slice(-10)
+
+export class MergedLog {
+  readonly #host: CallsHost
+  readonly #log: CallLog
+
+  constructor(host: CallsHost, log: CallLog) {
+    this.#host = host
+    this.#log = log
+  }
+
+  /** Newest first. */
+  async latest(filter: Filter): Promise<MergedLines> {
+    const { answers, ...merged } = await this.#askAll(
+      filter,
+      () => ({}),
+      () => true,
+    )
+    // Nodes of release 0.3 know neither the filter of the tool nor that of the caller.
+    const lines = linesIn(answers).filter((line) => matches(line, filter))
+    const newest = lines.sort((one, other) => other.atMs - one.atMs).slice(0, filter.limit)
+    return { ...merged, lines: newest, hasMore: merged.hasMore || lines.length > filter.limit }
+  }
+
+  /** Oldest first, and each finished call once. A node that does not answer keeps its place in the cursor. */
+  async after(filter: Filter, cursor: Cursor): Promise<MergedLines & { readonly cursor: string }> {
+    const limit = Math.max(1, Math.floor(filter.limit / this.#nodes().length))
+    const ownPart = (node: NamedNode): Partial<Filter> => ({ limit, after: cursor[placeOf(node)] ?? START })
+    const { answers, ...merged } = await this.#askAll(filter, ownPart, ({ last }) => last !== undefined)
+    const kept = merged.unanswered.map((node) => [placeOf(node), cursor[placeOf(node)] ?? START])
+    const moved = answers.map(({ node, page }) => [placeOf(node), page.last])
+    const lines = linesIn(answers).sort((one, other) => one.atMs - other.atMs)
+    return { ...merged, lines, cursor: formatCursor(Object.fromEntries([...kept, ...moved])) }
+  }
+
+  async summary(filter: Filter, periodMs: number): Promise<Merged & Summary> {
+    const { answers, ...merged } = await this.#askAll(
+      filter,
+      () => ({ periodMs }),
+      ({ summary }) => summary !== undefined,
+    )
+    const counter = new Counter()
+    for (const { page } of answers) if (page.summary !== undefined) counter.addSummary(page.summary)
+    return { ...merged, ...counter.summary() }
+  }
+
+  /** An edge node passes its calls to a full node, which logs them. */
+  #nodes(): readonly NamedNode[] {
+    const { vitals, cluster } = this.#host.registry
+    const others = vitals.members().filter((id) => vitals.member(id)?.isEdge !== true)
+    return [
+      { node_id: cluster.nodeId, name: this.#host.info.name },
+      ...others.map((id) => ({ node_id: id, name: vitals.member(id)?.name ?? id })),
+    ]
+  }
+
+  /** @param isUnderstood returns false for the page of a node that is too old for this question. */
+  async #askAll(
+    filter: Filter,
+    ownPart: (node: NamedNode) => Partial<Filter>,
+    isUnderstood: (page: Page) => boolean,
+  ): Promise<Merged & { readonly answers: readonly Answer[] }> {
+    const nodes = this.#nodes()
+    const settled = await Promise.allSettled(
+      nodes.map((node, at) => {
+        const asked = { ...filter, ...ownPart(node) }
+        return at === 0 ? this.#log.find(asked) : askPeerForLog(this.#host, node.node_id as NodeId, asked)
+      }),
+    )
+    const answers = nodes.flatMap((node, at) => {
+      const one = settled[at]
+      return one?.status === 'fulfilled' && one.value && isUnderstood(one.value) ? { node, page: one.value } : []
+    })
+    const told = answers.flatMap(({ page }) => page.gaps ?? []).sort((one, other) => one.goneMs - other.goneMs)
+    const gaps = [...new Map(told.map((gap) => [gap.nodeId, gap])).values()]
+    return {
+      answers,
+      hasMore: answers.some(({ page }) => page.isCut),
+      unanswered: nodes.filter((node) => !answers.some((answer) => answer.node === node)),
+      gaps: gaps.filter(
+        ({ nodeId, goneMs }) => goneMs >= filter.sinceMs && !nodes.some(({ node_id }) => node_id === nodeId),
+      ),
+    }
+  }
+}
+
+interface Answer {
+  readonly node: NamedNode
+  readonly page: Page
+}
+
+const linesIn = (answers: readonly Answer[]): (Line & { readonly node: NamedNode })[] =>
+  answers.flatMap(({ node, page }) => page.lines.map((line) => ({ ...line, node })))

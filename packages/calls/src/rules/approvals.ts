@@ -1,0 +1,122 @@
+/** Finds the definitions that wait for an admin, and plans their approval (Q5). */
+import { type CatalogService, type EntityView, isRouted, type Registry, titleOf } from '@rollcall/core'
+import type { CallsPort } from '@rollcall/module'
+import { compareText, type EntityId, ok, type Result, type RuleDraft, type ServiceId } from '@rollcall/protocol'
+import type { OfferedServices } from '../offered-services.ts'
+import { type Definition, definitionsOf } from './definitions.ts'
+import { APPROVAL, approvalsKey, needsApproval, policyOf, scopeOf } from './policy.ts'
+import { isOfOtherWatcher } from './verdict.ts'
+
+export interface Waiting extends Definition {
+  /** An instance that has it. */
+  readonly entity: EntityView
+}
+
+export interface WaitingService {
+  readonly service: CatalogService
+  readonly waiting: readonly Waiting[]
+}
+
+export class Approvals {
+  readonly #registry: Registry
+  readonly #offers: OfferedServices
+
+  constructor(registry: Registry, offers: OfferedServices) {
+    this.#registry = registry
+    this.#offers = offers
+  }
+
+  /** A copy at a watcher that gets no calls is shown to no model, so it asks for nothing. */
+  waitingIn(service: CatalogService): readonly Waiting[] {
+    const policy = policyOf(this.#registry, scopeOf(this.#registry, service))
+    const known = new Set(this.#approvedIn(service))
+    return this.#registry.catalog
+      .entities(service.id)
+      .filter((entity) => isRouted(entity) && !isOfOtherWatcher(policy, entity))
+      .flatMap((entity) =>
+        definitionsOf(entity).flatMap((one) =>
+          known.size < known.add(one.fingerprint).size ? { ...one, entity } : [],
+        ),
+      )
+  }
+
+  /** Sorted by name. Fails while the search index is incomplete. */
+  waiting(): Result<readonly WaitingService[]> {
+    const services = needsApproval(this.#registry) ? this.#running() : ok([])
+    if (!services.ok) return services
+    const all = services.value.map((service) => ({ service, waiting: this.waitingIn(service) }))
+    const some = all.filter(({ waiting }) => waiting.length > 0)
+    return ok(some.sort((one, other) => compareText(titleOf(one.service), titleOf(other.service))))
+  }
+
+  awaited(): ReturnType<CallsPort['awaitingApproval']> {
+    if (!needsApproval(this.#registry)) return 'off'
+    const all = this.waiting()
+    const names = (waiting: readonly Waiting[]): string[] => [...new Set(waiting.map(({ kind, name }) => name || kind))]
+    return all.ok ? all.value.map(({ service, waiting }) => ({ service, names: names(waiting) })) : 'unknown'
+  }
+
+  /** Returns the changes that approve these definitions, and that drop the approvals of services which are gone. */
+  approve(service: CatalogService, definitions: readonly Definition[]): readonly RuleDraft[] {
+    return definitions.length === 0 ? [] : [this.#draft(service, definitions), ...this.#leftOver()]
+  }
+
+  /** Returns the changes that approve all that runs, and then require approval. */
+  require(): Result<{ readonly drafts: readonly RuleDraft[]; readonly services: number; readonly tools: number }> {
+    const services = this.#running()
+    if (!services.ok) return services
+    const drafts = services.value.flatMap((service) => {
+      const waiting = this.waitingIn(service)
+      return waiting.length === 0 ? [] : this.#draft(service, waiting)
+    })
+    const toolsIn = ({ id }: CatalogService): number => {
+      const running = this.#registry.catalog.entities(id).filter(isRouted).flatMap(definitionsOf)
+      return new Set(running.flatMap(({ kind, name }) => (kind === 'tool' ? name : []))).size
+    }
+    return ok({
+      drafts: [...drafts, ...this.#leftOver(), { ...APPROVAL, isOn: true }],
+      services: services.value.length,
+      tools: services.value.reduce((count, service) => count + toolsIn(service), 0),
+    })
+  }
+
+  #approvedIn(service: CatalogService): readonly string[] {
+    return this.#registry.rules.get(approvalsKey(scopeOf(this.#registry, service)))?.values ?? []
+  }
+
+  /**
+   * Keeps an earlier approval while an instance that runs has that definition, as during a rollout. Each stopped `rollcall run`
+   * leaves an instance, so of those only the one that ran last counts.
+   */
+  #draft(service: CatalogService, added: readonly Definition[]): RuleDraft {
+    const all = this.#registry.catalog.entities(service.id)
+    const [last] = all.filter((one) => !isRouted(one)).sort((a, b) => (b.lastBeatMs ?? 0) - (a.lastBeatMs ?? 0))
+    const present = new Set(
+      [...all.filter(isRouted), ...(last ? [last] : [])].flatMap(definitionsOf).map(fingerprintIn),
+    )
+    const values = [...this.#approvedIn(service).filter((one) => present.has(one)), ...added.map(fingerprintIn)]
+    return { ...approvalsKey(scopeOf(this.#registry, service)), isOn: true, values, note: service.id }
+  }
+
+  #leftOver(): readonly RuleDraft[] {
+    const { rules, catalog } = this.#registry
+    const gone = [...rules.all()].filter(
+      ({ kind, isOn, note }) => kind === 'approved' && isOn && catalog.get(note as ServiceId) === undefined,
+    )
+    return gone.map(({ team, service }) => ({ ...approvalsKey({ team, service }), isOn: false }))
+  }
+
+  /** Returns the services that have definitions and an instance that runs. */
+  #running(): Result<readonly CatalogService[]> {
+    const { search, catalog } = this.#registry
+    const found = search.tools({ text: '' })
+    if (!found.ok) return found
+    const lists = new Set(Array.from(found.value.matches, ({ entityIds }) => entityIds))
+    const offered = this.#offers.all().flatMap(({ entities }) => entities.filter(isRouted).map(({ id }) => id))
+    const ids = new Set<EntityId>([...[...lists].flat(), ...offered])
+    const services = [...ids].flatMap((id) => catalog.of(id) ?? [])
+    return ok([...new Map(services.map((service) => [service.id, service])).values()])
+  }
+}
+
+const fingerprintIn = ({ fingerprint }: Definition): string => fingerprint

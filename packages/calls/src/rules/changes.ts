@@ -1,0 +1,161 @@
+/** Turns what a team or an admin asks for into changes of rules, and refuses what they may not change (Q6). */
+import { allows, type Principal, type Registry } from '@rollcall/core'
+import { changerDenial } from '@rollcall/module'
+import {
+  type Failure,
+  fail,
+  foldHandle,
+  foldText,
+  ok,
+  parseEntityId,
+  quoteText,
+  type Result,
+  type Rule,
+  type RuleAction,
+  type RuleDraft,
+} from '@rollcall/protocol'
+import { ALL_CALLERS, ALL_TOOLS, allowItem, type ListKind, limitIn } from './policy.ts'
+import { type Target, titleOfTarget } from './target.ts'
+
+export interface Asked {
+  readonly action: RuleAction
+  readonly target: Target
+  /** Of teams or watchers. */
+  readonly names: readonly string[]
+  readonly reason: string
+}
+
+type Drafts = Result<readonly RuleDraft[]>
+
+interface Item {
+  readonly item: string
+  readonly note?: string
+}
+
+export const draftsFor = (registry: Registry, caller: Principal, asked: Asked): Drafts => {
+  const { action, target, names } = asked
+  const denial = changerDenial(registry, caller, target.team) ?? misfit(registry, asked)
+  if (denial !== undefined) return denial
+  const editor = new Editor(registry.rules.of(target), target, allows(caller, 'admin'))
+  if (action === 'disable') return ok([editor.draft('disable', { item: target.tools, note: asked.reason })])
+  if (action === 'enable') return editor.remove('disable', [{ item: target.tools }])
+  if (action === 'open' || action === 'any_watcher') return editor.open(action === 'open' ? 'allow' : 'watcher')
+  const list = action === 'allow' || action === 'disallow' ? 'allow' : 'watcher'
+  const adds = action === 'allow' || action === 'add_watchers'
+  const items: Item[] = []
+  for (const name of new Set(names)) {
+    const found = list === 'allow' ? teamNamed(registry, asked, name) : watcherNamed(registry, asked, name)
+    if (!found.ok) return found
+    items.push(...found.value)
+  }
+  return adds ? editor.add(list, items) : editor.remove(list, items)
+}
+
+const invalid = (message: string): Failure => fail('validation_failed', message)
+
+const misfit = ({ catalog }: Registry, { action, target, names }: Asked): Failure | undefined => {
+  const isAgent = target.found && catalog.entities(target.found.id).some(({ record }) => record.profile.callable?.agent)
+  const takesNames = ['allow', 'disallow', 'add_watchers', 'remove_watchers'].includes(action)
+  const whole = titleOfTarget({ ...target, tools: '' })
+  if (takesNames !== names.length > 0)
+    return invalid(`${action} takes ${takesNames ? 'at least one name' : 'no names'}`)
+  if (target.service === '' && action !== 'disable' && action !== 'enable')
+    return invalid(`${whole} can only be disabled or enabled; name one service`)
+  if (target.tools === '') return undefined
+  if (action === 'open' || action.includes('watcher')) return invalid(`this holds for a whole service; name ${whole}`)
+  return isAgent && (action === 'allow' || action === 'disable')
+    ? invalid(`A2A cannot restrict a message to one skill, so a rule holds for the whole agent; name ${whole}`)
+    : undefined
+}
+
+const teamNamed = ({ cluster }: Registry, { action, target }: Asked, given: string): Result<readonly Item[]> => {
+  const team = foldHandle(given.replace(/^@/, ''))
+  if (action === 'allow' && team !== ALL_CALLERS && !cluster.teams.list().some(({ name }) => name === team))
+    return fail(
+      'not_found',
+      `no team has the name ${quoteText(given)}; expected one of \`rollcall team list\`, or callers`,
+    )
+  return ok([{ item: allowItem(team, target.tools || ALL_TOOLS) }])
+}
+
+/** Anybody can give a watcher any name, so the rule keeps the id, which is that of its key. */
+const watcherNamed = (
+  { catalog, rules }: Registry,
+  { action, target }: Asked,
+  given: string,
+): Result<readonly Item[]> => {
+  const id = parseEntityId(given)
+  const known: readonly Item[] =
+    action === 'add_watchers'
+      ? catalog.watchers().map(({ entity, name }) => ({ item: entity.id, note: name }))
+      : rules.of(target).filter(({ kind, isOn }) => kind === 'watcher' && isOn)
+  const found = known.filter(({ item, note = '' }) => item === id || foldText(note) === foldText(given))
+  const ids = [...new Set(found.map(({ item }) => item))]
+  if (ids.length > 1)
+    return fail('ambiguous', `several watchers have the name ${quoteText(given)}; use ${ids.join(' or ')}`)
+  if (found.length > 0 || action !== 'add_watchers') return ok(found.slice(0, 1))
+  return id === undefined
+    ? fail('not_found', `no watcher has the name ${quoteText(given)}; \`rollcall info\` shows those of a service`)
+    : ok([{ item: id }])
+}
+
+/** The rules of one service, as a team or an admin changes them. */
+class Editor {
+  readonly #rules: readonly Rule[]
+  readonly #target: Target
+  readonly #isAdmin: boolean
+
+  constructor(rules: readonly Rule[], target: Target, isAdmin: boolean) {
+    this.#rules = rules
+    this.#target = target
+    this.#isAdmin = isAdmin
+  }
+
+  /** A rule that is on already is written again, so that a concurrent change which turns it off does not win. */
+  draft(kind: Rule['kind'], { item, note = '' }: Item, values: readonly string[] = []): RuleDraft {
+    const { team, service } = this.#target
+    return { kind, team, service, isOfAdmin: this.#isAdmin, item, isOn: true, note, values }
+  }
+
+  /** The limit comes first, so that a node which catches up is never more open than before. */
+  add(list: ListKind, items: readonly Item[]): Drafts {
+    const ofAdmin = limitIn(this.#rules, list, true)
+    const drafts = items.map((item) => this.draft(list, item))
+    if (this.#isAdmin) {
+      const kept = ofAdmin?.values ?? this.#on(list).flatMap(({ isOfAdmin, item }) => (isOfAdmin ? [] : item))
+      return ok([this.draft('limit', { item: list }, kept), ...drafts])
+    }
+    const widens = items.some(({ item }) => ofAdmin?.values.includes(item) === false)
+    return widens ? this.#ofAdmin() : ok([this.draft('limit', { item: list }), ...drafts])
+  }
+
+  remove(kind: ListKind | 'disable', items: readonly Item[]): Drafts {
+    const named = this.#on(kind).filter((rule) => items.some(({ item }) => item === rule.item))
+    if (!this.#isAdmin && named.some(({ isOfAdmin }) => isOfAdmin)) return this.#ofAdmin()
+    if (kind === 'disable' || named.length === 0) return ok(named.map(turnedOff))
+    const ofAdmin = this.#isAdmin ? limitIn(this.#rules, kind, true) : undefined
+    const kept = ofAdmin?.values.filter((value) => !named.some(({ item }) => item === value))
+    const ofTeam = limitIn(this.#rules, kind, false)
+    const limit = ofAdmin && kept ? this.draft('limit', { item: kind }, kept) : ofTeam
+    return ok([...(limit ? [limit] : []), ...named.map(turnedOff)])
+  }
+
+  open(list: ListKind): Drafts {
+    const limits = this.#on('limit').filter(({ item }) => item === list)
+    if (!this.#isAdmin && limits.some(({ isOfAdmin }) => isOfAdmin)) return this.#ofAdmin()
+    return ok([...limits, ...this.#on(list)].map(turnedOff))
+  }
+
+  #on(kind: Rule['kind']): readonly Rule[] {
+    return this.#rules.filter((rule) => rule.kind === kind && rule.isOn)
+  }
+
+  #ofAdmin(): Failure {
+    const title = titleOfTarget({ ...this.#target, tools: '' })
+    return fail('forbidden', `an admin has set this rule of ${title}, so only an admin can change or widen it`, {
+      scope: 'admin',
+    })
+  }
+}
+
+const turnedOff = (rule: Rule): RuleDraft => ({ ...rule, isOn: false, values: [], note: '' })

@@ -1,0 +1,61 @@
+/** An MCP server whose tools and instructions a test can change. */
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { text } from 'node:stream/consumers'
+
+export const toolOf = (name, description, more = {}) => ({
+  name,
+  description,
+  inputSchema: { type: 'object' },
+  ...more,
+})
+
+export const startLedger = async () => {
+  const state = {
+    instructions: 'Amounts are in cents.',
+    tools: [
+      toolOf('get_balance', 'Returns the balance of an account.', { annotations: { readOnlyHint: true } }),
+      toolOf('delete_account', 'Deletes an account for good.', { annotations: { destructiveHint: true } }),
+    ],
+    ran: [],
+    sessions: new Set(),
+  }
+  const results = {
+    initialize: () => ({
+      protocolVersion: '2025-11-25',
+      serverInfo: { name: 'ledger', version: '1', title: 'The ledger of the company' },
+      instructions: state.instructions,
+      capabilities: { tools: { listChanged: true }, resources: {}, prompts: {} },
+    }),
+    'tools/list': () => ({ tools: state.tools }),
+    'tools/call': ({ name, _meta: meta }, headers) => {
+      state.ran.push({ name, meta, headers })
+      return {
+        content: [
+          { type: 'text', text: 'done' },
+          { type: 'resource_link', uri: 'ledger://2026', name: 'books' },
+        ],
+      }
+    },
+    'prompts/list': () => ({ prompts: [{ name: 'audit', description: 'Reads the books.' }] }),
+    'resources/read': ({ uri }) => ({ contents: [{ uri, text: 'all accounts' }] }),
+  }
+  const http = createServer(async (request, response) => {
+    const body = await text(request)
+    const session = request.headers['mcp-session-id'] ?? [...state.sessions.add(randomUUID())].at(-1)
+    if (!state.sessions.has(session)) return response.writeHead(404).end()
+    if (request.method === 'GET') return response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders()
+    const { id, method, params } = JSON.parse(body || '{}')
+    if (id === undefined) return response.writeHead(202).end()
+    const result = results[method]?.(params, request.headers) ?? (method === 'ping' ? {} : undefined)
+    const error = result === undefined ? { code: -32601, message: 'Method not found' } : undefined
+    response.writeHead(200, { 'content-type': 'application/json', 'mcp-session-id': session })
+    response.end(JSON.stringify({ jsonrpc: '2.0', id, result, error }))
+  })
+  await once(http.listen(0, '127.0.0.1'), 'listening')
+  return Object.assign(state, {
+    url: `http://127.0.0.1:${http.address().port}/mcp`,
+    close: () => http.close().closeAllConnections(),
+  })
+}

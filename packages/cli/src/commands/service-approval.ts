@@ -1,0 +1,43 @@
+import type { ApprovalsJson } from '@rollcall/answers'
+import { Argument, type Command } from 'commander'
+import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
+import { counted } from '../output/counted.ts'
+import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { warnOfUnconfirmed } from '../remote/rules.ts'
+
+/** `rollcall service approval`: turns approval on or off for the cluster, or lists what waits. */
+export const serviceApproval = (command: Command) => {
+  withTokenOption(
+    command.description('require approval of new and changed tools, or list what waits for it'),
+  ).addArgument(new Argument('[state]', 'on also approves the definitions that run now').choices(['on', 'off']))
+  return async (context: Context, state: 'on' | 'off' | undefined): Promise<undefined> => {
+    if (state === undefined) return listWaiting(context)
+    const token = await adminToken(context, 'Changing approval')
+    const answer = await context.progress(
+      'changing',
+      adminClient(context, token).requireApproval(state === 'on', token),
+    )
+    const approved = `approved ${counted(answer.tools, 'tool')} of ${counted(answer.services, 'service')}, as they run now`
+    const line =
+      state === 'off'
+        ? 'approval is off'
+        : answer.was_required
+          ? 'approval was on already'
+          : `approval is on; ${approved}`
+    context.result({ json: answer, quiet: [state], human: [line] })
+    warnOfUnconfirmed(context, answer)
+  }
+}
+
+const listWaiting = async (context: Context): Promise<undefined> => {
+  const answer = (await context.client().read('/v1/approvals')) as unknown as ApprovalsJson
+  const rows = answer.services.map(({ service, waiting }) => [service, counted(waiting, 'definition')])
+  const none = answer.required ? 'approval is on, and nothing waits' : 'approval is off'
+  context.result({
+    json: answer,
+    quiet: answer.services.map(({ service }) => service),
+    human: rows.length === 0 ? [none] : table(['SERVICE', 'WAITING'], rows),
+    notes: rows.length === 0 ? [] : ['`rollcall service approve SERVICE` shows the differences'],
+  })
+}

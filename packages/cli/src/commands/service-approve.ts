@@ -1,0 +1,89 @@
+import { createHash } from 'node:crypto'
+import type { ApprovalsJson, DefinitionJson } from '@rollcall/answers'
+import { type RollcallClient, RollcallError } from '@rollcall/client'
+import { matchesPattern } from '@rollcall/protocol'
+import type { Command } from 'commander'
+import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
+import { type ConfirmOptions, confirm, withYesOption } from '../output/confirm.ts'
+import { counted } from '../output/counted.ts'
+import { changeLines } from '../output/tools.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
+import { warnOfUnconfirmed } from '../remote/rules.ts'
+
+interface Options extends ConfirmOptions {
+  readonly dryRun?: true
+  readonly expect?: string
+}
+
+/** The body of a request holds some 900. */
+const AT_ONCE = 500
+
+/** `rollcall service approve`: shows what has changed in a service, and approves exactly that. */
+export const serviceApprove = (command: Command) => {
+  withYesOption(
+    withTokenOption(command.description('show the new and changed definitions of a service, and approve them')),
+  )
+    .argument('<service>', 'TEAM/NAME, or TEAM/NAME:TOOL for only some tools')
+    .option('--dry-run', 'only show them, with the hash for --expect')
+    .option('--expect <hash>', 'approve only if exactly the definitions of that dry run wait')
+  return async (context: Context, target: string, options: Options): Promise<undefined> => {
+    const token = await adminToken(context, 'Approving')
+    const client = adminClient(context, token)
+    const { required, id, definitions } = await waitingIn(client, target)
+    const fingerprints = definitions.map(({ fingerprint }) => fingerprint)
+    const hash = createHash('sha256').update(fingerprints.toSorted().join()).digest('hex').slice(0, 32)
+    const finish = (approved: number, line: string): undefined =>
+      void context.result({ json: { approved, hash, definitions }, quiet: [hash], human: [line] })
+    if (definitions.length === 0)
+      return finish(0, required ? `nothing of ${target} waits for approval` : 'approval is off, so nothing waits')
+    const changes = definitions.map(({ kind, name, change, fields }) => ({
+      tool: name ?? null,
+      of: kind,
+      change,
+      fields,
+    }))
+    if (!context.json && !context.quiet)
+      for (const line of [...changeLines({ changes }, context.style), '']) context.line(line)
+    if (options.dryRun) return finish(0, `to approve exactly this, repeat the command with --expect ${hash}`)
+    if ((options.expect ?? hash) !== hash) throw new CommandError(OTHERS_WAIT)
+    await confirm(context, options, `approving ${counted(definitions.length, 'definition')}`)
+    let approved = 0
+    for (let at = 0; at < fingerprints.length; at += AT_ONCE) {
+      const answer = await client.approve(id, fingerprints.slice(at, at + AT_ONCE), token)
+      approved += answer.approved
+      warnOfUnconfirmed(context, answer)
+    }
+    if (approved < definitions.length)
+      context.warn('the others no longer wait; repeat the command to see whether new ones do')
+    return finish(approved, `approved ${counted(approved, 'definition')} of ${target}`)
+  }
+}
+
+const OTHERS_WAIT = {
+  code: 'tool_changed',
+  exit: EXIT.rejected,
+  message: 'other definitions wait than in that dry run, so nothing was approved',
+}
+
+interface Waiting {
+  readonly required: boolean
+  readonly id: string
+  readonly definitions: readonly DefinitionJson[]
+}
+
+/** The name of a service can have a colon, so the whole text is tried first. */
+const waitingIn = async (client: RollcallClient, service: string, tools?: string): Promise<Waiting> => {
+  try {
+    const answer = await client.read(`/v1/approvals?${new URLSearchParams({ service })}`)
+    const { required, services } = answer as unknown as ApprovalsJson
+    const { service_id: id = '', definitions: all = [] } = services[0] ?? {}
+    const isMeant = ({ name }: DefinitionJson): boolean =>
+      tools === undefined || (name !== undefined && matchesPattern(tools, name))
+    return { required, id, definitions: all.filter(isMeant) }
+  } catch (error) {
+    const colon = service.indexOf(':', service.startsWith('zns:') ? service.length : 0)
+    if (!(error instanceof RollcallError && error.code === 'service_not_found') || colon < 0) throw error
+    return waitingIn(client, service.slice(0, colon), service.slice(colon + 1))
+  }
+}

@@ -1,0 +1,31 @@
+import type { Command } from 'commander'
+import { withTokenOption } from '../credentials/admin-token.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { changeRules } from '../remote/rules.ts'
+
+interface Options {
+  readonly remove?: true
+  readonly open?: true
+}
+
+/** `rollcall service watchers`: limits a service to some watchers, so that a copy elsewhere gets no calls. */
+export const serviceWatchers = (command: Command) => {
+  withTokenOption(command.description('send the calls of a service only to the instances of these watchers'))
+    .argument('<service>', 'TEAM/NAME')
+    .argument('[watchers...]', 'names or ids of watchers; the rule keeps the key that has the name now')
+    .option('--remove', 'take these watchers out; the service stays closed to all others')
+    .option('--open', 'remove all these rules, so that instances of any watcher get calls')
+  return (
+    context: Context,
+    target: string,
+    names: readonly string[],
+    { remove, open }: Options,
+  ): Promise<undefined> => {
+    if (open && (remove || names.length > 0)) throw new UsageError('--open takes no watchers, and no --remove')
+    if (open) return changeRules(context, { action: 'any_watcher', target }, `${target} takes calls at any watcher`)
+    if (names.length === 0) throw new UsageError('name at least one watcher; `rollcall info` shows those of a service')
+    const done = `${remove ? 'removed' : 'added'} ${names.join(', ')}`
+    return changeRules(context, { action: remove ? 'remove_watchers' : 'add_watchers', target, names }, done)
+  }
+}

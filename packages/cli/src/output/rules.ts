@@ -1,0 +1,47 @@
+/** Says who may call what. */
+import type { RuleJson, ServiceRulesJson } from '@rollcall/answers'
+import { counted } from './counted.ts'
+import { revealed } from './tools.ts'
+
+const byWhom = ({ by }: RuleJson): string => (by === 'admin' ? ' (set by an admin)' : '')
+
+const disabledText = (rule: RuleJson): string => {
+  const what = rule.tools ?? (rule.service.endsWith('/*') ? 'all services of the team' : 'the whole service')
+  return `${what}${rule.reason ? `: ${rule.reason}` : ''}${byWhom(rule)}`
+}
+
+const allowedText = (rule: RuleJson): string =>
+  `${rule.team === 'callers' ? 'every caller' : rule.team} may use ${rule.tools ?? 'the whole service'}${byWhom(rule)}`
+
+const watcherText = (rule: RuleJson): string => `${rule.watcher?.name} ${rule.watcher?.id}${byWhom(rule)}`.trim()
+
+/** Returns one line for each rule. */
+export const ruleFacts = (json: ServiceRulesJson | undefined): readonly (readonly [string, string])[] => {
+  if (json === undefined) return []
+  const listed = (name: string, lines: readonly string[]) =>
+    lines.map((line, at) => [at === 0 ? name : '', revealed(line)] as const)
+  const of = (kind: RuleJson['kind']): readonly RuleJson[] => json.rules.filter((rule) => rule.kind === kind)
+  const orNone = (isLimited: boolean, lines: readonly string[], none: string) =>
+    isLimited && lines.length === 0 ? [none] : lines
+  const waiting = `${counted(json.waiting, 'definition')} must be approved: rollcall service approve ${json.service}`
+  return [
+    ...listed(
+      'allowed',
+      orNone(
+        json.only_allowed,
+        of('allow').map(allowedText),
+        'nobody, until a rule allows a team or `service allow --open`',
+      ),
+    ),
+    ...listed('disabled', of('disable').map(disabledText)),
+    ...listed(
+      'only at',
+      orNone(
+        json.only_watchers,
+        of('watcher').map(watcherText),
+        'no watcher, until a rule names one or `service watchers --open`',
+      ),
+    ),
+    ...listed('waiting', json.waiting === 0 ? [] : [waiting]),
+  ]
+}
