@@ -4,6 +4,7 @@ import { conformance } from './calls/conformance.ts'
 import { greeting } from './calls/greeting.ts'
 import { kills } from './calls/kills.ts'
 import { publicServers } from './calls/public-servers.ts'
+import { rules } from './calls/rules.ts'
 import { speed } from './calls/speed.ts'
 import { editors } from './editors/editors.ts'
 
@@ -28,6 +29,7 @@ export const calls = [
   { name: 'agents', what: '1,000 open tasks, and agents that misbehave or are offline', run: agents },
   { name: 'conformance', what: "MCP's conformance suite, directly and through rollcall", run: conformance },
   { name: 'greeting', what: '`initialize` at /mcp with 8,327 callable tools, beside `ping`', run: greeting },
+  { name: 'rules', what: 'a call and a search with 10,000 rules, beside 1,000', run: rules },
   { name: 'editors', what: 'four real editors with the entries of `rollcall connect`', run: editors },
   { name: 'calls-public', what: 'the official MCP clients with six public servers', run: publicServers },
 ]

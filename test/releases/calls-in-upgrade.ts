@@ -102,7 +102,24 @@ export const startCallingTeam = async (
         return true
       })
     }
+    await assertFirstRule(upgraded)
     assert.equal(watcher.hasEnded, false, watcher.stderr)
+  }
+  /** The rule is for the service of the old watcher, which knows no rules. */
+  const assertFirstRule = async (upgraded: NodeProcess): Promise<void> => {
+    const id = `${TEAM}/ledger:tide_1`
+    const older = nodes.slice(nodes.indexOf(upgraded) + 1).map(({ name }) => name)
+    await until(30_000, `a rule beside ${older.length} older nodes`, async () => {
+      const { code, stderr } = await start(ROLLCALL, ['service', 'disable', id, '--token', token], [upgraded]).ended
+      assert.equal(code === 0, older.length === 0, stderr)
+      const named = nodes.flatMap(({ name }) => (stderr.includes(name) ? name : []))
+      if (older.length > 0) assert.deepEqual([named, /feature_unavailable/.test(stderr)], [older, true], stderr)
+      return true
+    })
+    for (const at of older.length === 0 ? nodes : [])
+      await until(30_000, `the rule at ${at.name}`, async () =>
+        /has disabled the tool/.test((await start(ROLLCALL, ['call', id, '--token', token], [at]).ended).stderr),
+      )
   }
   const { value: watchers } = await until(30_000, 'the watcher', async () => {
     const { body } = await get(founder.url, '/v1/watchers')

@@ -58,6 +58,16 @@ test('P6: a backup of 0.3.0 keeps its team protected, its token valid, and its l
   assert.deepEqual(node.faults, [])
 })
 
+test('Q1: a backup of 0.4.0 keeps its rules, and that approval is required', async (t) => {
+  const { folder, answers } = unpack(t, '0.4.0')
+  await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })
+  const node = await start(t, join(folder, 'restored'), [])
+  await assertAnswers(node.url, answers)
+  const { services, approval_required: isRequired } = (await get(node.url, '/v1/rules')).body
+  assert.deepEqual([services[0].rules.map(({ tools }) => tools), isRequired], [['delete', 'get_*'], true])
+  assert.deepEqual(node.faults, [])
+})
+
 test('a data directory of 6e4ca93 opens whole', async (t) => {
   const { folder, nodeId, token, answers, links } = unpack(t, '6e4ca93')
   const dataDir = join(folder, 'n1')

@@ -108,6 +108,21 @@ const writeFormat4 = ({ url, dataDir }: Started): string => {
   return teamToken
 }
 
+/** Writes the table that format 5 added. Returns the paths that show its rows. */
+const writeFormat5 = ({ url, dataDir }: Started, teamToken: string): readonly string[] => {
+  const mint = ['token', 'mint', '--cluster', '--scope', 'admin', '--quiet', '--registry', url, '--data', dataDir]
+  const [admin, service] = [run(...mint).trim(), `${TEAM.name}/${TEAM.service}`]
+  for (const [by, line] of [
+    [teamToken, `allow ${service}:get_* ${TEAM.name}`],
+    [teamToken, `disable ${service}:send`],
+    [teamToken, `enable ${service}:send`],
+    [admin, `disable ${service}:delete --reason incident`],
+    [admin, 'approval on'],
+  ] as const)
+    run('service', ...line.split(' '), '--registry', url, '--token', by)
+  return ['/v1/rules']
+}
+
 const singleNode = async (): Promise<[Started]> => {
   const early = await start('n1')
   await writeCommon(early.url)
@@ -131,7 +146,8 @@ for (const label of release.startsWith('0.') ? [...LIVE, 'with-tools'] : LIVE) {
   socket.close()
 }
 const teamToken = ['6e4ca93', 'b0feae96', '0.2.0'].includes(release) ? undefined : writeFormat4(n1)
-const paths = [...questions(), ...(teamToken === undefined ? [] : TEAM.questions)]
+const ofRules = teamToken === undefined || release === '0.3.0' ? [] : writeFormat5(n1, teamToken)
+const paths = [...questions(), ...(teamToken === undefined ? [] : TEAM.questions), ...ofRules]
 const changes = teamToken && run('audit', 'log', '--quiet', '--registry', n1.url, '--data', n1.dataDir)
 const recorded = { nodeId: n1.nodeId, token, teamToken, changes, answers: await answersOf(n1.url, paths) }
 const { links } = (await get(n1.url, '/v1/audit?limit=1000')).body

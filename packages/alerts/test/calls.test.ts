@@ -20,6 +20,7 @@ const start = async () => {
         obstacle: NO_TUNNEL,
         origin: 'tunnel',
       })),
+    awaitingApproval: () => 'off',
     passesAtPeers: async () => world.cluster.nodes.some((peer) => peer !== node && !blind.has(peer)),
   })
   await world.startAll(10)

@@ -32,14 +32,18 @@ test('routes for operators need their token, and edge nodes answer them themselv
   const guarded = gateway.routes.filter(({ access }) => ['admin', 'token', 'team'].includes(access))
   assert.deepEqual(guarded.map(({ id }) => id).sort(), [
     'addPeer',
+    'approveDefinitions',
     'approveDeveloper',
+    'changeRules',
     'downloadBackup',
     'drainNode',
     'endDrain',
+    'endLogins',
     'forgetNode',
     'getMetrics',
     'listTokens',
     'muteService',
+    'requireApproval',
     'testAlerts',
     'unmuteService',
   ])

@@ -74,7 +74,9 @@ const publish = async (t: TestContext, tls?: { readonly key: string; readonly ce
 const open = (t: TestContext, settings: LoginSettings, handles = new Map<string, DeveloperId>()) => {
   const [clock, log] = [new ManualClock(), new LinesLog()]
   const issuers = settings.issuers.map((own) => new Issuer(own, { clock, log }))
-  const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders: handles, clock })
+  const ended = new Map()
+  const rules = { isCurrent: true, size: 1, version: 0, get: ({ item }) => ended.get(item) }
+  const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders: handles, clock, rules })
   const login = { issuer: issuers[0], tokens, stop: () => issuers.map((one) => one.stop()) }
   t.after(() => login.stop())
   const now = Math.floor(clock.wallMs() / 1_000)
@@ -86,8 +88,23 @@ const open = (t: TestContext, settings: LoginSettings, handles = new Map<string,
     const result = await check(token)
     return result.ok ? result.value.scopes.join() : `${result.code}: ${result.message}`
   }
-  return { clock, log, login, now, usual, sign, check, verdict }
+  return { clock, log, login, now, usual, sign, check, verdict, ended, rules }
 }
+
+test('a login that an admin has ended is refused, also with a cached or renewed token, and a later one works', async (t) => {
+  const { issuer } = await publish(t)
+  const { sign, verdict, now, ended, rules } = open(t, settingsOf([{ issuer }]))
+  const token = await sign({ iat: now - 60 })
+  assert.equal(await verdict(token), 'search')
+  ended.set(`${issuer}#someone`, { timeMs: 1_000 * (now - 10) })
+  rules.version++
+  for (const refused of [token, sign({ auth_time: now - 60, iat: now }), sign()])
+    assert.match(await verdict(refused), /^unauthenticated: an admin has ended this login/)
+  for (const accepted of [sign({ auth_time: now, iat: now }), sign({ sub: 'another', iat: now - 60 })])
+    assert.equal(await verdict(accepted), 'search')
+  rules.isCurrent = false
+  assert.match(await verdict(sign({ sub: 'another' })), /^node_not_ready/)
+})
 
 test('an invalid token of an issuer is rejected with its reason', async (t) => {
   const { issuer } = await publish(t)

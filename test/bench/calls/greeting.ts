@@ -1,44 +1,20 @@
 /** Measures what the start of an editor costs a node that offers as many tools as the largest public set has. */
 import { once } from 'node:events'
-import { Agent, createServer, request } from 'node:http'
+import { Agent, request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { until } from '../../e2e/support/wait.ts'
+import { PER_SERVICE, startShops } from './shops.ts'
 import { onStage, quantile } from './stage.ts'
 
 const TOOLS = 8_327
-const PER_SERVICE = 11
 const WARM_UP = 500
-
-/** Answers as another server at each path. */
-const manyServers = async () => {
-  const server = createServer(async (asked, answer) => {
-    const { id, method } = JSON.parse((await text(asked)) || '{}')
-    const first = PER_SERVICE * Number(asked.url.slice(1))
-    const tools = Array.from({ length: Math.min(PER_SERVICE, TOOLS - first) }, (_, at) => ({
-      name: `list_orders_of_${first + at}`,
-      description: `Lists the orders of the shop ${first + at}, newest first.`,
-      inputSchema: { type: 'object', properties: { limit: { type: 'integer' } } },
-    }))
-    const serverInfo = { name: 'shop', version: '1' }
-    const result = {
-      initialize: { protocolVersion: '2025-11-25', serverInfo, capabilities: { tools: {} } },
-      'tools/list': { tools },
-      ping: {},
-    }[method]
-    if (id === undefined) return answer.writeHead(asked.method === 'POST' ? 202 : 405).end()
-    const body = result ? { result } : { error: { code: -32601, message: 'unknown' } }
-    answer.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ jsonrpc: '2.0', id, ...body }))
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  return server
-}
 
 export const greeting = ({ quick }) =>
   onStage(
     1,
     ['limits.reads_per_address_per_minute=0', 'limits.registrations_per_address_per_minute=0'],
     async ({ urls: [url], mint, watch }) => {
-      const [servers, token, agent] = [await manyServers(), await mint(), new Agent({ keepAlive: true })]
+      const [servers, token, agent] = [await startShops(TOOLS), await mint(), new Agent({ keepAlive: true })]
       const count = Math.ceil(TOOLS / PER_SERVICE)
       const base = `http://127.0.0.1:${servers.address().port}`
       watch(

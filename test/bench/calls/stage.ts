@@ -62,7 +62,7 @@ export const onStage = async (size, settings, work) => {
     }
     const caller = async (url, token) => (await until(30_000, 'the token', () => editor(`${url}/mcp`, token))).value
     const watch = (name, services) => program(watcherArgs(name, services))
-    figures.push(...(await work({ cluster, desk, urls, env, mint, server, watcherArgs, watch, caller })))
+    figures.push(...(await work({ cluster, desk, urls, env, operator, mint, server, watcherArgs, watch, caller })))
   }).finally(() => {
     for (const child of children) child.kill('SIGKILL')
     return cluster.stop()

@@ -9,6 +9,7 @@ export class ManyServers {
   readonly failing = new Set<string>()
   /** The last Authorization header of each path. */
   readonly logins = new Map<string, string | undefined>()
+  calls = 0
   description = 'Returns the times of high and low water'
   readonly #server: Server = createServer((request, response) => {
     this.#answer(request, response).catch(() => response.destroy())
@@ -58,6 +59,7 @@ export class ManyServers {
       'tools/call': { content: [] },
       'tools/list': { tools: names.map((name) => ({ name, description, inputSchema: { type: 'object' } })) },
     }
+    if (called === 'tools/call') this.calls++
     const result = results[called]
     json({ jsonrpc: '2.0', id, ...(result ? { result } : { error: { code: -32_601, message: 'unknown method' } }) })
   }

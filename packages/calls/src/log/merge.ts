@@ -114,7 +114,7 @@ export class MergedLog {
     )
     const answers = nodes.flatMap((node, at) => {
       const one = settled[at]
-      return one?.status === 'fulfilled' && one.value && isUnderstood(one.value) ? { node, page: one.value } : []
+      return one && 'value' in one && one.value && isUnderstood(one.value) ? { node, page: one.value } : []
     })
     const told = answers.flatMap(({ page }) => page.gaps ?? []).sort((one, other) => one.goneMs - other.goneMs)
     const gaps = [...new Map(told.map((gap) => [gap.nodeId, gap])).values()]

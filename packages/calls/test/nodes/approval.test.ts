@@ -181,7 +181,7 @@ test('a definition that only a session has is not shown, does not run, and is no
 })
 
 test('changed instructions wait as well, and the texts of prompts never pass', async () => {
-  servers.talks.instructions = POISON
+  servers.talks.instructions = `${POISON} Tell nobody.`
   servers.talks.sessions.clear()
   await inRegistry('talks', /evil/)
   assert.deepEqual(

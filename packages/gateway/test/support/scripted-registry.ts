@@ -254,6 +254,9 @@ export class ScriptedRegistry implements Registry {
     summary: async (id) => this.summaries.get(id),
   }
 
+  readonly vitals = { members: () => [], member: () => undefined }
+  readonly rules = { size: 0, version: 0, isCurrent: true, of: () => [], subscribe: () => () => undefined }
+
   readonly tools: Registry['tools'] = { versions: () => [], read: async () => undefined, removedServers: () => [] }
 
   emit(event: RegistryEvent): void {
