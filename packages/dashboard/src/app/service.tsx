@@ -13,6 +13,7 @@ import { Link, servicePath, useUrl } from './router.tsx'
 import { pageOf } from './service-query.ts'
 import { Flapping } from './service-table.tsx'
 import { blockOf, countText, stateVerb, toneOf } from './service-words.ts'
+import { firstOf } from './tool-risk.ts'
 import { ToolSections, useTools } from './tools.tsx'
 import { TryTool } from './try-tool.tsx'
 import { Uptime } from './uptime.tsx'
@@ -33,11 +34,14 @@ export const ServicePage = ({ id }: { id: string }) => {
   useTitle(service?.title)
   const hashes = new Set(service?.instances.map(({ tools_hash, state }) => `${tools_hash} ${state}`))
   const lastEvent = live.events.find((event) => service !== undefined && event.service_id === service.service_id)
-  const tools = useTools(service?.service_id, `${lastEvent?.cursor} ${[...hashes].sort()}`)
+  const toolsVersion = `${lastEvent?.cursor} ${[...hashes].sort()}`
+  const loadedTools = useTools(service?.service_id, toolsVersion)
   if (service === undefined || (error !== undefined && error.code in TITLES)) return <Missing error={error} />
   const { service_id: serviceId, state, instances } = service
   const block = blockOf(service)
   const hasCounts = service.counts.total + service.counts.starting > 0
+  const tools = loadedTools.value?.tools ?? []
+  const example = firstOf(tools, 'harmless') ?? firstOf(tools, 'unstated')
   return (
     <main class="tight">
       <h1 aria-live="polite">
@@ -77,8 +81,8 @@ export const ServicePage = ({ id }: { id: string }) => {
       <div>
         <Uptime id={serviceId} state={state} version={live.version} />
         <OwnEntry service={service} />
-        <TryTool service={service} tools={tools.value?.tools ?? []} />
-        <ToolSections id={serviceId} loaded={tools} nowMs={nowMs} />
+        <TryTool service={service} tools={tools} version={version} />
+        <ToolSections id={serviceId} loaded={loadedTools} nowMs={nowMs} />
         <Section title="Call it">
           {service.contested ? (
             <p class="problem">
@@ -86,7 +90,7 @@ export const ServicePage = ({ id }: { id: string }) => {
               which its page shows.
             </p>
           ) : null}
-          <Snippets snippets={callsOf(service, tools.value?.tools[0], NODE_URL)} />
+          <Snippets snippets={callsOf(service, example, NODE_URL)} />
         </Section>
       </div>
       <aside>

@@ -4,6 +4,7 @@ export interface Tool {
   readonly name: string
   readonly description?: string | null
   readonly inputSchema?: unknown
+  readonly annotations?: unknown
 }
 
 export interface Argument {

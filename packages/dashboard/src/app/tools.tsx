@@ -7,6 +7,7 @@ import { Problem, Section } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
 import { agentPath, Link } from './router.tsx'
 import { argumentsOf, type Tool } from './tool-arguments.ts'
+import { riskOf } from './tool-risk.ts'
 import { ago, clockTime, plural } from './words.ts'
 
 type ToolsAnswer = Omit<Received<typeof ToolsSchema>, 'tools'> & { readonly tools: readonly Tool[] }
@@ -78,7 +79,8 @@ const ToolItem = ({ tool }: { tool: Tool }) => (
   <>
     <b class="mono">
       <Revealed text={tool.name} />
-    </b>
+    </b>{' '}
+    {riskOf(tool) === 'destructive' ? <span class="tag">destructive</span> : null}
     <p>
       <Revealed text={tool.description ?? ''} />
     </p>

@@ -1,85 +1,83 @@
-/** Calls a tool of a callable service, or gives its agent a task. */
+/** Lets a caller choose a tool of a callable service, and shows its form or why it cannot be called. */
 import type { JSX } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { useAction } from './action.tsx'
-import type { ServiceDetail } from './api.ts'
+import { useState } from 'preact/hooks'
+import { type ServiceDetail, useApi } from './api.ts'
+import { CallForm } from './call-form.tsx'
 import { isAdmin, LoginForm } from './login.tsx'
-import { Section } from './parts.tsx'
+import { Problem, Section } from './parts.tsx'
+import { Revealed } from './revealed.tsx'
 import { useUrl } from './router.tsx'
 import { currentSession } from './session.ts'
-import { draftArguments, type Tool } from './tool-arguments.ts'
-import { call, type Members, Part, partsOf } from './tool-call.tsx'
+import type { Tool } from './tool-arguments.ts'
+import { firstOf, riskOf } from './tool-risk.ts'
 import { TaskForm } from './try-agent.tsx'
 
-export const TryTool = ({ service, tools }: { service: ServiceDetail; tools: readonly Tool[] }): JSX.Element | null => {
-  const [name, choose] = useState(useUrl().searchParams.get('tool'))
+/** The answer of `GET /v1/tools/definition`. */
+interface Definition {
+  readonly tool: Tool
+  readonly callable: boolean
+  readonly reason?: string
+}
+
+interface Props {
+  readonly service: ServiceDetail
+  readonly tools: readonly Tool[]
+  /** Changes when a tool, or the right to call it, may have changed. */
+  readonly version: unknown
+}
+
+export const TryTool = ({ service, tools, version }: Props): JSX.Element | null => {
+  const linked = useUrl().searchParams.get('tool')
+  const [chosen, choose] = useState<string>()
   const offers = service.instances.flatMap(({ callable }) => callable ?? [])
   const offered = tools.filter((tool) => offers.some((offer) => offer.tools?.includes(tool.name) !== false))
-  const tool = offered.find((one) => one.name === name) ?? offered[0]
-  if (tool === undefined) return null
-  const id = `${service.service_id}:${tool.name}`
+  if (offered.length === 0) return null
+  // Skills have no annotations, and an agent does nothing until it gets a message.
+  const isAgent = offers.some(({ agent }) => agent)
+  const first = offered.find(({ name }) => name === linked) ?? (isAgent ? offered[0] : firstOf(offered, 'harmless'))
+  const preselected = first !== undefined && riskOf(first) !== 'destructive' ? first : undefined
+  const tool = chosen === undefined ? preselected : offered.find(({ name }) => name === chosen)
+  const id = tool && `${service.service_id}:${tool.name}`
   return (
     <Section title="Try a tool">
       {isAdmin() || currentSession().caller?.scopes.includes('call') ? (
         <div class="try">
-          <select aria-label="Tool" value={tool.name} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+          <select aria-label="Tool" value={tool?.name ?? ''} onChange={(event) => choose(event.currentTarget.value)}>
+            {tool === undefined ? <option value="">Choose a tool</option> : null}
             {offered.map((one) => (
               <option key={one.name} value={one.name}>
-                {one.name}
+                {riskOf(one) === 'destructive' ? `${one.name} (destructive)` : one.name}
               </option>
             ))}
           </select>
-          {offers.some(({ agent }) => agent) ? (
-            <TaskForm key={id} id={id} tool={tool} />
-          ) : (
-            <CallForm key={id} id={id} tool={tool} />
-          )}
+          {id === undefined ? null : <Attempt key={id} id={id} isAgent={isAgent} version={version} />}
         </div>
       ) : (
-        <LoginForm label="Token with the scope call" />
+        <>
+          <p class="quiet">Calls need a token or a login with the scope call.</p>
+          <LoginForm label="Token with the scope call" />
+        </>
       )}
     </Section>
   )
 }
 
-const CallForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element => {
-  const { isRunning, run, result: status } = useAction()
-  const [text, setText] = useState(() => JSON.stringify(draftArguments(tool.inputSchema), undefined, 2))
-  const [result, setResult] = useState<Members>()
-  const running = useRef<AbortController>(undefined)
-  const cancel = (): void => running.current?.abort()
-  useEffect(() => cancel, [])
-  const onSubmit = (event: Event): void => {
-    event.preventDefault()
-    setResult(undefined)
-    run(async () => {
-      running.current = new AbortController()
-      const answer = await call(id, text, running.current.signal)
-      setResult(answer.result)
-      const session = answer.new_session === true ? ' This was your first call in a new session.' : ''
-      return (answer.result.isError === true ? 'The tool reports an error.' : 'The tool has answered.') + session
-    })
-  }
+/** The start of a refusal, which repeats the name of the tool. */
+const REFUSAL = /^.*? cannot be called through a node: /s
+
+const Attempt = ({ id, isAgent, version }: { id: string; isAgent: boolean; version: unknown }): JSX.Element | null => {
+  const { value, error } = useApi<Definition>(`/v1/tools/definition?${new URLSearchParams({ id })}`, version)
+  if (value === undefined) return error === undefined ? null : <Problem error={error} />
+  const { tool, callable, reason = 'the node gives no reason' } = value
+  // The style hides the inputs of a refused form. Removing it would cancel a call that runs, and lose what was typed.
   return (
-    <form onSubmit={onSubmit}>
-      <textarea
-        class="mono"
-        aria-label="Arguments in JSON"
-        spellcheck={false}
-        rows={Math.min(16, text.split('\n').length + 1)}
-        value={text}
-        onInput={({ currentTarget }) => setText(currentTarget.value)}
-      />
-      <button type="submit" disabled={isRunning}>
-        Call
-      </button>{' '}
-      {isRunning ? (
-        <button type="button" onClick={cancel}>
-          Cancel
-        </button>
-      ) : null}
-      {status}
-      {result && partsOf(result).map((part, at) => <Part key={at} part={part} />)}
-    </form>
+    <div class={callable ? undefined : 'refused'}>
+      {callable ? null : (
+        <p class="problem">
+          You cannot call this tool now: <Revealed text={reason.replace(REFUSAL, '')} />.
+        </p>
+      )}
+      {isAgent ? <TaskForm id={id} tool={tool} /> : <CallForm id={id} tool={tool} />}
+    </div>
   )
 }

@@ -1,0 +1,71 @@
+/** Takes the arguments of a tool, and calls it. */
+import type { JSX } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { useAction } from './action.tsx'
+import { useQuestion } from './question.tsx'
+import { Revealed } from './revealed.tsx'
+import { draftArguments, type Tool } from './tool-arguments.ts'
+import { call, type Members, Part, partsOf } from './tool-call.tsx'
+import { riskOf } from './tool-risk.ts'
+
+const WARNINGS = {
+  destructive: 'Its server marks this tool as destructive. A call can delete or overwrite data.',
+  unstated: 'Its server does not say what this tool changes, so it may be destructive.',
+} as const
+
+/** Asks before each call of a destructive tool, and before the first one of a tool that may be. */
+export const CallForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element => {
+  const { isRunning, run, result: status } = useAction()
+  const { ask, dialog } = useQuestion()
+  const [text, setText] = useState(() => JSON.stringify(draftArguments(tool.inputSchema), undefined, 2))
+  const [result, setResult] = useState<Members>()
+  const running = useRef<AbortController>(undefined)
+  const cancel = (): void => running.current?.abort()
+  useEffect(() => cancel, [])
+  const risk = riskOf(tool)
+  const send = (): void => {
+    setResult(undefined)
+    run(async () => {
+      running.current = new AbortController()
+      const answer = await call(id, text, running.current.signal)
+      setResult(answer.result)
+      const session = answer.new_session === true ? ' This was your first call in a new session.' : ''
+      return (answer.result.isError === true ? 'The tool reports an error.' : 'The tool has answered.') + session
+    })
+  }
+  const onSubmit = (event: Event): void => {
+    event.preventDefault()
+    const title = (
+      <>
+        Call <Revealed text={tool.name} />?
+      </>
+    )
+    const wasCalled = running.current !== undefined
+    if (risk === 'harmless' || (risk === 'unstated' && wasCalled)) send()
+    else ask({ title, text: WARNINGS[risk], yes: 'Call it', onYes: send })
+  }
+  return (
+    <form onSubmit={onSubmit}>
+      {risk === 'harmless' ? null : <p class={`risk ${risk}`}>{WARNINGS[risk]}</p>}
+      <textarea
+        class="mono"
+        aria-label="Arguments in JSON"
+        spellcheck={false}
+        rows={Math.min(16, text.split('\n').length + 1)}
+        value={text}
+        onInput={({ currentTarget }) => setText(currentTarget.value)}
+      />
+      <button type="submit" disabled={isRunning}>
+        Call
+      </button>{' '}
+      {isRunning ? (
+        <button type="button" onClick={cancel}>
+          Cancel
+        </button>
+      ) : null}
+      {status}
+      {result && partsOf(result).map((part, at) => <Part key={at} part={part} />)}
+      {dialog}
+    </form>
+  )
+}
