@@ -1,21 +1,17 @@
 /** The tools of an agent or a service, and how they changed. */
-import type { Received, ToolChangeSchema, ToolsSchema } from '@rollcall/answers'
-import type { ComponentChildren } from 'preact'
+import type { Received, ToolsSchema } from '@rollcall/answers'
 import { useState } from 'preact/hooks'
 import { type Loaded, useApi } from './api.ts'
 import { Problem, Section } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
 import { agentPath, Link } from './router.tsx'
+import { Some } from './some.tsx'
 import { argumentsOf, type Tool } from './tool-arguments.ts'
+import { type Change, Changed, INSTRUCTIONS } from './tool-change.tsx'
 import { riskOf } from './tool-risk.ts'
 import { ago, clockTime, plural } from './words.ts'
 
 type ToolsAnswer = Omit<Received<typeof ToolsSchema>, 'tools'> & { readonly tools: readonly Tool[] }
-type Change = Received<typeof ToolChangeSchema>
-
-/** Items before “Show all”. */
-const FIRST = 12
-const INSTRUCTIONS = 'Instructions of the server'
 
 const pathOf = (id: string): string => `/v1/tools/${encodeURIComponent(id)}`
 
@@ -98,27 +94,6 @@ const ToolItem = ({ tool }: { tool: Tool }) => (
   </>
 )
 
-const Some = <T,>({ items, show }: { items: readonly T[]; show: (item: T) => ComponentChildren }) => {
-  const [isAll, setIsAll] = useState(false)
-  if (items.length === 0) return <p class="quiet">None.</p>
-  return (
-    <>
-      <ul class="tools">
-        {(isAll ? items : items.slice(0, FIRST)).map((item, at) => (
-          <li key={at}>{show(item)}</li>
-        ))}
-      </ul>
-      {isAll || items.length <= FIRST ? null : (
-        <p class="more">
-          <button type="button" onClick={() => setIsAll(true)}>
-            Show all {items.length.toLocaleString('en-US')}
-          </button>
-        </p>
-      )}
-    </>
-  )
-}
-
 const Variants = ({ path, variants }: { path: string; variants: ToolsAnswer['variants'] }) => {
   const [compared, compare] = useState<string>()
   const [common] = variants
@@ -149,29 +124,3 @@ const Diff = ({ path, from, to }: { path: string; from: string; to: string }) =>
   if (error !== undefined) return <Problem error={error} />
   return value === undefined ? null : <Some items={value.changes} show={(change) => <Changed {...change} />} />
 }
-
-const Changed = ({ tool, change, fields }: Change) => (
-  <>
-    <b class="mono">
-      <Revealed text={tool ?? INSTRUCTIONS} />
-    </b>{' '}
-    <span class="tag">{change}</span>
-    {fields.map(({ field, parts }, at) => (
-      <p key={at}>
-        <code>
-          <Revealed text={field} />
-        </code>{' '}
-        {parts.map((part, place) => {
-          const Mark = part.change === undefined ? 'span' : MARKS[part.change]
-          return (
-            <Mark key={place}>
-              <Revealed text={part.text} />
-            </Mark>
-          )
-        })}
-      </p>
-    ))}
-  </>
-)
-
-const MARKS = { added: 'ins', removed: 'del' } as const
