@@ -41,7 +41,7 @@ export const loadDashboard = (): {
     page,
     importMap,
     files: [
-      ...['style.css', 'login.css', 'services.css', 'tools.css', 'alerts.css', 'icon.svg'].map((name) => ({
+      ...['style.css', 'login.css', 'services.css', 'tools.css', 'alerts.css', 'admin.css', 'icon.svg'].map((name) => ({
         path: `/dashboard/${name}`,
         text: readFileSync(new URL(name, assets), 'utf8'),
       })),

@@ -26,6 +26,19 @@ export type Comparison = Received<typeof schemas.ComparisonSchema>
 export type Difference = Comparison['differences'][number]
 export type Replica = Difference['replicas'][number]
 
+/** The answer of `GET /v1/teams`. */
+export interface Teams {
+  readonly teams: readonly {
+    readonly name: string
+    readonly developer_id: string
+    readonly holds_name: boolean
+    readonly services: number
+    readonly entities: number
+    readonly tokens: number
+    readonly created_at: string
+  }[]
+}
+
 /** The health of a service or an instance. */
 export type Health = Pick<Service | Instance, 'state' | 'cause' | 'since'>
 

@@ -70,6 +70,13 @@ export const removeNode = (node: Pick<ClusterNode, 'name' | 'node_id'>, origin: 
   text: `rollcall cluster remove ${node.node_id} --registry ${origin}`,
 })
 
+/** @param name `TEAM/NAME` of the service. */
+export const allowCommand = (name: string, id: string, origin: string): Snippet => ({
+  label:
+    'Allow a team, and refuse all that no rule allows. Add :TOOL to the service for one tool, or --remove to undo it.',
+  text: `rollcall service allow ${isPlain(name) ? name : id} TEAM --registry ${origin}`,
+})
+
 export const doctorCommand = (id: string, origin: string): string => `rollcall doctor ${id} --registry ${origin}`
 
 const a2aClient = (url: string): string => `import { ClientFactory } from '@a2a-js/sdk/client'

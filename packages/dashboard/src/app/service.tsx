@@ -10,6 +10,8 @@ import { LongText } from './long-text.tsx'
 import { Mute } from './mute.tsx'
 import { FactList, Pages, Problem, Section, Snippets, State, useNow, useTitle, WithCode } from './parts.tsx'
 import { Link, servicePath, useUrl } from './router.tsx'
+import { isDisabled } from './rule-words.ts'
+import { Rules, useRules } from './rules.tsx'
 import { pageOf } from './service-query.ts'
 import { Flapping } from './service-table.tsx'
 import { blockOf, countText, stateVerb, toneOf } from './service-words.ts'
@@ -36,12 +38,16 @@ export const ServicePage = ({ id }: { id: string }) => {
   const lastEvent = live.events.find((event) => service !== undefined && event.service_id === service.service_id)
   const toolsVersion = `${lastEvent?.cursor} ${[...hashes].sort()}`
   const loadedTools = useTools(service?.service_id, toolsVersion)
+  const rules = useRules(service, version)
   if (service === undefined || (error !== undefined && error.code in TITLES)) return <Missing error={error} />
   const { service_id: serviceId, state, instances } = service
   const block = blockOf(service)
   const hasCounts = service.counts.total + service.counts.starting > 0
   const tools = loadedTools.value?.tools ?? []
   const example = firstOf(tools, 'harmless') ?? firstOf(tools, 'unstated')
+  const marksOf = (tool: string | undefined): readonly string[] => [
+    ...(tool !== undefined && isDisabled(rules.value?.rules ?? [], tool) ? ['disabled'] : []),
+  ]
   return (
     <main class="tight">
       <h1 aria-live="polite">
@@ -80,9 +86,10 @@ export const ServicePage = ({ id }: { id: string }) => {
       </div>
       <div>
         <Uptime id={serviceId} state={state} version={live.version} />
+        <Rules service={service} loaded={rules} tools={tools} nowMs={nowMs} />
         <OwnEntry service={service} />
         <TryTool service={service} tools={tools} version={version} />
-        <ToolSections id={serviceId} loaded={loadedTools} nowMs={nowMs} />
+        <ToolSections id={serviceId} loaded={loadedTools} nowMs={nowMs} marksOf={marksOf} />
         <Section title="Call it">
           {service.contested ? (
             <p class="problem">

@@ -31,7 +31,15 @@ export const Tools = ({
   nowMs: number
 }) => <ToolSections id={id} loaded={useTools(id, version, query)} nowMs={nowMs} />
 
-export const ToolSections = ({ id, loaded, nowMs }: { id: string; loaded: Loaded<ToolsAnswer>; nowMs: number }) => {
+interface Props {
+  readonly id: string
+  readonly loaded: Loaded<ToolsAnswer>
+  readonly nowMs: number
+  /** Returns what keeps a tool from models, such as "disabled". Undefined stands for the instructions. */
+  readonly marksOf?: (tool: string | undefined) => readonly string[]
+}
+
+export const ToolSections = ({ id, loaded, nowMs, marksOf = () => [] }: Props) => {
   const [path, { value, error }] = [pathOf(id), loaded]
   const [chosen, choose] = useState<string>()
   if (value === undefined) return error === undefined ? null : <Problem error={error} />
@@ -64,19 +72,24 @@ export const ToolSections = ({ id, loaded, nowMs }: { id: string; loaded: Loaded
       <Section title="Tools" note={String(tools.length)}>
         <Some
           items={[...(instructions === undefined ? [] : [{ name: INSTRUCTIONS, description: instructions }]), ...tools]}
-          show={(tool) => <ToolItem tool={tool} />}
+          show={(tool) => <ToolItem tool={tool} marks={marksOf(tools.includes(tool) ? tool.name : undefined)} />}
         />
       </Section>
     </>
   )
 }
 
-const ToolItem = ({ tool }: { tool: Tool }) => (
+const ToolItem = ({ tool, marks }: { tool: Tool; marks: readonly string[] }) => (
   <>
     <b class="mono">
       <Revealed text={tool.name} />
     </b>{' '}
     {riskOf(tool) === 'destructive' ? <span class="tag">destructive</span> : null}
+    {marks.map((mark) => (
+      <span key={mark} class="tag warning">
+        {mark}
+      </span>
+    ))}
     <p>
       <Revealed text={tool.description ?? ''} />
     </p>
