@@ -131,6 +131,7 @@ test('the links of the former tab Agents lead to the tab Services', { skip }, as
     'Now',
     'Services',
     'Tools',
+    'Approvals',
     'Nodes',
     'Feed',
     'Alerts',

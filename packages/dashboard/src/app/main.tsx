@@ -4,6 +4,7 @@ import { render } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { Agent } from './agent.tsx'
 import { Alerts } from './alerts.tsx'
+import { ApprovalsPage } from './approvals.tsx'
 import { PREFIX } from './base.ts'
 import { Feed } from './feed.tsx'
 import { connect, loadEarlier, useLive } from './live.ts'
@@ -22,6 +23,7 @@ const VIEWS = [
   ['/', 'Now'],
   ['/services', 'Services'],
   ['/tools', 'Tools'],
+  ['/approvals', 'Approvals'],
   ['/nodes', 'Nodes'],
   ['/feed', 'Feed'],
   ['/alerts', 'Alerts'],
@@ -36,6 +38,7 @@ const viewOf = (url: URL) => {
   if (isSearch(url)) return <Search />
   if (path === '/services' || path === '/agents') return <Services />
   if (path === '/tools') return <ToolSearch />
+  if (path === '/approvals') return <ApprovalsPage />
   if (path === '/alerts') return <Alerts />
   if (path === '/nodes') return <Nodes />
   return path === '/feed' ? <Feed /> : <Now />

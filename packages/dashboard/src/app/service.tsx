@@ -9,6 +9,7 @@ import { useLive } from './live.ts'
 import { LongText } from './long-text.tsx'
 import { Mute } from './mute.tsx'
 import { FactList, Pages, Problem, Section, Snippets, State, useNow, useTitle, WithCode } from './parts.tsx'
+import { Review } from './review.tsx'
 import { Link, servicePath, useUrl } from './router.tsx'
 import { isDisabled } from './rule-words.ts'
 import { Rules, useRules } from './rules.tsx'
@@ -19,6 +20,7 @@ import { firstOf } from './tool-risk.ts'
 import { ToolSections, useTools } from './tools.tsx'
 import { TryTool } from './try-tool.tsx'
 import { Uptime } from './uptime.tsx'
+import { definitionsIn, useWaiting } from './waiting.ts'
 import { clockTime, duration } from './words.ts'
 
 const PAGE = 25
@@ -39,6 +41,7 @@ export const ServicePage = ({ id }: { id: string }) => {
   const toolsVersion = `${lastEvent?.cursor} ${[...hashes].sort()}`
   const loadedTools = useTools(service?.service_id, toolsVersion)
   const rules = useRules(service, version)
+  const waiting = useWaiting(service?.service_id, `${toolsVersion} ${rules.value?.waiting ?? 0}`)
   if (service === undefined || (error !== undefined && error.code in TITLES)) return <Missing error={error} />
   const { service_id: serviceId, state, instances } = service
   const block = blockOf(service)
@@ -47,6 +50,11 @@ export const ServicePage = ({ id }: { id: string }) => {
   const example = firstOf(tools, 'harmless') ?? firstOf(tools, 'unstated')
   const marksOf = (tool: string | undefined): readonly string[] => [
     ...(tool !== undefined && isDisabled(rules.value?.rules ?? [], tool) ? ['disabled'] : []),
+    ...(definitionsIn(waiting.value).some(({ kind, name }) =>
+      tool === undefined ? kind === 'instructions' : name === tool,
+    )
+      ? ['waits for approval']
+      : []),
   ]
   return (
     <main class="tight">
@@ -69,6 +77,7 @@ export const ServicePage = ({ id }: { id: string }) => {
           </p>
         )}
         <Mute id={serviceId} team={service.developer_id} version={version} />
+        <Review waiting={waiting} />
         <Section title="Instances">
           {instances.length === 0 ? (
             <p class={`quiet ${toneOf(state)}`}>

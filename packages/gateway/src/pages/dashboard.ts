@@ -15,6 +15,7 @@ const VIEWS = [
   '/agents',
   '/agents/:id',
   '/tools',
+  '/approvals',
   '/nodes',
   '/feed',
   '/alerts',
