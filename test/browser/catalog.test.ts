@@ -132,6 +132,7 @@ test('the links of the former tab Agents lead to the tab Services', { skip }, as
     'Services',
     'Tools',
     'Approvals',
+    'Calls',
     'Nodes',
     'Feed',
     'Alerts',

@@ -25,6 +25,8 @@ export type AuditReport = Received<typeof schemas.AuditReportSchema>
 export type Comparison = Received<typeof schemas.ComparisonSchema>
 export type Difference = Comparison['differences'][number]
 export type Replica = Difference['replicas'][number]
+export type CallSummary = Received<typeof schemas.CallSummarySchema>
+export type CallLog = Received<typeof schemas.CallLogSchema>
 
 /** The answer of `GET /v1/teams`. */
 export interface Teams {

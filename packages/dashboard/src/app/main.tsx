@@ -6,6 +6,7 @@ import { Agent } from './agent.tsx'
 import { Alerts } from './alerts.tsx'
 import { ApprovalsPage } from './approvals.tsx'
 import { PREFIX } from './base.ts'
+import { Calls } from './calls.tsx'
 import { Feed } from './feed.tsx'
 import { connect, loadEarlier, useLive } from './live.ts'
 import { Account, LoginPage } from './login.tsx'
@@ -24,6 +25,7 @@ const VIEWS = [
   ['/services', 'Services'],
   ['/tools', 'Tools'],
   ['/approvals', 'Approvals'],
+  ['/calls', 'Calls'],
   ['/nodes', 'Nodes'],
   ['/feed', 'Feed'],
   ['/alerts', 'Alerts'],
@@ -39,6 +41,7 @@ const viewOf = (url: URL) => {
   if (path === '/services' || path === '/agents') return <Services />
   if (path === '/tools') return <ToolSearch />
   if (path === '/approvals') return <ApprovalsPage />
+  if (path === '/calls') return <Calls />
   if (path === '/alerts') return <Alerts />
   if (path === '/nodes') return <Nodes />
   return path === '/feed' ? <Feed /> : <Now />

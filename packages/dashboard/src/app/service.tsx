@@ -2,6 +2,7 @@
 import { entryNameOf, serviceUrlOf } from '@rollcall/utils/editors'
 import { type ApiError, type ServiceDetail, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
+import { callsPath } from './call-query.ts'
 import { callsOf } from './commands.ts'
 import { EditorEntry } from './editor-entry.tsx'
 import { Instances } from './instances.tsx'
@@ -164,6 +165,14 @@ const Facts = ({ service, nowMs }: { service: ServiceDetail; nowMs: number }) =>
             <>
               <bdi>{name}</bdi> {service.holds_name ? '' : lost}
             </>,
+          ],
+          [
+            'Calls',
+            service.calls && (
+              <Link class="inline" href={callsPath({ service: service.title })}>
+                Who called which tool
+              </Link>
+            ),
           ],
           ['Versions', service.versions.join(', ')],
           ['Protocol', service.protocols.join(', ')],

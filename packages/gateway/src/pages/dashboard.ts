@@ -16,6 +16,7 @@ const VIEWS = [
   '/agents/:id',
   '/tools',
   '/approvals',
+  '/calls',
   '/nodes',
   '/feed',
   '/alerts',

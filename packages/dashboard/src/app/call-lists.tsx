@@ -1,0 +1,117 @@
+/** Calls counted by service, tool and caller, and single calls. */
+import type { JSX } from 'preact'
+import type { CallLog, CallSummary } from './api.ts'
+import { callsPath } from './call-query.ts'
+import { Section } from './parts.tsx'
+import { Revealed } from './revealed.tsx'
+import { Link, servicePath } from './router.tsx'
+import { useFirst } from './some.tsx'
+import { dateText, preciseTime } from './words.ts'
+
+const FIRST = 6
+/** The whole id of a token. */
+const ID_CHARS = 12
+/** A node sends no more of each list. */
+const GROUPS_MAX = 200
+
+/** "laptop-7 (token 3fa9c2d107be)". Two callers can have the same note, so the start of the id stays. */
+const callerText = ({ subject, note }: { readonly subject: string; readonly note: string }): string => {
+  const [, token, id = subject] = /^(?:(token):|[^#]*#)(.*)$/s.exec(subject) ?? []
+  if (note === '') return token === undefined ? id : `token ${id.slice(0, ID_CHARS)}`
+  return `${note} (${token === undefined ? '' : 'token '}${id.slice(0, ID_CHARS)})`
+}
+
+interface Group {
+  readonly text: string
+  readonly filter: Readonly<Record<string, string>>
+  readonly calls: number
+  readonly failed: number
+}
+
+export const CallGroups = ({ summary, query }: { summary: CallSummary; query: URLSearchParams }): JSX.Element => {
+  const services = summary.services.map(({ service, ...counts }) => ({ text: service, filter: { service }, ...counts }))
+  const tools = summary.tools.map(({ service, tool, ...counts }) => ({
+    text: `${service}:${tool}`,
+    filter: { service, tool },
+    ...counts,
+  }))
+  const callers = summary.callers.map((one) => ({ text: callerText(one), filter: { caller: one.subject }, ...one }))
+  return (
+    <div class="groups">
+      <Groups title="By service" groups={services} query={query} />
+      <Groups title="By tool" groups={tools} query={query} />
+      <Groups title="By caller" groups={callers} query={query} />
+    </div>
+  )
+}
+
+const Groups = ({
+  title,
+  groups,
+  query,
+}: {
+  title: string
+  groups: readonly Group[]
+  query: URLSearchParams
+}): JSX.Element => {
+  const [shown, more] = useFirst(groups, FIRST)
+  return (
+    <Section title={title} note={groups.length < GROUPS_MAX ? '' : `the ${GROUPS_MAX} with the most calls`}>
+      <div class="rows counts">
+        {shown.map(({ text, filter, calls, failed }, at) => (
+          <Link key={at} href={callsPath(filter, query)}>
+            <span>
+              <Revealed text={text} />
+            </span>{' '}
+            <span class="num">
+              {failed === 0 ? null : <span class="tag warning">{failed.toLocaleString('en-US')} failed</span>}{' '}
+              {calls.toLocaleString('en-US')}
+            </span>
+          </Link>
+        ))}
+      </div>
+      {more}
+    </Section>
+  )
+}
+
+/** The summary counts every other outcome as failed. */
+const TONES: Readonly<Record<string, string>> = { ok: 'alive', resumable: 'alive', unfinished: 'stopped' }
+
+export const CallTable = ({ calls }: Pick<CallLog, 'calls'>): JSX.Element => (
+  <div class="rows">
+    <table class="dense calls">
+      <thead>
+        <tr>
+          {['Time', 'Tool', 'Outcome', 'Caller', 'Duration', 'Node'].map((title) => (
+            <th key={title} scope="col">
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {calls.map(({ id, at, service, tool, outcome, actor, duration_ms: ms, node }) => (
+          <tr key={id} class={TONES[outcome] ?? 'silent'}>
+            <td class="num" title={`Call ${id}`}>
+              {dateText(Date.parse(at))}, {preciseTime(at)}
+            </td>
+            <th scope="row">
+              <Link href={servicePath(service)} title={`${service}:${tool}`}>
+                <Revealed text={`${service}:${tool}`} />
+              </Link>
+            </th>
+            <td class="worst">
+              <b class="state">{outcome.replaceAll('_', ' ')}</b>
+            </td>
+            <td title={`${actor.subject} from ${actor.address}`}>
+              <Revealed text={callerText(actor)} />
+            </td>
+            <td class="num">{ms === undefined ? '' : `${ms.toLocaleString('en-US')} ms`}</td>
+            <td>{node.name}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  </div>
+)
