@@ -133,6 +133,7 @@ test('the links of the former tab Agents lead to the tab Services', { skip }, as
     'Tools',
     'Approvals',
     'Calls',
+    'Teams',
     'Nodes',
     'Feed',
     'Alerts',

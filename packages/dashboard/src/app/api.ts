@@ -35,7 +35,6 @@ export interface Teams {
     readonly developer_id: string
     readonly holds_name: boolean
     readonly services: number
-    readonly entities: number
     readonly tokens: number
     readonly created_at: string
   }[]

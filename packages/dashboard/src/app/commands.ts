@@ -77,6 +77,19 @@ export const allowCommand = (name: string, id: string, origin: string): Snippet 
   text: `rollcall service allow ${isPlain(name) ? name : id} TEAM --registry ${origin}`,
 })
 
+export const tokenCommands = (origin: string): readonly Snippet[] => [
+  { label: 'Create a team', text: `rollcall team create TEAM --registry ${origin}` },
+  {
+    label: 'Create a token of a team',
+    text: `rollcall team token TEAM --note NOTE --expires 90d --registry ${origin}`,
+  },
+  {
+    label: 'Create a token of an admin',
+    text: `rollcall token mint --cluster --scope admin --note NOTE --expires 90d --registry ${origin}`,
+  },
+  { label: 'Revoke a token', text: `rollcall token revoke ID --cluster --registry ${origin}` },
+]
+
 export const doctorCommand = (id: string, origin: string): string => `rollcall doctor ${id} --registry ${origin}`
 
 const a2aClient = (url: string): string => `import { ClientFactory } from '@a2a-js/sdk/client'

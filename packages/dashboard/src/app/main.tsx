@@ -17,6 +17,7 @@ import { Find, isSearch, Search } from './search.tsx'
 import { ServicePage } from './service.tsx'
 import { Services } from './services.tsx'
 import { currentSession, openSession } from './session.ts'
+import { TeamsPage } from './teams.tsx'
 import { ToolSearch } from './tool-search.tsx'
 import { nodeName } from './words.ts'
 
@@ -26,6 +27,7 @@ const VIEWS = [
   ['/tools', 'Tools'],
   ['/approvals', 'Approvals'],
   ['/calls', 'Calls'],
+  ['/teams', 'Teams'],
   ['/nodes', 'Nodes'],
   ['/feed', 'Feed'],
   ['/alerts', 'Alerts'],
@@ -42,6 +44,7 @@ const viewOf = (url: URL) => {
   if (path === '/tools') return <ToolSearch />
   if (path === '/approvals') return <ApprovalsPage />
   if (path === '/calls') return <Calls />
+  if (path === '/teams') return <TeamsPage />
   if (path === '/alerts') return <Alerts />
   if (path === '/nodes') return <Nodes />
   return path === '/feed' ? <Feed /> : <Now />

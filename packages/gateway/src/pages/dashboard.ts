@@ -17,6 +17,7 @@ const VIEWS = [
   '/tools',
   '/approvals',
   '/calls',
+  '/teams',
   '/nodes',
   '/feed',
   '/alerts',

@@ -1,0 +1,131 @@
+/** The managed teams and the tokens of the cluster, to read. Only the cluster key changes them. */
+import type { JSX } from 'preact'
+import { type Teams, useApi } from './api.ts'
+import { NODE_URL } from './base.ts'
+import { tokenCommands } from './commands.ts'
+import { useLive } from './live.ts'
+import { isAdmin } from './login.tsx'
+import { Problem, Section, Snippets } from './parts.tsx'
+import { Revealed } from './revealed.tsx'
+import { Link } from './router.tsx'
+import { ownerName } from './service-words.ts'
+import { useFirst } from './some.tsx'
+import { plural } from './words.ts'
+
+interface Token {
+  readonly id: string
+  readonly scopes: readonly string[]
+  readonly teams: readonly { readonly developer_id: string; readonly handle?: string }[]
+  readonly created_at: string
+  readonly expires_at?: string
+  readonly note: string
+}
+
+const FIRST = 25
+/** Tokens last for years, so the dates have one. */
+const DATE = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' })
+const dayOf = (time: string): string => DATE.format(new Date(time))
+
+export const TeamsPage = (): JSX.Element => {
+  const { version } = useLive()
+  const { value, error } = useApi<Teams>('/v1/teams', version)
+  const tokens = useApi<{ readonly tokens: readonly Token[] }>(isAdmin() ? '/v1/cluster/tokens' : undefined, version)
+  const count = value?.teams.length
+  return (
+    <main class="single tight">
+      <h1 aria-live="polite">
+        {count === undefined ? 'Teams' : `The cluster has ${count === 0 ? 'no team yet' : plural(count, 'team')}.`}
+      </h1>
+      <div>
+        {error === undefined ? null : <Problem error={error} />}
+        {value === undefined || count === 0 ? null : <TeamTable {...value} />}
+        <Section title="Tokens" note="of the cluster, newest first">
+          {isAdmin() ? null : <p class="quiet">Only admins see the tokens.</p>}
+          {tokens.error === undefined ? null : <Problem error={tokens.error} />}
+          {tokens.value === undefined ? null : <TokenTable {...tokens.value} />}
+        </Section>
+        <Section title="Create and revoke">
+          <p class="quiet">These commands need the cluster key. Run them on the machine of a node.</p>
+          <Snippets snippets={tokenCommands(NODE_URL)} />
+        </Section>
+      </div>
+    </main>
+  )
+}
+
+const Table = ({
+  kind,
+  titles,
+  rows,
+}: {
+  kind: string
+  titles: readonly string[]
+  rows: readonly JSX.Element[]
+}): JSX.Element => {
+  const [shown, more] = useFirst(rows, FIRST)
+  return (
+    <>
+      <div class="rows">
+        <table class={kind}>
+          <thead>
+            <tr>
+              {titles.map((title) => (
+                <th key={title} scope="col">
+                  {title}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>{shown}</tbody>
+        </table>
+      </div>
+      {more}
+    </>
+  )
+}
+
+const TeamTable = ({ teams }: Teams): JSX.Element => (
+  <Section title="Teams">
+    <Table
+      kind="teams num"
+      titles={['Team', 'Services', 'Valid tokens', 'Created']}
+      rows={teams.map((team) => (
+        <tr key={team.developer_id}>
+          <th scope="row">
+            <Link
+              href={`/services?${new URLSearchParams({ developer: team.holds_name ? team.name : team.developer_id })}`}
+            >
+              {team.name}
+            </Link>{' '}
+            {team.holds_name ? null : <span class="tag warning">does not hold its name</span>}
+          </th>
+          <td data-label="Services">{team.services.toLocaleString('en-US')}</td>
+          <td data-label="Valid tokens">{team.tokens.toLocaleString('en-US')}</td>
+          <td data-label="Created">{dayOf(team.created_at)}</td>
+        </tr>
+      ))}
+    />
+  </Section>
+)
+
+const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
+  if (tokens.length === 0) return <p class="quiet">None.</p>
+  const rows = tokens.toReversed().map(({ id, note, scopes, teams, created_at: created, expires_at: end }) => (
+    <tr key={id}>
+      <th scope="row">
+        <Revealed text={note} />{' '}
+        {end !== undefined && Date.parse(end) <= Date.now() ? <span class="tag">expired</span> : null}
+        <code>{id}</code>
+      </th>
+      <td data-label="Scopes">{scopes.join(', ')}</td>
+      <td data-label="Teams">
+        {teams.map(({ handle, developer_id }) => ownerName(handle ?? developer_id)).join(', ')}
+      </td>
+      <td data-label="Created">{dayOf(created)}</td>
+      <td data-label="Expires" title={end}>
+        {end === undefined ? 'never' : dayOf(end)}
+      </td>
+    </tr>
+  ))
+  return <Table kind="tokens num" titles={['Note and id', 'Scopes', 'Teams', 'Created', 'Expires']} rows={rows} />
+}
