@@ -6,8 +6,9 @@ import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { Client, StreamableHTTPClientTransport, UnauthorizedError } from '@modelcontextprotocol/client'
 import type { Browser, Page } from 'playwright-core'
+import { startLedger } from '../../packages/calls/test/nodes/support/ledger.ts'
 import { BY_HAND, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
-import { atBuiltDesk, Desk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk, Desk, type Ended } from '../../packages/cli/test/command.ts'
 import { serve } from '../clients/support/mcp-servers.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { createCheckout, outputOf, recipe } from '../e2e/support/login-recipes.ts'
@@ -16,11 +17,17 @@ import { stretched, until } from '../e2e/support/wait.ts'
 import { logInAndOut } from './command-login.ts'
 import { editor } from './editor.ts'
 import { type Keycloak, keycloakMissing, startKeycloak } from './keycloak.ts'
+import { offer } from './ledgers.ts'
 import { browserMissing, headline, launchBrowser } from './page.ts'
 
 const skip = browserMissing ?? keycloakMissing() ?? false
 const PASSWORD = 'only for this test'
-const GROUPS = { engineer: ['staff', 'payments'], seller: ['staff', 'sales'], visitor: ['guests'] } as const
+const GROUPS = {
+  engineer: ['staff', 'payments'],
+  seller: ['staff', 'sales'],
+  visitor: ['guests'],
+  admin: ['platform'],
+} as const
 type User = keyof typeof GROUPS
 
 const desk = new Desk(await mkdtemp(join(tmpdir(), 'rollcall-keycloak-')), [])
@@ -89,13 +96,18 @@ const signIn = async (page: Page, user: User): Promise<void> => {
   await page.getByRole('button', { name: 'Sign In' }).click()
 }
 
+/** Of the last login of each user to the dashboard. */
+const refreshTokens = new Map<User, string>()
+
 /** Logs in to the dashboard, and returns the token with which it asks the node. */
 const logIn = async (t: TestContext, user: User): Promise<{ readonly page: Page; readonly token: string }> => {
   const page = await openPage(t, node.url)
   await headline(page, 'This registry is private.')
   await page.getByRole('button', { name: /^Log in at/ }).click()
   const asked = page.waitForRequest((one) => one.url().startsWith(node.url) && 'authorization' in one.headers())
-  const [request] = await Promise.all([asked, signIn(page, user)])
+  const issued = page.waitForResponse((one) => one.url().endsWith('/token') && one.request().method() === 'POST')
+  const [request, response] = await Promise.all([asked, issued, signIn(page, user)])
+  refreshTokens.set(user, (await response.json()).refresh_token)
   return { page, token: request.headers().authorization?.replace('Bearer ', '') ?? '' }
 }
 
@@ -211,4 +223,77 @@ test('an editor logs in at the own address of a service, and the log names its u
   await client.connect(new StreamableHTTPClientTransport(url, { authProvider }))
   assert.equal((await client.callTool({ name: 'empty' })).content[0].text, 'emptied live')
   assert.match(await outputOf(desk, node, ['audit', 'log', '--calls'], token), / seller .*sales\/orders:empty/)
+})
+
+const postAs = async (token: string, path: string, body: object): Promise<{ readonly message?: string }> => {
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
+  return (await fetch(node.url + path, { method: 'POST', headers, body: JSON.stringify(body) })).json()
+}
+
+test('an admin who has only a browser approves a change and disables a tool', { skip }, async (t) => {
+  const ledger = await startLedger()
+  const ofTeam = await outputOf(desk, node, ['team', 'token', 'payments', '--data', node.dataDir, '--quiet'])
+  const watcher = await offer({ registry: node.url, token: ofTeam, folder: desk.home }, [
+    { name: 'ledger', url: ledger.url },
+  ])
+  t.after(() => watcher.stop().finally(ledger.close))
+  const refusalOf = async (tool: string): Promise<string> =>
+    (await postAs(ofTeam, '/v1/calls', { id: `payments/ledger:${tool}`, arguments: {} })).message ?? ''
+  const { page, token } = await logIn(t, 'admin')
+  await until(60_000, 'the service', async () => (await refusalOf('get_balance')) === '')
+  const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click()
+  await page.getByRole('link', { name: 'Approvals' }).click()
+  await press('Turn approval on')
+  await press('Turn it on')
+  await headline(page, 'Nothing waits for approval.')
+
+  ledger.tools[0] = { ...ledger.tools[0], description: 'Returns the balance of an account, in cents.' }
+  await page.locator('ins', { hasText: 'in cents' }).waitFor()
+  assert.match(await refusalOf('get_balance'), /waits for an admin/)
+  await press('Approve 1 definition')
+  await page.getByText('Approved 1 definition.').waitFor()
+  assert.equal(await refusalOf('get_balance'), '')
+
+  await page.getByRole('link', { name: 'payments/ledger', exact: true }).click()
+  await page.getByLabel('What to disable').selectOption('delete_account')
+  await page.getByLabel('Why, for callers to read').fill('incident 12')
+  await press('Disable')
+  await page.getByText('Disabled delete_account.').waitFor()
+  assert.match(await refusalOf('delete_account'), /an admin has disabled the tool \(incident 12\)/)
+  const log = await outputOf(desk, node, ['audit', 'log', '--service', 'payments/ledger'], token)
+  for (const deed of ['approved', 'disabled'])
+    assert.match(log, new RegExp(` admin \\(\\S+/realms/acme#\\S+\\) ${deed} `))
+})
+
+/** Returns a new token for the last login of a user. Another login would take seconds of processor time. */
+const renewed = async (t: TestContext, user: User): Promise<string> => {
+  if (!refreshTokens.has(user)) await logIn(t, user)
+  const grant = { grant_type: 'refresh_token', client_id: 'rollcall', refresh_token: refreshTokens.get(user) ?? '' }
+  const url = `${keycloak.url}/realms/acme/protocol/openid-connect/token`
+  const tokens = await (await fetch(url, { method: 'POST', body: new URLSearchParams(grant) })).json()
+  refreshTokens.set(user, tokens.refresh_token)
+  return tokens.access_token ?? assert.fail(JSON.stringify(tokens))
+}
+
+test('an admin ends the logins of a person at once, also those that are renewed afterwards', { skip }, async (t) => {
+  const [adminToken, token] = [await renewed(t, 'admin'), await renewed(t, 'seller')]
+  const claimsOf = (jwt: string) => JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString())
+  const read = (jwt: string): Promise<Ended> => desk.call(['service', 'list'], variablesWith(jwt))
+  const assertRefused = async (jwt: string): Promise<void> => {
+    const { code, stderr } = await read(jwt)
+    assert.equal(code, 4, stderr)
+    assert.match(stderr, /an admin has ended this login/)
+  }
+  assert.equal((await read(token)).code, 0)
+  const { iss, sub } = claimsOf(token)
+  await outputOf(desk, node, ['token', 'revoke', `${iss}#${sub}`], adminToken)
+  const revokedMs = Date.now()
+  await assertRefused(token)
+
+  // Times in a token are whole seconds, so one of the same second would be refused for its age alone.
+  await until(10_000, 'the next second', async () => Date.now() >= 1_000 * (Math.floor(revokedMs / 1_000) + 1))
+  const later = await renewed(t, 'seller')
+  assert.ok(1_000 * claimsOf(later).iat > revokedMs)
+  await assertRefused(later)
+  assert.equal((await read(adminToken)).code, 0)
 })
