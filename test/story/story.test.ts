@@ -449,15 +449,15 @@ test('the story', async (t) => {
           })
       }
       const DONE = /"content":\[\]/
-      await change('on-call', 'allow payments/ledger payments')
-      await change('on-call', 'allow payments/ledger:tide_1 support')
-      await change('on-call', 'watchers payments/ledger host-b')
       const copy = await serve()
       const laptop = desk.start(['run', '--name', 'ledger', '--url', `${copy.url}/mcp/`, '--callable'], {
         ...onHost('laptop'),
         ROLLCALL_TOKEN: tokens['on-call'],
       })
       await agree('healthy', '3 of 3', [...Object.values(replicas), copy])
+      await change('on-call', 'allow payments/ledger payments')
+      await change('on-call', 'allow payments/ledger:tide_1 support')
+      await change('on-call', 'watchers payments/ledger host-b')
       await everywhere('helpdesk', 'tide_1', DONE)
       await everywhere('helpdesk', 'tide_2', /no rule of the service allows it/)
       await everywhere('on-call', 'tide_2', DONE)
@@ -486,6 +486,8 @@ test('the story', async (t) => {
       await Promise.all(together.map(async (node) => (await node.start()).ready()))
       await everywhere('on-call', 'tide_2', /an admin has disabled the tool \(incident\)/)
       await everywhere('on-call', 'tide_3', DONE)
+      // The model of the comparison is in no team.
+      await change('on-call', 'allow payments/ledger --open')
       await agree()
     },
   )

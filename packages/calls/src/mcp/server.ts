@@ -40,7 +40,7 @@ export const createMcp = (context: RouteContext, tools: Tools): Mcp => {
     const asker = authInfo?.extra?.asker as Asker
     const options = authInfo?.extra?.isGreeting === true ? { instructions: tools.instructions(asker.caller) } : {}
     const server = new McpServer(serverInfo, options)
-    // They read the registry.
+    // These tools show every service, so they are only for a caller who may read.
     if (asker.sees !== 'usable') addAgentTools(server, asker, tools)
     addCallTools(server, tools, asker)
     addLinkedResources(server, tools, asker)

@@ -1,10 +1,19 @@
 /** Finds the definitions that wait for an admin, and plans their approval (Q5). */
 import { type CatalogService, type EntityView, isRouted, type Registry, titleOf } from '@rollcall/core'
 import type { CallsPort } from '@rollcall/module'
-import { compareText, type EntityId, ok, type Result, type RuleDraft, type ServiceId } from '@rollcall/protocol'
+import {
+  compareText,
+  type EntityId,
+  ok,
+  type Result,
+  type RuleDraft,
+  type RuleScope,
+  type ServiceId,
+} from '@rollcall/protocol'
 import type { OfferedServices } from '../offered-services.ts'
 import { type Definition, definitionsOf } from './definitions.ts'
 import { APPROVAL, approvalsKey, needsApproval, policyOf, scopeOf } from './policy.ts'
+import { titleOfTarget } from './target.ts'
 import { isOfOtherWatcher } from './verdict.ts'
 
 export interface Waiting extends Definition {
@@ -58,7 +67,7 @@ export class Approvals {
 
   /** Returns the changes that approve these definitions, and that drop the approvals of services which are gone. */
   approve(service: CatalogService, definitions: readonly Definition[]): readonly RuleDraft[] {
-    return definitions.length === 0 ? [] : [this.#draft(service, definitions), ...this.#leftOver()]
+    return definitions.length === 0 ? [] : this.#withLeftOver([this.#draft(service, definitions)])
   }
 
   /** Returns the changes that approve all that runs, and then require approval. */
@@ -74,7 +83,7 @@ export class Approvals {
       return new Set(running.flatMap(({ kind, name }) => (kind === 'tool' ? name : []))).size
     }
     return ok({
-      drafts: [...drafts, ...this.#leftOver(), { ...APPROVAL, isOn: true }],
+      drafts: [...this.#withLeftOver(drafts), { ...APPROVAL, isOn: true }],
       services: services.value.length,
       tools: services.value.reduce((count, service) => count + toolsIn(service), 0),
     })
@@ -89,21 +98,29 @@ export class Approvals {
    * leaves an instance, so of those only the one that ran last counts.
    */
   #draft(service: CatalogService, added: readonly Definition[]): RuleDraft {
-    const all = this.#registry.catalog.entities(service.id)
+    const scope = scopeOf(this.#registry, service)
+    const ids = new Set([service, ...this.#servicesIn(scope)].map(({ id }) => id))
+    const all = [...ids].flatMap((id) => this.#registry.catalog.entities(id))
     const [last] = all.filter((one) => !isRouted(one)).sort((a, b) => (b.lastBeatMs ?? 0) - (a.lastBeatMs ?? 0))
     const present = new Set(
       [...all.filter(isRouted), ...(last ? [last] : [])].flatMap(definitionsOf).map(fingerprintIn),
     )
     const values = [...this.#approvedIn(service).filter((one) => present.has(one)), ...added.map(fingerprintIn)]
-    return { ...approvalsKey(scopeOf(this.#registry, service)), isOn: true, values, note: service.id }
+    return { ...approvalsKey(scope), isOn: true, values, note: service.id }
   }
 
-  #leftOver(): readonly RuleDraft[] {
+  /** A name can pass to a service with another id, as when its team creates it. The approvals stay with the name. */
+  #servicesIn({ team, service }: RuleScope): readonly CatalogService[] {
+    return team === '' ? [] : this.#registry.catalog.resolve({ handle: team, name: service }).services
+  }
+
+  #withLeftOver(drafts: readonly RuleDraft[]): readonly RuleDraft[] {
     const { rules, catalog } = this.#registry
-    const gone = [...rules.all()].filter(
-      ({ kind, isOn, note }) => kind === 'approved' && isOn && catalog.get(note as ServiceId) === undefined,
-    )
-    return gone.map(({ team, service }) => ({ ...approvalsKey({ team, service }), isOn: false }))
+    const written = new Set(drafts.map(titleOfTarget))
+    const gone = [...rules.all()]
+      .filter(({ kind, isOn, note }) => kind === 'approved' && isOn && catalog.get(note as ServiceId) === undefined)
+      .filter((rule) => !written.has(titleOfTarget(rule)) && this.#servicesIn(rule).length === 0)
+    return [...drafts, ...gone.map(({ team, service }) => ({ ...approvalsKey({ team, service }), isOn: false }))]
   }
 
   /** Returns the services that have definitions and an instance that runs. */

@@ -121,10 +121,7 @@ class Editor {
   add(list: ListKind, items: readonly Item[]): Drafts {
     const ofAdmin = limitIn(this.#rules, list, true)
     const drafts = items.map((item) => this.draft(list, item))
-    if (this.#isAdmin) {
-      const kept = ofAdmin?.values ?? this.#on(list).flatMap(({ isOfAdmin, item }) => (isOfAdmin ? [] : item))
-      return ok([this.draft('limit', { item: list }, kept), ...drafts])
-    }
+    if (this.#isAdmin) return ok([this.draft('limit', { item: list }, this.#keptOfTeam(list)), ...drafts])
     const widens = items.some(({ item }) => ofAdmin?.values.includes(item) === false)
     return widens ? this.#ofAdmin() : ok([this.draft('limit', { item: list }), ...drafts])
   }
@@ -133,10 +130,8 @@ class Editor {
     const named = this.#on(kind).filter((rule) => items.some(({ item }) => item === rule.item))
     if (!this.#isAdmin && named.some(({ isOfAdmin }) => isOfAdmin)) return this.#ofAdmin()
     if (kind === 'disable' || named.length === 0) return ok(named.map(turnedOff))
-    const ofAdmin = this.#isAdmin ? limitIn(this.#rules, kind, true) : undefined
-    const kept = ofAdmin?.values.filter((value) => !named.some(({ item }) => item === value))
-    const ofTeam = limitIn(this.#rules, kind, false)
-    const limit = ofAdmin && kept ? this.draft('limit', { item: kind }, kept) : ofTeam
+    const kept = this.#keptOfTeam(kind).filter((value) => !named.some(({ item }) => item === value))
+    const limit = this.#isAdmin ? this.draft('limit', { item: kind }, kept) : limitIn(this.#rules, kind, false)
     return ok([...(limit ? [limit] : []), ...named.map(turnedOff)])
   }
 
@@ -144,6 +139,12 @@ class Editor {
     const limits = this.#on('limit').filter(({ item }) => item === list)
     if (!this.#isAdmin && limits.some(({ isOfAdmin }) => isOfAdmin)) return this.#ofAdmin()
     return ok([...limits, ...this.#on(list)].map(turnedOff))
+  }
+
+  /** Returns the items of the team that go on counting under the limit of an admin. */
+  #keptOfTeam(list: ListKind): readonly string[] {
+    const ofAdmin = limitIn(this.#rules, list, true)
+    return ofAdmin?.values ?? this.#on(list).flatMap(({ isOfAdmin, item }) => (isOfAdmin ? [] : item))
   }
 
   #on(kind: Rule['kind']): readonly Rule[] {

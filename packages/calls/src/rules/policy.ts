@@ -36,7 +36,7 @@ export const allowedBy = ({ item }: Rule): { readonly team: string; readonly too
 export const limitIn = (rules: readonly Rule[], list: ListKind, isOfAdmin: boolean): Rule | undefined =>
   rules.find((rule) => rule.kind === 'limit' && rule.item === list && rule.isOfAdmin === isOfAdmin && rule.isOn)
 
-/** Returns undefined if nothing is limited. Under the limit of an admin, only those of the team count which the admin had before them. */
+/** Returns undefined if nothing is limited. The limit of an admin lists the team's rules that still count, so the team can add none. */
 const countingIn = (rules: readonly Rule[], list: ListKind): readonly Rule[] | undefined => {
   const [ofAdmin, on] = [limitIn(rules, list, true), rules.filter(({ kind, isOn }) => kind === list && isOn)]
   if (ofAdmin === undefined) return limitIn(rules, list, false) && on
@@ -53,7 +53,7 @@ export class Policy {
   readonly allows: readonly Rule[] | undefined
   readonly watchers: readonly Rule[] | undefined
   /** Undefined unless the cluster requires approval. */
-  readonly approved: readonly string[] | undefined
+  readonly approved: ReadonlySet<string> | undefined
   /** Differs after each change that concerns this service. */
   readonly stamp: string
   readonly #registry: Registry
@@ -68,8 +68,8 @@ export class Policy {
     this.stop = this.disables.find(({ item }) => item === '')
     this.allows = countingIn(own, 'allow')?.filter((rule) => !hasLapsed(registry, rule))
     this.watchers = countingIn(own, 'watcher')
-    this.approved = needsApproval(registry) ? (rules.get(approvalsKey(scope))?.values ?? []) : undefined
-    this.stamp = `${all.map(({ timeMs }) => timeMs)} ${this.allows?.length} ${this.approved?.length}`
+    this.approved = needsApproval(registry) ? new Set(rules.get(approvalsKey(scope))?.values) : undefined
+    this.stamp = `${all.map(({ timeMs }) => timeMs)} ${this.allows?.length} ${this.approved?.size}`
   }
 
   /** Approval does not count, because it is a rule of the cluster. */
@@ -84,7 +84,11 @@ export class Policy {
       const only = this.allows?.map(allowedBy).flatMap(({ team, tools }) => (names.has(team) ? tools : []))
       if (only?.length === 0) return 'none'
       const except = this.disables.length === 0 ? undefined : this.disables.map(({ item }) => item)
-      return new Permit({ only: only?.includes(ALL_TOOLS) ? undefined : only, except, approved: this.approved })
+      return new Permit({
+        only: only?.includes(ALL_TOOLS) ? undefined : only,
+        except,
+        approved: this.approved && [...this.approved],
+      })
     })
     return permit === 'none' ? undefined : permit
   }

@@ -8,7 +8,8 @@ export const unlessRebound = (registry: Registry, asked: string, service: Catalo
   if (registry.rules.size === 0) return ok(service)
   const scope = scopeOf(registry, service)
   const name = plainName(asked.slice(asked.lastIndexOf('/') + 1))
+  if (scope.team === '' || name === scope.service || name === '') return ok(service)
   const hasRules = registry.rules.of({ ...scope, service: name }).some(({ kind, isOn }) => isOn && kind !== 'approved')
-  if (scope.team === '' || name === scope.service || name === '' || !hasRules) return ok(service)
+  if (!hasRules) return ok(service)
   return fail('forbidden', `${scope.team}/${name} has rules, but this name now leads to another service`)
 }

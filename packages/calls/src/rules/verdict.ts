@@ -65,7 +65,7 @@ export const ruleObstacle = (registry: Registry, entity: EntityView): Obstacle |
 export const unapproved = (registry: Registry, entity: EntityView): Obstacle | undefined => {
   const approved = policyAt(registry, entity)?.approved
   const own = approved === undefined ? [] : [...fingerprintsOf(entity).values()]
-  if (own.length === 0 || own.some((one) => approved?.includes(one))) return undefined
+  if (own.length === 0 || own.some((one) => approved?.has(one))) return undefined
   return {
     reason: 'not_approved',
     cause: 'its tools wait for approval',

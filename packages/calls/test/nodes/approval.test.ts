@@ -224,6 +224,23 @@ test('the approvals of definitions and services that are gone do not pile up', a
   assert.deepEqual([approvedIn('changed'), approvedIn('gone')], [3, 0])
 })
 
+test('the approvals of a name outlast a service with another id, also when another service is approved', async () => {
+  const title = 'payments/former'
+  const approvedIn = () => a.registry.rules.of({ team: 'payments', service: 'former' })[0].values.length
+  // What a service leaves that was approved before its team created it.
+  const draft = { team: 'payments', service: 'former', kind: 'approved', isOfAdmin: true, item: '', isOn: true }
+  const drafts = [{ ...draft, values: ['one'], note: `zns:service:${'0'.repeat(32)}` }]
+  await a.registry.rules.change(
+    () => ({ ok: true, value: { drafts, deed: { action: 'approve', subject: title } } }),
+    {},
+  )
+  assert.equal((await command('service create former', payments)).code, 0)
+  servers.changed.tools[1] = toolOf('delete_account', 'Round 4.')
+  await waits('changed', 1)
+  await command('service approve payments/changed')
+  assert.equal(approvedIn(), 1)
+})
+
 test('turning it off shows everything again', async () => {
   await command('service approval off')
   assert.equal(await model.text('returns:delete_account'), 'done')

@@ -141,6 +141,13 @@ test('only its team and an admin of the cluster change the rules of a service, a
   assert.match(await member.text('payroll:get_balance'), /^forbidden/)
 })
 
+test('a team cannot allow again what an admin has removed from its own list', async () => {
+  await done(payments, 'service allow payments/pensions payments support')
+  assert.match(await done(admin, 'service allow payments/pensions support --remove'), /payments may use/)
+  for (const again of ['support', '--open'])
+    await refused(payments, `service allow payments/pensions ${again}`, /an admin has set this rule/)
+})
+
 test('a token of one node changes no rule, and neither does an edge node', async () => {
   const file = join(cluster.folder, 'tokens')
   const own = (await cluster.command(`token mint --quiet --file ${file}`)).stdout

@@ -124,7 +124,11 @@ const refuseIfRuled = async (context: Context, { id, service }: Named): Promise<
   const entity =
     service === undefined && id !== undefined ? await client.get(id).catch(() => ({}) as Partial<Entity>) : undefined
   const owner = service?.developer_id ?? entity?.developer_id
-  const rules = owner ? await rulesOf(client, service?.service_id ?? `${owner}/${entity?.name}`) : undefined
+  if (!owner) return
+  // A direct call needs no node, so a busy one must not stop it.
+  const rules = await rulesOf(client, service?.service_id ?? `${owner}/${entity?.name}`).catch(
+    (error: Error): undefined => void context.warn(`could not read whether the service has rules: ${error.message}`),
+  )
   if (rules === undefined || !(rules.only_allowed || rules.only_watchers || rules.rules.length > 0)) return
   throw new CommandError({
     code: 'forbidden',

@@ -1,6 +1,6 @@
 /**
  * Gives every node all rules (Q3). Each report has their fingerprint. A node that sees another one finds the changes that it lacks
- * with the reconciliation of the entries (S1), and fetches them. Nothing is pushed, so one direction is one mechanism.
+ * with the reconciliation of the entries (S1), and fetches them. Nothing is pushed, so a new rule and a missed one take the same way.
  */
 import {
   answerMessage,
