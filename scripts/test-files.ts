@@ -11,13 +11,15 @@ const SIMULATED_TESTS = /^packages\/(alerts|core|discovery|runtime|search|simula
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
 
-/** Files of `.ci/run --faults`. They inject random faults, a crowd of agents, or bugs into the simulator, or matter only for a release. */
+/** Files of `.ci/run --faults`. They inject faults, a crowd of agents, or bugs into the simulator, wait for minutes, or matter only for a release. */
 const LONG_RUN = [
   'packages/simulator/test/mutations.test.ts',
+  'test/e2e/durability.test.ts',
   'test/e2e/git-install.test.ts',
   'test/e2e/lessons-crowd.test.ts',
   'test/nemesis/short-run.test.ts',
   'test/releases/rolling-upgrade-older.test.ts',
+  'test/zynd/long-lived.test.ts',
 ]
 
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
