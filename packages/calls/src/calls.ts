@@ -1,4 +1,5 @@
 /** The calls that entered at this node, by whichever way: their limits, their early end, and their lines in the log. */
+import { once } from 'node:events'
 import type { CatalogService } from '@rollcall/core'
 import { rateLimited } from '@rollcall/http'
 import { namesakeWarning } from '@rollcall/module'
@@ -116,6 +117,11 @@ export class Calls {
     return name === undefined ? limited() : this.#logged(call, ok({ service, name }), limited, method === 'tools/call')
   }
 
+  /** For a call that is answered as if its service did not exist. */
+  logRefusal(call: Caller, named: NamedTool): void {
+    this.#recorder.begin(call, named).end('forbidden')
+  }
+
   /** Returns false if no such call runs here. */
   cancel(tag: string, subject: string): boolean {
     const [, ending] = [...this.#open].find(([call]) => call.tag === tag && call.caller.subject === subject) ?? []
@@ -179,7 +185,12 @@ export class Calls {
     })
     this.#streams.add(ending)
     try {
-      return await work(ending.signal)
+      const result = await work(ending.signal)
+      if (result.ok || call.verb !== 'GET' || result.details?.rule !== 'disabled') return result
+      // After a refused stream, a client stops listening, and would never hear that the service is enabled again.
+      void call.onPiece({ head: { statusCode: 200, headers: { 'content-type': 'text/event-stream' } } })
+      if (!ending.signal.aborted) await once(ending.signal, 'abort')
+      return result
     } finally {
       stopWatching()
       stopFollowing()

@@ -70,7 +70,7 @@ export const isTextShown = (
   return permit instanceof Permit && permit.shows(text)
 }
 
-const NOT_USABLE = fail('tool_not_found', 'no tool that you may use has this id; find_tools lists them')
+const NOT_USABLE = fail('tool_not_found', 'no tool that you may use has this id; list the tools again')
 
 /** Returns the failure as the viewer gets it. One that may not read cannot tell a refused tool from one that does not exist. */
 export const concealed = (

@@ -25,7 +25,7 @@ import { Type } from '@sinclair/typebox'
 import type { Approvals } from '../rules/approvals.ts'
 import { type Asked, draftsFor } from '../rules/changes.ts'
 import { fingerprintsOf } from '../rules/definitions.ts'
-import { ALL_TOOLS, allowedBy, needsApproval, policyOf } from '../rules/policy.ts'
+import { ALL_CALLERS, ALL_TOOLS, allowedBy, needsApproval, policyOf } from '../rules/policy.ts'
 import { parseTarget, type Target, titleOfTarget } from '../rules/target.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 
@@ -97,7 +97,7 @@ export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
         })),
       )
       if (!outcome.ok) return outcome
-      warn(call.reply, warningsOn(registry, asked))
+      warn(call.reply, [...warningsOn(registry, asked), ...lockedOut(registry, asked)])
       return ok({ ...outcome.value, ...rulesJson(registry, approvals, target.value) })
     },
   }),
@@ -127,6 +127,13 @@ const warningsOn = (registry: Registry, { action, target }: Asked): readonly str
   if (tools === '' || names.some((name) => matchesPattern(tools, name))) return []
   const meant = nearestName(tools, names)
   return [`no tool matches ${quoteText(tools)} now${meant ? `; did you mean ${quoteText(meant)}?` : ''}`]
+}
+
+const lockedOut = (registry: Registry, { action, target }: Asked): readonly string[] => {
+  const allowed = policyOf(registry, target).allows?.map((rule) => allowedBy(rule).team) ?? []
+  return action !== 'allow' || allowed.includes(target.team) || allowed.includes(ALL_CALLERS)
+    ? []
+    : [`no rule allows ${target.team} itself, so its members cannot call ${titleOfTarget({ ...target, tools: '' })}`]
 }
 
 const scopesWithRules = (registry: Registry): readonly RuleScope[] => {

@@ -2,6 +2,7 @@
 import { bodyText, field, type Input, inPath, jsonAnswer, retryAfterSeconds } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
+  calledTool,
   carriedRequestHeaders,
   ERRORS,
   errorTo,
@@ -79,16 +80,20 @@ const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall
   const [service] = context.registry.catalog.resolve({ handle: params.team.toLowerCase(), name: params.name }).services
   const title = `${params.team}/${params.name}`
   const viewer = modelOf(call)
-  if (service === undefined || !mayKnow(context.registry, viewer, service))
-    return refuse(
-      call,
-      message,
-      fail('service_not_found', `no service has the name ${quoteText(title)}; \`rollcall ls\` shows the names`),
-    )
-  const reached = unlessRebound(context.registry, params.name, service)
-  if (!reached.ok) return refuse(call, message, reached)
   const trace = traceIn(message?.params._meta) ?? traceIn(request.headers)
   const client = new ClientAnswer(reply)
+  if (service === undefined || !mayKnow(context.registry, viewer, service)) {
+    const name = calledTool(message)
+    if (service && name !== undefined)
+      calls.logRefusal({ ...viewer, trace, address, signal: client.left }, { service, name })
+    const words =
+      viewer.sees === 'usable'
+        ? `no service that you may use now has the name ${quoteText(title)}`
+        : `no service has the name ${quoteText(title)}; \`rollcall ls\` shows the names`
+    return refuse(call, message, fail('service_not_found', words))
+  }
+  const reached = unlessRebound(context.registry, params.name, service)
+  if (!reached.ok) return refuse(call, message, reached)
   const session = request.headers['mcp-session-id']?.toString()
   const result = await calls.carry(
     {

@@ -2,6 +2,7 @@
 import { allows, type Principal, type Registry } from '@rollcall/core'
 import { changerDenial } from '@rollcall/module'
 import {
+  type EntityId,
   type Failure,
   fail,
   foldHandle,
@@ -91,8 +92,12 @@ const watcherNamed = (
       : rules.of(target).filter(({ kind, isOn }) => kind === 'watcher' && isOn)
   const found = known.filter(({ item, note = '' }) => item === id || foldText(note) === foldText(given))
   const ids = [...new Set(found.map(({ item }) => item))]
+  const described = (one: string): string => `${one} (${catalog.watcher(one as EntityId)?.isPresent ? 'runs' : 'gone'})`
   if (ids.length > 1)
-    return fail('ambiguous', `several watchers have the name ${quoteText(given)}; use ${ids.join(' or ')}`)
+    return fail(
+      'ambiguous',
+      `several watchers have the name ${quoteText(given)}; use ${ids.map(described).join(' or ')}`,
+    )
   if (found.length > 0 || action !== 'add_watchers') return ok(found.slice(0, 1))
   return id === undefined
     ? fail('not_found', `no watcher has the name ${quoteText(given)}; \`rollcall info\` shows those of a service`)

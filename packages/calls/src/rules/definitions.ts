@@ -20,10 +20,11 @@ export const fingerprintsOf = ({ record }: EntityView): ReadonlyMap<string, stri
 export const hasDefinitions = ({ record: { profile } }: EntityView): boolean =>
   (profile.tools ?? profile.callable) !== undefined
 
+/** The summary is often the whole instructions. Equal texts wait as one, under the first of their kinds. */
 export const textsOf = ({ record: { profile } }: EntityView): Readonly<Record<TextKind, string>> => ({
+  instructions: profile.instructions ?? '',
   summary: profile.summary,
   tags: profile.tags.toSorted().join(', '),
-  instructions: profile.instructions ?? '',
 })
 
 export interface Definition {

@@ -96,6 +96,7 @@ test('a changed tool is neither shown nor called, while the others go on, until 
   assert.match((await command('service approval')).stdout, /payments\/changed +1 definition/)
   await eventually('the alert', () => hook.seen.events.length > 0)
 
+  assert.match((await command('service approve payments/changed:delete_acount')).stderr, /no tool that waits matches/)
   const dry = await command('service approve payments/changed --dry-run')
   assert.match(
     dry.stdout,
@@ -186,7 +187,7 @@ test('changed instructions wait as well, and the texts of prompts never pass', a
   await inRegistry('talks', /evil/)
   assert.deepEqual(
     (await waitingIn('talks')).map(({ kind }) => kind),
-    ['summary', 'instructions'],
+    ['instructions', 'summary'],
   )
   const told = await toldOf('talks')
   assert.match(told, /Returns the balance.*"name":"audit"/)

@@ -71,7 +71,11 @@ test('a rule about watchers holds on to the key, so a copy with the same name ge
     assert.equal(await text('books:get_balance'), 'done')
   }
   assert.deepEqual(copy.ran, [])
-  await refused(payments, 'service watchers payments/books host-a', /several watchers have the name "host-a"; use zns:/)
+  await refused(
+    payments,
+    'service watchers payments/books host-a',
+    /several watchers have the name "host-a"; use zns:\w+ \(runs\)/,
+  )
   real.watcher.want([])
   await listed('books', 1)
   assert.match(await member.text('books:get_balance'), /limits it to other watchers/)
@@ -104,6 +108,21 @@ test('a disabled tool is refused at every node as soon as the command returns, a
   await refused(payments, 'service enable payments/vault:delete_account', /only an admin can change/)
   await done(admin, 'service enable payments/vault:delete_account')
   for (const session of sessions) assert.equal(await session.call('delete_account'), 'done')
+})
+
+test('an open editor hears that a whole service is enabled again, and a refused call is logged for any token', async () => {
+  await offer('safe')
+  const narrow = plainOf('safe', await mint.support('--scope call --note narrow'))
+  await narrow.begin()
+  const session = plainOf('safe')
+  await session.begin()
+  await done(admin, 'service disable payments/safe')
+  const headers = { authorization: `Bearer ${support}`, accept: 'text/event-stream', 'mcp-session-id': session.session }
+  const stream = await fetch(`${b.url}/mcp/payments/safe`, { headers })
+  assert.match(await narrow.call('get_balance'), /no service that you may use now/)
+  assert.match(await done(admin, 'audit log --calls --service safe'), /narrow .*get_balance.*forbidden/)
+  await done(admin, 'service enable payments/safe')
+  assert.match(await stream.text(), /notifications\/tools\/list_changed/)
 })
 
 test('a disabled service stays so when it is removed and comes back, and a team can be disabled as a whole', async () => {
@@ -169,6 +188,7 @@ test('a token of one node changes no rule, and neither does an edge node', async
 
 test('a mistyped name is an error where nothing can come of it, and otherwise a warning', async () => {
   await offer('typos')
+  assert.match((await as(payments, 'service allow payments/typos support')).stderr, /no rule allows payments itself/)
   await refused(payments, 'service allow payments/typos suport', /no team has the name "suport"/)
   await refused(admin, 'service disable paymnts/typos', /belongs to no team/)
   await refused(admin, 'service disable payments/typos:', /expected a name, or a pattern/)

@@ -38,6 +38,6 @@ const listWaiting = async (context: Context): Promise<undefined> => {
     json: answer,
     quiet: answer.services.map(({ service }) => service),
     human: rows.length === 0 ? [none] : table(['SERVICE', 'WAITING'], rows),
-    notes: rows.length === 0 ? [] : ['`rollcall service approve SERVICE` shows the differences'],
+    notes: rows.length === 0 ? [] : ['`rollcall service approve SERVICE --dry-run` shows the differences'],
   })
 }

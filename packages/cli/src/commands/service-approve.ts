@@ -30,11 +30,17 @@ export const serviceApprove = (command: Command) => {
   return async (context: Context, target: string, options: Options): Promise<undefined> => {
     const token = await adminToken(context, 'Approving')
     const client = adminClient(context, token)
-    const { required, id, definitions } = await waitingIn(client, target)
+    const { required, id, definitions, others } = await waitingIn(client, target)
     const fingerprints = definitions.map(({ fingerprint }) => fingerprint)
     const hash = createHash('sha256').update(fingerprints.toSorted().join()).digest('hex').slice(0, 32)
     const finish = (approved: number, line: string): undefined =>
       void context.result({ json: { approved, hash, definitions }, quiet: [hash], human: [line] })
+    if (definitions.length === 0 && others > 0)
+      throw new CommandError({
+        code: 'tool_not_found',
+        exit: EXIT.notFound,
+        message: `no tool that waits matches ${target}; without :TOOL, the command shows what waits`,
+      })
     if (definitions.length === 0)
       return finish(0, required ? `nothing of ${target} waits for approval` : 'approval is off, so nothing waits')
     const changes = definitions.map(({ kind, name, change, fields }) => ({
@@ -70,6 +76,8 @@ interface Waiting {
   readonly required: boolean
   readonly id: string
   readonly definitions: readonly DefinitionJson[]
+  /** Number of those that wait and are not meant. */
+  readonly others: number
 }
 
 /** The name of a service can have a colon, so the whole text is tried first. */
@@ -80,7 +88,8 @@ const waitingIn = async (client: RollcallClient, service: string, tools?: string
     const { service_id: id = '', definitions: all = [] } = services[0] ?? {}
     const isMeant = ({ name }: DefinitionJson): boolean =>
       tools === undefined || (name !== undefined && matchesPattern(tools, name))
-    return { required, id, definitions: all.filter(isMeant) }
+    const definitions = all.filter(isMeant)
+    return { required, id, definitions, others: all.length - definitions.length }
   } catch (error) {
     const colon = service.indexOf(':', service.startsWith('zns:') ? service.length : 0)
     if (!(error instanceof RollcallError && error.code === 'service_not_found') || colon < 0) throw error

@@ -13,11 +13,11 @@ export const withTokenOption = (command: Command): Command =>
  * @param what operation that needs the token, as the start of a sentence.
  * @throws UsageError if no valid token is given and nobody has logged in; CommandError if the login cannot be used.
  */
-export const adminToken = async (context: Context, what: string): Promise<string> => {
+export const adminToken = async (context: Context, what: string, needs = 'an admin token'): Promise<string> => {
   const given = ownToken(context) ?? context.token ?? (await context.login?.requireToken())
   if (given !== undefined) return given
   throw new UsageError(
-    `${what} needs an admin token: pass --token, set ROLLCALL_ADMIN_TOKEN, or run \`rollcall login\` if the cluster has an issuer. \`rollcall token mint --cluster --scope admin\` creates a token for all nodes.`,
+    `${what} needs ${needs}: pass --token, set ROLLCALL_ADMIN_TOKEN, or run \`rollcall login\` if the cluster has an issuer. \`rollcall token mint --cluster --scope admin\` creates a token for all nodes.`,
   )
 }
 

@@ -7,7 +7,7 @@ import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
 /** A node of an earlier release, a service that can have no rules, or a caller who may read only what its key owns. */
-const NO_RULES = [400, 401, 403, 404]
+const NO_RULES = [401, 403, 404, 422]
 
 export const rulesOf = async (client: RollcallClient, service: string): Promise<ServiceRulesJson | undefined> => {
   try {
@@ -28,12 +28,12 @@ export const warnOfUnconfirmed = (context: Context, { unconfirmed }: RuleOutcome
 
 /** Prints all rules that the service has afterwards. @param done what the change has done, in words. */
 export const changeRules = async (context: Context, change: RuleChange, done: string): Promise<undefined> => {
-  const token = await adminToken(context, 'Changing a rule')
+  const token = await adminToken(context, 'Changing a rule', 'the token of its team or an admin token')
   const answer = await context.progress('changing', adminClient(context, token).changeRules(change, token))
   const lines = facts(ruleFacts(answer))
   context.result({
     json: answer,
-    quiet: [answer.service],
+    quiet: [change.target],
     human: [
       answer.changed ? done : `nothing was changed: ${answer.service} has no such rule`,
       ...(lines.length > 0 ? ['', ...lines] : []),
