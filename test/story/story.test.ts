@@ -27,6 +27,7 @@ const SETTINGS = [
   `alerts.down_after_seconds=${DOWN_AFTER_SECONDS}`,
   'alerts.up_after_seconds=1',
   'access.read=token',
+  'log.calls=true',
   'access.open_networks=127.0.0.0/8',
   'limits.reads_per_address_per_minute=10000000',
 ]
@@ -335,6 +336,9 @@ test('the story', async (t) => {
       await operator('audit', 'log', '--calls', '--service', 'ledger'),
       /helpdesk \(token \w+\) called payments\/ledger:tide_2, .* at node-2: ok/,
     )
+    const { call } = JSON.parse(cluster.node(2).log.findLast((line) => line.includes('tide_2')))
+    assert.deepEqual([call.actor.note, call.service, call.outcome], ['helpdesk', 'payments/ledger', 'ok'])
+    await watchers.second.printed(new RegExp(call.id))
     const log = await operator('audit', 'log', '--service', 'payments/ledger', '--since', '1d')
     assert.match(log, /watchers \(token \w+\) created the service payments\/ledger, from 127\.0\.0\.1 at node-0/)
     assert.match(log, /on-call \(token \w+\) muted payments\/ledger for 10 min/)
