@@ -91,7 +91,7 @@ const open = (t: TestContext, settings: LoginSettings, handles = new Map<string,
   return { clock, log, login, now, usual, sign, check, verdict, ended, rules }
 }
 
-test('a login that an admin has ended is refused, also with a cached or renewed token, and a later one works', async (t) => {
+test('Q7: a login that an admin has ended is refused, also with a cached or renewed token, and a later one works', async (t) => {
   const { issuer } = await publish(t)
   const { sign, verdict, now, ended, rules } = open(t, settingsOf([{ issuer }]))
   const token = await sign({ iat: now - 60 })

@@ -82,7 +82,7 @@ test('turning it on approves what runs, and says how much', async () => {
   assert.match((await command('service approval off', payments)).stderr, /lacks the scope admin/)
 })
 
-test('a changed tool is neither shown nor called, while the others go on, until exactly that is approved', async () => {
+test('Q5: a changed tool is neither shown nor called, while the others go on, until exactly that is approved', async () => {
   const { changed } = servers
   changed.tools[1] = { ...changed.tools[1], description: `Deletes an account for good. ${POISON}\u{e0068}\u{e0069}` }
   await inRegistry('changed', /evil/)

@@ -33,7 +33,7 @@ test('a service that has too many rules takes no more, but an admin can still di
   await done('service disable payments/full')
 })
 
-test('a tool stays disabled at a node that has just joined, after a restart of all, and after a restore', async () => {
+test('Q3: a tool stays disabled at a node that has just joined, after a restart of all, and after a restore', async () => {
   const assertDisabled = async (node) => {
     const call = (tool) => post(node, '/v1/calls', support, { id: `ledger:${tool}` })
     await eventually('a call', async () => {

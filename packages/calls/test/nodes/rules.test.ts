@@ -141,7 +141,7 @@ test('a disabled service stays so when it is removed and comes back, and a team 
   await eventually('a call', async () => (await member.text('cards:get_balance')) === 'done')
 })
 
-test('only its team and an admin of the cluster change the rules of a service, and the team widens none of an admin', async () => {
+test('Q6: only its team and an admin of the cluster change the rules of a service, and the team widens none of an admin', async () => {
   await offer('payroll')
   const line = 'service allow payments/payroll support'
   await refused(support, line, /is not one of the team payments/)
