@@ -193,8 +193,14 @@ test('an agent that is offline gets no request, and the error has its last heart
 const highWater = (name: string, port: string, ...more: string[]) =>
   call(name, 'high_water', '--data', JSON.stringify({ port }), ...more)
 
+const directly = (name) => `calling ${name} directly at its own address, so no node checks or logs this call\n`
+
 test('a tool runs once, reports its progress, and its errors set the exit code', async () => {
-  assert.deepEqual(await highWater('tides', 'Oslo'), { code: 0, stdout: 'Oslo: 06:12\n', stderr: '1/2 measuring\n' })
+  assert.deepEqual(await highWater('tides', 'Oslo'), {
+    code: 0,
+    stdout: 'Oslo: 06:12\n',
+    stderr: `${directly('tides')}1/2 measuring\n`,
+  })
   assert.equal(seen.runs, 1)
   assertNoToken()
   assert.equal(JSON.parse((await highWater('tides', 'Oslo', '--json')).stdout).content[0].text, 'Oslo: 06:12')
@@ -231,7 +237,7 @@ test('tools of older servers are called, and their sessions ended', {
 }, async () => {
   for (const name of ['old', 'sse']) {
     await listMcp(name, `${agent.url}/${name}`)
-    assert.deepEqual(await call(name, 'high_water'), { code: 0, stdout: '', stderr: '' })
+    assert.deepEqual(await call(name, 'high_water'), { code: 0, stdout: '', stderr: directly(name) })
     await until(20_000, 'the end of all sessions', async () => older?.sessions.size === 0)
   }
 })
