@@ -38,6 +38,10 @@ export const callDenial = (
   )
 }
 
+/** Returns true for the denial of an instance that takes no call of anybody. It must not hide why the others refuse. */
+export const isOfBystander = (denial: Failure | undefined): boolean =>
+  denial === NOT_CALLABLE || denial?.details?.rule === 'other_watcher'
+
 /** Who reads, and how much it is shown. */
 export interface Viewer {
   readonly caller: Principal

@@ -11,7 +11,7 @@ import {
   titleOf,
 } from '@rollcall/core'
 import { compareText, fail, ok, type Result } from '@rollcall/protocol'
-import { callDenial } from './refusals.ts'
+import { callDenial, isOfBystander } from './refusals.ts'
 
 /** Rendezvous hashing: every node sends a caller to the same instance, and only the callers of a lost one move. */
 const rankOf = ({ subject }: Principal, entity: EntityView): string =>
@@ -29,7 +29,7 @@ export const inOrderFor = <Choice extends { readonly entity: EntityView }>(
   choices: readonly Choice[],
 ): Result<readonly Choice[]> => {
   const denials = choices.map(({ entity }) => callDenial(registry, caller, entity, name))
-  const [denial] = denials
+  const denial = denials.find((one) => !isOfBystander(one)) ?? denials[0]
   const what = name === undefined ? titleOf(service) : `${titleOf(service)}:${name}`
   if (denial !== undefined && !denials.includes(undefined))
     return fail(denial.code, `${what} cannot be called through a node: ${denial.message}`, denial.details)
