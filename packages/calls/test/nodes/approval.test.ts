@@ -94,6 +94,7 @@ test('Q5: a changed tool is neither shown nor called, while the others go on, un
   assert.deepEqual([await model.text('changed:get_balance'), await session.call('get_balance')], ['done', 'done'])
   assert.equal((await command('service approval on')).stdout, 'approval was on already')
   assert.match((await command('service approval')).stdout, /payments\/changed +1 definition/)
+  assert.match((await command('doctor changed')).stdout, /can pass, but 1 definition must be approved/)
   await eventually('the alert', () => hook.seen.events.length > 0)
 
   assert.match((await command('service approve payments/changed:delete_acount')).stderr, /no tool that waits matches/)

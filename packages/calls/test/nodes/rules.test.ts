@@ -52,7 +52,7 @@ test('a second instance cannot widen a rule, and without one the difference is s
   assert.doesNotMatch(shown, /allow different/)
   assert.match(
     await done(admin, 'audit log --service ledger'),
-    /laptop-7 \(token \w+\) allowed the use of payments\/ledger \(the tool get_\*; support\)/,
+    /laptop-7 \(token \w+\) allowed the use of payments\/ledger:get_\* \(support\)/,
   )
 
   await done(payments, 'service allow payments/ledger:get_* support --remove')
@@ -84,6 +84,17 @@ test('a rule about watchers holds on to the key, so a copy with the same name ge
   assert.equal(await member.text('books:get_balance'), 'done')
 })
 
+test('a refusal gives the cause at the instance that takes calls, whichever has beaten last', async () => {
+  await offer('loans', {}, onLaptop('host-c'))
+  await offer('loans', {}, onLaptop('host-d'), 2)
+  await done(admin, 'service disable payments/loans:delete_account')
+  for (const host of ['host-c', 'host-d']) {
+    await done(payments, `service watchers payments/loans ${host}`)
+    assert.match(await member.text('loans:delete_account'), /an admin has disabled the tool/)
+    await done(payments, 'service watchers payments/loans --open')
+  }
+})
+
 test('a disabled tool is refused at every node as soon as the command returns, also in an open session', async () => {
   const server = await offer('vault')
   const sessions = [plainOf('vault', support, a), plainOf('vault', support, b)]
@@ -105,7 +116,16 @@ test('a disabled tool is refused at every node as soon as the command returns, a
     ['get_balance'],
   )
   assert.deepEqual(server.ran, [])
-  await refused(payments, 'service enable payments/vault:delete_account', /only an admin can change/)
+  assert.match(
+    await done(admin, 'audit log --service vault'),
+    /disabled payments\/vault:delete_account \(incident-12\)/,
+  )
+  assert.match(await done(payments, 'doctor vault'), /can pass, but a rule disables delete_account/)
+  await refused(
+    payments,
+    'service enable payments/vault:delete_account',
+    /only an admin can change .* login of an admin/,
+  )
   await done(admin, 'service enable payments/vault:delete_account')
   for (const session of sessions) assert.equal(await session.call('delete_account'), 'done')
 })

@@ -25,8 +25,10 @@ const muted: Phrase = ({ detail = '' }) =>
 
 const ruled =
   (verb: string): Phrase =>
-  (change) =>
-    `${verb} ${fullName(change)}${change.detail ? ` (${change.detail})` : ''}`
+  (change) => {
+    const [, tool, rest] = /^(?:the tool (.+?)(?:; |$))?(.*)/s.exec(change.detail ?? '') ?? []
+    return `${verb} ${fullName(change)}${tool ? `:${tool}` : ''}${rest ? ` (${rest})` : ''}`
+  }
 
 const PHRASES: Readonly<Record<string, Phrase>> = {
   register: (change) => `registered ${entry(change)}`,

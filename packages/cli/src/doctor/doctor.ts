@@ -18,6 +18,7 @@ import { type EntityId, entityIdOf, entityTypeOf } from '@rollcall/protocol'
 import { healthIn } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
 import type { ClusterStatus } from '../remote/cluster-health.ts'
+import { rulesOf } from '../remote/rules.ts'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
 import { checkCluster, LIVENESS_WARNINGS, withMissing, withWarnings } from './cluster.ts'
 import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'
@@ -168,10 +169,9 @@ export class Doctor {
     if (!entity?.callable) return undefined
     try {
       const name = entity.service_id ?? `${entity.developer_id}/${entity.name}`
-      return checkCalls(
-        await this.#context.clientOf([this.#target.registry]).service(String(name), { limit: 1 }),
-        entity,
-      )
+      const client = this.#context.clientOf([this.#target.registry])
+      const service = await client.service(String(name), { limit: 1 })
+      return checkCalls(service, entity, await rulesOf(client, service.service_id))
     } catch (error) {
       if (error instanceof RollcallError) return unlessPrivate(error)
       throw error

@@ -1,8 +1,10 @@
 /** Checks the record and status of the entity, also on a second node. */
 
+import type { ServiceRulesJson } from '@rollcall/answers'
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError, type Service } from '@rollcall/client'
 import { type EntityId, formatKey, type Health } from '@rollcall/protocol'
 import { healthIn, healthInWords } from '../output/health.ts'
+import { ruleCaveats } from '../output/rules.ts'
 import { ago } from '../output/time.ts'
 import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, notApplicable, passed, skipped } from './checks.ts'
@@ -59,10 +61,15 @@ const GOODBYE_REMEDIES: Readonly<Record<string, string>> = {
 }
 
 /** Shows what the node has derived. */
-export const checkCalls = ({ calls }: Service, { status }: Entity): Finding | undefined => {
+export const checkCalls = (
+  { calls }: Service,
+  { status }: Entity,
+  rules: ServiceRulesJson | undefined,
+): Finding | undefined => {
   if (calls === undefined) return undefined
   const passes = status === 'active' ? 'calls through a node can pass' : 'another instance takes the calls'
-  if (calls.callable) return passed(calls.warning === undefined ? passes : `${passes}, but ${calls.warning}`)
+  const caveats = [calls.warning ?? [], ruleCaveats(rules)].flat()
+  if (calls.callable) return passed(caveats.length === 0 ? passes : `${passes}, but ${caveats.join('; ')}`)
   return failed(`not callable: ${calls.cause}`, calls.remedy ?? '', EXIT.failed)
 }
 

@@ -15,6 +15,20 @@ const allowedText = (rule: RuleJson): string =>
 
 const watcherText = (rule: RuleJson): string => `${rule.watcher?.name} ${rule.watcher?.id}${byWhom(rule)}`.trim()
 
+const waitingText = ({ waiting, service }: ServiceRulesJson): string =>
+  `${counted(waiting, 'definition')} must be approved: rollcall service approve ${service}`
+
+/** Returns why some calls of a callable service are refused. */
+export const ruleCaveats = (json: ServiceRulesJson | undefined): readonly string[] => {
+  if (json === undefined) return []
+  const disabled = json.rules.flatMap(({ kind, tools }) => (kind === 'disable' && tools) || [])
+  return [
+    json.only_allowed && 'only for the teams that a rule allows',
+    disabled.length > 0 && revealed(`a rule disables ${disabled.join(', ')}`),
+    json.waiting > 0 && waitingText(json),
+  ].filter((text) => text !== false)
+}
+
 /** Returns one line for each rule. */
 export const ruleFacts = (json: ServiceRulesJson | undefined): readonly (readonly [string, string])[] => {
   if (json === undefined) return []
@@ -23,7 +37,6 @@ export const ruleFacts = (json: ServiceRulesJson | undefined): readonly (readonl
   const of = (kind: RuleJson['kind']): readonly RuleJson[] => json.rules.filter((rule) => rule.kind === kind)
   const orNone = (isLimited: boolean, lines: readonly string[], none: string) =>
     isLimited && lines.length === 0 ? [none] : lines
-  const waiting = `${counted(json.waiting, 'definition')} must be approved: rollcall service approve ${json.service}`
   return [
     ...listed(
       'allowed',
@@ -42,6 +55,6 @@ export const ruleFacts = (json: ServiceRulesJson | undefined): readonly (readonl
         'no watcher, until a rule names one or `service watchers --open`',
       ),
     ),
-    ...listed('waiting', json.waiting === 0 ? [] : [waiting]),
+    ...listed('waiting', json.waiting === 0 ? [] : [waitingText(json)]),
   ]
 }

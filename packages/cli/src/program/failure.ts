@@ -78,6 +78,13 @@ const UPGRADE = 'If the node is of an earlier release than this command, upgrade
 const isUnknownRoute = ({ code, message }: RollcallError): boolean =>
   code === 'not_found' && message.startsWith('no such path: /v1/')
 
+/** Returns advice where that of the error code would mislead. */
+const ownRemedy = (error: RollcallError, loginRemedy: string | undefined): string | undefined => {
+  if (isUnknownRoute(error)) return UPGRADE
+  if (error.code === 'unauthenticated') return loginRemedy
+  return error.details?.scope === 'admin' ? 'Use the token or login of an admin.' : undefined
+}
+
 /**
  * Converts an error to a report. Returns `isPrinted: true` if commander already printed it, as for help and version.
  * @param loginRemedy replaces the advice to send a token.
@@ -102,7 +109,7 @@ export const reportOf = (
       exit,
       error: error.code,
       message: error.message,
-      remedy: isUnknownRoute(error) ? UPGRADE : (error.code === 'unauthenticated' && loginRemedy) || remedy,
+      remedy: ownRemedy(error, loginRemedy) ?? remedy,
       ...(error.requestId === undefined ? {} : { request_id: error.requestId }),
       ...(error.registry === undefined ? {} : { registry: error.registry }),
     }
