@@ -51,6 +51,9 @@ const ZYND_AGENT = `
 import os, threading
 from zyndai_agent import AgentConfig, ZyndAIAgent, resolve_registry_url
 
+# The SDK writes its card into the current folder.
+os.chdir(os.environ["HOME"])
+
 def translate(message, task):
     print("started", flush=True)
     return f"Bonjour ({task.ask('Formal or informal?').message.content})"
