@@ -11,7 +11,7 @@ const NODE_TOTALS = /^(?:tests|suites|pass|fail|cancelled|skipped|todo|duration_
 
 /** Returns the reason of a failure on one line. It is repeated after the run, where a truncated log still shows it. */
 function reasonOf({ cause, message }) {
-  const text = String(cause?.message ?? message).replace(/\s+/g, ' ')
+  const text = [cause?.message ?? message, cause?.cause?.message ?? []].flat().join(': ').replace(/\s+/g, ' ')
   return text.length > REASON_MAX ? `${text.slice(0, REASON_MAX)}…` : text
 }
 

@@ -71,6 +71,13 @@ test('the packages install without engine warnings', () => {
   assert.doesNotMatch(installed.stderr, /EBADENGINE/)
 })
 
+// Later, the node could close the idle connection of `ready` while another test blocks this process, and the request would fail.
+test('the node serves its dashboard', async () => {
+  for (const path of ['/', '/dashboard/main.js', '/dashboard/preact.js']) {
+    assert.equal((await fetch(`${node?.url}${path}`)).status, 200, path)
+  }
+})
+
 test('rollcall dev starts a cluster whose third node finds a new agent', () => assertFirstRun(folder))
 
 test('the links of a released README lead to files of the repository at its tag', async () => {
@@ -90,12 +97,6 @@ test('without a public repository, a package contains the pages that its README 
     stageReadme(workspace, target)
     assertLinksWork(join(target, 'README.md'))
     assertLinksWork(join(target, 'manual/README.md'))
-  }
-})
-
-test('the node serves its dashboard', async () => {
-  for (const path of ['/', '/dashboard/main.js', '/dashboard/preact.js']) {
-    assert.equal((await fetch(`${node?.url}${path}`)).status, 200, path)
   }
 })
 
