@@ -11,12 +11,20 @@ const SIMULATED_TESTS = /^packages\/(alerts|core|discovery|runtime|search|simula
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
 
-/** Files of `.ci/run --faults`. They inject faults, a crowd of agents, or bugs into the simulator, wait for minutes, or matter only for a release. */
+/**
+ * Files of `.ci/run --faults`, with which `.ci/run` would exceed its hour. They inject faults, a crowd of agents, or bugs into the
+ * simulator, wait for minutes, need Keycloak, or matter only for a release.
+ */
 const LONG_RUN = [
   'packages/simulator/test/mutations.test.ts',
+  'packages/simulator/test/pinned.test.ts',
+  'test/browser/keycloak.test.ts',
   'test/e2e/durability.test.ts',
   'test/e2e/git-install.test.ts',
+  'test/e2e/late-joiner.test.ts',
   'test/e2e/lessons-crowd.test.ts',
+  'test/e2e/lessons-liveness.test.ts',
+  'test/e2e/lessons-zombies.test.ts',
   'test/nemesis/short-run.test.ts',
   'test/releases/rolling-upgrade-older.test.ts',
   'test/zynd/long-lived.test.ts',
