@@ -1,6 +1,6 @@
 /**
- * Two clusters with the same services, which take turns. Approval is on in both. In one, each service has ten times the rules, so
- * also those of the called service grow.
+ * Three clusters with the same services, which take turns. One has no rules. Approval is on in the others, and in one of them each
+ * service has ten times the rules, so also those of the called service grow.
  */
 import { until } from '../../e2e/support/wait.ts'
 import { PER_SERVICE, startShops } from './shops.ts'
@@ -29,8 +29,8 @@ const prepare = async ({ urls: [url], operator, mint, watch }, shops, count) => 
   )
   for (const [at, name] of names.entries())
     await until(120_000, name, () => send('/v1/calls', { id: `${name}:list_orders_of_${at * PER_SERVICE}` }))
-  await operator(`service approval on --token ${admin}`)
-  for (const name of names) {
+  if (count > 0) await operator(`service approval on --token ${admin}`)
+  for (const name of count > 0 ? names : []) {
     const change = (action, tools, teams) =>
       send('/v1/rules', { action, target: `bench/${name}${tools}`, names: teams })
     await change('allow', '', ['bench'])
@@ -53,32 +53,41 @@ const medianOf = async (send, times) => {
   return quantile(took, 0.5)
 }
 
-const compare = async (what, few, many, times) => {
-  for (const send of [few, many]) await medianOf(send, 5 * times)
+const compare = async (what, [none, few, many], times) => {
+  for (const send of [none, few, many]) await medianOf(send, 5 * times)
   const rounds = []
-  for (let round = 0; round < 9; round++) rounds.push([await medianOf(few, times), await medianOf(many, times)])
+  for (let round = 0; round < 9; round++)
+    rounds.push([await medianOf(few, times), await medianOf(many, times), await medianOf(none, times)])
   const ratios = rounds.map(([small, large]) => large / small)
   const small = rounds.map(([one]) => one)
   return [
     { what: `${what} with 1,000 rules, p50`, value: quantile(small, 0.5), unit: 'ms' },
     { what: 'its slowest round against its fastest', value: Math.max(...small) / Math.min(...small), unit: '×' },
+    {
+      what: `${what} with 1,000 rules against none`,
+      value: quantile(
+        rounds.map(([one, , free]) => one / free),
+        0.5,
+      ),
+      unit: '×',
+    },
     { what: `${what} with 10,000 rules against 1,000`, value: quantile(ratios, 0.5), unit: '×' },
   ]
 }
 
+const onStages = (count, work, stages = []) =>
+  count === 0 ? work(stages) : onStage(1, UNLIMITED, (stage) => onStages(count - 1, work, [...stages, stage]))
+
 export const rules = ({ quick }) =>
-  onStage(1, UNLIMITED, (first) =>
-    onStage(1, UNLIMITED, async (second) => {
-      const shops = await startShops(SERVICES * PER_SERVICE)
-      try {
-        const [few, many] = [await prepare(first, shops, 10), await prepare(second, shops, 100)]
-        const times = quick ? 50 : 200
-        return [
-          ...(await compare('a call', few.call, many.call, times)),
-          ...(await compare('a search', few.search, many.search, times)),
-        ]
-      } finally {
-        shops.close().closeAllConnections()
-      }
-    }),
-  )
+  onStages(3, async (stages) => {
+    const shops = await startShops(SERVICES * PER_SERVICE)
+    try {
+      const clusters = []
+      for (const [at, count] of [0, 10, 100].entries()) clusters.push(await prepare(stages[at], shops, count))
+      const times = quick ? 50 : 200
+      const [calls, searches] = [clusters.map(({ call }) => call), clusters.map(({ search }) => search)]
+      return [...(await compare('a call', calls, times)), ...(await compare('a search', searches, times))]
+    } finally {
+      shops.close().closeAllConnections()
+    }
+  })
