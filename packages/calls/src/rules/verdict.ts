@@ -1,5 +1,5 @@
 /** Applies the rules of a service to one caller at one instance (Q4). Only refusals.ts asks here for a tool. */
-import type { EntityView, Principal, Registry } from '@rollcall/core'
+import type { EntityView, Principal, Registry, RuleBook } from '@rollcall/core'
 import type { Obstacle } from '@rollcall/module'
 import {
   type EntityId,
@@ -14,15 +14,28 @@ import {
 import { fingerprintsOf } from './definitions.ts'
 import { type Policy, policyOf, scopeOf } from './policy.ts'
 
-const services = new WeakMap<EntityRecord, Parameters<typeof scopeOf>[1]>()
+interface Known {
+  readonly service: Parameters<typeof scopeOf>[1]
+  readonly rules: RuleBook
+  readonly version: number
+  readonly policy: Policy
+}
+
+/** A search asks several times for each tool that it passes over. */
+const ofRecord = new WeakMap<EntityRecord, Known>()
 
 /** Returns undefined in a cluster without rules. An entity of a linked registry has the policy of no service. */
 export const policyAt = (registry: Registry, { id, record }: EntityView): Policy | undefined => {
-  if (registry.rules.size === 0) return undefined
-  const service = services.get(record) ?? registry.catalog.of(id)
+  const { rules } = registry
+  if (rules.size === 0) return undefined
+  const known = ofRecord.get(record)
+  if (known?.rules === rules && known.version === rules.version) return known.policy
+  const service = known?.service ?? registry.catalog.of(id)
   if (service === undefined) return policyOf(registry, { team: '', service: id })
-  services.set(record, { id: service.id, name: service.name, developerId: service.developerId })
-  return policyOf(registry, scopeOf(registry, service))
+  const policy = policyOf(registry, scopeOf(registry, service))
+  const { id: serviceId, name, developerId } = service
+  ofRecord.set(record, { service: { id: serviceId, name, developerId }, rules, version: rules.version, policy })
+  return policy
 }
 
 /** The key of this id opens the tunnel through which the calls of the instance go, so naming it falsely gains no call. */
@@ -64,8 +77,10 @@ export const ruleObstacle = (registry: Registry, entity: EntityView): Obstacle |
 /** Returns an obstacle if approval leaves none of the tools of this instance. */
 export const unapproved = (registry: Registry, entity: EntityView): Obstacle | undefined => {
   const approved = policyAt(registry, entity)?.approved
-  const own = approved === undefined ? [] : [...fingerprintsOf(entity).values()]
-  if (own.length === 0 || own.some((one) => approved?.has(one))) return undefined
+  if (approved === undefined) return undefined
+  const own = fingerprintsOf(entity)
+  if (own.size === 0) return undefined
+  for (const fingerprint of own.values()) if (approved.has(fingerprint)) return undefined
   return {
     reason: 'not_approved',
     cause: 'its tools wait for approval',
