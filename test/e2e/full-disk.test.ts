@@ -46,7 +46,8 @@ test('L9: writes to a node whose disk is full', { skip }, (t) =>
     const isPending = (text) => {
       assert.match(text, /the disk of this node is full/)
       assert.ok(!text.includes(node.dataDir), text)
-      assert.notEqual(/may still be applied/.test(text), /was not applied/.test(text), text)
+      // `team create` reads before it writes, and then already that request fails.
+      assert.notEqual(/may still be applied/.test(text), /was not applied|node_not_ready/.test(text), text)
       return /may still be applied/.test(text)
     }
 
