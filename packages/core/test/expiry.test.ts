@@ -104,6 +104,18 @@ describe('a stall', () => {
     assert.equal(state.leasesHeldUntilMs, untilMs)
   })
 
+  test('L5a: of half the threshold holds leases for 10 s, also if the interval is shorter', () => {
+    const heldAfter = (stallMs) => {
+      const cluster = new Cluster({ count: 1 })
+      const { state } = cluster.at(0)
+      Object.assign(state, { settings: { ...state.settings, intervalMs: 1_000, thresholdMs: 20_000 } })
+      cluster.jump(stallMs)
+      cluster.at(0).tick()
+      return state.leasesHeldUntilMs - state.lastStepMs
+    }
+    assert.deepEqual([heldAfter(6_000), heldAfter(15_000)], [1_000, 10_000])
+  })
+
   test('L5a: extends deadlines before the first event is processed, whether a beat or a message', () => {
     for (const first of ['beat', 'flush'] as const) {
       const cluster = new Cluster({ count: 1 })

@@ -221,6 +221,9 @@ const becomeReady = ({ state, store, notices }: StepContext): void => {
   notices.push({ type: 'ready', syncedPeers: state.caughtUpWith.size })
 }
 
+/** After a long stall, a busy node needs seconds to fetch the missed beats, however short the interval is. */
+const CATCH_UP_MS = 10_000
+
 /**
  * Extends deadlines after a stall (L5). Steps run at least once per tick, so a much longer gap means that this process
  * was blocked and may have missed beats.
@@ -232,8 +235,10 @@ const extendAfterStall = (context: StepContext): void => {
   if (gapMs <= 4 * state.settings.tickMs) return
   const lateMs = gapMs - state.settings.tickMs
   state.deadlines.extendAll(lateMs)
+  const { intervalMs, thresholdMs } = state.settings
+  const holdMs = lateMs > thresholdMs / 2 ? Math.max(intervalMs, CATCH_UP_MS) : intervalMs
   // After a shorter stall, missed gossip is still in the socket buffers.
-  if (lateMs > state.settings.intervalMs) state.holdLeases(context.monotonicMs + state.settings.intervalMs)
+  if (lateMs > intervalMs) state.holdLeases(context.monotonicMs + holdMs)
   state.members.excludeStall(lateMs)
   if (state.clockWrongSinceMs !== undefined) state.clockWrongSinceMs += lateMs
   context.notices.push({ type: 'late', lateMs })
