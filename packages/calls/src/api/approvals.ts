@@ -15,7 +15,7 @@ import type { Approvals, Waiting, WaitingService } from '../rules/approvals.ts'
 import { textsOf } from '../rules/definitions.ts'
 import { APPROVAL, approvalsKey, needsApproval, scopeOf } from '../rules/policy.ts'
 import { ID_CHARS_MAX, prefixOf, toolsOf } from '../tool-id.ts'
-import { CHANGES_RULES, READS_RULES, texts } from './rules.ts'
+import { CHANGES_RULES, READS_RULES, refuseChange, texts } from './rules.ts'
 
 const SERVICE = field.text(ID_CHARS_MAX, { description: 'Id, NAME or TEAM/NAME of a service.' })
 const OF_ADMIN = 'Requires a token or login of an admin of the cluster.'
@@ -77,7 +77,7 @@ export const approvalRoutes = (approvals: Approvals): readonly Route[] => [
     handler: async (call) => {
       const [{ registry }, seen] = [call.context, new Set(call.body.fingerprints)]
       const found = changerDenial(registry, call.request.principal) ?? registry.catalog.find(call.body.service)
-      if (!found.ok) return found
+      if (!found.ok) return refuseChange(call, found)
       const service = found.value
       let approved: readonly Waiting[] = []
       const outcome = await changeRules(call, () => {

@@ -11,6 +11,7 @@ import { type Field, field, inBody, inQuery, invalidField, isoTime, mapResult, w
 import { changeRules, type Route, route } from '@rollcall/module'
 import {
   compareText,
+  type Failure,
   matchesPattern,
   nearestName,
   ok,
@@ -32,6 +33,12 @@ import { ID_CHARS_MAX } from '../tool-id.ts'
 export const READS_RULES = { access: 'everyone', cost: 'read', served: 'forwarded', needsReady: true } as const
 /** An edge node answers by itself that it changes none. */
 export const CHANGES_RULES = { cost: 'write', served: 'local' } as const
+
+/** An edge node does not know most services. It must say that it changes no rules, and not that a service is missing. */
+export const refuseChange = async (call: Parameters<typeof changeRules>[0], failure: Failure): Promise<Failure> => {
+  const outcome = await changeRules(call, () => failure)
+  return outcome.ok ? failure : outcome
+}
 
 const NAMES_MAX = 100
 
@@ -88,7 +95,7 @@ export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
     handler: async (call) => {
       const { registry } = call.context
       const target = parseTarget(registry, call.body.target)
-      if (!target.ok) return target
+      if (!target.ok) return refuseChange(call, target)
       const asked = { ...call.body, target: target.value }
       const outcome = await changeRules(call, () =>
         mapResult(draftsFor(registry, call.request.principal, asked), (drafts) => ({

@@ -202,6 +202,14 @@ test('a token of one node changes no rule, and neither does an edge node', async
     await eventually(mode, async () =>
       why.test((await as(token, `service disable payments/any --registry ${node.url}`)).stderr),
     )
+    if (mode === 'edge') {
+      const headers = { authorization: `Bearer ${admin}`, 'content-type': 'application/json' }
+      const approval = JSON.stringify({ service: 'elsewhere', fingerprints: [] })
+      const answer = await fetch(`${node.url}/v1/approvals`, { method: 'POST', headers, body: approval })
+      assert.match((await answer.json()).message, why)
+      const { stderr } = await as(admin, `service disable elsewhere --registry ${node.url}`)
+      assert.match(stderr, /edge node changes no rules; send this request to a full node\. Name one with --registry\./)
+    }
     await cluster.stop(node)
   }
 })

@@ -82,6 +82,7 @@ const isUnknownRoute = ({ code, message }: RollcallError): boolean =>
 const ownRemedy = (error: RollcallError, loginRemedy: string | undefined): string | undefined => {
   if (isUnknownRoute(error)) return UPGRADE
   if (error.code === 'unauthenticated') return loginRemedy
+  if (error.details?.mode === 'edge') return 'Name one with --registry.'
   return error.details?.scope === 'admin' ? 'Use the token or login of an admin.' : undefined
 }
 

@@ -39,7 +39,7 @@ export interface RuleServiceInit {
   readonly sync: Pick<RuleSync, 'spread'>
 }
 
-const AT_EDGE = fail('forbidden', 'an edge node changes no rules; send this request to a full node')
+const AT_EDGE = fail('forbidden', 'an edge node changes no rules; send this request to a full node', { mode: 'edge' })
 
 export class RuleService implements RuleBook {
   readonly get: RuleBook['get']
