@@ -11,23 +11,42 @@ const SIMULATED_TESTS = /^packages\/(alerts|core|discovery|runtime|search|simula
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
 
-/**
- * Files of `.ci/run --faults`, with which `.ci/run` would exceed its hour. They inject faults, a crowd of agents, or bugs into the
- * simulator, wait for minutes, need Keycloak, or matter only for a release.
- */
+/** Files of `.ci/run --faults`, with which `.ci/run` would exceed its hour on two cores. */
 const LONG_RUN = [
+  // These inject faults, a crowd of agents, or bugs into the simulator, or wait for minutes.
+  'packages/calls/test/nodes/relay/limits.test.ts',
   'packages/simulator/test/mutations.test.ts',
   'packages/simulator/test/pinned.test.ts',
-  'test/browser/keycloak.test.ts',
   'test/e2e/durability.test.ts',
-  'test/e2e/git-install.test.ts',
   'test/e2e/late-joiner.test.ts',
   'test/e2e/lessons-crowd.test.ts',
   'test/e2e/lessons-liveness.test.ts',
   'test/e2e/lessons-zombies.test.ts',
+  'test/e2e/liveness.test.ts',
+  'test/e2e/registry-trouble.test.ts',
+  'test/e2e/rejoin.test.ts',
   'test/nemesis/short-run.test.ts',
-  'test/releases/rolling-upgrade-older.test.ts',
   'test/zynd/long-lived.test.ts',
+  // These drive foreign programs, for features that also have tests in `.ci/run`.
+  'test/browser/dashboard.test.ts',
+  'test/browser/keycloak.test.ts',
+  'test/clients/a2a-python.test.ts',
+  'test/clients/ard.test.ts',
+  'test/clients/same-as-direct.test.ts',
+  'test/watcher/kubernetes.test.ts',
+  'test/watcher/traces.test.ts',
+  'test/zynd/python-sdk.test.ts',
+  // These follow the guides, install the packages, or upgrade releases, and so matter most before a release.
+  'test/e2e/company.test.ts',
+  'test/e2e/examples.test.ts',
+  'test/e2e/fleet.test.ts',
+  'test/e2e/git-install.test.ts',
+  'test/e2e/operating.test.ts',
+  'test/e2e/published.test.ts',
+  'test/e2e/tutorial.test.ts',
+  'test/releases/membership.test.ts',
+  'test/releases/rolling-upgrade-older.test.ts',
+  'test/releases/watchers.test.ts',
 ]
 
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
