@@ -17,17 +17,20 @@ const LIMITS = [RELAY, `relay.call_bytes=${CALL_BYTES}`, 'relay.agent_open_calls
 const nodes: RunningNode[] = []
 let server: AgentServer
 let agent: Awaited<ReturnType<typeof expose>>
-/** Relays of the node with the tunnel, of another, and of one with a short idle time and low rates. */
+/** Relays of the node with the tunnel, of another, of one with a short idle time, and of one with low rates. */
 let home: string
 let relay: string
 let strict: string
+let slow: string
 let root: string
 
 before(async () => {
   home = await relayOf(await addNode(nodes, LIMITS))
   relay = await relayOf(await addNode(nodes, LIMITS))
+  strict = await relayOf(await addNode(nodes, [RELAY, 'relay.idle_seconds=0.5', 'http.trust_proxy=true']))
+  // A busy machine can stall a download for longer than that idle time.
   const rates = ['relay.caller_calls_per_minute=60', 'relay.caller_bytes_per_minute=60000000', 'http.trust_proxy=true']
-  strict = await relayOf(await addNode(nodes, [RELAY, 'relay.idle_seconds=0.5', ...rates]))
+  slow = await relayOf(await addNode(nodes, [RELAY, ...rates]))
   server = await startAgentServer('agent', {
     '/half': (_, response) => response.write('half', () => response.destroy()),
     '/short': (_, { socket }) => socket?.end('HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nshort'),
@@ -51,7 +54,7 @@ before(async () => {
   agent = await expose([nodes[0]?.url ?? ''], server.port, { allow: ['anyone'] })
   root = `${relay}/${agent.id}`
   await reachable(root)
-  await reachable(`${strict}/${agent.id}`)
+  for (const other of [strict, slow]) await reachable(`${other}/${agent.id}`)
 })
 
 after(async () => {
@@ -196,8 +199,8 @@ test('open calls are limited per caller at each node, and per agent across nodes
 
 test('a caller beyond its rate of calls is refused, and beyond its rate of bytes slowed', async () => {
   const as = (address: string) => ({ headers: { 'x-forwarded-for': address } })
-  const url = `${strict}/${agent.id}`
-  const answers = await Promise.all(Array.from({ length: 120 }, () => fetch(`${strict}/no/body`, as('192.0.2.2'))))
+  const url = `${slow}/${agent.id}`
+  const answers = await Promise.all(Array.from({ length: 120 }, () => fetch(`${slow}/no/body`, as('192.0.2.2'))))
   assert.deepEqual([...new Set(answers.map(({ status }) => status))].sort(), [404, 429])
   const startedMs = performance.now()
 

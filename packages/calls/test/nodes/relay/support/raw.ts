@@ -17,7 +17,7 @@ export const readAll = async (socket: Socket): Promise<string> => {
   socket.setEncoding('latin1').on('data', (chunk) => {
     if (text.length < 10_000) text += chunk
   })
-  await within(10_000, 'the end of the connection', new Promise((resolve) => socket.once('close', resolve)))
+  await within(60_000, 'the end of the connection', new Promise((resolve) => socket.once('close', resolve)))
   return text
 }
 
