@@ -71,7 +71,18 @@ export const faultChecks = (world: World, short: Compose): readonly Check[] => {
     fault('S4, T3: a node with a wiped volume joins as a new node and recovers all entries', () =>
       wiped(world, 'volume'),
     ),
+    // The guide is written for the default times. With a skew of 2 s, a busy node that reads the statuses of its peers late
+    // takes the delay for a wrong clock, and refuses requests.
+    up('the nodes start with the default times', world.compose, world),
     // Comes last, because it leaves the nodes private.
-    { name: 'the guide for a company works as printed', isIndependent: true, run: () => checkCompany(short) },
+    { name: 'the guide for a company works as printed', isIndependent: true, run: () => checkCompany(world.compose) },
   ]
 }
+
+/** Returns the tests whose name contains one of `words`, or all, each after the start of the nodes that it needs. */
+export const chosenChecks = (checks: readonly Check[], words: readonly string[]): readonly Check[] =>
+  checks
+    .filter(
+      ({ name, isIndependent }) => !isIndependent || words.length === 0 || words.some((word) => name.includes(word)),
+    )
+    .filter(({ isIndependent }, place, chosen) => isIndependent || chosen[place + 1]?.isIndependent)

@@ -13,7 +13,7 @@
  */
 
 import { Compose } from './compose.ts'
-import { faultChecks, SHORT_TIMES } from './fault-checks.ts'
+import { chosenChecks, faultChecks, SHORT_TIMES } from './fault-checks.ts'
 import { NODES } from './nodes.ts'
 import { runChecks } from './run-checks.ts'
 import { shippedChecks } from './shipped.ts'
@@ -27,11 +27,7 @@ const short = shipped.with('test/compose/faults.yml', SHORT_TIMES)
 
 if (shipped.isEngineAvailable()) {
   const world = new World(faulty)
-  const wanted = process.argv.slice(2)
-  const faults = faultChecks(world, short).filter(
-    ({ name, isIndependent }) =>
-      isIndependent !== true || wanted.length === 0 || wanted.some((word) => name.includes(word)),
-  )
+  const faults = chosenChecks(faultChecks(world, short), process.argv.slice(2))
   const failed = await runChecks([...shippedChecks(shipped), ...faults], {
     onFailure: () => faulty.showLogs(),
     always: async () => {
