@@ -92,7 +92,7 @@ const measurePage = async (
     const endedMs = performance.now()
     const look = await node.look()
     if (number === 0) [firstMs, endMs] = [endedMs - startedMs, endedMs + PAGES_MS]
-    if (number < PAGES / 2) continue
+    if (number < entities.length / 2) continue
     cpuMs.push(look.cpuMs)
     tookMs.push(endedMs - startedMs)
   }
