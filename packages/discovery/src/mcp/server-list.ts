@@ -106,7 +106,8 @@ export const listServers = async (
 const spared = (catalog: Catalog, isWanted: (entity: EntityView) => boolean): ((release: Release) => boolean) => {
   const routes = new Map<ServiceId, ReadonlySet<EntityId>>()
   return ({ entity, written }) => {
-    const service = isFallback(entity) && written === undefined ? catalog.of(entity.id)?.id : undefined
+    if (!isFallback(entity) || written !== undefined || catalog.isAlone(entity.id)) return false
+    const service = catalog.of(entity.id)?.id
     if (service === undefined) return false
     if (!routes.has(service))
       routes.set(service, new Set(preferHealthy(catalog.entities(service).filter(isWanted)).map(({ id }) => id)))

@@ -87,6 +87,11 @@ export class ServiceCatalog implements Catalog {
     return head && this.#service(head)
   }
 
+  isAlone(entity: EntityId): boolean {
+    const [, second] = memberIdsOf(this.#init.state, headOfEntity(this.#init.state, entity))
+    return second === undefined
+  }
+
   resolve(name: string | FullName): Resolved {
     const { state, directory, views } = this.#init
     const { heads, boundName } = meaningOf(state, directory, name)

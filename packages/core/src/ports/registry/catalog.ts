@@ -18,6 +18,8 @@ export interface Catalog {
   get(id: ServiceId): CatalogService | undefined
   /** Returns the service of an entity; undefined for a watcher. */
   of(entity: EntityId): CatalogService | undefined
+  /** Returns true if no other entity belongs to its service. Unlike `of`, it computes no hash. */
+  isAlone(entity: EntityId): boolean
   /** Returns the service that an id, `NAME` or `TEAM/NAME` means. Fails with `service_not_found` or `ambiguous`. */
   find(text: string): Result<CatalogService>
   /** Returns all that a name reaches. A text is an id, `NAME` or `TEAM/NAME`. A `FullName` reaches only its team. */
