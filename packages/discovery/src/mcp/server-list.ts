@@ -129,7 +129,7 @@ const namesToRead = async (
     const all = new Set([...names, ...[...removed.keys()].filter((name) => name.includes(text))])
     return ok([...all].filter((name) => name >= first).sort(compareText))
   }
-  if (text === '') return removed.size === 0 ? ok(index.names().filter((name) => name >= first)) : sorted(index.names())
+  if (text === '') return removed.size === 0 ? ok(namesFrom(index.names(), first)) : sorted(index.names())
   const found = await call.context.finder.routes(call, { text: search, tags: ['mcp'], limit: READ.page })
   if (!found.ok) return found
   const hits = found.value.hits.map(({ entity }) => entity)
@@ -139,6 +139,17 @@ const namesToRead = async (
   if (exact.length > 0 || [...removed.keys()].some((name) => name.includes(text))) return sorted(exact)
   const ranked = [...new Set(namesOf(hits))]
   return ok(ranked.slice(Math.max(0, ranked.indexOf(first))))
+}
+
+/** Takes sorted names. Comparing each of 10,000 with the cursor would add a tenth to the time of a page. */
+const namesFrom = (names: readonly string[], first: string): readonly string[] => {
+  let [low, high] = [0, names.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if ((names[middle] ?? '') < first) low = middle + 1
+    else high = middle
+  }
+  return names.slice(low)
 }
 
 /**
