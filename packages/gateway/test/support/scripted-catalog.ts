@@ -24,6 +24,8 @@ export const scriptedCatalog = (known, names = new Map()) => {
   return {
     get: () => undefined,
     of: (id) => serviceOf(known.get(id)),
+    isAlone: (id) =>
+      [...known.values()].filter(({ record }) => impliedIdOf(record) === serviceOf(known.get(id))?.id).length < 2,
     find: () => fail('service_not_found', 'no such service'),
     resolve: (asked) => {
       const bound = names.get(typeof asked === 'string' ? asked : `${asked.handle}/${asked.name}`)
