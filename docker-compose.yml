@@ -38,6 +38,7 @@ x-node: &node
 # docs/company.md explains them.
 x-settings: &settings
   ROLLCALL_RELAY_LISTEN: 0.0.0.0:8090
+  ROLLCALL_HTTP_DASHBOARD_URL:
   ROLLCALL_ACCESS_READ:
   ROLLCALL_ACCESS_OPEN_NETWORKS:
   ROLLCALL_ACCESS_OPEN_VIEWS:

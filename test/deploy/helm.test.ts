@@ -143,6 +143,7 @@ test('the chart rejects teams and callable namespaces that could not work', { sk
     assert.match(await problemOf({ callableIn: ['shop'] }), /need watcher\.secret/)
     assert.match(await problemOf({ teams: { payments: ['shop'] } }), /need watcher\.secret/)
     assert.match(await problemOf({ secret: 'tokens', teams: { payments: [] } }), /payments/)
+    assert.match(await problemOf({ secret: 'tokens', loginsIn: ['shop'] }), /needs watcher\.callableIn/)
     assert.match(await problemOf({ secret: 'tokens', callableIn: true }), /callableIn/)
     assert.equal(await problemOf({ secret: 'tokens', teams: { payments: '*', gone: null }, callableIn: ['*'] }), '')
     assert.equal(await problemOf({ teams: null, callableIn: null }), '')

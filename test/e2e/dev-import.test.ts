@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { test } from 'node:test'
 import { parse as parseToml } from 'smol-toml'
+import { accountAt, startGuarded } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { BY_HAND, editor, httpByHand, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { freePort, freePortRange } from './support/free-port.ts'
@@ -44,13 +45,14 @@ const entryIn = ({ stdout }, name) =>
 
 test('a project of Claude Code', (t) =>
   atBuiltDesk(async (desk) => {
-    const [remote, boards] = [await httpByHand(), await httpByHand()]
-    t.after(() => [remote, boards].map(({ close }) => close()))
+    const [remote, boards, notes] = [await httpByHand(), await httpByHand(), await startGuarded()]
+    t.after(() => [remote, boards, notes].map(({ close }) => close()))
     boards.refusal = [401, { 'www-authenticate': `Bearer resource_metadata="${boards.url}/metadata"` }]
     const mcpServers = {
       invoices: BY_HAND,
       db: { type: 'http', url: remote.url },
       guarded: BY_HAND,
+      notes: { type: 'http', url: notes.url },
       boards: { command: 'npx', args: ['mcp-remote', boards.url] },
       broken: {
         command: process.execPath,
@@ -81,11 +83,14 @@ test('a project of Claude Code', (t) =>
         assert.match(dev.stderr, /guarded: .*mcp__guarded__select\(name:live\)/)
       })
 
-      await t.test('a server that wants OAuth is named as one to leave in the editor', async () => {
-        await dev.printed(/leave boards in the editor: .*login/, 20_000)
-        assert.deepEqual(entryIn(dev, 'boards'), {})
-        assert.doesNotMatch(dev.stdout, /all \d+ servers/)
-      })
+      await t.test(
+        'a server that wants a login and names no provider is named as one to leave in the editor',
+        async () => {
+          await dev.printed(/leave boards in the editor: .*login/, 20_000)
+          assert.deepEqual(entryIn(dev, 'boards'), {})
+          assert.doesNotMatch(dev.stdout, /all \d+ servers/)
+        },
+      )
 
       await t.test(
         'the screen has the last lines of a server that crashes, and the log has its name in each',
@@ -101,6 +106,13 @@ test('a project of Claude Code', (t) =>
         assert.deepEqual(entryIn(dev, 'db'), { type: 'http', url: `${url}/mcp/dev/dev-db`, headers })
         assert.deepEqual(entryIn(dev, 'invoices'), { type: 'http', url: `${url}/mcp/dev/invoices`, headers })
         assert.ok((dev.stdout + dev.stderr).split('\n').length <= 24, dev.stdout + dev.stderr)
+      })
+
+      await t.test('a server that wants OAuth waits for one login, and then gets its entry', async () => {
+        await dev.printed(/notes waits for your login.* rollcall login dev\/notes /, 20_000)
+        await accountAt(url, token).logIn('dev/notes', notes, 'olga')
+        await dev.printed(/"notes": /, 60_000)
+        assert.equal(await atOwn('notes', 'whoami'), 'olga')
       })
 
       await t.test('a new server and a new restriction take effect, while other sessions go on', async () => {

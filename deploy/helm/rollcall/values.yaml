@@ -65,7 +65,10 @@ watcher:
   # Namespaces in which the annotation rollcall.callable counts, as with --callable-in. "*": all. Needs the token of a
   # team in the secret. Anybody who can annotate a Service there can send callers to any address that the watcher reaches.
   callableIn: []
-  # Size of the volume for its key, from which the ids of its entries derive.
+  # Those of them in which annotations may also ask for people's logins and keys, as with --logins-in. Anybody who can
+  # annotate a Service there can receive what people connect.
+  loginsIn: []
+  # Size of the volume for its key, from which the ids of its entries derive, and for the logins of callers.
   storage: 1Gi
   # Enough for 1,000 Services.
   resources:

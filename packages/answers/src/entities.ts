@@ -61,7 +61,10 @@ type Typed = Record<
   string
 > & {
   labels: Record<string, string>
-  callable: Pick<Callable, 'allow' | 'tools' | 'resources' | 'roots' | 'address' | 'agent' | 'same_as' | 'obstacle'>
+  callable: Pick<
+    Callable,
+    'allow' | 'tools' | 'resources' | 'roots' | 'address' | 'agent' | 'same_as' | 'login' | 'login_hint' | 'obstacle'
+  >
 }
 
 export const EntitySchema = Type.Object(

@@ -5,6 +5,7 @@
 export * from './alerts.ts'
 export * from './calls.ts'
 export * from './cluster.ts'
+export * from './connections.ts'
 export * from './entities.ts'
 export * from './history.ts'
 export * from './parts.ts'

@@ -2,11 +2,19 @@
  * Derives whether a call could pass now (R13). Each node does that by itself, from the records and from the tunnels that it
  * knows, because a watcher whose token has ended can write nothing.
  */
-import { type EntityView, isFallback, isRouted, type Principal, type Registry, routeRankOf } from '@rollcall/core'
+import {
+  type CatalogService,
+  type EntityView,
+  isFallback,
+  isRouted,
+  type Principal,
+  type Registry,
+  routeRankOf,
+} from '@rollcall/core'
 import type { BlockedService, CallState, Obstacle } from '@rollcall/module'
 import type { EntityId } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import { noTunnel, notRunning, reported } from './obstacles.ts'
+import { noLogin, noTunnel, notRunning, reported } from './obstacles.ts'
 import { offerOf, tunnelOf } from './offer.ts'
 import type { OfferedService, OfferedServices } from './offered-services.ts'
 import { callDenial, isOffered, rightsOf } from './refusals.ts'
@@ -34,12 +42,19 @@ export class Callability {
   readonly registry: Registry
   readonly #relay: Pick<Relay, 'has'>
   readonly #offers: OfferedServices
+  readonly #loginLinkOf: (service: CatalogService) => string
   #derived: Derived | undefined
 
-  constructor(registry: Registry, relay: Pick<Relay, 'has'>, offers: OfferedServices) {
+  constructor(
+    registry: Registry,
+    relay: Pick<Relay, 'has'>,
+    offers: OfferedServices,
+    loginLinkOf: (service: CatalogService) => string,
+  ) {
     this.registry = registry
     this.#relay = relay
     this.#offers = offers
+    this.#loginLinkOf = loginLinkOf
   }
 
   /** Takes an instance that is offered. */
@@ -52,8 +67,10 @@ export class Callability {
       return isFallback(entity)
         ? notRunning(entity)
         : noTunnel(entity, this.registry.cluster.teams.get(entity.record.developerId)?.name ?? 'TEAM')
-    const reason = offerOf(entity)?.callable.obstacle
-    return reason === undefined ? undefined : reported(entity, reason)
+    const { obstacle: reason, login } = offerOf(entity)?.callable ?? {}
+    if (reason === undefined) return undefined
+    const service = login && reason.startsWith('login_') && this.registry.catalog.of(entity.id)
+    return service ? noLogin(entity, service, reason, this.#loginLinkOf(service)) : reported(entity, reason)
   }
 
   /** Takes the entities of one service. Returns undefined if none is offered. */

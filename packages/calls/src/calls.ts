@@ -16,11 +16,11 @@ import {
   type ServiceId,
 } from '@rollcall/protocol'
 import { Carrier } from './carry.ts'
-import { Dispatcher } from './dispatch.ts'
+import type { Dispatcher } from './dispatch.ts'
 import type { CallsHost } from './host.ts'
 import type { CallRecorder, Recording } from './log/recorder.ts'
+import { onToolsOf } from './logins/stand-in.ts'
 import { callerDenial, concealed } from './refusals.ts'
-import type { Relay } from './relay/relay.ts'
 import { ResourceLinks } from './resource-links.ts'
 import { onRulesOf } from './rules/policy.ts'
 import { CallSender } from './send-call.ts'
@@ -65,8 +65,7 @@ export class Calls {
   readonly #streams = new Set<AbortController>()
   #heldBytes = 0
 
-  constructor(host: CallsHost, relay: Relay, recorder: CallRecorder) {
-    const dispatcher = new Dispatcher(host, relay)
+  constructor(host: CallsHost, dispatcher: Dispatcher, recorder: CallRecorder) {
     this.#host = host
     this.#sender = new CallSender(host, dispatcher)
     this.#carrier = new Carrier(host, dispatcher)
@@ -178,22 +177,26 @@ export class Calls {
       return fail('payload_too_large', 'the subscription is larger than 64 KiB')
     const ending = endingOf(call)
     const stopWatching = this.#host.authenticator.watch(call.caller, () => ending.abort(TOKEN_ENDED))
-    const stopFollowing = onRulesOf(this.#host.registry, service, () => {
+    const onChange = (): void => {
       // The client reads the list again, and opens a stream that has the new rules.
       if (call.verb === 'GET') void call.onPiece({ text: LIST_CHANGED })
       ending.abort(RULES_CHANGED)
-    })
+    }
+    const stopFollowing = [onRulesOf(this.#host.registry, service, onChange)]
     this.#streams.add(ending)
     try {
       const result = await work(ending.signal)
-      if (result.ok || call.verb !== 'GET' || result.details?.rule !== 'disabled') return result
-      // After a refused stream, a client stops listening, and would never hear that the service is enabled again.
+      if (result.ok || call.verb !== 'GET') return result
+      const awaitsLogin = result.code === 'login_required' && call.session === undefined
+      if (!awaitsLogin && result.details?.rule !== 'disabled') return result
+      if (awaitsLogin) stopFollowing.push(onToolsOf(this.#host.registry, service, onChange))
+      // After a refused stream, a client stops listening, and would never hear that the service is enabled again, or has tools now.
       void call.onPiece({ head: { statusCode: 200, headers: { 'content-type': 'text/event-stream' } } })
       if (!ending.signal.aborted) await once(ending.signal, 'abort')
       return result
     } finally {
       stopWatching()
-      stopFollowing()
+      for (const stop of stopFollowing) stop()
       this.#streams.delete(ending)
     }
   }

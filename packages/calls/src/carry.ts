@@ -20,6 +20,8 @@ import {
 } from '@rollcall/protocol'
 import type { Dispatcher } from './dispatch.ts'
 import type { CallsHost } from './host.ts'
+import { withLoginLink } from './logins/links.ts'
+import { standIn } from './logins/stand-in.ts'
 import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
 import { teamsOf } from './refusals.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
@@ -62,7 +64,14 @@ export class Carrier {
       },
       send: ({ entity }, hasOthers) => this.#send(call, entity, session, hasOthers),
     })
-    return unlessGone(registry, this.#dispatcher, { service, pin }, result)
+    if (result.ok || result.code !== 'login_required')
+      return unlessGone(registry, this.#dispatcher, { service, pin }, result)
+    const { caller, message } = call
+    const refusal = withLoginLink(this.#host, this.#dispatcher, { caller, service }, result)
+    const answer = message && standIn(registry, { caller, service, message }, refusal)
+    if (!answer) return refusal
+    await call.onPiece(answer)
+    return ok('ok')
   }
 
   #choices(
@@ -100,6 +109,7 @@ export class Carrier {
     const text = formatCarriedRequest({
       instance: entity.id,
       caller,
+      callerName: call.caller.note,
       teams,
       hasOthers,
       verb,

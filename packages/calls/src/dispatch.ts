@@ -52,18 +52,20 @@ export class Dispatcher {
     /** They had no room, and are asked once more if no other instance takes the request. */
     const full: Choice[] = []
     let refusal: Failure | undefined
+    /** Only one watcher has a caller's login, so all are asked. An instance that has it and fails says more than these. */
+    const withoutLogin: Failure[] = []
     while (!signal.aborted) {
       const allowed = asked.choices()
       if (!allowed.ok) return allowed
       const left = allowed.value.filter(
-        ({ entity }) => isRouted(entity) && !tried.has(entity.id) && tried.size < TRIES_MAX,
+        ({ entity }) => isRouted(entity) && !tried.has(entity.id) && tried.size - withoutLogin.length < TRIES_MAX,
       )
       const [next = full.shift(), other] = left.filter(({ entity }) => this.isConnected(entity))
       const mayWait = clock.monotonicMs() < untilMs
       if (next === undefined && (left.length === 0 || !mayWait)) {
         const last = allowed.value[0]?.entity
         const why = left.length > 0 ? 'its watcher is not connected' : last && healthIn(last).cause
-        return refusal ?? offline(service, last, why ?? 'no instance runs')
+        return refusal ?? withoutLogin[0] ?? offline(service, last, why ?? 'no instance runs')
       }
       const result = next && (await asked.send(next, other !== undefined))
       if (result?.ok) return result
@@ -73,8 +75,13 @@ export class Dispatcher {
         await new Promise<void>((resolve) => clock.schedule(POLL_MS, resolve))
         continue
       }
-      if (!leadsToNext(result)) return result
+      const lacksLogin = result.code === 'login_required' && result.details?.was_sent !== true
+      if (!lacksLogin && !leadsToNext(result)) return result
       tried.add(next.entity.id)
+      if (lacksLogin) {
+        withoutLogin.push(result)
+        continue
+      }
       if (result.details?.no_room === true && other !== undefined) full.push(next)
       refusal = result.code === 'agent_offline' ? offline(service, next.entity, result.message) : result
     }

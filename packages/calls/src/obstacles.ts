@@ -1,5 +1,5 @@
 /** Why no call passes to an instance, and what its team can do. Every surface shows these words (R13). */
-import { type EntityView, healthIn } from '@rollcall/core'
+import { type CatalogService, type EntityView, healthIn, titleOf } from '@rollcall/core'
 import type { Obstacle } from '@rollcall/module'
 import { type CallObstacle, cutText } from '@rollcall/protocol'
 
@@ -23,7 +23,19 @@ export const noTunnel = (entity: EntityView, team: string): Obstacle => ({
   remedy: `Read the log of ${watcherOf(entity)}. If its token was revoked or has expired, restart it with a new one, which the holder of the cluster key creates with \`rollcall team token ${team}\`. Otherwise check that it can open a WebSocket to the nodes in its --registry.`,
 })
 
-const REPORTED: Readonly<Record<CallObstacle, readonly [cause: string, remedy: (watcher: string) => string]>> = {
+/** For a service whose people log in through the cluster. */
+export const noLogin = (entity: EntityView, service: CatalogService, reason: string, link: string): Obstacle => ({
+  reason,
+  cause:
+    reason === 'login_refused'
+      ? 'its server refuses the login of its team, or its provider does not renew it'
+      : `it waits for a member of its team to ${entity.record.profile.callable?.login === 'key' ? 'enter a key' : 'log in'}`,
+  remedy: `A member of its team can open ${link} or run \`rollcall login ${titleOf(service)}\`.`,
+})
+
+type OfOwner = Exclude<CallObstacle, 'login_awaited'>
+
+const REPORTED: Readonly<Record<OfOwner, readonly [cause: string, remedy: (watcher: string) => string]>> = {
   login_refused: [
     'its server refuses the login of its watcher',
     (watcher) =>
@@ -32,7 +44,7 @@ const REPORTED: Readonly<Record<CallObstacle, readonly [cause: string, remedy: (
   login_missing: [
     'its server wants a login, and its watcher has none',
     (watcher) =>
-      `Give ${watcher} an API key in \`headers\` or --header. If the server takes only OAuth, connect the editor to it directly.`,
+      `Give ${watcher} an API key in \`headers\` or --header. If the server takes only OAuth, put it into the file of a watcher with \`login: each\` or \`login: shared\`.`,
   ],
   private_tools: [
     'its server marks its tools as private to the login of its watcher',
@@ -52,6 +64,6 @@ export const reported = (entity: EntityView, reason: string): Obstacle => {
       cause: 'its watcher cannot use its server',
       remedy: REPORTED.no_answer[1](watcherOf(entity)),
     }
-  const [cause, remedy] = REPORTED[reason as CallObstacle]
+  const [cause, remedy] = REPORTED[reason as OfOwner]
   return { reason, cause, remedy: remedy(watcherOf(entity)) }
 }

@@ -3,12 +3,14 @@ import type { Part } from '@rollcall/module'
 import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/protocol'
 import { approvalRoutes } from './api/approvals.ts'
 import { callRoute } from './api/call.ts'
+import { connectionRoutes } from './api/connections.ts'
 import { logRoutes } from './api/log.ts'
 import { ruleRoutes } from './api/rules.ts'
 import { toolRoutes } from './api/tools.ts'
 import { Callability } from './callability.ts'
 import { Calls } from './calls.ts'
 import { describeTool } from './describe.ts'
+import { Dispatcher } from './dispatch.ts'
 import { findTools } from './find.ts'
 import type { CallsHost } from './host.ts'
 import { instructionsFor } from './instructions.ts'
@@ -16,6 +18,8 @@ import { CallLog } from './log/call-log.ts'
 import { Gaps } from './log/gaps.ts'
 import { MergedLog } from './log/merge.ts'
 import { CallRecorder } from './log/recorder.ts'
+import { Connections } from './logins/connections.ts'
+import { loginLinkOf } from './logins/links.ts'
 import { mcpRoute } from './mcp/routes.ts'
 import { serviceRoutes } from './mcp/service-routes.ts'
 import { OfferedServices } from './offered-services.ts'
@@ -37,9 +41,10 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
   const gaps = await Gaps.open(host)
   const log = await CallLog.open({ ...host, gaps: () => gaps.list() })
-  const calls = new Calls(host, relay, new CallRecorder(host, log))
+  const dispatcher = new Dispatcher(host, relay)
+  const calls = new Calls(host, dispatcher, new CallRecorder(host, log))
   const offers = new OfferedServices(host.registry)
-  const callability = new Callability(host.registry, relay, offers)
+  const callability = new Callability(host.registry, relay, offers, (service) => loginLinkOf(host, service))
   const sameAgents = new SameAgents(offers, host.verifier)
   const approvals = new Approvals(host.registry, offers)
   const tools: Tools = {
@@ -64,6 +69,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       callRoute(tools),
       ...ruleRoutes(approvals),
       ...approvalRoutes(approvals),
+      ...connectionRoutes(new Connections(host, dispatcher, offers)),
       ...logRoutes(new MergedLog(host, log)),
       ...(host.config.http.mcp ? [mcpRoute(tools), ...serviceRoutes(calls)] : []),
     ],

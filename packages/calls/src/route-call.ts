@@ -34,8 +34,15 @@ export const inOrderFor = <Choice extends { readonly entity: EntityView }>(
   if (denial !== undefined && !denials.includes(undefined))
     return fail(denial.code, `${what} cannot be called through a node: ${denial.message}`, denial.details)
   const allowed = choices.filter((_, at) => denials[at] === undefined)
-  const ranked = allowed.map((choice) => ({ choice, rank: rankOf(caller, choice.entity) }))
-  return ok(ranked.sort((one, other) => compareText(one.rank, other.rank)).map(({ choice }) => choice))
+  return ok(byRankFor(caller, allowed))
+}
+
+export const byRankFor = <Choice extends { readonly entity: EntityView }>(
+  caller: Principal,
+  choices: readonly Choice[],
+): readonly Choice[] => {
+  const ranked = choices.map((choice) => ({ choice, rank: rankOf(caller, choice.entity) }))
+  return ranked.sort((one, other) => compareText(one.rank, other.rank)).map(({ choice }) => choice)
 }
 
 /** Returns the instances that run. If none does, it returns the others, the last one to run first. */

@@ -15,12 +15,13 @@ import {
 } from '@rollcall/protocol'
 import type { Dispatcher } from './dispatch.ts'
 import type { CallsHost } from './host.ts'
+import { asksForLogin, withLoginLink } from './logins/links.ts'
 import { holderOf, pinOfTask, unlessGone } from './pinned.ts'
 import { teamsOf } from './refusals.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
 import { needsApproval } from './rules/policy.ts'
 import { NOT_WHOLE, permitAt } from './rules/verdict.ts'
-import { type NamedTool, providersOf } from './tool-id.ts'
+import { type NamedTool, type Provider, providersOf, toolsOf } from './tool-id.ts'
 import type { Caller, ToolCall } from './tools.ts'
 
 const MAY_WRITE = fail('forbidden', 'the tool is not marked as read-only, and was not called; use call_tool')
@@ -57,7 +58,13 @@ export class CallSender {
         if (pin !== undefined && holder === undefined) return pin.gone
         const providers = providersOf(registry, named, call)
         const mayTake = ({ entity }: Choice): boolean => (holder ?? entity).id === entity.id
-        if (providers.ok) return inOrderFor(registry, call.caller, named, providers.value.filter(mayTake))
+        if (providers.ok)
+          return inOrderFor(
+            registry,
+            call.caller,
+            named,
+            withLoginHolders(registry, service, providers.value).filter(mayTake),
+          )
         if (providers.code !== 'tool_not_found') return providers
         unlisted = providers
         const allowed = inOrderFor(registry, call.caller, named, offering(registry, service, 'address').filter(mayTake))
@@ -76,12 +83,13 @@ export class CallSender {
     })
     if (!result.ok && unlisted !== undefined && ['tool_not_found', 'agent_offline'].includes(result.code))
       return unlisted
-    return this.#withAddress(unlessGone(registry, this.#dispatcher, { service, pin }, result), service)
+    const linked = withLoginLink(this.#host, this.#dispatcher, { ...call, service }, result)
+    return this.#withAddress(unlessGone(registry, this.#dispatcher, { service, pin }, linked), service)
   }
 
-  read(call: Caller, service: CatalogService, uri: string): Promise<Result<CallResult>> {
+  async read(call: Caller, service: CatalogService, uri: string): Promise<Result<CallResult>> {
     const { registry } = this.#host
-    return this.#dispatcher.dispatch<Choice, CallResult>({
+    const result = await this.#dispatcher.dispatch<Choice, CallResult>({
       service,
       signal: call.signal,
       choices: () => {
@@ -94,6 +102,7 @@ export class CallSender {
       send: ({ entity }, hasOthers) =>
         this.#send(call, entity, { tool: '', definition: '', arguments: '{}', uri }, hasOthers),
     })
+    return withLoginLink(this.#host, this.#dispatcher, { ...call, service }, result)
   }
 
   async #send(call: Caller, entity: EntityView, asked: Asked, hasOthers: boolean): Promise<Result<CallResult>> {
@@ -102,6 +111,7 @@ export class CallSender {
     const request = {
       instance: entity.id,
       caller: caller.subject,
+      callerName: caller.note,
       teams,
       window,
       isModel,
@@ -126,6 +136,18 @@ export class CallSender {
 
 export const adviceOnQuestions = (address: string): string =>
   `An editor that connects to ${address} gets the questions of this server`
+
+/** A watcher at which no member of the team has logged in registers no tools, and may hold the caller's login all the same. */
+const withLoginHolders = (
+  registry: Registry,
+  service: CatalogService,
+  providers: readonly [Provider, ...Provider[]],
+): readonly Choice[] => {
+  const [{ entity: first, tool }] = providers
+  if (!asksForLogin(first)) return providers
+  const others = instancesOf(registry, service).filter((one) => asksForLogin(one) && toolsOf(one).size === 0)
+  return [...providers, ...others.map((entity) => ({ entity, tool }))]
+}
 
 const offering = (registry: Registry, service: CatalogService, what: 'address' | 'resources'): readonly Choice[] =>
   instancesOf(registry, service).flatMap((entity) => (entity.record.profile.callable?.[what] ? { entity } : []))

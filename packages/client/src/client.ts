@@ -6,7 +6,15 @@
  * const { entity_id } = await client.register({ name: 'weather', entity_url: 'http://127.0.0.1:5000' })
  * for await (const hit of client.searchAll({ query: 'forecast' })) console.log(hit.name, hit.status)
  */
-import type { ApprovalJson, ApprovedJson, RuleOutcomeJson, ServiceRulesJson } from '@rollcall/answers'
+import type {
+  ApprovalJson,
+  ApprovedJson,
+  ConnectingJson,
+  ConnectionJson,
+  ConnectionListJson,
+  RuleOutcomeJson,
+  ServiceRulesJson,
+} from '@rollcall/answers'
 import {
   base64,
   type DeveloperProof,
@@ -18,6 +26,8 @@ import {
   type JsonObject,
   type OperationKind,
   type OperationSigner,
+  objectAt,
+  type ProviderAnswer,
   type Signer,
   signKeyProof,
 } from '@rollcall/protocol'
@@ -389,8 +399,43 @@ export class RollcallClient {
     return this.#change('POST', '/v1/login/refusals', { subject }, adminToken)
   }
 
-  async #change<T>(method: 'POST' | 'PUT', path: string, body: object, adminToken: string): Promise<T> {
-    return (await this.#send({ method, path, body: JSON.stringify(body), adminToken })) as T
+  /** Lists the services that ask for a login or a key, or only this one, and whether the caller has connected them. */
+  async connections(service = ''): Promise<ConnectionListJson> {
+    return (await this.read(`/v1/connections?${new URLSearchParams({ service })}`)) as unknown as ConnectionListJson
+  }
+
+  /** Gives a key to the watcher of a service, or without one begins a login, which `finishConnection` completes. */
+  addConnection(asked: {
+    readonly service: string
+    readonly instance?: string
+    readonly key?: string
+  }): Promise<ConnectingJson> {
+    return this.#change('POST', '/v1/connections', asked)
+  }
+
+  /** Takes the parameters with which the provider has sent the browser back. */
+  finishConnection(answer: Partial<ProviderAnswer>): Promise<ConnectionJson> {
+    return this.#change('POST', '/v1/connections/callback', answer)
+  }
+
+  async endConnection(service: string): Promise<ConnectionJson> {
+    const path = `/v1/connections?${new URLSearchParams({ service })}`
+    return (await this.#send({ method: 'DELETE', path })) as unknown as ConnectionJson
+  }
+
+  /** For watchers. Returns, by subject, when the token or the logins of these callers were ended. */
+  async endedCallers(callers: readonly string[], options: CallOptions = {}): Promise<JsonObject> {
+    const body = JSON.stringify({ callers })
+    return objectAt(await this.#send({ method: 'POST', path: '/v1/connections/ended', body, ...options }), 'ended')
+  }
+
+  async #change<T>(method: 'POST' | 'PUT', path: string, body: object, adminToken?: string): Promise<T> {
+    return (await this.#send({
+      method,
+      path,
+      body: JSON.stringify(body),
+      ...(adminToken !== undefined && { adminToken }),
+    })) as T
   }
 
   /** Sends an operator decision, signed with the cluster key, to any node. */

@@ -3,10 +3,8 @@ import { RuleOutcomeSchema } from '@rollcall/answers'
 import type { RuleBook } from '@rollcall/core'
 import { field, inBody, SUBJECT_CHARS_MAX } from '@rollcall/http'
 import { changeRules, changerDenial, type Route, route } from '@rollcall/module'
-import { type Failure, fail, ok, quoteText, type RuleKey } from '@rollcall/protocol'
+import { type Failure, fail, logoutKeyOf, ok, quoteText } from '@rollcall/protocol'
 import type { Verified } from './verify.ts'
-
-const keyOf = (subject: string): RuleKey => ({ kind: 'logout', team: '', service: '', isOfAdmin: true, item: subject })
 
 const NOT_CURRENT = fail('node_not_ready', 'this node has not yet learned which logins an admin has ended')
 const ENDED = fail('unauthenticated', 'an admin has ended this login; sign out at the issuer, and log in again')
@@ -14,7 +12,7 @@ const ENDED = fail('unauthenticated', 'an admin has ended this login; sign out a
 /** A renewed token has a new `iat`, and keeps the `auth_time` of its login. */
 export const refusalOf = (rules: RuleBook, subject: string, { claims }: Verified): Failure | undefined => {
   if (!rules.isCurrent) return NOT_CURRENT
-  const rule = rules.size === 0 ? undefined : rules.get(keyOf(subject))
+  const rule = rules.size === 0 ? undefined : rules.get(logoutKeyOf(subject))
   if (rule === undefined) return undefined
   const beganAt = [claims.auth_time, claims.iat].find((time) => typeof time === 'number') ?? 0
   return 1_000 * beganAt <= rule.timeMs ? ENDED : undefined
@@ -42,7 +40,7 @@ export const refusalRoute = (issuers: readonly string[]): Route =>
           `invalid subject ${quoteText(subject, 200)}: expected ISSUER#SUB as \`rollcall audit log\` shows it; the issuers of this node are ${issuers.join(', ') || 'none'}`,
         )
       const plan = {
-        drafts: [{ ...keyOf(subject), isOn: true }],
+        drafts: [{ ...logoutKeyOf(subject), isOn: true }],
         deed: { action: 'end_logins', subject: 'login', detail: subject },
       }
       return changeRules(call, () => changerDenial(call.context.registry, call.request.principal) ?? ok(plan))

@@ -4,6 +4,7 @@ import { ERRORS, type ErrorCode } from './errors.ts'
 import type { FieldType } from './field-types.ts'
 import type { DeveloperId, EntityId } from './ids.ts'
 import { asOneLine, membersIn, objectText, textAt } from './json-text.ts'
+import { LOGIN_KINDS, LOGIN_LIMITS, type LoginKind } from './logins.ts'
 import { objectAt } from './mcp-message.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
 import { sha256 } from './sha256.ts'
@@ -43,16 +44,26 @@ export interface Callable extends JsonObject {
   readonly agent?: true
   /** The agent also lists itself, with this key, which has signed `sameAgentText`. */
   readonly same_as?: { readonly public_key: string; readonly signature: string }
+  /** A call needs a login or a key that a person has given to the watcher (R15). */
+  readonly login?: LoginKind
+  /** The owner's sentence that says where to get it. */
+  readonly login_hint?: string
   /** Why the watcher cannot use the server, although its check passes. A later release may add to `CallObstacle`. */
   readonly obstacle?: string
 }
 
-export type CallObstacle = 'login_refused' | 'login_missing' | 'private_tools' | 'no_answer'
+export type CallObstacle = 'login_refused' | 'login_missing' | 'login_awaited' | 'private_tools' | 'no_answer'
 
 const FLAGS = ['resources', 'roots', 'address', 'agent']
 
 const sameAsIn = ({ public_key: key, signature }: JsonObject): Pick<Callable, 'same_as'> =>
   typeof key === 'string' && typeof signature === 'string' ? { same_as: { public_key: key, signature } } : {}
+
+const loginIn = ({ login: given, login_hint: hint }: JsonObject): Pick<Callable, 'login' | 'login_hint'> => {
+  const login = LOGIN_KINDS.find((kind) => kind === given)
+  if (login === undefined) return {}
+  return { login, ...(typeof hint === 'string' && { login_hint: cutText(hint, LOGIN_LIMITS.hintCharsMax) }) }
+}
 
 const readCallable = (value: Json): Callable | undefined =>
   isJsonObject(value) && Array.isArray(value.allow)
@@ -61,6 +72,7 @@ const readCallable = (value: Json): Callable | undefined =>
         ...(value.tools !== undefined && { tools: textsIn(value.tools) }),
         ...Object.fromEntries(FLAGS.flatMap((flag) => (value[flag] === true ? [[flag, true]] : []))),
         ...sameAsIn(objectAt(value, 'same_as')),
+        ...loginIn(value),
         ...(typeof value.obstacle === 'string' && { obstacle: value.obstacle }),
       }
     : undefined
@@ -76,6 +88,8 @@ export const callable: FieldType<Callable | undefined> = {
       tools: TEXTS,
       ...Object.fromEntries(FLAGS.map((flag) => [flag, { type: 'boolean' }])),
       same_as: { type: 'object', properties: { public_key: { type: 'string' }, signature: { type: 'string' } } },
+      login: { type: 'string' },
+      login_hint: { type: 'string' },
       obstacle: { type: 'string' },
     },
   },
@@ -128,6 +142,8 @@ export interface CallRequest {
   readonly arguments: string
   /** Tells the windows of one caller apart; empty if it has only one. Nodes of release 0.3 send neither it nor the following. */
   readonly window?: string | undefined
+  /** The user name of a login, or the note of a token. */
+  readonly callerName?: string | undefined
   /** Refuses a tool that is not marked as read-only. */
   readonly onlyReads?: boolean | undefined
   /** The cluster requires approval, and an admin has approved `definition`. No other one may run or be returned. */
@@ -150,7 +166,7 @@ export const parseCallRequest = (text: string): CallRequest | undefined => {
   const given = parseCallJson(text) ?? {}
   const hasTexts =
     ['instance', 'caller', 'tool', 'definition'].every((member) => typeof given[member] === 'string') &&
-    ['window', 'uri', 'callId'].every((member) => typeof (given[member] ?? '') === 'string')
+    ['window', 'uri', 'callId', 'callerName'].every((member) => typeof (given[member] ?? '') === 'string')
   if (!hasTexts || !isJsonObject(given.arguments)) return undefined
   const values = asOneLine(textAt(text, 'arguments') ?? '')
   return {

@@ -13,6 +13,7 @@ type Headers = Readonly<Record<string, string>>
 export interface CarriedRequest {
   readonly instance: string
   readonly caller: string
+  readonly callerName?: string | undefined
   /** Names and ids of the teams of the caller. */
   readonly teams: readonly string[]
   /** The node would try another instance if this one has no room. */
@@ -71,7 +72,7 @@ export const formatCarriedRequest = ({ message, ...rest }: CarriedRequest): stri
 
 export const parseCarriedRequest = (text: string): CarriedRequest | undefined => {
   const end = text.indexOf('\n')
-  const { instance, caller, teams, hasOthers, verb, session, headers, callId, permit } =
+  const { instance, caller, callerName, teams, hasOthers, verb, session, headers, callId, permit } =
     parseJsonObject(text.slice(0, end)) ?? {}
   const message = verb === 'POST' ? parseMcpMessage(text.slice(end + 1)) : undefined
   if (typeof instance !== 'string' || typeof caller !== 'string') return undefined
@@ -79,6 +80,7 @@ export const parseCarriedRequest = (text: string): CarriedRequest | undefined =>
   return {
     instance,
     caller,
+    ...(typeof callerName === 'string' && { callerName }),
     teams: textsIn(teams),
     hasOthers: hasOthers === true,
     verb: verb as CarriedRequest['verb'],

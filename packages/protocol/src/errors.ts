@@ -302,6 +302,13 @@ export const ERRORS = {
     meaning: 'The instance of the agent that had the task is gone or has forgotten it, or the caller has no such task.',
     remedy: 'Find out what the task has already done, and then begin a new one.',
   },
+  login_required: {
+    http: 424,
+    exit: 4,
+    retryable: false,
+    meaning: 'The server needs an account or a key that the caller has not connected, or that no longer works.',
+    remedy: 'Open the link in the message, or run `rollcall login SERVICE`. Then repeat the call.',
+  },
   agent_error: {
     http: 424,
     exit: 4,

@@ -136,3 +136,12 @@ export const RULE_ACTIONS = [
   'any_watcher',
 ] as const
 export type RuleAction = (typeof RULE_ACTIONS)[number]
+
+/** Names the rule with which an admin has ended the logins of a person (Q7). */
+export const logoutKeyOf = (subject: string): RuleKey => ({
+  kind: 'logout',
+  team: '',
+  service: '',
+  isOfAdmin: true,
+  item: subject,
+})

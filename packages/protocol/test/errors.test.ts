@@ -69,6 +69,7 @@ describe('every error has a description', () => {
       tool_changed: 409,
       session_ended: 409,
       task_lost: 409,
+      login_required: 424,
       agent_error: 424,
     })
   })

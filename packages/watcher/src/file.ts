@@ -3,7 +3,7 @@
 export { logPrefixOf } from './channels/server-log.ts'
 export { Gate } from './loop/gate.ts'
 export { serviceNameOf } from './loop/teams.ts'
-export { detectRemote } from './probes/detect-remote.ts'
+export { detectOAuth, detectRemote } from './probes/detect-remote.ts'
 export { detectedFields } from './probes/fields.ts'
 export { isSecretName, likelySecrets, withoutSecrets } from './probes/secrets.ts'
 export { detectStdio } from './probes/stdio.ts'

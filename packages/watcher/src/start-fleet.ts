@@ -5,10 +5,11 @@ import { FIELDS, type Signer } from '@rollcall/protocol'
 import type { RunningWatcher } from './event.ts'
 import { holdName } from './identity/saved-name.ts'
 import { UsageError } from './input.ts'
+import { loginFolderOf } from './logins/store.ts'
 import { checkPlaces, type TeamAccess } from './loop/teams.ts'
 import { Watcher, type WatcherInit } from './loop/watcher.ts'
 
-export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount'> {
+export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount' | 'loginFolder'> {
   readonly key: { readonly path: string; readonly seed: Uint8Array }
   /** The name that the owner has chosen. */
   readonly name: string | undefined
@@ -55,6 +56,7 @@ export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
     ...init,
     teams: await checkedTeams(init),
     identity: { seed: key.seed, name, developer },
+    loginFolder: loginFolderOf(key.path, name),
     onCount: (source, count) => onCount?.(name, source, count),
   })
   const ended = watcher.ended.finally(release)

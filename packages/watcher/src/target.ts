@@ -2,6 +2,7 @@
 import type { EntityFields, HeartbeatSession, Refusal, RegisterOptions, RollcallError } from '@rollcall/client'
 import { type Callable, foldText, type Signer, type Tool } from '@rollcall/protocol'
 import type { Pod } from './http/route.ts'
+import type { ForCallers } from './logins/caller-values.ts'
 import type { CheckTarget, Detection, Kind } from './probes/types.ts'
 
 /** Tells which targets are wanted, and when that changes. */
@@ -62,6 +63,15 @@ export interface Target {
   /** Undefined: the check follows from the detection. */
   readonly check?: CheckTarget | 'none' | undefined
   readonly headers: Readonly<Record<string, string>>
+  /** The headers and variables that depend on the caller. They are not among `headers` and `env`. */
+  readonly forCallers?: ForCallers | undefined
+  /** For a login by OAuth. Without a client, the watcher registers as one. */
+  readonly oauth?:
+    | {
+        readonly client: { readonly client_id: string; readonly client_secret?: string } | undefined
+        readonly scope: string | undefined
+      }
+    | undefined
   readonly publishesPrivateTools?: boolean | undefined
   readonly intervalMs?: number | undefined
   readonly timeoutMs?: number | undefined

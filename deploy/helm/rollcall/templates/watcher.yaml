@@ -3,6 +3,9 @@
 {{- if and (or .Values.watcher.teams .Values.watcher.callableIn) (not .Values.watcher.secret) }}
 {{- fail "watcher.teams and watcher.callableIn need watcher.secret, a Secret whose ROLLCALL_TOKEN has the tokens of the teams" }}
 {{- end }}
+{{- if and .Values.watcher.loginsIn (not .Values.watcher.callableIn) }}
+{{- fail "watcher.loginsIn needs watcher.callableIn" }}
+{{- end }}
 {{- $registries := list }}
 {{- /* Its heartbeats must reach the node that has just taken its records, which the Service of the API does not promise. */}}
 {{- range until (min 3 .Values.replicas | int) }}
@@ -49,6 +52,9 @@ spec:
             {{- end }}
             {{- with .Values.watcher.callableIn }}
             - {{ printf "--callable-in=%s" (join "," .) | quote }}
+            {{- end }}
+            {{- with .Values.watcher.loginsIn }}
+            - {{ printf "--logins-in=%s" (join "," .) | quote }}
             {{- end }}
           {{- with .Values.watcher.secret }}
           envFrom:

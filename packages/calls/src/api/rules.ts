@@ -42,10 +42,12 @@ export const refuseChange = async (call: Parameters<typeof changeRules>[0], fail
 
 const NAMES_MAX = 100
 
-export const texts = (max: number, description: string): Field<readonly string[]> => ({
+export const texts = (max: number, description: string, charsMax = 200): Field<readonly string[]> => ({
   schema: Type.Optional(Type.Array(Type.String(), { description, maxItems: max })),
   read: (value = [], name) =>
-    Array.isArray(value) && value.length <= max && value.every((one) => typeof one === 'string' && one.length <= 200)
+    Array.isArray(value) &&
+    value.length <= max &&
+    value.every((one) => typeof one === 'string' && one.length <= charsMax)
       ? ok(value)
       : invalidField(name, `a list of at most ${max} short texts`),
 })

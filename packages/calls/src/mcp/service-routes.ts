@@ -118,7 +118,7 @@ const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall
 
 const errorOf = (message: McpMessage | undefined, { code, message: words, details }: Failure): string => {
   // A model can correct these, and many editors show it only the errors that come as a result.
-  if (message?.method === 'tools/call' && (code === 'validation_failed' || code === 'task_lost')) {
+  if (message?.method === 'tools/call' && ['validation_failed', 'task_lost', 'login_required'].includes(code)) {
     const result = { content: [{ type: 'text', text: `${code}: ${words}` }], isError: true }
     return responseTo(
       message,

@@ -114,6 +114,11 @@ const ROUTES = {
   changeRules: 'none',
   approveDefinitions: 'none',
   requireApproval: 'none',
+  listConnections: 'none',
+  addConnection: 'none',
+  finishConnection: 'none',
+  endConnection: 'none',
+  findEndedCallers: 'none',
 }
 
 const walk = async (node, token) => {

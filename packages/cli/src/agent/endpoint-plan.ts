@@ -1,7 +1,7 @@
 /** Turns the options of `rollcall run` into how its endpoint is read and checked. */
 import type { EntityFields } from '@rollcall/client'
 import { parseHttpUrl, withoutCredentials } from '@rollcall/protocol'
-import { dialable, type Kind, type Self, type Target } from '@rollcall/watcher/command'
+import { dialable, type Kind, type Self, type Target, withCallerValues } from '@rollcall/watcher/command'
 import type { Environment } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
 import type { EndpointOptions } from './endpoint-options.ts'
@@ -45,21 +45,28 @@ export const endpointPlan = (
   if (!url && !stdio && (refresh !== undefined || (header !== undefined && checkUrl === undefined)))
     throw new UsageError('--header and --refresh need --url.')
   const address = url && (detect || checksOwn) ? urlToCheck(url, '--url') : undefined
+  const headers = parseHeaders(header ?? [], environment)
+  // Each start of a single instance has a new key, so it would find no login of an earlier one.
+  const warnings = Object.values(headers).some((text) => /\$\{caller\.secret\}/.test(text))
+    ? [
+        'a header with caller.secret is not sent: only a watcher with --file, --docker or --kubernetes keeps the keys of callers',
+      ]
+    : []
   const isAsked = address !== undefined && (checksOwn || (header ?? refresh) !== undefined)
   return {
-    target: {
+    target: withCallerValues({
       address,
       command: stdio ? words : undefined,
       protocol: stdio ? undefined : (kind ?? (options.protocol as Kind | undefined)),
       check: checkUrl === undefined ? undefined : { kind: 'http', url: checkUrl },
-      headers: parseHeaders(header ?? [], environment),
+      headers,
       publishesPrivateTools: options.publishPrivateTools,
       timeoutMs: options.timeout,
       startPeriodMs: options.startPeriod,
       refreshMs: detect ? refresh : Number.POSITIVE_INFINITY,
-      warnings: [],
+      warnings,
       optionNames: options.expose === undefined ? OPTION_NAMES : { ...OPTION_NAMES, path: '--expose PORT/PATH' },
-    },
+    }),
     self: {
       publishes: detect,
       isChecked: isAsked || checkUrl !== undefined || stdio === true,

@@ -1,20 +1,25 @@
 import { constants } from 'node:os'
 import { isJsonObject, type JsonObject, textsIn } from '@rollcall/protocol'
 import type { Command } from 'commander'
+import { connectService } from '../login/connect-service.ts'
 import type { LoginOptions } from '../login/log-in.ts'
 import type { SavedLogin } from '../login/login-file.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError } from '../program/failure.ts'
+import { CommandError, UsageError } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 
-/** `rollcall login`: logs a person in at the first issuer of the registry, for all later commands. */
+/** `rollcall login`: logs a person in at the first issuer of the registry, for all later commands, or at one service. */
 export const login = (command: Command) => {
   command
-    .description('log in at the issuer of the registry; later commands use that login')
+    .description('log in at the issuer of the registry, or connect your account or key at a service')
+    .argument('[service]', 'a service that asks for a login or a key; a key can also come from standard input')
     .option('--device', 'confirm a code on any device (default where no browser can be opened)')
     .option('--client-id <id>', 'public client at the issuer (default: that of the dashboard)')
-  return async (context: Context, options: LoginOptions): Promise<undefined> => {
+  return async (context: Context, service: string | undefined, options: LoginOptions): Promise<undefined> => {
+    if (service !== undefined && (options.device ?? options.clientId) !== undefined)
+      throw new UsageError('--device and --client-id are for the login at the registry; omit them, or the service.')
+    if (service !== undefined) return connectService(context, service)
     // Imported on demand: other commands start faster without the OAuth library.
     const { logIn } = await import('../login/log-in.ts')
     const stop = new AbortController()

@@ -1,14 +1,18 @@
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
+import { disconnectService } from '../login/connect-service.ts'
 import { withLock } from '../login/lock.ts'
 import { isForAny, loginFileOf, readLogins, type SavedLogin, writeLogins } from '../login/login-file.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
 
-/** `rollcall logout`: deletes the login at the registries in use, and revokes its refresh token. It asks no node. */
+/** `rollcall logout`: deletes the login at the registries in use, and revokes its refresh token. That asks no node. */
 export const logout = (command: Command) => {
-  command.description('delete your login at the registry, and revoke it at the issuer')
-  return async (context: Context): Promise<undefined> => {
+  command
+    .description('delete your login at the registry and revoke it at the issuer, or disconnect a service')
+    .argument('[service]', 'only deletes the login or key that the watchers of this service hold for you')
+  return async (context: Context, service: string | undefined): Promise<undefined> => {
+    if (service !== undefined) return disconnectService(context, service)
     const [path, { urls }] = [loginFileOf(context.environment), context.registries]
     const { deleted, kept } = existsSync(path) ? await withLock(path, () => remove(context, path, urls)) : NOTHING
     const logins = await Promise.all(

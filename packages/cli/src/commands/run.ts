@@ -32,7 +32,7 @@ const OPTION_GROUPS = {
   'Its callers:': ['--callable', '--allow', '--shared', '--resources', '--roots', '--agent-key'],
   'Its command:': ['--drain', '--foreground', '--keep-daemons'],
   'A watcher of a file:': ['--file', '--start'],
-  'A watcher of Docker or Kubernetes:': ['--docker', '--kubernetes', '--team', '--callable-in'],
+  'A watcher of Docker or Kubernetes:': ['--docker', '--kubernetes', '--team', '--callable-in', '--logins-in'],
   'Any watcher:': ['--watcher'],
   'In the terms of the API:': ['--set', '--type', '--developer-key', '--index'],
   'Options:': ['--token', '--refresh', '--timeout'],

@@ -17,6 +17,7 @@ import { isOfThisStart, type Reported } from './view.ts'
 interface ReportInit {
   readonly url: string
   readonly token: string
+  readonly tokenFile: string
   readonly watcherLog: string
   readonly startedAtMs: number
 }
@@ -45,12 +46,22 @@ export const serviceOf = (draft: Draft): string => serviceNameOf(TEAM, listedNam
 /** Files that belong to no editor get the form that most editors take. */
 const editorOf = (draft: Draft | undefined): EditorName => draft?.editor ?? 'claude-code'
 
-const troubleOf = ({ name, file, members }: Draft, { reason, cause }: NonNullable<Service['calls']>): string => {
+const troubleOf = (
+  draft: Draft,
+  { reason, cause }: NonNullable<Service['calls']>,
+  { url, tokenFile }: ReportInit,
+): string => {
+  const { name, file, members } = draft
+  if (
+    reason === 'login_awaited' ||
+    (reason === 'login_refused' && members.headers === undefined && members.connect === undefined)
+  )
+    return `${name} waits for your login. In another terminal, run: ROLLCALL_TOKEN_FILE=${tokenFile} rollcall login ${TEAM}/${serviceOf(draft)} --registry ${url}`
   if (reason === 'login_refused')
     return `${name} does not work: it refuses its login (HTTP 401 or 403). Correct its header in ${basename(file)}`
   if (reason !== 'login_missing') return `${name} does not work: ${cause}`
   return members.headers === undefined
-    ? `leave ${name} in the editor: it wants a login, such as OAuth, that only the editor has`
+    ? `leave ${name} in the editor: it wants a login, and names no provider for OAuth`
     : `${name} does not work: it wants a login, and the variable for its header is not set`
 }
 
@@ -111,7 +122,7 @@ export class EditorReport {
     if (entity?.failure !== undefined && entity.failure !== causeOf('no_heartbeat'))
       return { draft, trouble: `${draft.name} does not work: ${entity.failure}; see ${this.#init.watcherLog}` }
     if (state !== 'healthy' || calls === undefined || calls.reason === 'no_tunnel') return { draft }
-    return calls.callable ? { draft, works: true } : { draft, trouble: troubleOf(draft, calls) }
+    return calls.callable ? { draft, works: true } : { draft, trouble: troubleOf(draft, calls, this.#init) }
   }
 
   /** A tunnel is also missing for a moment after each start of a node. */

@@ -40,6 +40,7 @@ export class FollowedImport {
   readonly #init: FollowedInit
   readonly #ids: ServerIds
   readonly #knownTools: KnownTools = new Map()
+  readonly #knownOAuth = new Set<string>()
   /** The servers that were last read, by file and project. */
   readonly #tables = new Map<string, JsonObject>()
   #stamps = new Map<string, string>()
@@ -94,6 +95,7 @@ export class FollowedImport {
       onReading,
       idOf: (draft: Draft) => this.#ids.idOf(draft),
       knownTools: this.#knownTools,
+      knownOAuth: this.#knownOAuth,
       isRepeat: this.#current !== undefined,
     }
     const result = await imported(this.#context, files, { start, dev }, { text: '', file: '' })

@@ -53,7 +53,13 @@ export class ImportWatcher {
     const child = spawn(isCallable ? [...args, '--start'] : args, { ...followed.current.variables, ...token })
     this.#child = child
     if (editorToken !== undefined)
-      this.#report = new EditorReport({ url, token: editorToken, watcherLog: child.logFile, startedAtMs })
+      this.#report = new EditorReport({
+        url,
+        token: editorToken,
+        tokenFile: tokenFileOf(dataDir, 'editor'),
+        watcherLog: child.logFile,
+        startedAtMs,
+      })
     return child
   }
 

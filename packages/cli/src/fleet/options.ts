@@ -13,6 +13,7 @@ export interface FleetOptions {
   /** By team, the compose projects and namespaces. */
   readonly team?: Readonly<Record<string, readonly string[]>>
   readonly callableIn?: readonly string[]
+  readonly loginsIn?: readonly string[]
 }
 
 export const withFleetOptions = (command: Command): Command =>
@@ -38,6 +39,11 @@ export const withFleetOptions = (command: Command): Command =>
       'compose projects or namespaces whose labels may make a service callable, with commas, or *; repeatable',
       collect,
     )
+    .option(
+      '--logins-in <places>',
+      "compose projects or namespaces whose labels may ask for people's logins and keys, with commas, or *; repeatable",
+      collect,
+    )
 
 const places = (text: string, before: NonNullable<FleetOptions['team']> = {}): NonNullable<FleetOptions['team']> => {
   const [name = '', list = '', ...rest] = text.split('=')
@@ -47,5 +53,14 @@ const places = (text: string, before: NonNullable<FleetOptions['team']> = {}): N
   return { ...before, [team]: [...((Object.hasOwn(before, team) && before[team]) || []), ...named] }
 }
 
-export const isFleet = ({ file, docker, kubernetes, watcher, team, callableIn, start }: FleetOptions): boolean =>
-  (file ?? docker ?? kubernetes ?? watcher ?? team ?? callableIn ?? start) !== undefined
+export const isFleet = ({
+  file,
+  docker,
+  kubernetes,
+  watcher,
+  team,
+  callableIn,
+  loginsIn,
+  start,
+}: FleetOptions): boolean =>
+  (file ?? docker ?? kubernetes ?? watcher ?? team ?? callableIn ?? loginsIn ?? start) !== undefined

@@ -38,6 +38,7 @@ const OWN_OPTIONS: readonly string[] = [
   'watcher',
   'team',
   'callableIn',
+  'loginsIn',
   'token',
   'developerKey',
   'refresh',
@@ -70,6 +71,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
     teams,
     places: options.team,
     callableIn: options.callableIn?.flatMap(commaWords),
+    loginsIn: options.loginsIn?.flatMap(commaWords),
     sources,
     key: { path: context.keyPath, seed: pair.seed },
     name,
@@ -103,6 +105,8 @@ const checkOptions = (words: readonly string[], options: Options): void => {
     )
   if (options.callableIn !== undefined && (options.docker ?? options.kubernetes) === undefined)
     throw new UsageError('--callable-in needs --docker or --kubernetes. In a file, `callable: true` suffices.')
+  if (options.loginsIn !== undefined && options.callableIn === undefined)
+    throw new UsageError('--logins-in needs --callable-in, and --docker or --kubernetes. In a file, `login` suffices.')
   if (options.start && options.file === undefined) throw new UsageError('--start needs --file.')
   if (source === undefined) throw new UsageError('--watcher needs --file, --docker or --kubernetes.')
   if (words.length > 0) throw new UsageError(`--${source} runs no command.`)

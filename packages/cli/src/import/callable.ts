@@ -42,7 +42,7 @@ export const listedNameOf = ({ name, members }: Draft): string =>
   members.id === undefined ? name : `${name}-${members.id}`
 
 /** Returns the further members of an entry. */
-export const callableMembers = (draft: Draft): JsonObject => {
+export const callableMembers = (draft: Draft, wantsOAuth = false): JsonObject => {
   const { members, program } = draft
   if (members.protocol !== 'mcp' || (program ?? members.url ?? members.connect) === undefined) return {}
   const known = hidesTools(draft) ? objectsIn(members.tools).map((tool) => String(tool.name)) : draft.onlyTools
@@ -54,6 +54,8 @@ export const callableMembers = (draft: Draft): JsonObject => {
     ...(program && programMembers(draft, program)),
     ...(hasLogin && { private_tools: true }),
     callable: tools === undefined || (tools.length > 0 && tools),
+    // All tokens of `dev` are those of one person.
+    ...(wantsOAuth && tools?.length !== 0 && { login: 'shared' }),
     // The editor had both before.
     ...(tools?.length !== 0 && { resources: true, roots: true }),
   }

@@ -10,6 +10,7 @@ import { callableMembers, hidesTools, joinTwins, pointsAtRollcall } from './call
 import { type Draft, Reading } from './found.ts'
 import { type Entry, Listed } from './listed.ts'
 import { type KnownTools, readLocalTools, readRestricted } from './local-tools.ts'
+import { findOAuthServers } from './oauth-servers.ts'
 import { Output } from './output.ts'
 import { readSource } from './read-source.ts'
 import { VariableNames } from './variable-names.ts'
@@ -26,6 +27,7 @@ interface Purpose extends Pick<ImportOptions, 'start'> {
     /** Of its nodes. */
     readonly ports: readonly number[]
     readonly knownTools: KnownTools
+    readonly knownOAuth: Set<string>
     /** Returns what tells a callable server from others of its name. */
     readonly idOf: (draft: Draft) => string | undefined
     /** The screen shows the cluster by now, so nobody can be asked. */
@@ -125,8 +127,9 @@ export const imported = async (
   else await readLocalTools(context, drafts.filter(isKept), start || (dev?.isRepeat ? false : undefined))
   drafts.forEach(validate)
   const added = drafts.filter((draft) => isKept(draft) && !toolless.has(draft))
+  const withOAuth = isCallable ? await findOAuthServers(context, added, dev.knownOAuth) : undefined
   const servers = added.map((draft) => {
-    const further = isCallable ? callableMembers(draft) : {}
+    const further = isCallable ? callableMembers(draft, withOAuth?.has(draft)) : {}
     output.add({ ...entryOf(draft), ...further }, draft.identity === undefined ? undefined : draft)
     return { draft, isOffered: Boolean(further.callable) }
   })

@@ -20,9 +20,14 @@ export const browserCommand = (environment: Environment): BrowserCommand | undef
 }
 
 /** Does not wait: the program may be the browser itself, which must outlive this command and its Ctrl-C. */
-export const openPage = (context: Context, [program, ...args]: BrowserCommand, url: string): void => {
+export const openPage = (
+  context: Context,
+  [program, ...args]: BrowserCommand,
+  url: string,
+  otherwise = ', or pass --device',
+): void => {
   const warn = (reason: string): void =>
-    context.warn(`cannot open a browser (${reason}); open the URL yourself, or pass --device`)
+    context.warn(`cannot open a browser (${reason}); open the URL yourself${otherwise}`)
   spawn(program, [...args, url], { env: context.environment, stdio: 'ignore', detached: true })
     .on('error', (error) => warn(error.message))
     .on('exit', (code) => code && warn(`${program} exited with ${code}`))

@@ -13,6 +13,7 @@ import { clusterInvite } from '../commands/cluster-invite.ts'
 import { clusterRemove } from '../commands/cluster-remove.ts'
 import { completion } from '../commands/completion.ts'
 import { connect } from '../commands/connect.ts'
+import { connections } from '../commands/connections.ts'
 import { contextAdd } from '../commands/context-add.ts'
 import { contextList } from '../commands/context-list.ts'
 import { contextRemove } from '../commands/context-remove.ts'
@@ -90,6 +91,7 @@ export const COMMANDS: Commands = {
     status: nodeStatus,
     login,
     logout,
+    connections,
     team: {
       about: 'create teams and the tokens of their people',
       verbs: { create: teamCreate, token: teamToken, list: teamList, remove: teamRemove },

@@ -21,6 +21,8 @@ export interface Attempt {
 interface Stored {
   readonly credentials: Credentials
   readonly attempt: Attempt
+  /** The `state` of the login at a service that this tab has begun. */
+  readonly connecting: string
   /** Why the last login ended. */
   readonly notice: string
   /** The issuer must ask for the account again. */

@@ -14,6 +14,8 @@ const nameOf = ({ subject }: Caller): string => stored('credentials')?.name ?? s
 
 export const isAdmin = (): boolean => currentSession().caller?.scopes.includes('admin') === true
 
+export const mayCall = (): boolean => isAdmin() || currentSession().caller?.scopes.includes('call') === true
+
 export const actsFor = (team: string): boolean => {
   const { caller } = currentSession()
   return caller?.scopes.includes('register') === true && caller.teams.includes(team)
@@ -104,6 +106,14 @@ const LoggedIn = ({ caller, mayRead }: { caller: Caller; mayRead: boolean }) => 
           ['Scopes', caller.scopes.join(', ') || 'none'],
           ['Teams', caller.teams.length === 0 ? 'none' : caller.teams.map((id) => <Team key={id} id={id} />)],
           ['Expires', expiryOf(caller)],
+          [
+            'Accounts and keys',
+            mayCall() ? (
+              <Link class="inline" href="/connections">
+                My connections
+              </Link>
+            ) : undefined,
+          ],
         ]}
       />
       <button type="button" onClick={logOut}>

@@ -7,6 +7,8 @@ import { Alerts } from './alerts.tsx'
 import { ApprovalsPage } from './approvals.tsx'
 import { PREFIX } from './base.ts'
 import { Calls } from './calls.tsx'
+import { ConnectionCallback } from './connection-callback.tsx'
+import { ConnectionsPage } from './connections.tsx'
 import { Feed } from './feed.tsx'
 import { connect, loadEarlier, useLive } from './live.ts'
 import { Account, LoginPage } from './login.tsx'
@@ -35,6 +37,9 @@ const VIEWS = [
 
 const viewOf = (url: URL) => {
   const { pathname: path } = url
+  // A caller who may not read the registry can still connect its accounts.
+  if (path === '/connections') return <ConnectionsPage />
+  if (path === '/connections/callback') return <ConnectionCallback />
   if (path === '/login' || !currentSession().may_read) return <LoginPage />
   if (path.startsWith('/agents/')) return <Agent id={decodeURIComponent(path.slice('/agents/'.length))} />
   if (path.startsWith('/services/'))

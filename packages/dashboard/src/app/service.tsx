@@ -4,6 +4,7 @@ import { type ApiError, type ServiceDetail, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { callsPath } from './call-query.ts'
 import { callsOf } from './commands.ts'
+import { connectionPath } from './connections.tsx'
 import { EditorEntry } from './editor-entry.tsx'
 import { Instances } from './instances.tsx'
 import { useLive } from './live.ts'
@@ -173,6 +174,14 @@ const Facts = ({ service, nowMs }: { service: ServiceDetail; nowMs: number }) =>
                 Who called which tool
               </Link>
             ),
+          ],
+          [
+            'Login',
+            service.instances.some(({ callable }) => callable?.login) ? (
+              <Link class="inline" href={connectionPath(service.title)}>
+                My connection
+              </Link>
+            ) : undefined,
           ],
           ['Versions', service.versions.join(', ')],
           ['Protocol', service.protocols.join(', ')],

@@ -3,11 +3,10 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { type ServiceDetail, useApi } from './api.ts'
 import { CallForm } from './call-form.tsx'
-import { isAdmin, LoginForm } from './login.tsx'
+import { LoginForm, mayCall } from './login.tsx'
 import { Problem, Section } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
 import { useUrl } from './router.tsx'
-import { currentSession } from './session.ts'
 import type { Tool } from './tool-arguments.ts'
 import { firstOf, riskOf } from './tool-risk.ts'
 import { TaskForm } from './try-agent.tsx'
@@ -40,7 +39,7 @@ export const TryTool = ({ service, tools, version }: Props): JSX.Element | null 
   const id = tool && `${service.service_id}:${tool.name}`
   return (
     <Section title="Try a tool">
-      {isAdmin() || currentSession().caller?.scopes.includes('call') ? (
+      {mayCall() ? (
         <div class="try">
           <select aria-label="Tool" value={tool?.name ?? ''} onChange={(event) => choose(event.currentTarget.value)}>
             {tool === undefined ? <option value="">Choose a tool</option> : null}

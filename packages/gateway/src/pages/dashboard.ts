@@ -22,6 +22,8 @@ const VIEWS = [
   '/feed',
   '/alerts',
   '/login',
+  '/connections',
+  '/connections/callback',
 ]
 
 /** Proxies pass on both `/prefix` and `/prefix/` as `/`. Relative paths need the slash. */
@@ -51,9 +53,7 @@ export const dashboardRoutes = (login: Login | undefined): readonly Route[] => {
       return ok(text)
     })
   })
-  // The issuer sends its code in the query.
-  return [
-    ...views.map((view): Route => (view.endpoint === 'GET /login' ? { ...view, hasSecretQuery: true } : view)),
-    ...assets,
-  ]
+  // Issuers and providers send their codes in the query.
+  const hasCode = ({ endpoint }: Route): boolean => ['GET /login', 'GET /connections/callback'].includes(endpoint)
+  return [...views.map((view): Route => (hasCode(view) ? { ...view, hasSecretQuery: true } : view)), ...assets]
 }

@@ -5,7 +5,7 @@ import { AgentCard, Message, type StreamResponse, type Task } from '@a2a-js/sdk'
 import { type Client, ClientFactory, JsonRpcTransportFactory, RestTransportFactory } from '@a2a-js/sdk/client'
 import { EndpointFault } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
-import { MESSAGE_BYTES_MAX, tooMuch } from '../channels/channel.ts'
+import { MESSAGE_BYTES_MAX, Refused, tooMuch } from '../channels/channel.ts'
 import { request } from '../channels/http-channel.ts'
 import { failureOf } from '../http/request.ts'
 import type { Fetcher } from '../probes/fetcher.ts'
@@ -75,7 +75,9 @@ const unlessUnknown = (task: Promise<Task>): Promise<Task | undefined> =>
   task.catch((error: unknown) => (Object(error).name === 'TaskNotFoundError' ? undefined : Promise.reject(error)))
 
 const asFault = (error: unknown): Error =>
-  error instanceof EndpointFault ? error : new EndpointFault(`closed the connection: ${failureOf(error)}`)
+  error instanceof EndpointFault || error instanceof Refused
+    ? error
+    : new EndpointFault(`closed the connection: ${failureOf(error)}`)
 
 /** The client would read an answer of any size, and as fast as it comes. */
 const limited = async (fetcher: Fetcher, url: string, init: RequestInit): Promise<Response> => {

@@ -5,6 +5,7 @@ import { NotSent } from '../channels/channel.ts'
 import type { Description } from '../loop/description.ts'
 import { Fetcher } from '../probes/fetcher.ts'
 import { textIn } from '../probes/tools.ts'
+import type { Identity } from '../probes/types.ts'
 import type { Target } from '../target.ts'
 import { endpointOf, toolsOfAgent } from './agent.ts'
 import type { TaskInit, Wait } from './task.ts'
@@ -19,10 +20,17 @@ interface Observed {
 export class CalledAgent {
   readonly #entry: Observed
   readonly #tasks: AgentTasks
+  readonly #identity: Identity | undefined
 
-  constructor(entry: Observed, tasks: AgentTasks) {
+  constructor(entry: Observed, tasks: AgentTasks, identity?: Identity) {
     this.#entry = entry
     this.#tasks = tasks
+    this.#identity = identity
+  }
+
+  /** Returns the agent as one caller reaches it. */
+  as(identity: Identity | undefined): CalledAgent {
+    return new CalledAgent(this.#entry, this.#tasks, identity)
   }
 
   about(): { readonly name: string; readonly version: string; readonly summary: string | undefined } {
@@ -58,7 +66,9 @@ export class CalledAgent {
         return AgentClient.of(
           new Fetcher(
             url,
-            isOwn ? { headers: { ...trace, ...headers }, internalHost, pod } : { headers: { ...trace } },
+            isOwn
+              ? { headers: { ...trace, ...headers }, identity: this.#identity, internalHost, pod }
+              : { headers: { ...trace } },
           ),
           via,
         )

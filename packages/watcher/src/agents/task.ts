@@ -204,7 +204,10 @@ export class AgentTask {
       'agent_error',
       `the task may have begun, and the agent answered with an error: ${reasonOf(error)}`,
     )
-    this.#end(error instanceof EndpointFault ? error : new Refused(refusal), turn.taskId === '')
+    this.#end(
+      error instanceof EndpointFault || error instanceof Refused ? error : new Refused(refusal),
+      turn.taskId === '',
+    )
   }
 
   #take(update: Update): void {

@@ -15,6 +15,7 @@ import { ssePipe } from '../channels/sse-pipe.ts'
 import { Fetcher } from '../probes/fetcher.ts'
 import { TIMEOUT_MS } from '../probes/requests.ts'
 import type { StdioServer } from '../probes/stdio.ts'
+import type { Identity } from '../probes/types.ts'
 import type { Target } from '../target.ts'
 
 /** What one caller holds at the server. */
@@ -33,9 +34,17 @@ export interface CalledServerInit {
   target(): Target
   readonly local: StdioServer | undefined
   readonly agent: CalledAgent | undefined
+  /** For the session that all callers share. */
+  readonly common: Identity | undefined
   dialect(): McpDialect | undefined
   /** A server over Streamable HTTP may announce a change for all callers only in the session that has caused it. */
   onToolsChanged(): void
+}
+
+/** Whose session it is, and what the server gets for them. */
+export interface Visitor {
+  readonly caller: string
+  readonly identity?: Identity | undefined
 }
 
 interface Common {
@@ -78,13 +87,13 @@ export class CalledServer {
   }
 
   /** For a client that greets the server itself. @throws Error */
-  async connect(caller: string): Promise<Link> {
+  async connect(caller: Visitor): Promise<Link> {
     const channel = await this.#channel(caller)
     return { channel, release: () => channel.close() }
   }
 
   /** For a caller whose greeting the watcher does. @throws Error */
-  async open(caller: string, prefersStateless: boolean, signal: AbortSignal): Promise<Link> {
+  async open(caller: Visitor, prefersStateless: boolean, signal: AbortSignal): Promise<Link> {
     if (this.target.isShared === true) return this.#join(signal)
     const own = await this.#greeted(caller, prefersStateless, signal)
     return { channel: own.channel, own, release: () => own.channel.close() }
@@ -94,13 +103,13 @@ export class CalledServer {
     this.#stop.abort(new EndpointFault('is stopping'))
   }
 
-  async #channel(caller: string): Promise<Channel> {
-    if (this.agent !== undefined) return new AgentChannel(this.agent, caller)
-    if (this.local !== undefined) return this.local.connect()
+  async #channel({ caller, identity }: Visitor): Promise<Channel> {
+    if (this.agent !== undefined) return new AgentChannel(this.agent.as(identity), caller)
+    if (this.local !== undefined) return this.local.connect(identity)
     const { address = '', headers, internalHost, pods = [] } = this.target
     // A Service of Kubernetes sends each connection to another pod, and only one of them knows the session.
     const pod = this.#init.dialect() === 'stateless' ? undefined : pods[randomInt(Math.max(1, pods.length))]
-    const fetcher = new Fetcher(address, { headers, internalHost, pod })
+    const fetcher = new Fetcher(address, { headers, identity, internalHost, pod })
     if (this.isPipe) return new PipeChannel((listener) => ssePipe(fetcher, listener))
     return new HttpChannel(
       fetcher,
@@ -108,14 +117,19 @@ export class CalledServer {
     )
   }
 
-  #greeted(caller: string, prefersStateless: boolean, stop: AbortSignal): Promise<OwnSession> {
+  #greeted(caller: Visitor, prefersStateless: boolean, stop: AbortSignal): Promise<OwnSession> {
     return following([stop], async (ending) => {
       const { signal } = ending
       const late = (): void => ending.abort(new EndpointFault(`did not answer within ${this.timeoutMs / 1_000} s`))
       const timer = this.local?.limitStart(ending) ?? setTimeout(late, this.timeoutMs)
       try {
         if (this.local !== undefined)
-          return await this.local.open({ prefersStateless, roots: ownRoots(this.target), signal })
+          return await this.local.open({
+            prefersStateless,
+            roots: ownRoots(this.target),
+            identity: caller.identity,
+            signal,
+          })
         const first = this.#init.dialect() === 'stateless' ? 'discover' : 'initialize'
         return await OwnSession.open(await this.#channel(caller), { first, signal })
       } finally {
@@ -129,7 +143,10 @@ export class CalledServer {
       const own = await this.local.shared(signal)
       return { channel: own.channel, own, release: async () => undefined }
     }
-    this.#common ??= { session: this.#greeted(EVERYBODY, true, this.#stop.signal), users: 0 }
+    this.#common ??= {
+      session: this.#greeted({ caller: EVERYBODY, identity: this.#init.common }, true, this.#stop.signal),
+      users: 0,
+    }
     const common = this.#common
     const forget = (): void => {
       if (this.#common === common) this.#common = undefined

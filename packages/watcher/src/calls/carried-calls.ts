@@ -57,12 +57,13 @@ export class CarriedCalls {
   wishOf({ caller, session, message, hasOthers }: CarriedRequest): Wish | undefined {
     if (session !== undefined) return { caller, name: `session ${session}`, isPinned: true }
     if (message === undefined || message.method === 'initialize') return undefined
-    const isPlain = this.#needsGreeting && !isStateless(message)
+    const isPlain = this.#needsGreeting(message) && !isStateless(message)
     return isPlain ? windowOf({ caller, hasOthers }) : { caller, name: 'no session', hasOthers }
   }
 
   /** Writes the answer, or returns the failure that ends it. Never rejects. */
-  async serve({ request: given, signal, write }: IncomingRequest, offer: () => Offer): Promise<Failure | undefined> {
+  async serve(incoming: IncomingRequest, offer: () => Offer): Promise<Failure | undefined> {
+    const { request: given, write } = incoming
     const request = { ...given, message: given.message && toServer(given.message, offer()) }
     const { verb, session, message } = request
     const reply = new Reply(request, offer, write)
@@ -78,7 +79,7 @@ export class CarriedCalls {
     if (message !== undefined && refusal !== undefined) return void refuse(reply, message, refusal)
     const withheld = this.#withheld(found, calledTool(message), offer())
     if (withheld !== undefined) return withheld
-    if (message !== undefined && found === undefined && wish !== undefined && this.#needsGreeting) {
+    if (message !== undefined && found === undefined && wish !== undefined && this.#needsGreeting(message)) {
       if (!isRequest(message)) return void reply.answer(202)
       if (isStateless(message) && this.#needsHandshake) return void refuse(reply, message, NEEDS_HANDSHAKE, 200)
     }
@@ -88,10 +89,11 @@ export class CarriedCalls {
         : undefined
     const lost = lostProcess(this.#server, end, true)
     if (lost !== undefined) return lost
-    const failure = await this.#serveIn(found ?? this.#add(request, wish, reply), request, reply, signal)
+    const passed = { ...incoming, request }
+    const failure = await this.#serveIn(found ?? this.#add(passed, wish, reply), passed, reply)
     const mayRetry =
       failure !== undefined && !reply.hasBegun && isHeldByOther(failure) && this.#seats.endAbandoned(request.caller)
-    return mayRetry ? this.#serveIn(this.#add(request, wish, reply), request, reply, signal) : failure
+    return mayRetry ? this.#serveIn(this.#add(passed, wish, reply), passed, reply) : failure
   }
 
   /** The node has checked the definition in the registry. That of this session can differ. */
@@ -102,21 +104,28 @@ export class CarriedCalls {
     return verdict === 'passes' || (verdict === 'not_approved' && listed === undefined) ? undefined : NOT_APPROVED
   }
 
-  /** Without a session of the client, only a server over Streamable HTTP can take its requests as they are. */
-  get #needsGreeting(): boolean {
-    return this.#server.isPipe || this.#server.target.isShared === true
+  /**
+   * Without a session of the client, only a server over Streamable HTTP can take its requests as they are. Not even that holds
+   * for a client that a node has greeted in place of the server, before its person had logged in.
+   */
+  #needsGreeting(message: McpMessage | undefined): boolean {
+    const { isPipe, target } = this.#server
+    const mayLackGreeting = target.callable?.login !== undefined && message !== undefined && !isStateless(message)
+    return isPipe || target.isShared === true || mayLackGreeting
   }
 
   get #needsHandshake(): boolean {
     return this.#server.local?.needsHandshake ?? this.#server.isPipe
   }
 
-  #add({ caller, hasOthers, message }: CarriedRequest, wish: Wish | undefined, reply: Reply): Seat | Failure {
+  #add({ request, access }: IncomingRequest, wish: Wish | undefined, reply: Reply): Seat | Failure {
+    const { caller, hasOthers, message } = request
+    const visitor = { caller, identity: access }
     const server = this.#server
     const prefersStateless = message !== undefined && isStateless(message)
-    const isGreeted = wish === undefined ? server.target.isShared === true : this.#needsGreeting
+    const isGreeted = wish === undefined ? server.target.isShared === true : this.#needsGreeting(message)
     const open = (signal: AbortSignal): Promise<Link> =>
-      isGreeted ? server.open(caller, prefersStateless, signal) : server.connect(caller)
+      isGreeted ? server.open(visitor, prefersStateless, signal) : server.connect(visitor)
     if (wish !== undefined) return this.#seats.add(wish, open)
     const id = randomBytes(16).toString('base64url')
     const seat = this.#seats.add({ caller, name: `session ${id}`, hasOthers }, open)
@@ -125,13 +134,9 @@ export class CarriedCalls {
     return seat
   }
 
-  async #serveIn(
-    seat: Seat | Failure,
-    request: CarriedRequest,
-    reply: Reply,
-    left: AbortSignal,
-  ): Promise<Failure | undefined> {
+  async #serveIn(seat: Seat | Failure, incoming: IncomingRequest, reply: Reply): Promise<Failure | undefined> {
     if ('code' in seat) return seat
+    const { request, signal: left } = incoming
     const { message, session } = request
     const begins = session === undefined && message?.method === 'initialize'
     const failure = await this.#seats.use(seat, isListening(request) ? 'streams' : 'calls', async () => {
@@ -141,7 +146,7 @@ export class CarriedCalls {
         return left.aborted ? failureOf(error) : failedStart(this.#server, this.#seats, seat, error)
       }
       try {
-        await following([left, seat.signal], (ending) => this.#exchange(seat, request, reply, ending))
+        await following([left, seat.signal], (ending) => this.#exchange(seat, incoming, reply, ending))
         return undefined
       } catch (error) {
         if (error === CANCELED) return void reply.end('canceled')
@@ -162,7 +167,12 @@ export class CarriedCalls {
     return failure
   }
 
-  async #exchange(seat: Seat, request: CarriedRequest, reply: Reply, ending: AbortController): Promise<void> {
+  async #exchange(
+    seat: Seat,
+    { request, access }: IncomingRequest,
+    reply: Reply,
+    ending: AbortController,
+  ): Promise<void> {
     const { channel, own } = seat.opened as Link
     const { message, headers, session } = request
     const { signal } = ending
@@ -186,7 +196,14 @@ export class CarriedCalls {
     if (message?.method === 'tools/call' && session === undefined) seat.isNew = false
     try {
       if (own === undefined) await channel.send({ message, headers, signal }, reply)
-      else await serveGuest(own, { request, reply, signal, isShared })
+      else
+        await serveGuest(own, {
+          request,
+          reply,
+          signal,
+          isShared,
+          callerHeaders: isShared ? access?.callerHeaders : undefined,
+        })
     } catch (error) {
       if (signal.reason === CANCELED) throw CANCELED
       if (signal.aborted && isAsking && own === undefined && channel.isStateful && !reply.isResumable)

@@ -3,12 +3,15 @@ import { type Entity, pause, systemClock } from '@rollcall/client'
 import {
   type CallResult,
   type CarriedRequest,
+  calledTool,
   carriedDenial,
   type EntityId,
   type Failure,
   fail,
   isListening,
   isRequest,
+  type JsonObject,
+  type LoginRequest,
   NO_ROOM,
   offerDenial,
   Permit,
@@ -19,11 +22,14 @@ import { LruMap } from '@rollcall/utils'
 import { CalledAgent } from '../agents/called-agent.ts'
 import { AgentTasks } from '../agents/tasks.ts'
 import type { WatcherCall } from '../event.ts'
+import type { Access } from '../logins/access.ts'
+import type { ServerLogins } from '../logins/server-logins.ts'
 import type { Description } from '../loop/description.ts'
 import type { Observer } from '../loop/observer.ts'
 import type { Shared } from '../loop/shared.ts'
 import { below } from '../probes/url-probe.ts'
 import type { Target } from '../target.ts'
+import { Accounts } from './accounts.ts'
 import { CalledServer } from './called-server.ts'
 import { CarriedCalls } from './carried-calls.ts'
 import { NO_SESSION, published } from './failures.ts'
@@ -40,9 +46,10 @@ import type { Callee, IncomingCall, IncomingRequest, TunnelOwner } from './tunne
 export interface CalledEntry {
   readonly id: EntityId
   readonly owner: TunnelOwner
+  readonly logins: ServerLogins
   target(): Target
   description(): Description
-  observer(): Pick<Observer, 'localServer' | 'dialect' | 'readSoon'>
+  observer(): Pick<Observer, 'localServer' | 'dialect' | 'readSoon' | 'readWithNewLogin'>
   /** Returns why it takes no calls. */
   trouble(): string | undefined
   /** The server shows its tools only to the login of its owner, who has not published them. Undefined until that is known. */
@@ -66,7 +73,7 @@ const UNKNOWN_KIND = fail('agent_offline', 'it has not yet answered as an MCP se
 const AT_OTHER = fail('rate_limited', 'this caller has its session at another instance')
 
 export class EntryCalls implements Callee {
-  readonly #shared: Pick<Shared, 'clock' | 'defaults' | 'tunnels'>
+  readonly #shared: Pick<Shared, 'clock' | 'defaults' | 'tunnels' | 'logins'>
   readonly #entry: CalledEntry
   readonly #open = new Set<Promise<unknown>>()
   /** Answers and cancellations have places of their own, because the calls wait for them. */
@@ -79,11 +86,12 @@ export class EntryCalls implements Callee {
   readonly #passed = new LruMap<string, number>(PASSED_MAX)
   /** They outlive the sessions, because a change of a header or a timeout does not end them at the agent. */
   readonly #tasks: AgentTasks
+  #accounts: Accounts | undefined
   #sessions: Sessions | undefined
   #retired: Promise<void> = Promise.resolve()
   #withdraw: (() => void) | undefined
 
-  constructor(shared: Pick<Shared, 'clock' | 'defaults' | 'tunnels'>, entry: CalledEntry) {
+  constructor(shared: Pick<Shared, 'clock' | 'defaults' | 'tunnels' | 'logins'>, entry: CalledEntry) {
     this.#shared = shared
     this.#entry = entry
     this.#tasks = new AgentTasks(entry.id, shared.clock)
@@ -91,16 +99,25 @@ export class EntryCalls implements Callee {
 
   /** Only the record tells the team of an instance that has a secret. Returns false if it has none. */
   offer({ developer_id: developer }: Entity): boolean {
-    const { id, owner } = this.#entry
+    const { id, owner, logins } = this.#entry
     const team = parseDeveloperId(String(developer))
-    if (team !== undefined)
-      this.#withdraw ??= this.#shared.tunnels.offer(
-        team,
-        id,
-        owner,
-        logged(this, (call) => this.#entry.onCall(call)),
-      )
-    return team !== undefined
+    if (team === undefined) return false
+    this.#accounts ??= new Accounts({
+      instance: id,
+      team,
+      logins,
+      store: this.#shared.logins,
+      clock: this.#shared.clock,
+      seats: () => this.#sessions?.seats,
+      onReaderChange: () => this.#entry.observer().readWithNewLogin(),
+    })
+    this.#withdraw ??= this.#shared.tunnels.offer(
+      team,
+      id,
+      owner,
+      logged(this, (call) => this.#entry.onCall(call)),
+    )
+    return true
   }
 
   /** Gives running calls the time of a drain, and ends all sessions. Later calls open new ones. */
@@ -119,6 +136,7 @@ export class EntryCalls implements Callee {
 
   stop(): Promise<void> {
     this.#withdraw?.()
+    this.#accounts?.stop()
     return this.retire().then(() => this.#tasks.stop())
   }
 
@@ -128,13 +146,15 @@ export class EntryCalls implements Callee {
     if ('code' in offer) return offer
     if (uri !== undefined && offer.callable.resources !== true)
       return fail('forbidden', 'its owner offers only its tools')
-    const denial = offerDenial(offer.callable, uri === undefined ? tool : undefined, teams) ?? this.#trouble()
+    const access = this.#accounts?.accessOf(call.request)
+    const denial =
+      offerDenial(offer.callable, uri === undefined ? tool : undefined, teams) ?? access?.refusal ?? this.#trouble()
     if (denial !== undefined) return denial
     const { tools } = this.#current()
-    const result = await this.#within('calls', caller, windowOf(call.request), () => tools.call(call))
+    const result = await this.#within('calls', caller, windowOf(call.request), () => tools.call({ ...call, access }))
     // A local server has told its own reader.
     if (!result.ok && result.code === 'tool_changed' && offer.command === undefined) this.#entry.observer().readSoon()
-    return result.ok ? result : published(result, offer)
+    return result.ok ? result : published(result, withSecretsOf(access, offer))
   }
 
   async carry(incoming: IncomingRequest): Promise<Failure | undefined> {
@@ -144,18 +164,38 @@ export class EntryCalls implements Callee {
     // It could turn out to be an agent, for which defaults do not count.
     const isUnknown = offer.isCallableByDefault === true && !this.#entry.description().isMcp
     const trouble = this.#trouble() ?? (isUnknown ? UNKNOWN_KIND : undefined)
-    const denial = carriedDenial(offer.callable, request) ?? (trouble && request.session ? NO_SESSION : trouble)
+    const access = this.#accounts?.accessOf(request)
+    // The watcher answers all other requests for an agent by itself.
+    const needsLogin = this.#entry.description().agent === undefined || calledTool(request.message) !== undefined
+    const denial =
+      carriedDenial(offer.callable, request) ??
+      (needsLogin ? access?.refusal : undefined) ??
+      (trouble && request.session ? NO_SESSION : trouble)
     if (denial !== undefined) return denial
     const { carried } = this.#current()
     // A stream can outlive the offer with which it began.
     const permit = this.#permitOf(request)
-    const latest = (): Offer => ({ ...offer, permit, callable: this.#entry.target().callable ?? offer.callable })
+    const latest = (): Offer => ({
+      ...withSecretsOf(access, offer),
+      permit,
+      callable: this.#entry.target().callable ?? offer.callable,
+    })
     const isAllowed = (): boolean =>
       !isListening(request) || offerDenial(latest().callable, undefined, request.teams) === undefined
     const write: IncomingRequest['write'] = (piece) => (isAllowed() ? incoming.write(piece) : undefined)
-    const serve = (): Promise<Failure | undefined> => carried.serve({ ...incoming, write }, latest)
+    const serve = (): Promise<Failure | undefined> => carried.serve({ ...incoming, write, access }, latest)
     const failure = await this.#within(kindOf(request), request.caller, carried.wishOf(request), serve)
-    return failure && published(failure, offer)
+    return failure && published(failure, withSecretsOf(access, offer))
+  }
+
+  async logIn(request: LoginRequest): Promise<Result<JsonObject>> {
+    const [offer, accounts] = [this.#offered(), this.#accounts as Accounts]
+    if ('code' in offer) return offer
+    // Whoever is no longer allowed can still end a login, and the team connects so that the tools can be read.
+    const isFree = request.step === 'show' || request.step === 'end' || accounts.isMember(request)
+    const denial = isFree ? undefined : offerDenial(offer.callable, undefined, request.teams)
+    const result = denial ?? (await this.#within('calls', request.caller, undefined, () => accounts.logIn(request)))
+    return result.ok ? result : published(result, offer)
   }
 
   #permitOf({ permit }: CarriedRequest): Permit | undefined {
@@ -219,6 +259,7 @@ export class EntryCalls implements Callee {
     const server = new CalledServer({
       target: () => ({ ...fixed, pods: this.#entry.target().pods }),
       local,
+      common: this.#accounts?.common,
       agent: isAgent ? new CalledAgent(this.#entry, this.#tasks) : undefined,
       dialect: () => observer.dialect,
       onToolsChanged: () => observer.readSoon(),
@@ -234,6 +275,10 @@ export class EntryCalls implements Callee {
     }
   }
 }
+
+/** An error of the server may quote the caller's credential, as it may the owner's. */
+const withSecretsOf = (access: Access | undefined, offer: Offer): Offer =>
+  access === undefined ? offer : { ...offer, secrets: [...(offer.secrets ?? []), ...access.secrets] }
 
 const kindOf = (request: CarriedRequest): 'calls' | 'notices' | 'streams' => {
   if (isListening(request)) return 'streams'

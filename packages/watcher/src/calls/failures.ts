@@ -27,12 +27,11 @@ const sentenceOf = (error: unknown): string =>
   )
 
 export const unusable = (error: unknown): Failure =>
-  fail('agent_offline', `its server cannot be used: ${sentenceOf(error)}`)
+  error instanceof Refused ? error.failure : fail('agent_offline', `its server cannot be used: ${sentenceOf(error)}`)
 
 export const failureOf = (error: unknown): Failure => {
-  if (error instanceof Refused) return error.failure
   if (error instanceof TooMuch) return RESULT_TOO_LARGE
-  if (error instanceof NotSent) return unusable(error)
+  if (error instanceof NotSent || error instanceof Refused) return unusable(error)
   return fail('call_interrupted', `the call may have run, but its server gave no result: ${sentenceOf(error)}`)
 }
 
@@ -41,6 +40,8 @@ export const failedStart = ({ local, target }: CalledServer, seats: Seats, seat:
   const failure = unusable(error)
   if (local === undefined || target.isShared === true) return failure
   local.onFailedStart()
+  if (error instanceof Exited && target.callable?.login === 'key')
+    return fail('login_required', `${sentenceOf(error)} at its start, perhaps because your key is wrong or has expired`)
   return error instanceof Exited && seats.hasOthers(seat)
     ? fail(failure.code, failure.message + RUNS_ALREADY, { runs_already: true })
     : failure

@@ -10,7 +10,7 @@ import {
   responseTo,
   withTextAt,
 } from '@rollcall/protocol'
-import { untilAborted } from '../channels/channel.ts'
+import { type Headers, untilAborted } from '../channels/channel.ts'
 import { type Greeting, HANDSHAKE_VERSION } from '../channels/greeting.ts'
 import type { OwnSession } from '../channels/own-session.ts'
 import type { Reply } from './reply.ts'
@@ -23,10 +23,14 @@ export interface Visit {
   readonly reply: Reply
   readonly signal: AbortSignal
   readonly isShared: boolean
+  readonly callerHeaders: Headers | undefined
 }
 
 /** @throws Error, or `NotSent` if nothing has run. */
-export const serveGuest = async (session: OwnSession, { request, reply, signal, isShared }: Visit): Promise<void> => {
+export const serveGuest = async (
+  session: OwnSession,
+  { request, reply, signal, isShared, callerHeaders }: Visit,
+): Promise<void> => {
   const { message } = request
   if (message === undefined) return listen(session, reply, signal)
   if (!isRequest(message)) return
@@ -47,6 +51,7 @@ export const serveGuest = async (session: OwnSession, { request, reply, signal, 
   const response = await session.pass(message, {
     signal,
     headers: Object.fromEntries(headers),
+    callerHeaders,
     onNotification: (one) => (takesStream && !isAnybodys(one) ? reply.onPart({ message: one }) : undefined),
   })
   await reply.onPart({ message: response })

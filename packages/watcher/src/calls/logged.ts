@@ -11,6 +11,7 @@ export const logged = (callee: Callee, onCall: (call: WatcherCall) => void): Cal
     return (outcome) => onCall({ ...call, at, tool, outcome, duration_ms: Math.round(performance.now() - startedMs) })
   }
   return {
+    logIn: (request) => callee.logIn(request),
     call: async (incoming) => {
       const { callId: id, caller, tool, uri, trace } = incoming.request
       const end = begin({

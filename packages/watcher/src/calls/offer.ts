@@ -30,9 +30,17 @@ export const offerOf = (
  * Takes the offer from a target of a fleet that may not make it. Whoever writes labels could otherwise send callers to any
  * address that the watcher reaches.
  * @param places compose projects and namespaces whose labels count. `*` stands for all.
+ * @param loginPlaces those whose labels may also ask for people's logins and keys. Elsewhere such a service takes no call at all,
+ * because its calls would run without the account that its server expects.
  */
-export const withAllowedOffer = (target: Target, places: readonly string[]): Target => {
-  const why = target.callable === undefined || target.self !== undefined ? undefined : obstacleOf(target, places)
+export const withAllowedOffer = (
+  target: Target,
+  places: readonly string[],
+  loginPlaces: readonly string[] = [],
+): Target => {
+  const { callable, self } = target
+  if (callable === undefined || self !== undefined) return target
+  const why = obstacleOf(target, places) ?? (callable.login && missingOption(target, loginPlaces, '--logins-in'))
   if (why === undefined) return target
   return { ...target, callable: undefined, warnings: [...target.warnings, `callable has no effect: ${why}`] }
 }
@@ -64,12 +72,16 @@ export const offeredFields = (target: Target, described: Described): EntityField
 }
 
 const obstacleOf = (target: Target, places: readonly string[]): string | undefined => {
-  const { team, place, address, command, protocol, down } = target
+  const { team, address, command, protocol, down } = target
   if (protocol === 'http') return NOT_CALLED
   const ofAgent = protocol === 'a2a' ? obstacleOfAgent(target) : undefined
   if (ofAgent !== undefined) return ofAgent
   if ((address ?? command ?? down) === undefined) return 'the watcher has no address of it, and does not run it'
   if (team === undefined) return 'it needs the token of a team'
+  return missingOption(target, places, '--callable-in')
+}
+
+const missingOption = ({ place }: Target, places: readonly string[], option: string): string | undefined => {
   const isAllowed = place === undefined || places.includes('*') || places.includes(place)
-  return isAllowed ? undefined : `start the watcher with --callable-in ${place || "'*'"}`
+  return isAllowed ? undefined : `start the watcher with ${option} ${place || "'*'"}`
 }

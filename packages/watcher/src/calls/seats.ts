@@ -171,6 +171,16 @@ export class Seats {
     this.#releases.delete(released)
   }
 
+  /**
+   * Ends the sessions of one caller, or without one those of all.
+   * @param isKnown the caller has asked for this or will be told, so that its next call need not be refused to say so.
+   */
+  async endAllOf(caller: string | undefined, cause: string, isKnown: boolean): Promise<void> {
+    const seats = [...this.#usage.keys()].filter((seat) => seat.caller === (caller ?? seat.caller))
+    for (const seat of seats) seat.isNew ||= isKnown
+    await Promise.all(seats.map((seat) => this.end(seat, cause)))
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true
     for (const seat of [...this.#usage.keys()]) void this.end(seat, 'has stopped')

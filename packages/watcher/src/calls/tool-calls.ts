@@ -23,7 +23,7 @@ import {
   textsIn,
   withTextAt,
 } from '@rollcall/protocol'
-import { following, NotSent, untilAborted } from '../channels/channel.ts'
+import { following, NotSent, Refused, untilAborted } from '../channels/channel.ts'
 import type { OwnSession } from '../channels/own-session.ts'
 import type { CalledServer } from './called-server.ts'
 import { failedStart, failureOf, isHeldByOther, lostProcess, NOT_APPROVED, unusable } from './failures.ts'
@@ -78,10 +78,12 @@ export class ToolCalls {
     const wish = windowOf(request)
     const lost = lostProcess(this.#server, this.#seats.takeEnd(wish), request.isModel === true)
     if (lost !== undefined) return lost
-    const isRegistered = request.definition !== '' || request.uri !== undefined
+    // A watcher at which no member of the team has logged in registers no tools, but serves those who have.
+    const isRegistered = request.definition !== '' || (request.uri ?? this.#server.target.callable?.login) !== undefined
+    const visitor = { caller: request.caller, identity: call.access }
     const seat =
       this.#seats.find(wish) ??
-      (isRegistered ? this.#seats.add(wish, (signal) => this.#server.open(request.caller, false, signal)) : NO_TOOL)
+      (isRegistered ? this.#seats.add(wish, (signal) => this.#server.open(visitor, false, signal)) : NO_TOOL)
     if ('code' in seat) return seat
     return this.#seats.use(seat, 'calls', async () => {
       try {
@@ -101,14 +103,19 @@ export class ToolCalls {
   }
 
   /** Returns the session's definition of the tool, if the caller knows that and has given what it requires. */
-  async #toolFor({ request, signal }: IncomingCall, seat: Seat, session: OwnSession): Promise<SessionTool | Failure> {
+  async #toolFor(
+    { request, signal, access }: IncomingCall,
+    seat: Seat,
+    session: OwnSession,
+  ): Promise<SessionTool | Failure> {
     const { tool: name, definition, onlyReads, isApproved, window } = request
     const isKnown = (fingerprint: string): boolean =>
       fingerprint === definition || (isApproved !== true && fingerprint === seat.shown.get(name))
     let tool: SessionTool | undefined
     try {
-      tool = await untilAborted(signal, this.#toolsOf(session).find(name, isKnown))
+      tool = await untilAborted(signal, this.#toolsOf(session, access?.secrets).find(name, isKnown))
     } catch (error) {
+      if (error instanceof Refused) return error.failure
       if (!session.channel.isPipe && !signal.aborted) this.#seats.replace(seat)
       else if (error instanceof Silent) void this.#seats.end(seat, 'has stopped answering', true)
       return unusable(error)
@@ -132,14 +139,14 @@ export class ToolCalls {
     return fail('validation_failed', message, { input_schema: tool.shown.inputSchema })
   }
 
-  #toolsOf(session: OwnSession): SessionTools {
+  #toolsOf(session: OwnSession, secrets: readonly string[] | undefined): SessionTools {
     const { target, timeoutMs, local, agent } = this.#server
     const tools =
       this.#tools.get(session) ??
       new SessionTools(session, {
         clock: this.#clock,
         timeoutMs,
-        secrets: target.secrets,
+        secrets: secrets === undefined ? target.secrets : [...(target.secrets ?? []), ...secrets],
         known: agent && (() => agent.tools()),
         onFirstList: (listed) => local?.onFirstList(listed),
       })
@@ -148,7 +155,7 @@ export class ToolCalls {
   }
 
   async #run(
-    { request, signal, onProgress }: IncomingCall,
+    { request, signal, onProgress, access }: IncomingCall,
     seat: Seat,
     session: OwnSession,
     method: string,
@@ -167,6 +174,7 @@ export class ToolCalls {
         session.ask(method, params, {
           signal: ending.signal,
           headers: { ...Object.fromEntries(mirrored), ...request.trace },
+          callerHeaders: this.#server.target.isShared === true ? access?.callerHeaders : undefined,
           onNotification,
         }),
       )

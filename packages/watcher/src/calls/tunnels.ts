@@ -15,12 +15,18 @@ import {
   fail,
   formatCallLine,
   isListening,
+  type JsonObject,
+  LOGIN_PATH,
+  type LoginRequest,
+  ok,
   parseCallRequest,
   parseCarriedRequest,
+  parseLoginRequest,
   RESULT_TOO_LARGE,
   type Result,
   type Signer,
 } from '@rollcall/protocol'
+import type { Access } from '../logins/access.ts'
 import { Answer } from './answer.ts'
 import { NO_SESSION } from './failures.ts'
 import type { WritePiece } from './reply.ts'
@@ -30,6 +36,8 @@ export interface IncomingCall {
   /** Aborts when the caller has left. */
   readonly signal: AbortSignal
   readonly onProgress: (progress: CallProgress) => void
+  /** Present if the server gets anything that depends on the caller. */
+  readonly access?: Access | undefined
 }
 
 /** A request at the own address of a service. */
@@ -37,12 +45,14 @@ export interface IncomingRequest {
   readonly request: CarriedRequest
   readonly signal: AbortSignal
   readonly write: WritePiece
+  readonly access?: Access | undefined
 }
 
 export interface Callee {
   call(call: IncomingCall): Promise<Result<CallResult>>
   /** Writes the answer, or returns the failure that ends it. */
   carry(incoming: IncomingRequest): Promise<Failure | undefined>
+  logIn(request: LoginRequest): Promise<Result<JsonObject>>
 }
 
 /** The entity that signs for a tunnel: the watcher, or an instance that reports on itself. */
@@ -94,11 +104,24 @@ export class CallTunnels {
       onProblem: (problem) => warn(`calls of tools have ${problem}`),
       onRequest: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) =>
         onBody(stream, (text) => {
-          const served =
-            headers[':path'] === CARRY_PATH ? this.#carry(team, stream, text) : this.#call(team, stream, text)
-          served.catch((error: Error) => stream.destroy(error))
+          this.#serve(team, headers[':path'], stream, text).catch((error: Error) => stream.destroy(error))
         }),
     })
+  }
+
+  #serve(team: DeveloperId, path: string | undefined, stream: ServerHttp2Stream, text: string): Promise<void> {
+    if (path === LOGIN_PATH) return this.#logIn(team, stream, text)
+    return path === CARRY_PATH ? this.#carry(team, stream, text) : this.#call(team, stream, text)
+  }
+
+  async #logIn(team: DeveloperId, stream: ServerHttp2Stream, text: string): Promise<void> {
+    const request = parseLoginRequest(text)
+    if (request === undefined) throw new Error('invalid step of a login')
+    const answer = new Answer(stream, false)
+    const result = (await this.#offers.get(`${team} ${request.instance}`)?.logIn(request)) ?? NOT_OFFERED
+    answer.end(
+      formatCallLine(result.ok ? ok({ text: JSON.stringify(result.value), value: result.value, notes: {} }) : result),
+    )
   }
 
   async #call(team: DeveloperId, stream: ServerHttp2Stream, text: string): Promise<void> {

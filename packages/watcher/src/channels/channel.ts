@@ -11,6 +11,8 @@ export interface Outgoing {
   /** Undefined listens for what the server sends by itself. */
   readonly message: McpMessage | undefined
   readonly headers: Headers
+  /** Say who calls, in a session that all callers share. Unlike `headers`, they follow no redirect to another origin. */
+  readonly callerHeaders?: Headers | undefined
   /** Ends the wait for the answer. */
   readonly signal: AbortSignal
 }

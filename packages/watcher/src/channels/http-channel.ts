@@ -7,11 +7,13 @@ import type { Fetcher } from '../probes/fetcher.ts'
 import {
   type Channel,
   following,
+  type Headers,
   MESSAGE_BYTES_MAX,
   NotSent,
   type Outgoing,
   type Part,
   type Receiver,
+  Refused,
   tooMuch,
   Unreachable,
 } from './channel.ts'
@@ -21,11 +23,19 @@ import { eventsIn, messagesIn, textOf } from './events.ts'
 const LINGER_MS = 1_000
 
 /** Sends one request. Rejects with `Unreachable` if no connection came about. */
-export const request = async (fetcher: Fetcher, url: string, init: RequestInit): Promise<Response> => {
+export const request = async (
+  fetcher: Fetcher,
+  url: string,
+  init: RequestInit,
+  callerHeaders?: Headers,
+): Promise<Response> => {
   let isConnected = false
-  const response = await fetcher.send(url, init, { onConnect: () => (isConnected = true) }).catch((error: unknown) => {
-    throw isConnected || init.signal?.aborted ? error : new Unreachable(`is unreachable: ${failureOf(error)}`)
-  })
+  const response = await fetcher
+    .send(url, init, { onConnect: () => (isConnected = true), callerHeaders })
+    .catch((error: unknown) => {
+      if (error instanceof Refused) throw error
+      throw isConnected || init.signal?.aborted ? error : new Unreachable(`is unreachable: ${failureOf(error)}`)
+    })
   if (!asksForLogin(response.status)) return response
   await response.body?.cancel()
   // A tool may pass on the status of an API behind it, after part of its work.
@@ -55,7 +65,7 @@ export class HttpChannel implements Channel {
     return this.#session !== undefined
   }
 
-  async send({ message, headers, signal }: Outgoing, receiver: Receiver): Promise<void> {
+  async send({ message, headers, callerHeaders, signal }: Outgoing, receiver: Receiver): Promise<void> {
     if (this.ended.aborted) throw new NotSent(failureOf(this.ended.reason))
     const init = {
       method: message === undefined ? 'GET' : 'POST',
@@ -67,7 +77,12 @@ export class HttpChannel implements Channel {
       body: message?.text ?? null,
     }
     await following([signal, this.ended], async (ending) => {
-      const response = await request(this.#fetcher, this.#fetcher.url, { ...init, signal: ending.signal })
+      const response = await request(
+        this.#fetcher,
+        this.#fetcher.url,
+        { ...init, signal: ending.signal },
+        callerHeaders,
+      )
       if (message?.method === 'initialize' && response.ok)
         this.#session ??= response.headers.get('mcp-session-id') ?? undefined
       const head = carriedAnswerHeaders(Object.fromEntries(response.headers))

@@ -36,6 +36,7 @@ export interface Exchange {
   readonly signal: AbortSignal
   /** Of a revision without a handshake: those that mirror arguments. */
   readonly headers?: Headers
+  readonly callerHeaders?: Headers | undefined
   /** Gets the notifications about this request, and the lines that the server logs meanwhile. */
   readonly onNotification?: (message: McpMessage) => Promise<void> | undefined
 }
@@ -165,7 +166,10 @@ export class OwnSession {
     return mcpMessage(text)
   }
 
-  async #responseTo(message: McpMessage, { signal, headers, onNotification }: Exchange): Promise<McpMessage> {
+  async #responseTo(
+    message: McpMessage,
+    { signal, headers, callerHeaders, onNotification }: Exchange,
+  ): Promise<McpMessage> {
     const seen: { status?: number; response?: McpMessage; eventId?: string; retryMs: number } = { retryMs: RESUME_MS }
     const others = this.#receiver(onNotification)
     const receiver: Receiver = {
@@ -181,7 +185,10 @@ export class OwnSession {
         return others.onPart(part)
       },
     }
-    await this.channel.send({ message, headers: { ...headers, ...this.#headersFor(message) }, signal }, receiver)
+    await this.channel.send(
+      { message, headers: { ...headers, ...this.#headersFor(message) }, callerHeaders, signal },
+      receiver,
+    )
     for (let tries = 0; seen.response === undefined && seen.eventId && tries < RESUMES_MAX; tries++) {
       const after = seen.eventId
       await pause(systemClock, seen.retryMs, signal)

@@ -2,11 +2,19 @@
 import { setMaxListeners } from 'node:events'
 import { EndpointFault, reasonOf } from '@rollcall/client'
 import { isRequest, type Json, MCP_META, type McpMessage, objectAt, textAt } from '@rollcall/protocol'
-import { type Channel, following, NotSent, type Outgoing, type Receiver, untilAborted } from './channel.ts'
+import {
+  type Channel,
+  following,
+  type Headers,
+  NotSent,
+  type Outgoing,
+  type Receiver,
+  untilAborted,
+} from './channel.ts'
 
 export interface Pipe {
   /** Rejects with `NotSent` if the server has provably not got the line. */
-  write(line: string): Promise<void>
+  write(line: string, callerHeaders?: Headers): Promise<void>
   /** Never rejects. */
   close(): Promise<void>
 }
@@ -47,7 +55,7 @@ export class PipeChannel implements Channel {
     return this.#end.signal
   }
 
-  async send({ message, headers, signal }: Outgoing, receiver: Receiver): Promise<void> {
+  async send({ message, headers, callerHeaders, signal }: Outgoing, receiver: Receiver): Promise<void> {
     if (this.ended.aborted) throw new NotSent(reasonOf(this.ended.reason))
     signal.throwIfAborted()
     if (message !== undefined && !isRequest(message))
@@ -64,7 +72,7 @@ export class PipeChannel implements Channel {
       }
       this.#waiting.add(waiting)
       if (takesStream) this.#flush()
-      if (message !== undefined) this.#pipe.write(message.text).catch(reject)
+      if (message !== undefined) this.#pipe.write(message.text, callerHeaders).catch(reject)
     })
     try {
       await following([signal, this.ended], (ending) => untilAborted(ending.signal, answered))

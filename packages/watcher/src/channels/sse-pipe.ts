@@ -24,11 +24,15 @@ export const ssePipe = (fetcher: Fetcher, listener: PipeListener): Pipe => {
     })
   })
   return {
-    write: async (body) => {
+    write: async (body, callerHeaders) => {
       const url = await endpoint
       if (url === undefined) throw new NotSent('has opened no stream')
       const headers = { 'content-type': 'application/json' }
-      const { ok, status, body: answer } = await request(fetcher, url, { method: 'POST', headers, body, signal })
+      const {
+        ok,
+        status,
+        body: answer,
+      } = await request(fetcher, url, { method: 'POST', headers, body, signal }, callerHeaders)
       await answer?.cancel()
       if (!ok) throw new (status < 500 ? NotSent : EndpointFault)(`answered ${status}`)
     },

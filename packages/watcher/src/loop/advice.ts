@@ -3,8 +3,8 @@ import { dialable } from '../probes/fetcher.ts'
 import type { CheckResult, Detection } from '../probes/types.ts'
 import type { Target } from '../target.ts'
 
-export const hasLogin = ({ headers, isSecretUrl }: Target): boolean =>
-  isSecretUrl === true || Object.keys(headers).length > 0
+export const hasLogin = ({ headers, forCallers, isSecretUrl }: Target): boolean =>
+  isSecretUrl === true || Object.keys({ ...headers, ...forCallers?.headers }).length > 0
 
 /** Returns what a record lacks although its endpoint is alive. It is published. */
 export const gapOf = ({ problem, hasPrivateTools }: Detection, { optionNames }: Target): string | undefined =>
@@ -17,6 +17,7 @@ export const adviceOnReading = (detection: Detection, target: Target): string | 
   const { path, check, headers } = target.optionNames
   if (guessedPath === '/mcp') return `its root answers 404, so it is listed with the path /mcp; ${path} sets the path`
   if (guessedPath === '/health') return `its root answers 404, so /health is checked; ${check} sets what is checked`
+  if (outcome === 'needs_login' && target.callable?.login !== undefined) return warning ?? detection.problem
   if (outcome === 'needs_login' && hasLogin(target)) return adviceOnCheck(detection, target)
   if (outcome === 'needs_login' && target.protocol !== 'http') return `${cause}; to have its tools read, set ${headers}`
   const isJudged = target.check === undefined && target.self?.isChecked !== false
@@ -26,7 +27,9 @@ export const adviceOnReading = (detection: Detection, target: Target): string | 
 
 export const adviceOnCheck = ({ outcome, cause, warning }: CheckResult, target: Target): string | undefined =>
   warning ??
-  (outcome === 'needs_login' && hasLogin(target) ? `${cause}, although it is sent one; has that expired?` : undefined)
+  (outcome === 'needs_login' && hasLogin(target) && target.callable?.login === undefined
+    ? `${cause}, although it is sent one; has that expired?`
+    : undefined)
 
 /** Causes are published, and the path of a private address may be a secret. */
 export const withoutAddress = (text: string, { address, check, fields, self, callable }: Target): string => {

@@ -5,6 +5,7 @@ import { adviceOnOffer, adviceOnService } from '../calls/advice.ts'
 import { EntryCalls } from '../calls/entry-calls.ts'
 import { Obstacles } from '../calls/obstacles.ts'
 import type { WatcherEvent } from '../event.ts'
+import { ServerLogins } from '../logins/server-logins.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 import type { Target } from '../target.ts'
 import { adviceOnCheck, adviceOnReading, gapOf, hasLogin, withoutAddress } from './advice.ts'
@@ -37,9 +38,12 @@ export class Entry {
   readonly #standing: Standing
   readonly #startMs: number
   readonly #rules: RecordRules
+  readonly #logins: ServerLogins
   /** Present once the registry has it as callable. */
   #calls: EntryCalls | undefined
   #hasPrivateTools: boolean | undefined
+  /** The record has tools. */
+  #hasTools = false
   #obstacles = new Obstacles()
   /** The one for which a write was asked last. */
   #obstacle: CallObstacle | undefined
@@ -70,6 +74,13 @@ export class Entry {
     this.#isChecked = target.self?.isChecked ?? true
     this.#isUp = this.#isChecked ? undefined : true
     this.#isReady = target.self?.isNamed ?? false
+    this.#logins = new ServerLogins({
+      store: shared.logins,
+      clock: shared.clock,
+      target: () => this.#target,
+      path: () => this.#description.path,
+      onReaderChange: () => this.#observer.readWithNewLogin(),
+    })
     this.publisher = new Publisher(
       rules,
       shared,
@@ -131,6 +142,7 @@ export class Entry {
 
   #observe(after?: Promise<void>): Observer {
     const listener = {
+      logins: this.#logins,
       onReading: (detection: Detection) => this.#onReading(detection),
       onResult: (result: CheckResult) => this.#onResult(result),
       onVisited: (mayDescribe: boolean) => {
@@ -146,7 +158,7 @@ export class Entry {
   #publish(): void {
     if (!this.#isReady) return
     const verdictText: string = JSON.stringify(this.#verdictJson()) ?? this.#verdictText
-    const obstacle = this.#obstacles.of(this.#target, this.#hasPrivateTools)
+    const obstacle = this.#obstacles.of(this.#logins, this.#hasPrivateTools, this.#hasTools)
     const hasNewVerdict = verdictText !== this.#verdictText || obstacle !== this.#obstacle
     this.#verdictText = verdictText
     this.#obstacle = obstacle
@@ -200,7 +212,8 @@ export class Entry {
   }
 
   #onResult(result: CheckResult): void {
-    if (this.#target.check === undefined) this.#obstacles.onCheck(result)
+    // Checks have no login, so they say nothing about that of a caller.
+    if (this.#target.check === undefined && this.#logins.kind === undefined) this.#obstacles.onCheck(result)
     const advice = adviceOnCheck(result, this.#target)
     if (advice === undefined || withoutAddress(advice, this.#target) !== this.#problems.reading)
       this.#note('check', advice)
@@ -226,6 +239,8 @@ export class Entry {
     if (lacksDeveloper && this.team === undefined) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
     if (this.#target.callable !== undefined && this.#calls === undefined && !this.#isStopped)
       this.#offer(entity, outcome === 'registered')
+    this.#hasTools = (entity.tools_count ?? 0) > 0
+    if (this.#obstacle === 'login_awaited' && this.#hasTools && !this.#isStopped) this.#publish()
   }
 
   #offer(entity: Entity, isNew: boolean): void {
@@ -234,6 +249,7 @@ export class Entry {
     this.#calls = new EntryCalls(this.#shared, {
       id,
       owner: { id: watcher ? entityIdOf('agent', watcher.publicKey) : id, signer: watcher ?? signer, token },
+      logins: this.#logins,
       target: () => this.#target,
       description: () => this.#description,
       observer: () => this.#observer,

@@ -78,7 +78,8 @@ export class Fleet {
     this.#inDoubt = inDoubt
     return targets.flatMap((target) => {
       const assigned = this.#shared.teams.assign(target)
-      if (typeof assigned !== 'string') return withAllowedOffer(assigned, this.#shared.callableIn)
+      if (typeof assigned !== 'string')
+        return withAllowedOffer(assigned, this.#shared.callableIn, this.#shared.loginsIn)
       this.#shared.emit({ kind: 'problem', detail: `${target.name} is not listed: ${assigned}` })
       if (target.place === undefined) inDoubt.add(keyOf(target))
       return []

@@ -1,5 +1,8 @@
 /** Visits one target again and again: checks it, and reads its description when that is due. It knows no registry. */
 import { backoffCeilingMs, type McpDialect, pause } from '@rollcall/client'
+import { dependsOnCaller, WatcherAccess } from '../logins/access.ts'
+import { readWithLogin } from '../logins/reading.ts'
+import type { ServerLogins } from '../logins/server-logins.ts'
 import { check } from '../probes/check.ts'
 import { ANSWERS } from '../probes/requests.ts'
 import { type StdioOptions, StdioServer } from '../probes/stdio.ts'
@@ -11,6 +14,7 @@ import type { Shared } from './shared.ts'
 import type { Verdict } from './verdict.ts'
 
 export interface ObserverListener {
+  readonly logins: ServerLogins
   onReading(detection: Detection): void
   /** The verdict has a further result. */
   onResult(result: CheckResult): void
@@ -41,6 +45,8 @@ export const observedPart = (target: Target): string => {
     headers,
     publishesPrivateTools,
     String(refreshMs),
+    target.forCallers,
+    target.callable?.login,
   ]
   return JSON.stringify([...reading, check, timeoutMs, command && callersOf(target)])
 }
@@ -101,6 +107,12 @@ export class Observer {
     this.#wake.abort()
   }
 
+  /** Unlike `readSoon`, it also counts for a server that is read only once: that reading may have had no login. */
+  readWithNewLogin(): void {
+    this.#times.onChange()
+    this.#wake.abort()
+  }
+
   /** Resolves when no session and no local server is left. @param calls may still use the local server. */
   stop(calls?: Promise<void>): Promise<void> {
     this.#calls ??= calls
@@ -111,6 +123,12 @@ export class Observer {
 
   get #timeoutMs(): number | undefined {
     return this.#target.timeoutMs ?? this.#shared.defaults.timeoutMs
+  }
+
+  /** For checks, which are made as nobody. */
+  get #identity(): WatcherAccess | undefined {
+    const { logins } = this.#listener
+    return logins.target.forCallers && new WatcherAccess(logins)
   }
 
   #probeOf(target: Target): Probe | undefined {
@@ -137,13 +155,18 @@ export class Observer {
     return new UrlProbe(address, {
       kind: protocol,
       headers,
+      identity: this.#identity,
       internalHost: target.internalHost,
       isSecretUrl,
       publishesPrivateTools,
       timeoutMs: this.#timeoutMs,
       // A guess must not change an entry that is active without it.
       guessesPath: check === undefined && self?.isChecked !== false,
-      streams: readsOnce || self?.publishes === false ? undefined : { ...listener, take: this.#shared.takeStream },
+      // A stream would keep a person's session open, also after they have disconnected.
+      streams:
+        readsOnce || self?.publishes === false || target.callable?.login
+          ? undefined
+          : { ...listener, take: this.#shared.takeStream },
     })
   }
 
@@ -185,7 +208,7 @@ export class Observer {
     this.#wasCostly = false
     if (down !== undefined) return this.#judge({ outcome: 'unreachable', cause: down }, { isCertain: true })
     if (own === undefined && probe !== undefined) return this.#askEndpoint(probe, signal)
-    const options = { headers, internalHost, timeoutMs: this.#timeoutMs, signal }
+    const options = { headers, identity: this.#identity, internalHost, timeoutMs: this.#timeoutMs, signal }
     if (typeof own !== 'object') await this.#judge(NOT_CHECKED)
     else await this.#judge(...(await this.#timed(() => check(own, options))))
     const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
@@ -197,7 +220,7 @@ export class Observer {
 
   /** The owner's check does not show whether a call could pass. A reading decides, once the endpoint answers otherwise than at the last. */
   async #checkForCallers(probe: Probe, signal: AbortSignal): Promise<void> {
-    const [result] = await this.#timed(() => probe.check(signal))
+    const [result] = await this.#check(probe, signal)
     const { failures } = this.#times
     const expected = this.#login?.isOnlyForTools === false ? 'needs_login' : 'answers'
     // A single failed reading proves nothing, so another follows.
@@ -224,7 +247,7 @@ export class Observer {
   async #askEndpoint(probe: Probe, signal: AbortSignal): Promise<void> {
     const times = this.#times
     if (times.wasRead && (times.dueInMs > 0 || this.#verdict.failures > 0)) {
-      const [result, how] = await this.#timed(() => probe.check(signal))
+      const [result, how] = await this.#check(probe, signal)
       const login = this.#login
       const isAdmittedNow = result.outcome === 'answers' && login?.isOnlyForTools === false
       const needsReading = isAlive(result)
@@ -233,6 +256,12 @@ export class Observer {
       if (!needsReading) return this.#judge(isAlive(result) && login?.isOnlyForTools ? login.result : result, how)
     }
     await this.#judge(await this.#read(probe, signal))
+  }
+
+  /** A server whose callers log in is expected to refuse a check. */
+  async #check(probe: Probe, signal: AbortSignal): Promise<[CheckResult, { silentMs: number }]> {
+    const [result, how] = await this.#timed(() => probe.check(signal))
+    return [this.#target.callable?.login && result.outcome === 'needs_login' ? ANSWERS : result, how]
   }
 
   #timed(check: () => Promise<CheckResult>): Promise<[CheckResult, { silentMs: number }]> {
@@ -246,7 +275,10 @@ export class Observer {
 
   async #read(probe: Probe, signal: AbortSignal): Promise<Detection> {
     this.#times.onStart()
-    let found = await this.#shared.readings.pass(() => probe.read(signal))
+    const { logins } = this.#listener
+    let found = await this.#shared.readings.pass(() =>
+      dependsOnCaller(logins) ? readWithLogin(probe, logins, signal) : probe.read(signal),
+    )
     if (signal.aborted) return found
     const isGreeted = found.transport !== undefined
     if (!isAlive(found)) await probe.close()
@@ -254,7 +286,7 @@ export class Observer {
       found = { ...found, ...ANSWERS, problem: found.cause }
     const { outcome, cause, name } = found
     this.#wasCostly = isGreeted && !isAlive(found) && this.#target.check === undefined
-    if (isAlive(found))
+    if (isAlive(found) && logins.kind === undefined)
       this.#login = outcome === 'needs_login' ? { result: { outcome, cause }, isOnlyForTools: !!name } : undefined
     this.#listener.onReading(this.#times.onResult(found))
     return found

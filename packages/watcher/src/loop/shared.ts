@@ -2,6 +2,7 @@
 import type { Clock } from '@rollcall/client'
 import type { CallTunnels } from '../calls/tunnels.ts'
 import type { WatcherEvent } from '../event.ts'
+import type { LoginStore } from '../logins/store.ts'
 import type { Gate } from './gate.ts'
 import type { Registry } from './registry.ts'
 import type { Sessions } from './sessions.ts'
@@ -16,6 +17,10 @@ export interface Shared {
   readonly tunnels: CallTunnels
   /** Compose projects and namespaces whose labels may make a service callable. */
   readonly callableIn: readonly string[]
+  /** Those whose labels may also ask for the logins and keys of people. */
+  readonly loginsIn: readonly string[]
+  /** Undefined if the watcher has no key file, beside which it could keep them. */
+  readonly logins: LoginStore | undefined
   readonly readings: Gate
   readonly checks: Gate
   /** Returns the function that gives the permission for a stream back, or undefined if too many are open. */

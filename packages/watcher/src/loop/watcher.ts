@@ -8,6 +8,8 @@ import { type Clock, systemClock, watchToken } from '@rollcall/client'
 import type { GoodbyeReason } from '@rollcall/protocol'
 import { CallTunnels } from '../calls/tunnels.ts'
 import type { WatcherEvent } from '../event.ts'
+import { cleanUpLogins } from '../logins/cleanup.ts'
+import { LoginStore } from '../logins/store.ts'
 import type { Source } from '../target.ts'
 import { Fleet } from './fleet.ts'
 import { type FleetIdentity, FleetKeys } from './fleet-keys.ts'
@@ -30,6 +32,9 @@ export interface WatcherInit extends TeamsInit {
   readonly timeoutMs?: number | undefined
   readonly drainMs?: number | undefined
   readonly callableIn?: Shared['callableIn'] | undefined
+  readonly loginsIn?: Shared['loginsIn'] | undefined
+  /** Where the logins and keys of callers are kept. */
+  readonly loginFolder?: string
   readonly onEvent: (event: WatcherEvent) => void
   /** Called when the number of targets of a source changes. */
   readonly onCount?: (source: string, count: number) => void
@@ -83,6 +88,8 @@ export class Watcher {
         warn: this.#warn,
       }),
       callableIn: init.callableIn ?? [],
+      loginsIn: init.loginsIn ?? [],
+      logins: init.loginFolder === undefined ? undefined : new LoginStore(init.loginFolder, this.#warn),
       readings: new Gate(READINGS_MAX, PATIENCE_MS),
       checks: new Gate(CHECKS_MAX, PATIENCE_MS),
       takeStream: () => this.#takeStream(),
@@ -119,6 +126,7 @@ export class Watcher {
         watchToken({ registries: registry.registries, token, warn: this.#warn, signal }),
       ),
       ...sources.map((source) => this.#follow(source, keys)),
+      this.#shared.logins && cleanUpLogins(this.#shared.logins, this.#shared, signal),
     ]
     try {
       await Promise.race([stopped, Promise.all([stopped, ...tasks])])
@@ -130,6 +138,7 @@ export class Watcher {
         ...this.#fleets.map((fleet) => fleet.stop()),
       ])
       await this.#shared.tunnels.stop()
+      await this.#shared.logins?.settle()
     }
   }
 
@@ -157,7 +166,7 @@ export class Watcher {
   }
 
   readonly #warn = (detail: string): void => {
-    const nowMs = this.#shared.clock.monotonicMs()
+    const nowMs = (this.#init.clock ?? systemClock).monotonicMs()
     if (nowMs > this.#forgetAtMs) {
       this.#reported.clear()
       this.#forgetAtMs = nowMs + REPEAT_MS

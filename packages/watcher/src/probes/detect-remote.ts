@@ -20,3 +20,18 @@ export const detectRemote = async (entry: JsonObject, environment: Environment):
     await probe?.close()
   }
 }
+
+/** A server that is slower is left to the watcher, which reports that it wants a login. */
+const OAUTH_MS = 5_000
+
+/** Returns true if the server of an entry refuses a request without a login, and names a provider for OAuth. */
+export const detectOAuth = async (entry: JsonObject, environment: Environment): Promise<boolean> => {
+  try {
+    const { address, headers } = parseService(entry, environment)
+    const { wantsOAuth } = await import('../logins/oauth.ts')
+    return address !== undefined && (await wantsOAuth({ address, headers, timeoutMs: OAUTH_MS }))
+  } catch (error) {
+    if (error instanceof ServiceError) return false
+    throw error
+  }
+}

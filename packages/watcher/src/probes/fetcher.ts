@@ -24,7 +24,7 @@ const isSameSite = (from: URL, to: URL): boolean => {
 export const dialable = (url: string): string =>
   url.replace(/(?<=^|\/\/)0\.0\.0\.0\b/, '127.0.0.1').replace('//[::]', '//[::1]')
 
-export interface FetcherOptions extends Pick<ProbeOptions, 'headers' | 'internalHost'> {
+export interface FetcherOptions extends Pick<ProbeOptions, 'headers' | 'identity' | 'internalHost'> {
   /** Gets the connections to the endpoint, in place of the address in its URL. */
   readonly pod?: Route['pod']
 }
@@ -34,6 +34,8 @@ interface How {
   readonly staysWithinSite?: boolean
   /** Called when a request may have reached a server. */
   readonly onConnect?: () => void
+  /** Say who calls, in a session that all callers share. */
+  readonly callerHeaders?: ProbeOptions['headers']
 }
 
 export class Fetcher {
@@ -57,8 +59,21 @@ export class Fetcher {
     return chosen
   }
 
-  readonly send = async (first: string, init: RequestInit, how: How = {}): Promise<Response> => {
-    const secrets = Object.entries(this.#options.headers ?? {})
+  readonly send = async (url: string, init: RequestInit, how: How = {}): Promise<Response> => {
+    const { headers, identity } = this.#options
+    if (identity === undefined) return this.#follow(url, init, how, headers)
+    for (let isRepeat = false; ; isRepeat = true) {
+      const own = { ...(await identity.headers()), ...how.callerHeaders }
+      const response = await this.#follow(url, init, how, { ...headers, ...own })
+      const [repeats] = await Promise.allSettled([identity.onAnswer(response, own, isRepeat)])
+      if (repeats.status === 'fulfilled' && !repeats.value) return response
+      await response.body?.cancel()
+      if (repeats.status === 'rejected') throw repeats.reason
+    }
+  }
+
+  async #follow(first: string, init: RequestInit, how: How, own: ProbeOptions['headers'] = {}): Promise<Response> {
+    const secrets = Object.entries(own)
     const start = new URL(this.url)
     const cookies = new RedirectCookies()
     let at = new URL(first)

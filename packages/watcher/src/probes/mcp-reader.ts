@@ -81,12 +81,12 @@ export class McpReader {
   }
 
   async #list(connection: Connection): Promise<Detection> {
-    const { isSecretUrl, headers = {}, publishesPrivateTools } = this.#options
+    const { isSecretUrl, headers = {}, identity, publishesPrivateTools } = this.#options
     const { isPrivate, ...listed } = await listTools(connection.client, connection.signal, () => {
       connection.bytes = 0
     })
     // Libraries mark every list as private by default. Without a login, it is the list that anyone gets.
-    const hasLogin = isSecretUrl === true || Object.keys(headers).length > 0
+    const hasLogin = isSecretUrl === true || identity !== undefined || Object.keys(headers).length > 0
     const isHidden = isPrivate && hasLogin && !publishesPrivateTools
     return isHidden ? { ...ANSWERS, tools: [], hasPrivateTools: true } : { ...ANSWERS, ...listed }
   }

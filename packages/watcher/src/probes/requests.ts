@@ -37,8 +37,8 @@ export const resultOfStatus = (url: string, status: number): CheckResult => {
 }
 
 /** Errors may quote what a server sent, and a server may repeat a header. */
-export const publishable = (text: string, { headers = {} }: ProbeOptions): string => {
-  const hidden = hideSecrets(text, headerSecrets(headers))
+export const publishable = (text: string, { headers = {}, identity }: ProbeOptions): string => {
+  const hidden = hideSecrets(text, [...headerSecrets(headers), ...(identity?.secrets ?? [])])
   let line = cutText(hidden.replace(/(?<=\/\/)[^\s/]*@|\?\S+/g, '').replace(/[\s\p{Cc}]+/gu, ' '), CAUSE_BYTES_MAX)
   while (Buffer.byteLength(JSON.stringify(line)) > CAUSE_BYTES_MAX) line = cutText(line, [...line].length - 20)
   return line

@@ -22,6 +22,7 @@ import { describeServer, toolsOfSession } from './tool-list.ts'
 import {
   type CheckResult,
   type Detection,
+  type Identity,
   isAlive,
   type Probe,
   type ProbeListener,
@@ -37,6 +38,7 @@ export interface StdioOptions extends ProcessOptions, Pick<ProbeOptions, 'timeou
 interface Opening {
   readonly prefersStateless: boolean
   readonly roots?: readonly string[] | undefined
+  readonly identity?: Identity | undefined
   readonly signal: AbortSignal
 }
 
@@ -97,8 +99,8 @@ export class StdioServer implements Probe {
     return Math.max(baseMs, Math.min(baseMs * 2 ** this.#lateStarts, START_MS_MAX))
   }
 
-  async read(stop?: AbortSignal): Promise<Detection> {
-    const reading = this.#options.callers === 'each' ? this.#readBriefly(stop) : this.#read(stop)
+  async read(stop?: AbortSignal, identity?: Identity): Promise<Detection> {
+    const reading = this.#options.callers === 'each' ? this.#readBriefly(stop, identity) : this.#read(stop, identity)
     this.#reading = Promise.allSettled([reading]).then(() => this.#events.emit('read'))
     return reading
   }
@@ -141,11 +143,11 @@ export class StdioServer implements Probe {
   }
 
   /** Starts a process for a client that greets it itself. @throws EndpointFault */
-  async connect(): Promise<Channel> {
+  async connect(identity?: Identity): Promise<Channel> {
     this.#callers++
     try {
       await Promise.all([this.#reading, ...this.#ending])
-      const channel = this.#spawn()
+      const channel = this.#spawn(identity)
       channel.ended.addEventListener('abort', () => this.#callers--)
       return channel
     } catch (error) {
@@ -155,8 +157,8 @@ export class StdioServer implements Probe {
   }
 
   /** Starts a process for one caller, and greets it. @throws Error */
-  open(opening: Opening): Promise<OwnSession> {
-    return this.#greeted(() => this.connect(), opening)
+  open({ identity, ...opening }: Opening): Promise<OwnSession> {
+    return this.#greeted(() => this.connect(identity), opening)
   }
 
   /** Aborts a start that takes too long, and gives the next one more time. Clear the timer when it has answered. */
@@ -194,23 +196,23 @@ export class StdioServer implements Probe {
   }
 
   /** A caller's list can depend on its client, so only a process of the watcher tells what the registry shows. */
-  async #readBriefly(stop: AbortSignal | undefined): Promise<Detection> {
+  async #readBriefly(stop: AbortSignal | undefined, identity: Identity | undefined): Promise<Detection> {
     const known = this.#callers > 0 ? this.#found?.detection : undefined
     if (known !== undefined && !this.#hasOtherList) return known
     this.#hasOtherList = false
-    const detection = await this.#read(stop)
+    const detection = await this.#read(stop, identity)
     await this.close()
     if (known !== undefined && !isAlive(detection)) return known
     this.#found = isAlive(detection) ? { detection, atMs: performance.now() } : undefined
     return detection
   }
 
-  async #read(stop: AbortSignal | undefined): Promise<Detection> {
+  async #read(stop: AbortSignal | undefined, identity: Identity | undefined): Promise<Detection> {
     const running = this.running
     const known = this.#found?.detection
     const result = await this.#ask(running ? this.#options.timeoutMs : this.#startMs, stop, async (signal) => {
       if (running !== undefined && known !== undefined && isBusy(running)) return known
-      const session = running ?? (await this.#start(signal))
+      const session = running ?? (await this.#start(signal, identity))
       const { isPrivate: _, ...listed } = await toolsOfSession(session, signal, (tools) => this.#isNewList(tools))
       return { ...ANSWERS, ...describeServer(session.greeting.info), ...listed }
     })
@@ -234,13 +236,13 @@ export class StdioServer implements Probe {
     )
   }
 
-  async #start(signal: AbortSignal): Promise<OwnSession> {
+  async #start(signal: AbortSignal, identity: Identity | undefined): Promise<OwnSession> {
     await this.close()
     await Promise.all(this.#ending)
     if (performance.now() < this.#notBeforeMs) throw new EndpointFault('keeps exiting soon after its start')
     const { listener, callers } = this.#options
     // Clients of both generations can use a session without a handshake, but not the other way round.
-    const session = await this.#greeted(async () => this.#spawn(), {
+    const session = await this.#greeted(async () => this.#spawn(identity), {
       prefersStateless: callers === 'shared',
       signal,
     }).catch((error: unknown) => {
@@ -285,8 +287,12 @@ export class StdioServer implements Probe {
     return this.#stateless === undefined && prefersStateless !== isOtherTurn ? 'either' : 'initialize'
   }
 
-  #spawn(): Channel {
-    const channel = new PipeChannel((listener) => new ProcessPipe(this.#command, this.#options, listener))
+  #spawn(identity: Identity | undefined): Channel {
+    const { ownEnv, secrets = [] } = this.#options
+    const own = identity && { ownEnv: { ...ownEnv, ...identity.env }, secrets: [...secrets, ...identity.secrets] }
+    const channel = new PipeChannel(
+      (listener) => new ProcessPipe(this.#command, { ...this.#options, ...own }, listener),
+    )
     channel.ended.addEventListener('abort', () => {
       const closed = channel.close().finally(() => this.#ending.delete(closed))
       this.#ending.add(closed)

@@ -20,7 +20,18 @@ export const isAlive = ({ outcome }: CheckResult): boolean => outcome === 'answe
 export type Kind = 'mcp' | 'a2a' | 'http'
 export type Transport = 'streamable-http' | 'sse' | 'stdio'
 
+/** What a server gets beside the owner's fixed headers and variables. It depends on who asks, and tokens change with time. */
+export interface Identity {
+  readonly env: Readonly<Record<string, string>>
+  /** Texts that no log, error or record may show. */
+  readonly secrets: readonly string[]
+  headers(): Promise<Readonly<Record<string, string>>>
+  /** Learns how the server has taken those headers. Returns true if it has refused the request unread, and new ones may help. */
+  onAnswer(response: Response, sent: Readonly<Record<string, string>>, isRepeat: boolean): Promise<boolean>
+}
+
 export interface ProbeOptions {
+  readonly identity?: Identity | undefined
   /** Sent to the origin of the URL only. */
   readonly headers?: Readonly<Record<string, string>> | undefined
   /** Is reached without a proxy. */
@@ -73,7 +84,7 @@ export interface Detection extends CheckResult {
 /** Reads and checks one endpoint. Calls do not overlap. */
 export interface Probe {
   /** Reads the description. That may open a session, or start a local server. */
-  read(signal: AbortSignal): Promise<Detection>
+  read(signal: AbortSignal, identity?: Identity): Promise<Detection>
   /** Leaves no trace at the endpoint. Needs an earlier reading that found it alive. */
   check(signal: AbortSignal): Promise<CheckResult>
   /** Ends what a reading has left open. The next reading starts anew. */

@@ -52,8 +52,8 @@ export class UrlProbe implements Probe {
     return this.#guessedPath === '/mcp' ? below(this.#url, '/mcp') : this.#url
   }
 
-  async read(signal?: AbortSignal): Promise<Detection> {
-    const options = { ...this.#options, signal }
+  async read(signal?: AbortSignal, identity = this.#options.identity): Promise<Detection> {
+    const options = { ...this.#options, signal, identity }
     // What was learned before a failure still counts.
     const known: Partial<Detection> = {}
     const result = await probe(this.#endpoint, options, async (request) => {

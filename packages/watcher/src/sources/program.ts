@@ -35,6 +35,11 @@ export interface ServiceOptions {
   readonly shared?: boolean
   readonly resources?: boolean
   readonly roots?: boolean
+  readonly login?: 'each' | 'shared' | 'none'
+  readonly login_hint?: string
+  readonly client_id?: string
+  readonly client_secret?: string
+  readonly scopes?: readonly string[]
 }
 
 /**

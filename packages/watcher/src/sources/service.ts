@@ -9,8 +9,6 @@ import {
   type JsonObject,
   LIMITS,
   type ProfileField,
-  parseDuration,
-  parseHttpUrl,
   quoteText,
   SERVER_NAME_LABEL,
   type Tool,
@@ -18,17 +16,11 @@ import {
 import { offerOf } from '../calls/offer.ts'
 import type { Environment } from '../input.ts'
 import { type OptionNames, type Target, WATCH_LABEL } from '../target.ts'
+import { LOGIN_MEMBERS, withCallerValues, withLogin } from './for-callers.ts'
 import { idleMembers } from './idle-members.ts'
+import { Members, ServiceError } from './members.ts'
 
-/** An invalid value. The message never quotes a value that may be secret. */
-export class ServiceError extends Error {
-  readonly member: string
-
-  constructor(member: string, message: string) {
-    super(message)
-    this.member = member
-  }
-}
+export { ServiceError }
 
 /** How a source spells the members of a service. */
 export interface Spelling {
@@ -69,11 +61,10 @@ const MEMBERS: readonly string[] = [
     'resources',
     'roots',
   ],
+  ...LOGIN_MEMBERS,
   ...RECORD_MEMBERS,
 ]
 const KINDS = ['mcp', 'a2a', 'http'] as const
-const VARIABLE = /\$\{(\w+)(?::-([^}]*))?\}/g
-const PERIOD_MS = { min: 100, max: 86_400_000 }
 
 /**
  * @param environment undefined to leave variables as they are.
@@ -90,7 +81,7 @@ export const parseService = (
     program,
   }: { readonly spelling?: Spelling; readonly own?: JsonObject; readonly program?: Partial<Target> } = {},
 ): Target => {
-  const entry = new Entry(written, environment, spelling.variablePrefix ?? '')
+  const entry = new Members(written, environment, spelling.variablePrefix ?? '')
   const unknown = Object.keys(written).find((member) => !MEMBERS.includes(member) && !member.startsWith('x-'))
   if (unknown !== undefined)
     throw new ServiceError(
@@ -137,7 +128,8 @@ export const parseService = (
   }
   const unset = [...entry.unset].map((reason) => `${reason}; checks go without it`)
   const bare = [...entry.bare].map((name) => `$${name} is sent as it is; write \${${name}} for the variable`)
-  return { ...target, warnings: [...unset, ...bare, ...idleMembers(own, target, spelling.prefix)] }
+  const warnings = [...unset, ...bare, ...idleMembers(own, target, spelling.prefix)]
+  return withLogin(withCallerValues({ ...target, warnings }), entry, own, spelling.prefix)
 }
 
 const valid = (field: ProfileField, value: Json, member: string = field): Json => {
@@ -147,7 +139,7 @@ const valid = (field: ProfileField, value: Json, member: string = field): Json =
 }
 
 const fieldsOf = (
-  entry: Entry,
+  entry: Members,
   { name, id, url, protocol }: Pick<Target, 'name' | 'id' | 'protocol'> & { readonly url: string | undefined },
 ): EntityFields => {
   const { tags, server_json: server } = entry.written
@@ -182,7 +174,7 @@ const fieldsOf = (
   }
 }
 
-const callableOf = (entry: Entry): Target['callable'] => {
+const callableOf = (entry: Members): Target['callable'] => {
   const tools = entry.list('callable')
   const word = Array.isArray(entry.written.callable) ? '' : (tools?.join() ?? 'false')
   if (/^(?:false|no|off|0)$/i.test(word)) return undefined
@@ -197,7 +189,7 @@ const callableOf = (entry: Entry): Target['callable'] => {
   throw new ServiceError(offer.startsWith('cannot allow') ? 'allow' : 'callable', offer)
 }
 
-const checkOf = (entry: Entry, address: string | undefined): Target['check'] => {
+const checkOf = (entry: Members, address: string | undefined): Target['check'] => {
   const text = entry.text('check')
   const word = text?.toLowerCase()
   if (text === undefined || word === undefined) return address === undefined ? 'none' : undefined
@@ -221,7 +213,7 @@ const checkOf = (entry: Entry, address: string | undefined): Target['check'] => 
 }
 
 /** Leaves out a header whose variable is unset: a server that then asks for a login is still alive. */
-const headersOf = (entry: Entry): Readonly<Record<string, string>> =>
+const headersOf = (entry: Members): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(entry.mapping('headers')).flatMap(([name, text]) => {
       if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name) || typeof text !== 'string')
@@ -232,92 +224,6 @@ const headersOf = (entry: Entry): Readonly<Record<string, string>> =>
       return value === undefined ? [] : [[name, value]]
     }),
   )
-
-/** Reads the members of a service as written. */
-class Entry {
-  readonly written: JsonObject
-  /** Why variables have no value. */
-  readonly unset = new Set<string>()
-  /** Variables that exist, and are named without braces. */
-  readonly bare = new Set<string>()
-  readonly #prefix: string
-  readonly #environment: Environment | undefined
-
-  constructor(written: JsonObject, environment: Environment | undefined, prefix: string) {
-    this.written = written
-    this.#prefix = prefix
-    this.#environment = environment
-  }
-
-  text(member: string): string | undefined {
-    const value = this.written[member] ?? ''
-    if (typeof value === 'object') throw new ServiceError(member, `${member} is a list or a mapping; expected a text`)
-    return String(value).trim() || undefined
-  }
-
-  /** Reads a list, or a text with commas. */
-  list(member: string): readonly string[] | undefined {
-    const value = this.written[member]
-    const items: readonly Json[] | undefined = Array.isArray(value) ? value : this.text(member)?.split(',')
-    if (items?.some((item) => typeof item === 'object'))
-      throw new ServiceError(member, `${member} is not a list of names`)
-    return items?.flatMap((item) => String(item).trim() || [])
-  }
-
-  mapping(member: string): JsonObject {
-    const value = this.written[member] ?? {}
-    if (isJsonObject(value)) return value
-    throw new ServiceError(member, `${member} is not a mapping; expected lines of the form NAME: VALUE`)
-  }
-
-  choice<T extends string>(member: string, choices: readonly T[]): T | undefined {
-    const text = this.text(member)?.toLowerCase()
-    const found = choices.find((choice) => choice === text)
-    if (text === undefined || found !== undefined) return found
-    throw new ServiceError(member, `${member} is ${quoteText(text)}; expected one of ${choices.join(', ')}`)
-  }
-
-  period(member: string): number | undefined {
-    const text = this.text(member)
-    if (text === undefined) return undefined
-    const ms = parseDuration(text, { defaultUnit: 's' })
-    if (ms.ok && ms.value >= PERIOD_MS.min && ms.value <= PERIOD_MS.max) return ms.value
-    const other = member === 'refresh' ? ', or never' : ''
-    throw new ServiceError(
-      member,
-      `${member} is ${quoteText(text)}; expected a time from 100ms to 24h, such as 30s${other}`,
-    )
-  }
-
-  url(member: string): string | undefined {
-    const text = this.text(member)
-    const expanded = text === undefined ? undefined : this.expand(text)
-    if (expanded === undefined) return undefined
-    const port = /^[^/]*:(\d+)(?:\/|$)/.exec(expanded)?.[1]
-    const whole = port === undefined ? expanded : `${port === '443' ? 'https' : 'http'}://${expanded}`
-    const url = parseHttpUrl(whole, { field: member, ofEntity: true })
-    if (url.ok) return whole
-    throw new ServiceError(member, member === 'url' ? url.message : `${member} is no http or https URL without a login`)
-  }
-
-  /** Replaces variables with their values. Returns undefined if one is unset. */
-  expand(text: string): string | undefined {
-    const environment = this.#environment
-    if (environment === undefined) return text
-    for (const [, name = ''] of text.matchAll(/\$(\w+)/g))
-      if (name.startsWith(this.#prefix) && Object.hasOwn(environment, name)) this.bare.add(name)
-    let isWhole = true
-    const expanded = text.replace(VARIABLE, (_, name: string, fallback: string | undefined) => {
-      const isAllowed = name.startsWith(this.#prefix)
-      const value = (isAllowed && environment[name]?.trim()) || fallback
-      const why = isAllowed ? 'is not set' : `does not start with ${this.#prefix}`
-      if (value === undefined) this.unset.add(`the variable ${name} ${why}`)
-      isWhole &&= value !== undefined
-      return value ?? ''
-    })
-    return isWhole ? expanded : undefined
-  }
-}
 
 const hidesMore = (address: string, url: string | undefined): boolean => {
   if (url === undefined) return true

@@ -1,0 +1,263 @@
+/** Passes the steps of a login to the watchers of a service. The node keeps nothing, so each step can come to another (R15). */
+import type { ConnectingJson, ConnectionJson } from '@rollcall/answers'
+import { type CatalogService, type EntityView, isRouted, type Principal, titleOf } from '@rollcall/core'
+import {
+  compareText,
+  type Failure,
+  fail,
+  type JsonObject,
+  LOGIN_PATH,
+  LOGIN_STATES,
+  type LoginStep,
+  ok,
+  type ProviderAnswer,
+  quoteText,
+  type Result,
+  readCallAnswer,
+} from '@rollcall/protocol'
+import type { Dispatcher } from '../dispatch.ts'
+import type { CallsHost } from '../host.ts'
+import type { OfferedServices } from '../offered-services.ts'
+import { callDenial, isOfBystander, isOffered, teamsOf, type Viewer } from '../refusals.ts'
+import { byRankFor } from '../route-call.ts'
+import { unlessRebound } from '../rules/rebound.ts'
+import { isOfOtherWatcher, policyAt } from '../rules/verdict.ts'
+import { logoutMsOf } from './ended.ts'
+import { asksForLogin, loginLinkOf, redirectUriOf, watcherNameOf } from './links.ts'
+
+/** What one instance has said. */
+interface Seen {
+  readonly entity: EntityView
+  /** Undefined if its watcher has not answered. */
+  readonly told: JsonObject | undefined
+}
+
+/** A watcher that hangs must not hold up the list. The other steps wait for a provider. */
+const SHOW_MS = 5_000
+const STEP_MS = 60_000
+const SERVICES_AT_ONCE = 32
+
+const NOT_BEGUN = fail(
+  'not_found',
+  'this answer belongs to no login that has begun at a service of this cluster; begin again',
+)
+
+const holds = ({ told }: Seen): boolean => told !== undefined && told.state !== 'none'
+
+export class Connections {
+  readonly #host: CallsHost
+  readonly #dispatcher: Dispatcher
+  readonly #offers: OfferedServices
+
+  constructor(host: CallsHost, dispatcher: Dispatcher, offers: OfferedServices) {
+    this.#host = host
+    this.#dispatcher = dispatcher
+    this.#offers = offers
+  }
+
+  /** Has the services that the caller may connect, and those at which it still has a credential. */
+  async list(caller: Principal): Promise<readonly ConnectionJson[]> {
+    const waiting = this.#offers.all().filter(({ entities }) => entities.some(asksForLogin))
+    const all: ConnectionJson[] = []
+    const work = async (): Promise<void> => {
+      for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+        const seen = await this.#askAll(caller, next.service, 'show')
+        if (this.#concerns(caller, seen)) all.push(this.#json(caller, next.service, seen))
+      }
+    }
+    await Promise.all(Array.from({ length: SERVICES_AT_ONCE }, work))
+    return all.sort((one, other) => compareText(one.service, other.service))
+  }
+
+  async show(viewer: Viewer, name: string): Promise<Result<ConnectionJson>> {
+    const found = await this.#find(viewer, name)
+    return found.ok ? ok(this.#json(viewer.caller, found.value.service, found.value.seen)) : found
+  }
+
+  /** @param instance the one that the person was shown. Empty leaves the choice to the node. */
+  async connect(viewer: Viewer, name: string, instance: string, key: string): Promise<Result<ConnectingJson>> {
+    const { caller } = viewer
+    const found = await this.#find(viewer, name)
+    if (!found.ok) return found
+    const { service, seen } = found.value
+    const chosen = instance === '' ? this.#chosen(caller, seen) : seen.find(({ entity }) => entity.id === instance)
+    if (chosen === undefined)
+      return fail('not_found', `${titleOf(service)} no longer has this instance; nothing was connected`)
+    const step: LoginStep =
+      key === '' ? { step: 'begin', redirectUri: redirectUriOf(this.#host) } : { step: 'key', key }
+    const told = await this.#change(caller, service, chosen.entity, step)
+    if (!told.ok) return told
+    const { authorization_url: url } = told.value
+    if (key !== '') return ok(this.#json(caller, service, [{ ...chosen, told: told.value }]))
+    // The dashboard sends the browser there, and must not run a script that a watcher has written.
+    if (typeof url !== 'string' || !/^https?:\/\//.test(url))
+      return fail('agent_error', 'its watcher names no page for the login')
+    return ok({ ...this.#json(caller, service, [chosen]), authorization_url: url })
+  }
+
+  /** The state names the instance at which the login has begun. */
+  async finish(caller: Principal, answer: ProviderAnswer): Promise<Result<ConnectionJson>> {
+    const digits = /^([0-9a-f]{32})\./.exec(answer.state)?.[1]
+    for (const { service, entities } of digits === undefined ? [] : this.#offers.all()) {
+      const entity = entities.find((one) => one.id.endsWith(digits ?? '') && asksForLogin(one))
+      if (entity === undefined) continue
+      const told = await this.#change(caller, service, entity, { step: 'finish', ...answer })
+      return told.ok ? ok(this.#json(caller, service, [{ entity, told: told.value }])) : told
+    }
+    return NOT_BEGUN
+  }
+
+  /** Ends the caller's credential at every watcher that answers. */
+  async end(viewer: Viewer, name: string): Promise<Result<ConnectionJson>> {
+    const { caller } = viewer
+    const found = await this.#find(viewer, name)
+    if (!found.ok) return found
+    const { service, seen } = found.value
+    if (seen.every(({ entity }) => isShared(entity) && !isMember(caller, entity))) return onlyMembers(service)
+    const after = await this.#askAll(caller, service, 'end')
+    const connection = this.#json(caller, service, after)
+    if (connection.state !== 'unknown') return ok(connection)
+    return fail('agent_offline', `no watcher of ${titleOf(service)} answers, so nothing was deleted`)
+  }
+
+  /** A caller who may not read learns nothing of a service that does not concern it. */
+  async #find(
+    { caller, sees }: Viewer,
+    name: string,
+  ): Promise<Result<{ service: CatalogService; seen: readonly Seen[] }>> {
+    const { registry } = this.#host
+    const named = registry.catalog.find(name)
+    const found = named.ok ? unlessRebound(registry, name, named.value) : named
+    const seen = found.ok && named.ok ? await this.#askAll(caller, named.value, 'show') : []
+    if (sees === 'usable' && !this.#concerns(caller, seen))
+      return fail(
+        'service_not_found',
+        `no service that you may use has the name ${quoteText(name)} and asks for a login`,
+      )
+    if (!named.ok) return named
+    if (!found.ok) return found
+    if (seen.length > 0) return ok({ service: named.value, seen })
+    return fail('validation_failed', `${titleOf(named.value)} asks for no login and no key`)
+  }
+
+  #concerns(caller: Principal, seen: readonly Seen[]): boolean {
+    return seen.some(
+      (one) => (holds(one) && !isShared(one.entity)) || this.#useDenial(caller, one.entity) === undefined,
+    )
+  }
+
+  /** The team may connect even if it may not call, because the tools are read with its login. */
+  #useDenial(caller: Principal, entity: EntityView): Failure | undefined {
+    const { registry } = this.#host
+    const denial = callDenial(registry, caller, entity, undefined)
+    if (!isMember(caller, entity) || isOfBystander(denial)) return denial
+    const policy = policyAt(registry, entity)
+    return policy !== undefined && isOfOtherWatcher(policy, entity) ? denial : undefined
+  }
+
+  #mayConnect(caller: Principal, entity: EntityView): boolean {
+    return this.#useDenial(caller, entity) === undefined && (!isShared(entity) || isMember(caller, entity))
+  }
+
+  /** A person's credential is replaced where it is. Of a shared login, each watcher needs its own. */
+  #chosen(caller: Principal, seen: readonly Seen[]): Seen | undefined {
+    const answering = seen.filter(({ told }) => told !== undefined)
+    const open = answering.filter(({ entity }) => this.#mayConnect(caller, entity))
+    const running = open.some(({ entity }) => isRouted(entity)) ? open.filter(({ entity }) => isRouted(entity)) : open
+    const isDue = (one: Seen): boolean => (isShared(one.entity) ? one.told?.state !== 'connected' : holds(one))
+    return running.find(isDue) ?? running[0] ?? answering.find(holds) ?? answering[0] ?? seen[0]
+  }
+
+  #json(caller: Principal, service: CatalogService, seen: readonly Seen[]): ConnectionJson {
+    const chosen = this.#chosen(caller, seen) as Seen
+    const { entity } = chosen
+    const { told } = [chosen, ...seen].find(holds) ?? chosen
+    const { callable, url, observedBy: watcher } = entity.record.profile
+    const { connected_at: at, connected_by: by } = told ?? {}
+    const unreachable = seen.filter((one) => one.told === undefined).map((one) => watcherNameOf(one.entity))
+    return {
+      service: titleOf(service),
+      login: callable?.login ?? 'each',
+      state: LOGIN_STATES.find((state) => state === told?.state) ?? 'unknown',
+      may_connect: this.#mayConnect(caller, entity),
+      instance: entity.id,
+      ...(watcher && { watcher }),
+      ...(url && URL.canParse(url) && { host: new URL(url).host }),
+      ...(callable?.login_hint && { hint: callable.login_hint }),
+      ...(typeof at === 'string' && { connected_at: at }),
+      ...(typeof by === 'string' && { connected_by: by }),
+      unreachable: [...new Set(unreachable)],
+      url: loginLinkOf(this.#host, service),
+    }
+  }
+
+  /** Returns the instances in the order in which the caller's calls try them. */
+  #askAll(caller: Principal, service: CatalogService, step: 'show' | 'end'): Promise<readonly Seen[]> {
+    const { registry } = this.#host
+    const entities = registry.catalog
+      .entities(service.id)
+      .filter((one) => asksForLogin(one) && isOffered(registry, one))
+    const ranked = byRankFor(
+      caller,
+      entities.map((entity) => ({ entity })),
+    )
+    return Promise.all(
+      ranked.map(async ({ entity }) => {
+        const told = await this.#ask(caller, entity, { step }, SHOW_MS)
+        return { entity, told: told.ok ? told.value : undefined }
+      }),
+    )
+  }
+
+  async #change(
+    caller: Principal,
+    service: CatalogService,
+    entity: EntityView,
+    step: LoginStep,
+  ): Promise<Result<JsonObject>> {
+    const denial = this.#useDenial(caller, entity)
+    // It does not name the service, of which this caller may be allowed to know nothing.
+    if (denial !== undefined) return fail(denial.code, `you cannot connect this service: ${denial.message}`)
+    if (!this.#mayConnect(caller, entity)) return onlyMembers(service)
+    const told = await this.#ask(caller, entity, step, STEP_MS)
+    if (told.ok) return told
+    const hasBroken = ['agent_offline', 'call_interrupted', 'timeout'].includes(told.code)
+    const why = hasBroken ? `the watcher ${watcherNameOf(entity)} does not answer` : told.message
+    return fail(hasBroken ? 'agent_offline' : told.code, `cannot connect ${titleOf(service)}: ${why}`)
+  }
+
+  async #ask(caller: Principal, entity: EntityView, step: LoginStep, limitMs: number): Promise<Result<JsonObject>> {
+    const { registry, clock } = this.#host
+    const { subject, note } = caller
+    const text = JSON.stringify({
+      ...step,
+      instance: entity.id,
+      caller: subject,
+      callerName: note,
+      teams: teamsOf(registry, caller),
+      endedAtMs: logoutMsOf(registry, subject),
+    })
+    const late = new AbortController()
+    const cancel = clock.schedule(limitMs, () => late.abort())
+    try {
+      const answer = await this.#dispatcher.ask(entity, {
+        path: LOGIN_PATH,
+        caller: subject,
+        text,
+        signal: late.signal,
+      })
+      const result = answer.ok ? await readCallAnswer(answer.value) : answer
+      return result.ok ? ok(result.value.value) : result
+    } finally {
+      cancel()
+    }
+  }
+}
+
+const isShared = ({ record }: EntityView): boolean => record.profile.callable?.login === 'shared'
+
+const isMember = ({ teams }: Principal, { record }: EntityView): boolean =>
+  teams.some((team) => team === record.developerId)
+
+const onlyMembers = (service: CatalogService): Failure =>
+  fail('forbidden', `all callers of ${titleOf(service)} share one login, which only a member of its team can change`)

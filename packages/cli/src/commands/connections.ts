@@ -1,0 +1,50 @@
+import type { ConnectionJson } from '@rollcall/answers'
+import type { Command } from 'commander'
+import { table } from '../output/table.ts'
+import { ago } from '../output/time.ts'
+import type { Context } from '../program/context.ts'
+
+const KINDS: Readonly<Record<ConnectionJson['login'], string>> = {
+  each: 'your login',
+  shared: "its team's login",
+  key: 'your key',
+}
+
+const STATES: Readonly<Record<ConnectionJson['state'], string>> = {
+  connected: 'connected',
+  refused: 'refused by its server',
+  outdated: 'given for another server',
+  none: 'not connected',
+  unknown: 'no watcher answers',
+}
+
+/** Longer than the node waits for a watcher that hangs. */
+const LIST_MS = 30_000
+
+/** `rollcall connections`: lists the services that ask for a login or a key, and what the caller has connected. */
+export const connections = (command: Command) => {
+  command.description('list the services that ask for your account or key, and whether you have connected them')
+  return async (context: Context): Promise<undefined> => {
+    const client = context.clientOf(context.registries.urls, undefined, { timeoutMs: LIST_MS })
+    const answer = await context.progress('asking the watchers', client.connections())
+    const rows = answer.connections.map(({ service, login, state, connected_at: at, watcher = '' }) => [
+      service,
+      KINDS[login],
+      STATES[state],
+      at === undefined ? '' : ago(at, context.nowMs()),
+      watcher,
+    ])
+    context.result({
+      json: answer,
+      quiet: answer.connections.filter(({ state }) => state === 'connected').map(({ service }) => service),
+      human:
+        rows.length === 0
+          ? ['no service that you may use asks for a login or a key']
+          : table(['SERVICE', 'NEEDS', 'STATE', 'SINCE', 'WATCHER'], rows),
+      notes:
+        rows.length === 0
+          ? []
+          : [`of ${answer.caller}; \`rollcall login SERVICE\` connects one, and \`rollcall logout SERVICE\` ends it`],
+    })
+  }
+}

@@ -1,0 +1,26 @@
+/** Reads a server that wants to know who asks. Nobody's missing or expired login may make it count as down. */
+import { ANSWERS } from '../probes/requests.ts'
+import { withoutSecrets } from '../probes/secrets.ts'
+import { type Detection, isAlive, type Probe } from '../probes/types.ts'
+import { WatcherAccess } from './access.ts'
+import type { ServerLogins } from './server-logins.ts'
+
+const WAITS: Detection = { ...ANSWERS, outcome: 'needs_login', kind: 'mcp', transport: 'stdio' }
+
+export const readWithLogin = async (probe: Probe, logins: ServerLogins, signal: AbortSignal): Promise<Detection> => {
+  const { kind, target } = logins
+  const credential = kind && logins.reader()
+  const isLocal = kind !== undefined && target.command !== undefined
+  // Many local servers exit without their key.
+  if (isLocal && credential === undefined) return WAITS
+  const access = new WatcherAccess(logins, credential)
+  const found = withoutSecrets(await probe.read(signal, access), access.secrets)
+  if (kind === undefined || signal.aborted) return found
+  if (credential !== undefined && (found.outcome === 'answers' || access.wasRefused))
+    logins.setRefused(credential, found.outcome !== 'answers')
+  if (found.outcome === 'needs_login') return { ...found, cause: ANSWERS.cause }
+  if (!isLocal || credential === undefined || isAlive(found) || found.cause.includes('cannot be started')) return found
+  // Nothing tells a server that is broken from one that exits because this key has expired, and the keys of others may work.
+  logins.setRefused(credential, true)
+  return { ...WAITS, problem: `with the key of a member of its team, ${found.cause}` }
+}

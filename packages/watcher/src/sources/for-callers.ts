@@ -1,0 +1,99 @@
+/** Reads what a service says about its callers: the values in `headers` and `env`, and `login`. */
+import { cutText, type JsonObject, LOGIN_LIMITS, type LoginKind } from '@rollcall/protocol'
+import { hasCallerSecret, hasCallerValue, isCallerValue, splitOff, unknownValuesIn } from '../logins/caller-values.ts'
+import type { Target } from '../target.ts'
+import { type Members, ServiceError } from './members.ts'
+
+export const LOGIN_MEMBERS = ['login', 'login_hint', 'client_id', 'client_secret', 'scopes'] as const
+
+type Described = Pick<Target, 'headers' | 'env' | 'command' | 'isShared' | 'warnings'>
+
+/** Moves the headers and variables that depend on the caller out of those that are the same for all. @throws ServiceError */
+export const withCallerValues = <T extends Described>(target: T): T & Pick<Target, 'forCallers'> => {
+  const { command, isShared } = target
+  const [headers, inHeaders] = splitOff(target.headers, hasCallerValue)
+  const [env, inEnv] = splitOff(target.env ?? {}, isCallerValue)
+  if (isShared === true && Object.keys(inEnv).length > 0)
+    throw new ServiceError(
+      'env',
+      'env has a value of the caller, but with shared all callers use one process; remove one of the two',
+    )
+  // Earlier releases sent these as they were written, so they are no errors.
+  const warnings = [
+    ...Object.values({ ...target.headers, ...env })
+      .flatMap((text = '') => unknownValuesIn(text))
+      .map((name) => `${name} is sent as it is; expected caller.id, caller.name, caller.teams or caller.secret`),
+    ...Object.entries(env)
+      .filter(([, text = '']) => hasCallerValue(text))
+      .map(([name]) => `${name} is passed as it is: in env, a value of the caller must be the whole variable`),
+    ...(command?.some(hasCallerValue)
+      ? ['command and args are passed as they are: a value of the caller can only be in env']
+      : []),
+  ]
+  const lowered = Object.entries(command === undefined ? inHeaders : {}).map(([name, text]) => [
+    name.toLowerCase(),
+    text,
+  ])
+  const isAny = lowered.length + Object.keys(inEnv).length > 0
+  return {
+    ...target,
+    headers,
+    ...(target.env && { env }),
+    ...(isAny && { forCallers: { headers: Object.fromEntries(lowered), env: inEnv } }),
+    warnings: [...target.warnings, ...warnings],
+  }
+}
+
+/** Adds the kind of login to the offer. @param own the members that are not defaults. @throws ServiceError */
+export const withLogin = (target: Target, entry: Members, own: JsonObject, prefix: string): Target => {
+  const { callable, forCallers, command } = target
+  const wanted = entry.choice('login', ['each', 'shared', 'none'])
+  if (command !== undefined && own.login !== undefined && wanted !== 'none')
+    throw new ServiceError(
+      'login',
+      'login needs a url, because OAuth is for servers over HTTP; for a key, put caller.secret into env',
+    )
+  const oauth = wanted === 'none' || command !== undefined ? undefined : wanted
+  const hasKey = Object.values({ ...forCallers?.headers, ...forCallers?.env }).some(hasCallerSecret)
+  if (oauth !== undefined && hasKey) throw new ServiceError('login', 'a service has login or caller.secret, not both')
+  const login: LoginKind | undefined = hasKey ? 'key' : oauth
+  if (login === undefined || callable === undefined) {
+    const why = callable === undefined ? 'the service is not callable' : 'the service has no login'
+    const idle = LOGIN_MEMBERS.filter((member) => own[member] && own[member] !== 'none').map(
+      (member) => prefix + member,
+    )
+    const warnings = [...idle, ...(hasKey ? ['caller.secret'] : [])].map((what) => `${what} has no effect: ${why}`)
+    return { ...target, warnings: [...target.warnings, ...warnings] }
+  }
+  if (login !== 'shared' && target.isShared === true)
+    throw new ServiceError(
+      'shared',
+      'with shared, all callers use one session, in which they cannot each have an account; remove it',
+    )
+  if (oauth && Object.keys({ ...target.headers, ...forCallers?.headers }).some((name) => /^authorization$/i.test(name)))
+    throw new ServiceError('headers', 'login sends the header Authorization itself; remove that header, or login')
+  const hint = entry.text('login_hint')
+  return {
+    ...target,
+    callable: { ...callable, login, ...(hint && { login_hint: cutText(hint, LOGIN_LIMITS.hintCharsMax) }) },
+    // Without it, the list that a member of the team gets would be hidden from every caller.
+    publishesPrivateTools: true,
+    ...(oauth && { oauth: oauthOf(entry) }),
+  }
+}
+
+const oauthOf = (entry: Members): NonNullable<Target['oauth']> => {
+  const [id, secret] = (['client_id', 'client_secret'] as const).map((member) => {
+    const written = entry.text(member)
+    const text = written && entry.expand(written)
+    // The watcher would otherwise register as another client, or fail each login.
+    if (written && !text)
+      throw new ServiceError(member, `${member} needs a value: ${[...entry.unset].at(-1) ?? 'it is empty'}`)
+    return text
+  })
+  if (secret && !id) throw new ServiceError('client_secret', 'client_secret needs a client_id')
+  return {
+    client: id ? { client_id: id, ...(secret && { client_secret: secret }) } : undefined,
+    scope: entry.list('scopes')?.join(' ') || undefined,
+  }
+}

@@ -1,0 +1,101 @@
+/** Reads the single members of a service, as they were written. */
+import { isJsonObject, type Json, type JsonObject, parseDuration, parseHttpUrl, quoteText } from '@rollcall/protocol'
+import type { Environment } from '../input.ts'
+
+const VARIABLE = /\$\{(\w+)(?::-([^}]*))?\}/g
+const PERIOD_MS = { min: 100, max: 86_400_000 }
+
+/** An invalid value. The message never quotes a value that may be secret. */
+export class ServiceError extends Error {
+  readonly member: string
+
+  constructor(member: string, message: string) {
+    super(message)
+    this.member = member
+  }
+}
+
+export class Members {
+  readonly written: JsonObject
+  /** Why variables have no value. */
+  readonly unset = new Set<string>()
+  /** Variables that exist, and are named without braces. */
+  readonly bare = new Set<string>()
+  readonly #prefix: string
+  readonly #environment: Environment | undefined
+
+  constructor(written: JsonObject, environment: Environment | undefined, prefix: string) {
+    this.written = written
+    this.#prefix = prefix
+    this.#environment = environment
+  }
+
+  text(member: string): string | undefined {
+    const value = this.written[member] ?? ''
+    if (typeof value === 'object') throw new ServiceError(member, `${member} is a list or a mapping; expected a text`)
+    return String(value).trim() || undefined
+  }
+
+  /** Reads a list, or a text with commas. */
+  list(member: string): readonly string[] | undefined {
+    const value = this.written[member]
+    const items: readonly Json[] | undefined = Array.isArray(value) ? value : this.text(member)?.split(',')
+    if (items?.some((item) => typeof item === 'object'))
+      throw new ServiceError(member, `${member} is not a list of names`)
+    return items?.flatMap((item) => String(item).trim() || [])
+  }
+
+  mapping(member: string): JsonObject {
+    const value = this.written[member] ?? {}
+    if (isJsonObject(value)) return value
+    throw new ServiceError(member, `${member} is not a mapping; expected lines of the form NAME: VALUE`)
+  }
+
+  choice<T extends string>(member: string, choices: readonly T[]): T | undefined {
+    const text = this.text(member)?.toLowerCase()
+    const found = choices.find((choice) => choice === text)
+    if (text === undefined || found !== undefined) return found
+    throw new ServiceError(member, `${member} is ${quoteText(text)}; expected one of ${choices.join(', ')}`)
+  }
+
+  period(member: string): number | undefined {
+    const text = this.text(member)
+    if (text === undefined) return undefined
+    const ms = parseDuration(text, { defaultUnit: 's' })
+    if (ms.ok && ms.value >= PERIOD_MS.min && ms.value <= PERIOD_MS.max) return ms.value
+    const other = member === 'refresh' ? ', or never' : ''
+    throw new ServiceError(
+      member,
+      `${member} is ${quoteText(text)}; expected a time from 100ms to 24h, such as 30s${other}`,
+    )
+  }
+
+  url(member: string): string | undefined {
+    const text = this.text(member)
+    const expanded = text === undefined ? undefined : this.expand(text)
+    if (expanded === undefined) return undefined
+    const port = /^[^/]*:(\d+)(?:\/|$)/.exec(expanded)?.[1]
+    const whole = port === undefined ? expanded : `${port === '443' ? 'https' : 'http'}://${expanded}`
+    const url = parseHttpUrl(whole, { field: member, ofEntity: true })
+    if (url.ok) return whole
+    throw new ServiceError(member, member === 'url' ? url.message : `${member} is no http or https URL without a login`)
+  }
+
+  /** Replaces variables with their values. Returns undefined if one is unset. */
+  expand(text: string): string | undefined {
+    const environment = this.#environment
+    if (environment === undefined) return text
+    for (const [, name = ''] of text.matchAll(/\$(\w+)/g))
+      if (name.startsWith(this.#prefix) && Object.hasOwn(environment, name)) this.bare.add(name)
+    let isWhole = true
+    const expanded = text.replace(VARIABLE, (_, name: string, fallback: string | undefined) => {
+      const isAllowed = name.startsWith(this.#prefix)
+      const value = (isAllowed && environment[name]?.trim()) || fallback
+      const why = isAllowed ? 'is not set' : `does not start with ${this.#prefix}`
+      if (value === undefined) this.unset.add(`the variable ${name} ${why}`)
+      isWhole &&= value !== undefined
+      return value ?? ''
+    })
+    return isWhole ? expanded : undefined
+  }
+}

@@ -1,0 +1,175 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { errorOfAnswer, systemClock } from '@rollcall/client'
+import { Accounts } from '../src/calls/accounts.ts'
+import { withAllowedOffer } from '../src/calls/offer.ts'
+import { cleanUpLogins, UNUSED_MS } from '../src/logins/cleanup.ts'
+import { readWithLogin } from '../src/logins/reading.ts'
+import { ServerLogins } from '../src/logins/server-logins.ts'
+import { LoginStore } from '../src/logins/store.ts'
+import { targetOfKeys } from '../src/sources/keys.ts'
+import { parseFileService } from '../src/sources/local-server.ts'
+
+const caller = (value) => `\${caller.${value}}`
+const read = (service, environment = {}) => {
+  const written = {
+    name: 'tides',
+    callable: true,
+    ...(service.command ? {} : { url: 'http://127.0.0.1:1/mcp' }),
+    ...service,
+  }
+  return parseFileService(written, written, { folder: '/', environment, mayStart: true })
+}
+
+const folderFor = (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'rollcall-logins-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  return folder
+}
+const saved = (who, more) => ({
+  ...{ format: 1, service: 'tides', server: 'one', caller: who, isShared: false, isOfMember: false },
+  ...{ endedAtMs: 0, connectedAtMs: 0, usedAtMs: Date.now(), key: `key of ${who}`, ...more },
+})
+const callersIn = (folder) =>
+  new LoginStore(folder, assert.fail)
+    .all()
+    .map(({ saved }) => saved.caller)
+    .sort()
+
+test('what cannot work is refused with the reason', () => {
+  const refusals = [
+    [{ command: 'tides', shared: true, env: { WHO: caller('id') } }, /all callers use one process/],
+    [{ command: 'tides', login: 'each' }, /login needs a url/],
+    [{ login: 'each', shared: true }, /cannot each have an account/],
+    [{ login: 'each', headers: { 'X-Key': caller('secret') } }, /not both/],
+    [{ login: 'shared', headers: { Authorization: 'Bearer fixed' } }, /sends the header Authorization itself/],
+    [{ login: 'every' }, /expected one of each, shared, none/],
+    [{ login: 'each', client_secret: 'one' }, /needs a client_id/],
+    [{ login: 'each', client_id: 'one', client_secret: `\${SECRET}` }, /SECRET is not set/],
+  ]
+  for (const [service, reason] of refusals) assert.throws(() => read(service), reason)
+})
+
+test('a value in a place where earlier releases took it for a text stays that text, with a warning', () => {
+  const { command, env, forCallers, warnings } = read({
+    command: 'tides',
+    args: [caller('id')],
+    env: { A: `Bearer ${caller('secret')}`, B: caller('mail') },
+  })
+  assert.deepEqual(
+    [command, env, forCallers],
+    [['tides', caller('id')], { A: `Bearer ${caller('secret')}`, B: caller('mail') }, undefined],
+  )
+  assert.equal(warnings.length, 3)
+  assert.match(warnings.join('\n'), /caller\.mail.* is sent as it is.*whole variable.*can only be in env/s)
+  assert.deepEqual(read({ login: 'each', callable: false }).warnings, [
+    'login has no effect: the service is not callable',
+  ])
+})
+
+test("labels ask for people's credentials only where the watcher allows it, and take no call elsewhere", () => {
+  const place = { name: 'tides', id: '1', scope: { name: 'shop', createdAtMs: 0 }, origin: () => 'http://127.0.0.1:1' }
+  for (const labels of [{ login: 'each' }, { login: 'shared' }, { 'headers.X-Key': caller('secret') }]) {
+    const target = { ...targetOfKeys({ callable: 'true', ...labels }, place, {}), team: 'payments' }
+    const refused = withAllowedOffer(target, ['*'], ['helpdesk'])
+    assert.deepEqual(
+      [refused.callable, refused.warnings],
+      [undefined, ['callable has no effect: start the watcher with --logins-in shop']],
+    )
+    assert.ok(withAllowedOffer(target, ['*'], ['shop']).callable.login)
+  }
+})
+
+test('the sessions of a caller end when its teams change, and those of others go on', () => {
+  const target = read({ headers: { 'X-Teams': caller('teams') } })
+  const ended = []
+  const accounts = new Accounts({
+    logins: new ServerLogins({ target: () => target }),
+    seats: () => ({ endAllOf: async (who) => ended.push(who) }),
+  })
+  const visit = (who, ...teams) => accounts.accessOf({ caller: who, teams })
+  for (const who of ['ann', 'bob']) visit(who, 'sales', 'support')
+  ended.length = 0
+  visit('ann', 'support', 'sales')
+  visit('bob', 'sales')
+  assert.deepEqual(ended, ['bob'])
+})
+
+test('a credential is deleted after 30 days without use, and when its person was ended later than it was given', async (t) => {
+  const folder = folderFor(t)
+  const store = new LoginStore(folder, assert.fail)
+  await store.add(saved('idle', { usedAtMs: Date.now() - UNUSED_MS - 60_000 }))
+  await store.add(saved('rare', { usedAtMs: Date.now() - UNUSED_MS + 3_600_000 }))
+  await store.add(saved('ended', { endedAtMs: 5 }))
+  await store.add(saved('back', { endedAtMs: 7 }))
+  const round = new AbortController()
+  const ask = async (_signer, _work, token) => {
+    if (token !== 'valid')
+      throw errorOfAnswer({
+        status: 401,
+        registry: '',
+        retryAfter: null,
+        body: '{"error":"unauthenticated","message":"revoked"}',
+      })
+    round.abort()
+    return { ended: 7, back: 7 }
+  }
+  await cleanUpLogins(
+    store,
+    { clock: systemClock, registry: { ask }, teams: { tokens: ['revoked', 'valid'] }, emit: assert.fail },
+    round.signal,
+  )
+  assert.deepEqual(callersIn(folder), ['back', 'rare'])
+  assert.match(store.causeOfEnd('tides', 'idle'), /30 days/)
+})
+
+test('a server that takes the greeting and refuses the list is not read again and again', async (t) => {
+  const target = read({ headers: { 'X-Key': caller('secret') } })
+  const [store, onReaderChange] = [new LoginStore(folderFor(t), assert.fail), t.mock.fn()]
+  const logins = new ServerLogins({ store, target: () => target, onReaderChange })
+  await store.add(saved('ann', { ...logins.hashes, isOfMember: true }))
+  const probe = {
+    read: async (_, identity) => {
+      for (const status of [200, 401]) await identity.onAnswer(new Response(null, { status }), {}, false)
+      return { outcome: 'needs_login', cause: 'needs a login' }
+    },
+  }
+  for (let round = 0; round < 3; round++) await readWithLogin(probe, logins, new AbortController().signal)
+  assert.deepEqual([logins.stateOf(logins.reader()), onReaderChange.mock.callCount()], ['refused', 1])
+})
+
+test('a renewal that ends after its person has disconnected does not bring the credential back', async (t) => {
+  const folder = folderFor(t)
+  const store = new LoginStore(folder, assert.fail)
+  await store.add(saved('ann'))
+  const [credential] = store.all()
+  await Promise.all([
+    store.update(credential, { key: 'second' }),
+    store.delete(credential),
+    store.update(credential, { key: 'third' }),
+  ])
+  assert.deepEqual(readdirSync(folder), [])
+})
+
+test('a damaged file costs only its own login, and a change that could not be written is written later', async (t) => {
+  const folder = join(folderFor(t), 'logins')
+  const problems = []
+  const store = new LoginStore(folder, (problem) => problems.push(problem))
+  await store.add(saved('ann'))
+  rmSync(folder, { recursive: true })
+  writeFileSync(folder, '')
+  await store.update(store.all()[0], { key: 'renewed' })
+  assert.match(problems.pop(), /cannot update the logins/)
+  rmSync(folder)
+  await store.settle()
+  writeFileSync(join(folder, 'other.json'), '{"format":1,"key":"cut of')
+  assert.deepEqual(
+    new LoginStore(folder, (problem) => problems.push(problem)).all().map(({ saved }) => saved.key),
+    ['renewed'],
+  )
+  assert.match(problems.join(), /other\.json is damaged/)
+  assert.doesNotMatch(problems.join(), /cut of/)
+})
