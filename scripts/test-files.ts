@@ -33,6 +33,7 @@ const LONG_RUN = [
   'test/clients/a2a-python.test.ts',
   'test/clients/ard.test.ts',
   'test/clients/same-as-direct.test.ts',
+  'test/story/own-accounts.test.ts',
   'test/watcher/kubernetes.test.ts',
   'test/watcher/traces.test.ts',
   'test/zynd/python-sdk.test.ts',
