@@ -3,6 +3,8 @@ import { callers } from './calls/callers.ts'
 import { conformance } from './calls/conformance.ts'
 import { greeting } from './calls/greeting.ts'
 import { kills } from './calls/kills.ts'
+import { loginConformance } from './calls/login-conformance.ts'
+import { logins } from './calls/logins.ts'
 import { publicServers } from './calls/public-servers.ts'
 import { rules } from './calls/rules.ts'
 import { speed } from './calls/speed.ts'
@@ -28,6 +30,16 @@ export const calls = [
   },
   { name: 'agents', what: '1,000 open tasks, and agents that misbehave or are offline', run: agents },
   { name: 'conformance', what: "MCP's conformance suite, directly and through rollcall", run: conformance },
+  {
+    name: 'logins',
+    what: '2,000 calls of 20 people with short tokens, while nodes and the watcher restart',
+    run: logins,
+  },
+  {
+    name: 'login-conformance',
+    what: "the scenarios on authorization of MCP's conformance suite",
+    run: loginConformance,
+  },
   { name: 'greeting', what: '`initialize` at /mcp with 8,327 callable tools, beside `ping`', run: greeting },
   { name: 'rules', what: 'a call and a search with 10,000 rules, beside 1,000', run: rules },
   { name: 'editors', what: 'four real editors with the entries of `rollcall connect`', run: editors },

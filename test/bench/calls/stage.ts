@@ -35,7 +35,7 @@ export const onStage = async (size, settings, work) => {
       children.push(child)
       const ended = once(child, 'exit')
       const running = {
-        kill: () => child.kill('SIGKILL') && ended,
+        kill: (signal = 'SIGKILL') => child.kill(signal) && ended,
         start: () => Object.assign(running, program(args), { start: running.start }),
       }
       return running
