@@ -4,12 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { errorOfAnswer, systemClock } from '@rollcall/client'
+import { WHOAMI } from '../../calls/test/nodes/support/guarded.ts'
 import { Accounts } from '../src/calls/accounts.ts'
 import { withAllowedOffer } from '../src/calls/offer.ts'
 import { cleanUpLogins, UNUSED_MS } from '../src/logins/cleanup.ts'
 import { readWithLogin } from '../src/logins/reading.ts'
 import { ServerLogins } from '../src/logins/server-logins.ts'
 import { LoginStore } from '../src/logins/store.ts'
+import { StdioServer } from '../src/probes/stdio.ts'
 import { targetOfKeys } from '../src/sources/keys.ts'
 import { parseFileService } from '../src/sources/local-server.ts'
 
@@ -130,6 +132,8 @@ test('a server that takes the greeting and refuses the list is not read again an
   const target = read({ headers: { 'X-Key': caller('secret') } })
   const [store, onReaderChange] = [new LoginStore(folderFor(t), assert.fail), t.mock.fn()]
   const logins = new ServerLogins({ store, target: () => target, onReaderChange })
+  await store.add(saved('guest', logins.hashes))
+  assert.equal(logins.reader(), undefined, 'only the login of a member is used for reading')
   await store.add(saved('ann', { ...logins.hashes, isOfMember: true }))
   const probe = {
     read: async (_, identity) => {
@@ -139,6 +143,27 @@ test('a server that takes the greeting and refuses the list is not read again an
   }
   for (let round = 0; round < 3; round++) await readWithLogin(probe, logins, new AbortController().signal)
   assert.deepEqual([logins.stateOf(logins.reader()), onReaderChange.mock.callCount()], ['refused', 1])
+})
+
+test('a key that a local server repeats stays hidden, also if it is replaced during the reading or before the next', async (t) => {
+  const target = read({ ...WHOAMI, env: { KEY: caller('secret') } })
+  const store = new LoginStore(folderFor(t), assert.fail)
+  const logins = new ServerLogins({ store, target: () => target, onReaderChange: () => undefined })
+  const enter = (key) => store.add(saved('ann', { ...logins.hashes, isOfMember: true, key }))
+  const server = new StdioServer(target.command, { callers: 'each', isSilent: true })
+  const described = async (probe) =>
+    (await readWithLogin(probe, logins, new AbortController().signal)).tools[0].description
+  await enter('planted-first')
+  const overtaken = async (signal, identity) => {
+    const { env } = identity
+    await enter('planted-second')
+    return server.read(signal, { env, secrets: identity.secrets })
+  }
+  assert.equal(await described({ read: overtaken }), 'Uses ….')
+  // While a caller has a process, the last reading stands for the next.
+  const channel = await server.connect()
+  t.after(() => channel.close())
+  assert.equal(await described(server), 'Uses ….')
 })
 
 test('a renewal that ends after its person has disconnected does not bring the credential back', async (t) => {

@@ -16,7 +16,7 @@ const WAS_SENT = { was_sent: true }
 /** Only a refusal with a challenge comes from the server's own check. Otherwise a tool may have passed on that of an API behind it. */
 const IN_PART = 'the call may have run in part'
 
-/** Hiding a key such as `test` would damage every description that has this word, and show the key. */
+/** Hiding the first word of `employee ${caller.id}` would damage every description that has it. */
 const isNoWord = (text: string): boolean => text.length >= 16 || (text.length >= 8 && /[^a-z ]/i.test(text))
 
 /** Returns true if requests to the server of this entry depend on who makes them. */
@@ -29,8 +29,8 @@ export class Access implements Identity {
   readonly #forCallers: ForCallers
   /** A session keeps its access, and must not take along a credential that was given for the entry's next server. */
   readonly #server: string
-  /** The one that was sent last. An error may quote it after it was deleted. */
-  #sent: Credential | undefined
+  /** The server may repeat one of these after it was deleted or replaced. */
+  readonly #sent = new Set<Credential>()
 
   constructor(logins: ServerLogins, caller: Caller) {
     this.logins = logins
@@ -57,7 +57,7 @@ export class Access implements Identity {
   }
 
   get env(): Headers {
-    return envFor(this.#forCallers, { ...this.#values, secret: this.credential?.saved.key })
+    return envFor(this.#forCallers, { ...this.#values, secret: this.#take()?.saved.key })
   }
 
   /** For a request in a session that all callers share. */
@@ -66,15 +66,14 @@ export class Access implements Identity {
   }
 
   get secrets(): readonly string[] {
-    const owners = headerSecrets(fixedPartsOf(this.#forCallers))
-    return [...(this.credential?.secrets ?? []), ...(this.#sent?.secrets ?? []), ...owners].filter(isNoWord)
+    const owners = headerSecrets(fixedPartsOf(this.#forCallers)).filter(isNoWord)
+    return [...[this.credential, ...this.#sent].flatMap((one) => one?.secrets ?? []), ...owners]
   }
 
   /** @throws Refused */
   async headers(): Promise<Headers> {
-    const { credential, refusal } = this
+    const [credential, { refusal }] = [this.#take(), this]
     if (refusal !== undefined) throw new Refused(refusal)
-    this.#sent = credential
     const headers = headersFor(this.#forCallers, { ...this.#values, secret: credential?.saved.key })
     if (credential?.saved.grant === undefined) return headers
     return { ...headers, authorization: `Bearer ${await this.logins.tokenOf(credential)}` }
@@ -108,6 +107,12 @@ export class Access implements Identity {
     }
     this.onVerdict(credential, true)
     throw new Refused(refusal)
+  }
+
+  #take(): Credential | undefined {
+    const { credential } = this
+    if (credential !== undefined) this.#sent.add(credential)
+    return credential
   }
 
   protected onVerdict(credential: Credential, isRefused: boolean): void {

@@ -41,6 +41,7 @@ export class Credential {
   get secrets(): readonly string[] {
     const { key, grant } = this.saved
     const all = [key, grant?.accessToken, grant?.refreshToken, grant?.client.client_secret, this.formerToken]
-    return all.filter((text): text is string => text !== undefined)
+    // Hiding a key such as `test` would damage every description that has this word, and so show the key.
+    return all.filter((text): text is string => text !== undefined && text.length >= 8)
   }
 }

@@ -217,7 +217,9 @@ export class StdioServer implements Probe {
       return { ...ANSWERS, ...describeServer(session.greeting.info), ...listed }
     })
     if (known !== undefined && running !== undefined && !isAlive(result) && isBusy(running)) return known
-    const detection: Detection = { kind: 'mcp', transport: 'stdio', ...withoutSecrets(result, this.#options.secrets) }
+    // The detection is kept, and a later reading may have another person's key.
+    const secrets = [...(this.#options.secrets ?? []), ...(identity?.secrets ?? [])]
+    const detection: Detection = { kind: 'mcp', transport: 'stdio', ...withoutSecrets(result, secrets) }
     if (this.#options.callers === 'shared' && isAlive(detection)) this.#found = { detection, atMs: performance.now() }
     return detection
   }
