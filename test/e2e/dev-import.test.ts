@@ -52,7 +52,6 @@ test('a project of Claude Code', (t) =>
       invoices: BY_HAND,
       db: { type: 'http', url: remote.url },
       guarded: BY_HAND,
-      notes: { type: 'http', url: notes.url },
       boards: { command: 'npx', args: ['mcp-remote', boards.url] },
       broken: {
         command: process.execPath,
@@ -109,7 +108,9 @@ test('a project of Claude Code', (t) =>
       })
 
       await t.test('a server that wants OAuth waits for one login, and then gets its entry', async () => {
-        await dev.printed(/notes waits for your login.* rollcall login dev\/notes /, 20_000)
+        const withNotes = { ...mcpServers, notes: { command: 'npx', args: ['mcp-remote', notes.url] } }
+        write(desk, 'shop/.mcp.copy.json', { mcpServers: withNotes })
+        await dev.printed(/notes waits for your login.* rollcall login dev\/notes /, 60_000)
         await accountAt(url, token).logIn('dev/notes', notes, 'olga')
         await dev.printed(/"notes": /, 60_000)
         assert.equal(await atOwn('notes', 'whoami'), 'olga')

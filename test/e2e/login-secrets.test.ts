@@ -52,6 +52,10 @@ test('no credential is in the data, output, metrics or answers of a node, or in 
 
     const answers = []
     server.keys.set('planted-key-in-a-header', 'olga')
+    const earlier = server.agree((await account.begin('oauth')).authorization_url, 'olga')
+    const pasted = Buffer.from(`${b.url}/connections/callback?${new URLSearchParams(earlier)}\n`)
+    answers.push(await desk.start(['login', 'oauth'], environment, pasted).ended)
+    assert.match(answers.at(-1).stderr, /belongs to another login than this one/)
     const back = server.agree((await account.begin('oauth')).authorization_url, 'olga')
     await fetch(`${b.url}/connections/callback?${new URLSearchParams(back)}`)
     answers.push(await account.finish(back), await account.finish(back))

@@ -29,7 +29,7 @@ export const noLogin = (entity: EntityView, service: CatalogService, reason: str
   cause:
     reason === 'login_refused'
       ? 'its server refuses the login of its team, or its provider does not renew it'
-      : `it waits for a member of its team to ${entity.record.profile.callable?.login === 'key' ? 'enter a key' : 'log in'}`,
+      : `it waits for a member of its team to ${entity.record.profile.callable?.login === 'key' ? 'enter a key that works' : 'log in'}`,
   remedy: `A member of its team can open ${link} or run \`rollcall login ${titleOf(service)}\`.`,
 })
 

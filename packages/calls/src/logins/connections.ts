@@ -2,6 +2,7 @@
 import type { ConnectingJson, ConnectionJson } from '@rollcall/answers'
 import { type CatalogService, type EntityView, isRouted, type Principal, titleOf } from '@rollcall/core'
 import {
+  CLUSTER_TOKEN_PREFIX,
   compareText,
   type Failure,
   fail,
@@ -42,6 +43,11 @@ const NOT_BEGUN = fail(
   'this answer belongs to no login that has begun at a service of this cluster; begin again',
 )
 
+const OWN_TOKEN = fail(
+  'validation_failed',
+  'this is a token of rollcall, which no server may get; enter the key that the service itself has given you',
+)
+
 const holds = ({ told }: Seen): boolean => told !== undefined && told.state !== 'none'
 
 export class Connections {
@@ -77,6 +83,7 @@ export class Connections {
   /** @param instance the one that the person was shown. Empty leaves the choice to the node. */
   async connect(viewer: Viewer, name: string, instance: string, key: string): Promise<Result<ConnectingJson>> {
     const { caller } = viewer
+    if (key.startsWith(CLUSTER_TOKEN_PREFIX)) return OWN_TOKEN
     const found = await this.#find(viewer, name)
     if (!found.ok) return found
     const { service, seen } = found.value

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { isRouted } from '@rollcall/core'
 import { loginFolderOf } from '../../../watcher/src/logins/store.ts'
+import { startAgent } from './support/agent.ts'
 import { company, eventually } from './support/company.ts'
 import { accountAt, startGuarded, WHOAMI } from './support/guarded.ts'
 import { isRunning } from './support/servers.ts'
@@ -254,6 +255,7 @@ test('a member of the team logs in once for everybody, with a registered client'
   assert.match((await owner.begin('team-wide')).message, /must register one, and set client_id/)
   watcher.want([{ ...service, client_id: 'known', client_secret: 'secret-of-the-client' }])
   assert.match(await sam.call('team-wide:whoami'), /^login_required: .*A member of its team can open/)
+  assert.equal((await sam.show('team-wide')).may_connect, false)
   assert.equal((await sam.begin('team-wide')).error, 'forbidden')
   await owner.logIn('team-wide', server, 'robot')
   await reaches('team-wide', undefined)
@@ -282,6 +284,7 @@ test('a key goes into a header, and only to the address for which it was given',
   await owner.begin('keyed', { key: 'key-of-olga' })
   await reaches('keyed', undefined)
   assert.match((await sam.begin('keyed', { key: 'one\r\nX-Other: two' })).message, /invalid key/)
+  assert.match((await sam.begin('keyed', { key: sam.token })).message, /token of rollcall/)
   await sam.begin('keyed', { key: 'mistyped' })
   assert.match(await sam.call('keyed:whoami'), /^login_required: .*refused your key/)
   assert.equal((await sam.show('keyed')).state, 'refused')
@@ -390,6 +393,20 @@ test('a watcher that cannot write connects nobody, and says so', async () => {
   assert.equal((await sam.show('unsaved')).state, 'none')
   rmSync(folderOf(watcher))
   assert.equal((await sam.logIn('unsaved', server, 'sam')).state, 'connected')
+})
+
+test('an agent gets the key of the person who gives it a task', async () => {
+  const agent = await startAgent()
+  world.atEnd(agent.close)
+  await watch([{ name: 'translator', url: agent.url, callable: true, headers: { 'X-Key': caller('secret') } }])
+  await reaches('translator', undefined)
+  const { client, use } = await world.editorOf('translator')
+  const [{ name }] = (await client.listTools()).tools
+  assert.match((await use(name, { message: 'hello' })).content[0].text, /^login_required/)
+  assert.deepEqual(agent.ran, [])
+  await sam.begin('translator', { key: 'key-of-sam' })
+  await use(name, { message: 'hello' })
+  assert.deepEqual([agent.ran.length, agent.headers.at(-1)['x-key']], [1, 'key-of-sam'])
 })
 
 test('a person connects, calls and disconnects at an edge node', async () => {

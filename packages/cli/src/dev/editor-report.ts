@@ -56,7 +56,7 @@ const troubleOf = (
     reason === 'login_awaited' ||
     (reason === 'login_refused' && members.headers === undefined && members.connect === undefined)
   )
-    return `${name} waits for your login. In another terminal, run: ROLLCALL_TOKEN_FILE=${tokenFile} rollcall login ${TEAM}/${serviceOf(draft)} --registry ${url}`
+    return `${name} waits for your login. In another terminal, run: ROLLCALL_TOKEN_FILE=${tokenFile} npx rollcall login ${TEAM}/${serviceOf(draft)} --registry ${url}`
   if (reason === 'login_refused')
     return `${name} does not work: it refuses its login (HTTP 401 or 403). Correct its header in ${basename(file)}`
   if (reason !== 'login_missing') return `${name} does not work: ${cause}`

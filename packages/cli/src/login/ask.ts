@@ -17,7 +17,10 @@ export const askLine = (question: string, isSecret: boolean): Promise<string> =>
       lines.close()
     })
     // The terminal sends no signal while it hides the input.
-    lines.once('SIGINT', () => lines.close())
+    lines.once('SIGINT', () => {
+      lines.close()
+      process.kill(process.pid, 'SIGINT')
+    })
     lines.once('close', () => {
       if (terminal) process.stderr.write('\n')
       resolve('')

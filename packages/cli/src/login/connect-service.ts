@@ -1,31 +1,54 @@
 /** `rollcall login SERVICE` and `rollcall logout SERVICE`: the account or key with which the caller's calls of one service run. */
 import type { ConnectionJson } from '@rollcall/answers'
-import type { RollcallClient } from '@rollcall/client'
+import { errorSpec, type RollcallClient, RollcallError } from '@rollcall/client'
 import type { Context } from '../program/context.ts'
-import { UsageError } from '../program/failure.ts'
+import { CommandError, UsageError } from '../program/failure.ts'
 import { askKey, askLine } from './ask.ts'
 import { browserCommand, openPage } from './browser.ts'
 
 /** The watcher may have to ask a provider several things. */
 const STEP_MS = 65_000
+const PASTES_MAX = 3
+/** The messages of these say what to do. The usual advice of their codes is about calls and fields, and would mislead. */
+const EXPLAINED: readonly string[] = ['agent_error', 'agent_offline', 'validation_failed', 'forbidden']
 
-export const connectService = async (context: Context, service: string): Promise<undefined> => {
-  const client = context.clientOf(context.registries.urls, undefined, { timeoutMs: STEP_MS })
-  const { caller, connections } = await client.connections(service)
-  const shown = connections[0] as ConnectionJson
-  // The node knows why it is not possible, and nobody should type a key first.
-  if (!shown.may_connect || shown.state === 'unknown') await client.addConnection({ service, instance: shown.instance })
-  for (const line of consentLines(shown, caller)) context.note(line)
-  const done = await (shown.login === 'key' ? withKey(client, shown) : withOAuth(context, client, shown))
-  const whom = done.login === 'shared' ? 'all its callers' : caller
-  context.result({ json: done, quiet: [done.service], human: [`connected ${done.service} for ${whom}`] })
+const withClient = async (context: Context, work: (client: RollcallClient) => Promise<void>): Promise<undefined> => {
+  try {
+    await work(context.clientOf(context.registries.urls, undefined, { timeoutMs: STEP_MS }))
+  } catch (error) {
+    if (!(error instanceof RollcallError) || !EXPLAINED.includes(error.code) || error.details?.scope) throw error
+    throw new CommandError({ code: error.code, exit: errorSpec(error.code).exit, message: error.message, cause: error })
+  }
 }
 
-const consentLines = ({ service, login, host, watcher, hint }: ConnectionJson, caller: string): readonly string[] => [
-  `${service}${host === undefined ? '' : ` at ${host}`} will get your ${login === 'key' ? 'key' : 'login'} with the calls of ${login === 'shared' ? 'all its callers' : caller}.`,
-  `It is kept by the watcher ${watcher}, and whoever runs that can read it.`,
-  ...(hint === undefined ? [] : [`Its team says: ${hint}`]),
-]
+export const connectService = (context: Context, service: string): Promise<undefined> =>
+  withClient(context, async (client) => {
+    const { caller, connections } = await client.connections(service)
+    const shown = connections[0] as ConnectionJson
+    // The node knows why it is not possible, and nobody should type a key first.
+    if (!shown.may_connect || shown.state === 'unknown')
+      await client.addConnection({ service, instance: shown.instance })
+    for (const line of consentLines(shown, caller)) context.note(line)
+    const done = await (shown.login === 'key' ? withKey(client, shown) : withOAuth(context, client, shown))
+    context.result({
+      json: done,
+      quiet: [done.service],
+      human: [`connected ${done.service} for ${done.login === 'shared' ? 'all its callers' : caller}`],
+      notes: done.login === 'key' ? ['your next call shows whether its server takes the key'] : [],
+    })
+  })
+
+const consentLines = ({ service, login, host, watcher, hint }: ConnectionJson, caller: string): readonly string[] => {
+  const server = host === undefined ? service : `${service} at ${host}`
+  const what = login === 'key' ? 'key' : 'login'
+  return [
+    login === 'shared'
+      ? `Everybody who may call ${server} will act with the account with which you log in now.`
+      : `The calls of ${caller} to ${server} will use your ${what}.`,
+    `The watcher ${watcher} keeps the ${what}, and whoever runs that watcher can read it.`,
+    ...(hint === undefined ? [] : [`Its team says: ${hint}`]),
+  ]
+}
 
 const withKey = async (client: RollcallClient, { service, instance }: ConnectionJson): Promise<ConnectionJson> => {
   const key = await askKey()
@@ -44,22 +67,37 @@ const withOAuth = async (
   context.printError(`Log in at ${url}`)
   const browser = browserCommand(context.environment)
   if (browser !== undefined) openPage(context, browser, url, '')
-  const entered = await askLine('Then paste the address of the page at which you arrive: ', false)
-  const answer = URL.canParse(entered) ? new URL(entered).searchParams : undefined
-  if (!answer?.has('state'))
-    throw new UsageError(
-      'expected the whole address of the page after the login, which has /connections/callback?; nothing was connected.',
-    )
-  const given = ['state', 'code', 'iss', 'error'].map((name) => [name, answer.get(name) ?? ''])
-  return client.finishConnection(Object.fromEntries(given))
+  for (let pastes = 1; ; pastes++) {
+    const entered = await askLine('Then paste the address of the page at which you arrive: ', false)
+    const answer = new URLSearchParams(/\?([^#]*)/.exec(entered)?.[1])
+    const problem = problemOfPaste(answer, new URL(url).searchParams)
+    if (problem === undefined)
+      return client.finishConnection(
+        Object.fromEntries(['state', 'code', 'iss', 'error'].map((name) => [name, answer.get(name) ?? ''])),
+      )
+    if (entered === '' || pastes === PASTES_MAX || process.stdin.isTTY !== true)
+      throw new UsageError(`${problem}; nothing was connected.`)
+    context.printError(problem)
+  }
 }
 
-export const disconnectService = async (context: Context, service: string): Promise<undefined> => {
-  const client = context.clientOf(context.registries.urls, undefined, { timeoutMs: STEP_MS })
-  const done = await client.endConnection(service)
-  context.result({ json: done, quiet: [done.service], human: [`${done.service} is not connected now`] })
-  if (done.unreachable.length > 0)
-    context.warn(
-      `${done.unreachable.join(', ')} did not answer, and may still hold a credential of yours; repeat this when it is back`,
-    )
+/** The address of an earlier attempt would connect that one's service, to which the person has not agreed now. */
+const problemOfPaste = (pasted: URLSearchParams, begun: URLSearchParams): string | undefined => {
+  if (pasted.has('code_challenge'))
+    return 'that is the address to open; expected the one at which you arrive after the login'
+  if (!pasted.has('code') && !pasted.has('error'))
+    return 'expected the whole address of the page after the login, which has code= in it'
+  return pasted.get('state') === begun.get('state')
+    ? undefined
+    : 'that address is cut off, or belongs to another login than this one'
 }
+
+export const disconnectService = (context: Context, service: string): Promise<undefined> =>
+  withClient(context, async (client) => {
+    const done = await client.endConnection(service)
+    context.result({ json: done, quiet: [done.service], human: [`${done.service} is not connected now`] })
+    if (done.unreachable.length > 0)
+      context.warn(
+        `${done.unreachable.join(', ')} did not answer, and may still hold a credential of yours; repeat this when it is back`,
+      )
+  })

@@ -56,7 +56,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'rollcall search --tag weather --status any',
     'rollcall search --tool get_forecast --links',
   ],
-  login: ['rollcall login --registry https://rollcall.example.com', 'rollcall login --device'],
+  login: [
+    'rollcall login --registry https://rollcall.example.com',
+    'rollcall login --device',
+    'rollcall login payments/boards',
+  ],
   links: ['rollcall links'],
   info: ['rollcall info shop/checkout', 'rollcall info weather --all-nodes', 'rollcall info e97f14'],
   tools: ['rollcall tools weather', 'rollcall tools shop/checkout --diff'],

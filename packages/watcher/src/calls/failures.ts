@@ -41,7 +41,10 @@ export const failedStart = ({ local, target }: CalledServer, seats: Seats, seat:
   if (local === undefined || target.isShared === true) return failure
   local.onFailedStart()
   if (error instanceof Exited && target.callable?.login === 'key')
-    return fail('login_required', `${sentenceOf(error)} at its start, perhaps because your key is wrong or has expired`)
+    return fail(
+      'login_required',
+      `${sentenceOf(error)} at its start, perhaps because your key is wrong or has expired. If it is right, its team can find the cause in the log of its watcher`,
+    )
   return error instanceof Exited && seats.hasOthers(seat)
     ? fail(failure.code, failure.message + RUNS_ALREADY, { runs_already: true })
     : failure

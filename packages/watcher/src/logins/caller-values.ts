@@ -23,7 +23,7 @@ export const WATCHER: Caller = { caller: 'rollcall-watcher', teams: [] }
 
 const VALUE = /\$\{caller\.(id|name|teams|secret)\}/g
 const WHOLE_VALUE = new RegExp(`^${VALUE.source}$`)
-const ANY_NAME = /\$\{caller\.[^}]{0,40}\}/g
+const ANY_NAME = /\$\{?cal+er\.\w{0,40}\}?/gi
 
 export const hasCallerValue = (text: string): boolean => text.search(VALUE) >= 0
 

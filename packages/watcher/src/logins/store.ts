@@ -70,6 +70,7 @@ export class LoginStore {
       await this.#write(saved)
     } catch (error) {
       if (this.#has(credential)) this.#set(saved, before)
+      this.#warn(`cannot save a login in ${this.#folder}: ${reasonOf(error)}; nobody can connect until that works`)
       throw error
     }
   }

@@ -22,7 +22,10 @@ export const withCallerValues = <T extends Described>(target: T): T & Pick<Targe
   const warnings = [
     ...Object.values({ ...target.headers, ...env })
       .flatMap((text = '') => unknownValuesIn(text))
-      .map((name) => `${name} is sent as it is; expected caller.id, caller.name, caller.teams or caller.secret`),
+      .map(
+        (name) =>
+          `${name} is sent as it is; expected \${caller.id}, \${caller.name}, \${caller.teams} or \${caller.secret}`,
+      ),
     ...Object.entries(env)
       .filter(([, text = '']) => hasCallerValue(text))
       .map(([name]) => `${name} is passed as it is: in env, a value of the caller must be the whole variable`),
