@@ -183,7 +183,7 @@ test('P1: no route shows an entity to a stranger, and the same requests show it 
         }
       if (route.access !== 'everyone' || route.cost === 'write' || /card/i.test(route.id)) continue
       const answers = await walk(node, route, {
-        token: /^POST \/v1\/calls$| \/mcp\//.test(route.endpoint) ? tokens.admin : tokens.search,
+        token: /^POST \/v1\/calls$| \/mcp\/| \/v1\/connections/.test(route.endpoint) ? tokens.admin : tokens.search,
       })
       assert.ok(
         answers.every(({ status }) => status !== 401 && status !== 403),

@@ -129,7 +129,6 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
     id: 'findEndedCallers',
     endpoint: 'POST /v1/connections/ended',
     access: 'everyone',
-    admitsWatchers: true,
     cost: 'read',
     served: 'forwarded',
     needsReady: true,

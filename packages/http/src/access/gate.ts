@@ -31,10 +31,9 @@ export const readDenial = (gate: Gate, arrival: Arrival, view: RouteRules['view'
 export const routeDenial = (
   gate: Gate,
   arrival: Arrival,
-  { access, view, admitsCallers, admitsWatchers }: RouteRules,
+  { access, view, admitsCallers }: RouteRules,
 ): Failure | undefined => {
   if (admitsCallers && allows(arrival.principal, 'call')) return undefined
-  if (admitsWatchers && allows(arrival.principal, 'register')) return undefined
   if (access === 'everyone') return readDenial(gate, arrival, view)
   // Otherwise any member could drain or copy this node.
   if (arrival.forwarded !== undefined && (access === 'admin' || access === 'token' || access === 'team'))

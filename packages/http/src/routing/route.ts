@@ -37,8 +37,6 @@ export interface RouteRules {
   readonly view?: View
   /** Also admits a token that may call but not read. The handler then shows it only what it may use. */
   readonly admitsCallers?: true
-  /** Also admits a token that may register but not read. */
-  readonly admitsWatchers?: true
   /** Answers a caller that may not read as if nothing had this id. Zynd's SDKs then register, but stop at a 401. */
   readonly absentCode?: 'entity_not_found' | 'developer_not_found' | 'service_not_found'
   /**
