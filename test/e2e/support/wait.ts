@@ -16,8 +16,9 @@ const POLL_MAX_MS = 200
 const pollMs = (waitedMs: number, askedMs: number): number =>
   Math.max(POLL_MIN_MS, Math.min(POLL_MAX_MS, waitedMs / 5, askedMs * 100))
 
-/** Extends a duration in proportion to the load of the machine. */
-export const stretched = (ms: number): number => ms * Math.max(1, (loadavg()[0] ?? 0) / availableParallelism())
+/** Extends a duration in proportion to the load of the machine. `AbortSignal.timeout` takes only whole numbers. */
+export const stretched = (ms: number): number =>
+  Math.ceil(ms * Math.max(1, (loadavg()[0] ?? 0) / availableParallelism()))
 
 /** Resolves with `promise`. Rejects with an error that mentions `what` after `ms`, extended by the load. */
 export const within = async <T>(ms: number, what: string, promise: Promise<T>): Promise<T> => {
