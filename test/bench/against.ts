@@ -1,6 +1,6 @@
 /**
- * Runs the work of `rivals` on a release and on the checkout in turns, each as the bundle that users install. The speed of a machine drifts, so each round gives one
- * ratio, and their range shows the noise.
+ * Runs the work of `rivals` on a release and on the checkout in turns, each as the bundle that users install. Each round has new processes
+ * and gives one ratio, and their range shows the noise.
  */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -12,9 +12,9 @@ import { repoRoot } from '../../scripts/repo.ts'
 import { buildRelease } from '../releases/build-release.ts'
 import { RELEASES } from '../releases/releases.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
-import { compared, type Row } from './ratios.ts'
+import { compared } from './ratios.ts'
 import { rollcallAt } from './rivals/programs.ts'
-import { measureProgram } from './rivals.ts'
+import { measureInTurns } from './rivals/turns.ts'
 
 /** With equal programs, all rounds favor the same one in a sixteenth of the rows. */
 const ROUNDS = 5
@@ -36,11 +36,6 @@ const bundle = async (root: string, target: string): Promise<string> => {
   return join(target, 'bin/rollcall.js')
 }
 
-const rowsOf = (name: string, command: string, options: BenchOptions): Promise<readonly Row[]> => {
-  options.say(name)
-  return measureProgram(rollcallAt(process.execPath, command), options)
-}
-
 const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
   const { argument: version = '', say } = options
   const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-release-'))
@@ -52,12 +47,16 @@ const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
     const checkout = await bundle(repoRoot, join(folder, 'checkout'))
     const rounds = []
     for (let round = 0; round < (options.quick ? 1 : ROUNDS); round++) {
-      // Neither always runs first.
-      const first = round % 2 === 0 ? await rowsOf(version, released, options) : undefined
-      const ours = await rowsOf('checkout', checkout, options)
-      rounds.push({ ours, theirs: first ?? (await rowsOf(version, released, options)) })
+      // Neither always starts first.
+      const commands = round % 2 === 0 ? [released, checkout] : [checkout, released]
+      say(`round ${round + 1}: ${commands.map((one) => (one === released ? version : 'checkout')).join(', then ')}`)
+      const rows = await measureInTurns(
+        commands.map((command) => rollcallAt(process.execPath, command)),
+        options,
+      )
+      rounds.push({ ours: rows[commands.indexOf(checkout)] ?? [], theirs: rows[commands.indexOf(released)] ?? [] })
     }
-    return compared(rounds.filter(({ ours, theirs }) => ours.length > 0 && theirs.length > 0))
+    return compared(rounds)
   } finally {
     await rm(folder, { recursive: true, force: true })
   }

@@ -25,7 +25,7 @@ const MARGIN = 0.02
 /** Above 1, `own` is better. */
 const ratioOf = (own: number, { value, unit }: Row): number => (unit.endsWith('/s') ? own / value : value / own)
 
-const median = (values: readonly number[]): number =>
+export const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN
 
 const verdictOf = (least: number, most: number): string => {
