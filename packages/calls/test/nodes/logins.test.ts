@@ -1,6 +1,6 @@
 /** Calls as the person who makes them, through real nodes and watchers. */
 import assert from 'node:assert/strict'
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { isRouted } from '@rollcall/core'
@@ -196,6 +196,24 @@ test('many calls at once renew a login once, and it survives a restart of the wa
   const next = await watch([service], { name: watcher.name })
   await eventually('the call', async () => (await sam.call('renewed:whoami')) === 'sam')
   assert.deepEqual([server.reuses, filesOf(next).length], [0, 2])
+})
+
+test('a watcher warns if its key was moved without its logins, and if a copy of its folder runs', async () => {
+  const { service, watcher } = await offered('moved')
+  const from = (folder, withLogins) => {
+    const key = join(cluster.folder, folder, 'watcher.json')
+    cpSync(join(cluster.folder, 'watcher.json'), key)
+    if (withLogins) cpSync(folderOf(watcher), loginFolderOf(key, watcher.name), { recursive: true })
+    return watch([service], { name: watcher.name, key })
+  }
+  const copy = await from('copy', true)
+  await eventually('the warning', () => watcher.problems.some((one) => /copy of this folder.*refresh token/.test(one)))
+  await Promise.all([watcher.stop(), copy.stop()])
+  const moved = await from('moved', false)
+  await eventually('the warning', () =>
+    moved.problems.some((one) => /no logins in .*moved.watcher\.json\.logins/.test(one)),
+  )
+  assert.doesNotMatch([...watcher.problems, ...copy.problems].join(), /no logins in/)
 })
 
 test("one person's expired login is no outage, and a provider that is down loses none", async () => {

@@ -56,6 +56,22 @@ export class LoginStore {
     return [...this.#byService.values()].flatMap((credentials) => [...credentials.values()])
   }
 
+  /** For a service that asks for logins, and whose tools an earlier run has registered. */
+  warnIfMissing(): void {
+    if (existsSync(this.#folder)) return
+    this.#warn(
+      `found no logins in ${this.#folder}; if the key file was moved, move its folder .logins too and restart, or people must connect again`,
+    )
+  }
+
+  /** For the moment at which another process has taken over with the key and the name of this watcher. */
+  warnOfCopy(): void {
+    if (!this.all().some(({ saved }) => saved.grant?.refreshToken !== undefined)) return
+    this.#warn(
+      'another watcher has taken over; if it runs from a copy of this folder, stop one of the two, because many providers end a login whose refresh token they see twice',
+    )
+  }
+
   /** Returns why a holder no longer has a credential, if that is known. */
   causeOfEnd(service: string, holder: Holder): string | undefined {
     return this.#causes.get(`${service} ${holder}`)

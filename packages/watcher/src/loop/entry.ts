@@ -246,6 +246,7 @@ export class Entry {
   #offer(entity: Entity, isNew: boolean): void {
     const { watcher, signer, token } = this.#rules
     const { id } = this.publisher
+    if (!isNew && this.#logins.kind !== undefined && entity.tools_count) this.#shared.logins?.warnIfMissing()
     this.#calls = new EntryCalls(this.#shared, {
       id,
       owner: { id: watcher ? entityIdOf('agent', watcher.publicKey) : id, signer: watcher ?? signer, token },

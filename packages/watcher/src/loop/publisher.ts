@@ -194,6 +194,7 @@ export class Publisher implements Member {
     if (!isTaken) return
     this.#yieldsUntilMs = this.#notBeforeMs
     this.#of.warn('another watcher has this key and name; give each its own --watcher')
+    this.#shared.logins?.warnOfCopy()
     this.#shared.onYield()
   }
 
