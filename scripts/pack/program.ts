@@ -16,6 +16,9 @@ const EXTERNAL = ['@cdktn/hcl2json', 'level', 'sodium-native', 'undici']
 /** With it, `ws` masks bytes in native code. Without it, in JavaScript. */
 const OPTIONAL = 'bufferutil'
 
+/** Fastify loads these only if it is given no compilers, and we give it ours. In the bundle, each start would parse their 400 kB. */
+const UNUSED = ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler']
+
 const BIN = `#!/usr/bin/env node
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
 process.on('SIGUSR1', () => undefined)
@@ -58,7 +61,7 @@ export const stageProgram = async (target: string): Promise<void> => {
     format: 'esm',
     platform: 'node',
     target: 'node20.19',
-    external: [...EXTERNAL, OPTIONAL],
+    external: [...EXTERNAL, OPTIONAL, ...UNUSED],
     banner: { js: REQUIRE },
     define: { __dirname: 'import.meta.dirname' },
     plugins: [dashboard],

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { loadDashboard } from '@rollcall/dashboard'
 import { type Login, notModified } from '@rollcall/http'
-import { ok } from '@rollcall/protocol'
+import { cutText, fail, ok } from '@rollcall/protocol'
 import type { Route } from '../route.ts'
 import { contentPolicy, pageRoute, typeOf, withRelativePaths } from './asset.ts'
 
@@ -44,16 +44,21 @@ export const dashboardRoutes = (login: Login | undefined): readonly Route[] => {
       return ok(withRelativePaths(page, request).replace(ICON, `$&<script>${script}</script>`))
     }),
   )
-  const assets = files.map(({ path, text }) => {
-    const etag = `"${createHash('sha256').update(text).digest('base64url')}"`
-    return pageRoute(path, ({ request, reply }) => {
-      reply.header('etag', etag).header('cache-control', 'no-cache')
-      if (request.headers['if-none-match'] === etag) return notModified(reply)
-      reply.type(typeOf(path))
-      return ok(text)
-    })
+  // One route serves them all, because each route adds to the time of a start.
+  const texts = new Map(files.map(({ path, text }) => [path, text]))
+  const etags = new Map<string, string>()
+  const assets = pageRoute('/dashboard/:file', ({ request, reply }) => {
+    const path = `/dashboard/${(request.params as { readonly file: string }).file}`
+    const text = texts.get(path)
+    if (text === undefined) return fail('not_found', `no such path: ${cutText(path, 200)}`)
+    const etag = etags.get(path) ?? `"${createHash('sha256').update(text).digest('base64url')}"`
+    etags.set(path, etag)
+    reply.header('etag', etag).header('cache-control', 'no-cache')
+    if (request.headers['if-none-match'] === etag) return notModified(reply)
+    reply.type(typeOf(path))
+    return ok(text)
   })
   // Issuers and providers send their codes in the query.
   const hasCode = ({ endpoint }: Route): boolean => ['GET /login', 'GET /connections/callback'].includes(endpoint)
-  return [...views.map((view): Route => (hasCode(view) ? { ...view, hasSecretQuery: true } : view)), ...assets]
+  return [...views.map((view): Route => (hasCode(view) ? { ...view, hasSecretQuery: true } : view)), assets]
 }
