@@ -31,6 +31,10 @@ export const isTool = (value: Json): value is Tool =>
 export const toolsIn = (list: ToolList | undefined): readonly Tool[] =>
   list === undefined ? [] : (JSON.parse(list.text) as readonly Json[]).filter(isTool)
 
+/** Returns the tools in an order that is the same for all lists with one hash. */
+export const toolsByName = (list: ToolList): readonly Tool[] =>
+  toolsIn(list).toSorted((a, b) => compareText(a.name, b.name) || compareText(a.description ?? '', b.description ?? ''))
+
 const hashOf = (text: string): string => base16(sha256(utf8(text)))
 
 export const hashOfTools = (tools: readonly Tool[]): string =>

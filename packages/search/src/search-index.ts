@@ -27,6 +27,7 @@ import type { Shard } from './storage/shard.ts'
 import type { OnTerm } from './storage/term-table.ts'
 import { Highlighter } from './text/highlight.ts'
 import { fqanTerm } from './text/terms.ts'
+import { type ListInUse, listsIn } from './tools/offers.ts'
 import type { MatchedTool } from './tools/reading.ts'
 import type { IndexedList } from './tools/tool-index.ts'
 import { searchTools, type ToolQuery, type ToolResult } from './tools/tool-search.ts'
@@ -231,6 +232,10 @@ export class SearchIndex {
   /** Returns the single tools of active documents that match the text. */
   searchTools(query: ToolQuery): ToolResult {
     return searchTools(this.#collection, this.#wordVectors, query)
+  }
+
+  toolLists(): Iterable<ListInUse> {
+    return listsIn(this.#collection)
   }
 
   /** A first hit with all words fits, also if they have little weight in its long texts. */

@@ -69,14 +69,7 @@ export class WordVectors {
       }
     }
     flush()
-    let squares = 0
-    for (const value of total) squares += value * value
-    const factor = squares === 0 ? 0 : UNIT / Math.sqrt(squares)
-    const vector = new Int8Array(DIMENSIONS)
-    for (let i = 0; i < DIMENSIONS; i += 1) {
-      vector[i] = Math.max(-INT8_MAX, Math.min(INT8_MAX, Math.round((total[i] as number) * factor)))
-    }
-    return vector
+    return unitVector(total)
   }
 
   #piecesOf(whole: string): readonly number[] {
@@ -109,6 +102,17 @@ export class WordVectors {
   #piece(word: string, start: number, end: number): number | undefined {
     return this.#pieces.get(start === 0 ? word.slice(0, end) : `##${word.slice(start, end)}`)
   }
+}
+
+export const unitVector = (total: Float64Array): Int8Array => {
+  let squares = 0
+  for (const value of total) squares += value * value
+  const factor = squares === 0 ? 0 : UNIT / Math.sqrt(squares)
+  const vector = new Int8Array(DIMENSIONS)
+  for (let i = 0; i < DIMENSIONS; i += 1) {
+    vector[i] = Math.max(-INT8_MAX, Math.min(INT8_MAX, Math.round((total[i] as number) * factor)))
+  }
+  return vector
 }
 
 const wordsOf = (text: string): readonly string[] => {

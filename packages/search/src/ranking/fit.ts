@@ -10,11 +10,16 @@ export interface Best {
   readonly similarity: number | undefined
 }
 
-/** Fitted by logistic regression on half of the public queries (docs/evidence.md). A single tool has fewer words than an entity with all its tools. */
-const FIT_MIN = { entities: 0.33, tools: 0.27 } as const
-/** The nearest of more documents is nearer by chance. The minimum rises by this for each factor of e, within the fitted sizes. */
-const CHANCE = 0.07
-const DOCUMENTS_MIN = { entities: 12, tools: 44 } as const
+/**
+ * Fitted on half of the public queries (docs/evidence.md). A single tool has fewer words than an entity with all its tools, and
+ * beside an encoder the words tell little more. The nearest of more documents is nearer by chance, so the minimum rises by `chance`
+ * for each factor of e, within the fitted sizes.
+ */
+const RULES = {
+  entities: { fitMin: 0.33, wordsWeight: 1, chance: 0.07, documentsMin: 12 },
+  tools: { fitMin: 0.27, wordsWeight: 1, chance: 0.07, documentsMin: 44 },
+  encodedTools: { fitMin: 0.15, wordsWeight: 0.3, chance: 0.04, documentsMin: 44 },
+} as const
 const DOCUMENTS_MAX = 10_000
 
 /** `weights`: of the words of the text. Those that no document has are 0, and count as the rarest. */
@@ -22,13 +27,14 @@ export const fitsWell = (
   { words, similarity }: Best,
   weights: readonly number[],
   documents: number,
-  of: keyof typeof FIT_MIN = 'entities',
+  of: keyof typeof RULES = 'entities',
 ): boolean => {
   if (weights.length === 0 || documents === 0) return false
+  const { fitMin, wordsWeight, chance, documentsMin } = RULES[of]
   const rarest = wordWeight(1, documents)
   // Less than the sum, because no document has all words of a long text.
   const asked = Math.sqrt(weights.reduce((sum, weight) => sum + (weight || rarest) ** 2, 0))
   const covered = words / IMPACT_MAX / asked
-  const fit = (similarity === undefined ? covered : similarity / EQUAL) + covered
-  return fit >= FIT_MIN[of] + CHANCE * Math.log(Math.min(Math.max(documents, DOCUMENTS_MIN[of]), DOCUMENTS_MAX))
+  const fit = (similarity === undefined ? covered : similarity / EQUAL) + wordsWeight * covered
+  return fit >= fitMin + chance * Math.log(Math.min(Math.max(documents, documentsMin), DOCUMENTS_MAX))
 }

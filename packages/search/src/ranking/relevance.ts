@@ -30,7 +30,7 @@ export const SIMILAR_BY_PARTS: number = Math.round(0.45 * EQUAL)
 /** Minimum similarity that counts fully. Otherwise the nearest document would, however unlike it is. */
 export const ALIKE_MIN: number = 0.5 * EQUAL
 
-const WORDS_SCORE = 2 ** 20
+export const WORDS_SCORE: number = 2 ** 20
 /** Less than the words, so that an exact name or tag stands first. */
 const MEANING_SCORE = 0.8 * WORDS_SCORE
 /** Largest score, before the standing counts. */

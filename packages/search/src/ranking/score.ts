@@ -3,7 +3,7 @@ import { IMPACT_MAX } from './fields.ts'
 import { RELEVANCE_MAX } from './relevance.ts'
 import { STANDING_MAX } from './standing.ts'
 
-const WEIGHT_SCALE = 1024
+export const WEIGHT_SCALE = 1024
 /** Largest weight of a word. Even 2^32 documents need no more. */
 export const WEIGHT_MAX = 32_767
 

@@ -57,3 +57,16 @@ const termsInNames = (shard: Shard, terms: ReadonlySet<string>): ReadonlyMap<num
   }
   return names
 }
+
+export interface ListInUse {
+  readonly hash: string
+  readonly isActive: boolean
+  readonly document: SearchDocument
+}
+
+/** Yields each document that has tools. The index may change between two steps. */
+export function* listsIn({ shards }: Collection): Generator<ListInUse> {
+  for (const shard of shards)
+    for (const [slot, { hash }] of shard.lists)
+      yield { hash, isActive: shard.isActive(slot), document: shard.document(slot) as SearchDocument }
+}

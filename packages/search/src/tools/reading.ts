@@ -1,5 +1,6 @@
 /** Reads a list of tools in small steps, because one list can have 1 MiB of text. */
-import { copyOf, cutText, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
+import { compareText, copyOf, cutText, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
+import { unitVector, type WordVectors } from '../meaning/word-vectors.ts'
 import { impactOf, occurrenceWeight } from '../ranking/fields.ts'
 import { listImpactOf, TOOL_NAME, TOOL_TAGS, TOOL_TEXT } from '../ranking/tools.ts'
 import { eachWord, nameTerms } from '../text/terms.ts'
@@ -43,8 +44,24 @@ const fieldsOf = ({ name, title, annotations, tags, description, examples }: Too
   ]
 }
 
-/** Returns the texts from which the vector of a tool is computed. The beginning says what a tool is for. */
-export const meaningOf = (tool: Tool): string[] => fieldsOf(tool).map(({ text }) => text.slice(0, STEP_CHARS))
+/** Arguments often name what a short description leaves out, such as a URL. But many tools of a server have the same ones. */
+const ARGUMENTS_WEIGHT = 0.4
+
+const argumentsOf = ({ inputSchema }: Tool): string =>
+  Object.entries(isJsonObject(inputSchema) && isJsonObject(inputSchema.properties) ? inputSchema.properties : {})
+    // Lists that differ only in the order of members share their vectors, so the cut must not depend on that order.
+    .sort(([a], [b]) => compareText(a, b))
+    .flatMap(([name, schema]) => [name, ...textsIn(isJsonObject(schema) ? schema.description : undefined)])
+    .join('\n')
+
+/** Reads only the beginning of each text, which says what a tool is for. */
+export const vectorOf = (tool: Tool, vectors: WordVectors): Int8Array => {
+  const own = vectors.embed(fieldsOf(tool).map(({ text }) => text.slice(0, STEP_CHARS)))
+  const text = argumentsOf(tool)
+  if (text === '') return own
+  const added = vectors.embed([text.slice(0, STEP_CHARS)])
+  return unitVector(new Float64Array(own).map((value, at) => value + ARGUMENTS_WEIGHT * (added[at] as number)))
+}
 
 /** Copies the description, because a part of a text keeps the whole in memory. */
 export const shownOf = ({ name, description }: Tool): MatchedTool =>

@@ -2,7 +2,7 @@
  * Index of the tools of all documents. Equal lists are read, stored and scored once. Lists are read and removed in steps, which the
  * caller runs.
  */
-import { compareText, type ToolList, toolsIn } from '@rollcall/protocol'
+import { compareText, type ToolList, toolsByName } from '@rollcall/protocol'
 import { EQUAL, type WordVectors } from '../meaning/word-vectors.ts'
 import type { Plan, WeightedTerm } from '../query/plan.ts'
 import { ALL_FIELDS } from '../ranking/fields.ts'
@@ -15,10 +15,10 @@ import {
   IMPACT_MASK,
   type ListTerms,
   type MatchedTool,
-  meaningOf,
   readTerms,
   STEP_TERMS,
   shownOf,
+  vectorOf,
 } from './reading.ts'
 import { ToolColumns } from './tool-columns.ts'
 
@@ -32,7 +32,7 @@ const TURN_STEPS = 256
 /** One list of tools, shared by all documents that have it. */
 export class IndexedList {
   readonly hash: string
-  /** Numbers in the columns: of the list as one text, and of each tool. */
+  /** Numbers in the columns: of the list as one text, and of each tool in the order of `toolsByName`. */
   readonly whole: number
   readonly numbers: number[] = []
   readonly shown: MatchedTool[] = []
@@ -195,11 +195,11 @@ export class ToolIndex {
   }
 
   *#read(list: IndexedList, source: ToolList): Generator<void> {
-    const tools = toolsIn(source)
+    const tools = toolsByName(source)
     for (const tool of tools) {
       yield
       list.shown.push(shownOf(tool))
-      list.numbers.push(this.columns.add(this.#wordVectors?.embed(meaningOf(tool))))
+      list.numbers.push(this.columns.add(this.#wordVectors && vectorOf(tool, this.#wordVectors)))
     }
     const inverted = yield* readTerms(tools)
     list.inverted = inverted

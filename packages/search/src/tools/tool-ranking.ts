@@ -1,8 +1,11 @@
 /** Ranks single tools by the scores in the columns. */
 import { compareText, type EntityId } from '@rollcall/protocol'
+import { EQUAL } from '../meaning/word-vectors.ts'
 import type { Plan } from '../query/plan.ts'
+import { IMPACT_MAX } from '../ranking/fields.ts'
 import type { Best } from '../ranking/fit.ts'
-import { ALIKE_MIN, relevance } from '../ranking/relevance.ts'
+import { ALIKE_MIN, SIMILAR, WORDS_SCORE } from '../ranking/relevance.ts'
+import { WEIGHT_SCALE } from '../ranking/score.ts'
 import { SERVICE_NAME_IMPACT } from '../ranking/tools.ts'
 import { idsOf, type Offer } from './offers.ts'
 import type { MatchedTool } from './reading.ts'
@@ -16,6 +19,9 @@ export interface ToolMatch {
   readonly entityIds: readonly EntityId[]
 }
 
+/** Returns how near the tools of a list are to the query for a sentence encoder, up to 1 and in the order of `toolsByName`. */
+export type EncodedSimilarities = (listHash: string) => ArrayLike<number> | undefined
+
 interface RankedTool extends ToolMatch {
   readonly offer: Offer
   /** In the columns. */
@@ -26,8 +32,24 @@ interface RankedTool extends ToolMatch {
 const BAND = 0.7
 const I32_MAX = 2 ** 31 - 1
 
+/**
+ * The least sum of words that counts fully: about three rare words. A tool has few words, so one that it shares with a task by
+ * chance would otherwise decide, as between "open the page" and "Close the page".
+ */
+const TELLING_WORDS = 8 * WEIGHT_SCALE * IMPACT_MAX
+/** What meaning counts if words count 1. */
+const MEANING_WEIGHT = { table: 0.8, encoder: 2 } as const
+/** The table keeps the rest. It has also read the arguments, and both together find more than the encoder alone. */
+const ENCODER_SHARE = 0.7
+/** The table finds all texts nearer than the mix does. Without this factor, a tool would gain from having no vector. */
+const TABLE_ALONE = 0.85
+/** An encoder is seldom near by chance, so it finds a tool without a common word from this part of the usual similarity. */
+const ENCODER_THRESHOLD = 0.6
+
 export class ToolRanking {
   readonly best: Best
+  /** Number of the tools for which an encoder had a vector. */
+  readonly encodedCount: number = 0
   /** Number of the tools that were compared. */
   readonly size: number
   readonly #offers: readonly Offer[]
@@ -35,27 +57,36 @@ export class ToolRanking {
   readonly #scores: Int32Array
 
   /** `columns`: scored with this plan. */
-  constructor(offers: readonly Offer[], { sums, similarities }: ToolColumns, plan: Plan) {
+  constructor(offers: readonly Offer[], columns: ToolColumns, plan: Plan, encoded?: EncodedSimilarities) {
+    const { sums, similarities } = columns
     this.#offers = offers
     this.size = offers.reduce((count, { list }) => count + list.numbers.length, 0)
     const weights = new Map(plan.words?.map(({ term, weight }) => [term, weight]))
     const words = new Int32Array(this.size)
     const meanings = new Int32Array(this.size)
+    const isName = columns.count(plan.name.term) > 0
+    const isEncoded = encoded !== undefined && offers.some(({ list }) => encoded(list.hash) !== undefined)
+    const exact: number[] = []
     let start = 0
     for (const { list, named } of offers) {
       let ofName = 0
       for (const term of named) ofName += (weights.get(term) ?? 0) * SERVICE_NAME_IMPACT
       const { numbers } = list
+      const ofEncoder = encoded?.(list.hash)
       for (let i = 0; i < numbers.length; i += 1) {
         const number = numbers[i] as number
         words[start + i] = Math.min(I32_MAX, (sums[number] as number) + ofName)
-        meanings[start + i] = similarities[number] as number
+        const ofTable = plan.meaning && similarities[number]
+        meanings[start + i] = isEncoded ? mixed(ofTable, ofEncoder?.[i]) : (ofTable ?? 0)
+        if (isName && sums[number] !== 0 && columns.has(plan.name.term, number)) exact.push(start + i)
       }
+      if (ofEncoder !== undefined) this.encodedCount += numbers.length
       start += numbers.length
     }
-    if (plan.meaning === undefined) meanings.fill(0)
-    this.best = { words: greatest(words), similarity: plan.meaning && greatest(meanings) }
-    this.#scores = plan.words === undefined ? words.fill(1) : toScores(words, meanings, this.best, plan.similarEnough)
+    this.best = { words: greatest(words), similarity: plan.meaning || isEncoded ? greatest(meanings) : undefined }
+    // Whoever types the name of a tool wants that one, even if the description of another is nearer.
+    for (const at of exact) meanings[at] = this.best.similarity ?? 0
+    this.#scores = plan.words === undefined ? words.fill(1) : toScores(words, meanings, this.best, plan, isEncoded)
   }
 
   /** Yields the matches, best first. */
@@ -89,13 +120,24 @@ export class ToolRanking {
   }
 }
 
+const mixed = (ofTable: number | undefined, ofEncoder: number | undefined): number => {
+  if (ofEncoder === undefined) return TABLE_ALONE * (ofTable ?? 0)
+  return ofTable === undefined ? EQUAL * ofEncoder : ENCODER_SHARE * EQUAL * ofEncoder + (1 - ENCODER_SHARE) * ofTable
+}
+
 /** Overwrites `words`. */
-const toScores = (words: Int32Array, meanings: Int32Array, best: Best, similarEnough: number): Int32Array => {
-  const by = { words: best.words, distance: 0, unlike: 0, alike: Math.max(ALIKE_MIN, best.similarity ?? 0) }
+const toScores = (words: Int32Array, meanings: Int32Array, best: Best, plan: Plan, isEncoded: boolean): Int32Array => {
+  // A text without a known word is a name or has a typing mistake, and there words are the better guide.
+  const isPlain = plan.similarEnough === SIMILAR
+  const perWord = WORDS_SCORE / Math.max(isPlain ? TELLING_WORDS : 1, best.words)
+  const weight = isEncoded && isPlain ? MEANING_WEIGHT.encoder : MEANING_WEIGHT.table
+  const perSimilarity = (WORDS_SCORE * weight) / Math.max(ALIKE_MIN, best.similarity ?? 0)
+  const similarEnough = plan.similarEnough * (isEncoded ? ENCODER_THRESHOLD : 1)
   for (let i = 0; i < words.length; i += 1) {
     const sum = words[i] as number
     const similarity = meanings[i] as number
-    if (sum > 0 || similarity >= similarEnough) words[i] = relevance(sum, similarity, by)
+    if (sum > 0 || similarity >= similarEnough)
+      words[i] = Math.ceil(perWord * sum + perSimilarity * Math.max(0, similarity))
   }
   return words
 }

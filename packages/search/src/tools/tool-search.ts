@@ -7,19 +7,22 @@ import { readQueryText } from '../query/query-text.ts'
 import { fitsWell } from '../ranking/fit.ts'
 import type { Collection } from '../storage/collection.ts'
 import { offersIn } from './offers.ts'
-import { type ToolMatch, ToolRanking } from './tool-ranking.ts'
+import { type EncodedSimilarities, type ToolMatch, ToolRanking } from './tool-ranking.ts'
 
 export interface ToolQuery {
   /** If it is empty, all tools match equally. */
   readonly text: string
   /** Default: all documents. */
   readonly among?: ReadonlySet<EntityId> | undefined
+  readonly encoded?: EncodedSimilarities | undefined
 }
 
 export interface ToolResult {
   /** Best first. Those that are not read are not sorted. */
   readonly matches: Iterable<ToolMatch>
   readonly isWeak: boolean
+  /** Number of the tools that were ranked without an encoder. */
+  readonly unencoded: number
 }
 
 export const searchTools = (collection: Collection, vectors: WordVectors | undefined, asked: ToolQuery): ToolResult => {
@@ -36,15 +39,26 @@ export const searchTools = (collection: Collection, vectors: WordVectors | undef
   const weights = weightsAmong(columns.size, (term) => columns.count(term) + (inNames.get(term) ?? 0), terms)
   const plan = planOf(query, text, { terms, weights, day: 0, vectors })
   tools.scoreTools(plan)
-  const matches = new ToolRanking(offers, columns, plan)
-  if (text.kind !== 'words') return { matches, isWeak: text.kind === 'id' }
+  const matches = new ToolRanking(
+    offers,
+    columns,
+    plan,
+    text.kind === 'words' && text.words.length > 0 ? asked.encoded : undefined,
+  )
+  const unencoded = matches.size - matches.encodedCount
+  if (text.kind !== 'words') return { matches, unencoded: 0, isWeak: text.kind === 'id' }
   const first = matches.first()
-  if (first === undefined) return { matches, isWeak: true }
+  if (first === undefined) return { matches, unencoded, isWeak: true }
+  const rule = matches.encodedCount > 0 ? 'encodedTools' : 'tools'
   const count = text.words.length
   const hasAllWords = terms.variants
     .slice(0, count)
     .every((variants) =>
       variants.some(({ term }) => columns.has(term, first.number) || first.offer.named.includes(term)),
     )
-  return { matches, isWeak: !(fitsWell(matches.best, weights.slice(0, count), columns.size, 'tools') || hasAllWords) }
+  return {
+    matches,
+    unencoded,
+    isWeak: !(fitsWell(matches.best, weights.slice(0, count), columns.size, rule) || hasAllWords),
+  }
 }
