@@ -50,6 +50,7 @@ x-settings: &settings
   ROLLCALL_ALERTS_WEBHOOK_SECRET:
   ROLLCALL_ALERTS_RECEIVERS:
   ROLLCALL_LINKS_REGISTRIES:
+  ROLLCALL_SEARCH_MODEL:
 
 # The demo needs a token with the scope register if ROLLCALL_REGISTRATION_POLICY is token.
 x-token: &token
@@ -87,6 +88,8 @@ services:
       args:
         # Set it to use a mirror of the npm registry.
         NPM_CONFIG_REGISTRY: ${NPM_CONFIG_REGISTRY:-}
+        # Set it to 1 if you set ROLLCALL_SEARCH_MODEL.
+        ONNX_RUNTIME: ${ONNX_RUNTIME:-}
     hostname: node-a
     environment:
       <<: *settings

@@ -26,6 +26,12 @@ RUN npx tsc -b packages/cli && node --import tsx scripts/pack/in-place.ts \
   && npm prune --ignore-scripts --omit=dev --no-audit --no-fund \
   && rm -rf deploy scripts packages/*/src packages/*/*.tsbuildinfo tsconfig.base.json packages/*/tsconfig.json \
   && find node_modules/sodium-native/prebuilds -mindepth 1 -maxdepth 1 ! -name 'linux-*' -exec rm -r {} +
+# With --build-arg ONNX_RUNTIME=1, the image gets the runtime that `search.model` needs, which adds about 70 MB.
+ARG ONNX_RUNTIME
+RUN if [ "$ONNX_RUNTIME" = 1 ]; then \
+    npm install --prefix dist --ignore-scripts --no-audit --no-fund --no-save onnxruntime-node@1.31.1 \
+    && rm -r dist/node_modules/onnxruntime-node/bin/*/darwin dist/node_modules/onnxruntime-node/bin/*/win32; \
+  fi
 
 FROM ${NODE_IMAGE}
 LABEL org.opencontainers.image.title="rollcall" \

@@ -49,10 +49,11 @@ const asAscii = (code: string): string =>
 export const stageProgram = async (target: string): Promise<void> => {
   const { metafile, outputFiles } = await build({
     absWorkingDir: repoRoot,
-    // The thread is started by the URL of its file, so it needs an entry point.
+    // A thread or process is started by the URL of its file, so it needs an entry point.
     entryPoints: {
       rollcall: 'packages/cli/dist/program/main.js',
       watcher: 'packages/watcher/dist/index.js',
+      'encoder-main': 'packages/encoder/dist/process/encoder-main.js',
       'signature-thread': 'packages/node/dist/signatures/signature-thread.js',
     },
     outdir: join(target, 'dist'),

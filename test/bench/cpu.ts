@@ -20,7 +20,7 @@ const statFields = (pid: number): readonly string[] | undefined => {
 }
 
 /** Returns the ids of a process and its descendants. */
-const treeOf = (pid: number): number[] => {
+export const treeOf = (pid: number): number[] => {
   const children = readProc(`${pid}/task/${pid}/children`) ?? ''
   return [pid, ...children.split(' ').filter(Boolean).map(Number).flatMap(treeOf)]
 }

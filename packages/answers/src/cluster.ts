@@ -81,6 +81,16 @@ export const ClusterSchema = Type.Object({
   ),
   node_id: Type.String(),
   nodes: Type.Array(ClusterNodeSchema),
+  search_model: Type.Optional(
+    Type.Object(
+      {
+        name: Type.String(),
+        fingerprint: Type.String({ description: 'A hash of its files. Empty while it is not loaded.' }),
+        progress: Type.String({ description: 'For people, such as "80 of 83 tools encoded".' }),
+      },
+      { description: 'Present if this node has search.model.' },
+    ),
+  ),
 })
 
 export const AuditReportSchema = Type.Object({

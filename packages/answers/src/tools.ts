@@ -64,4 +64,10 @@ export const FoundToolsSchema = Type.Object({
   note: Type.Optional(Type.String()),
   next_offset: Type.Optional(Type.Integer({ description: 'Present if a list without words has more tools.' })),
   complete: Type.Optional(Type.Boolean({ description: 'False while the node is indexing tools.' })),
+  model: Type.Optional(
+    Type.String({
+      description:
+        'On a node with search.model: used, or partial if some tools have no vector. With loading, failed or overloaded, the search ran without the model.',
+    }),
+  ),
 })

@@ -1,5 +1,6 @@
 /** Finds single tools of the services that run now. */
 import { isRouted, type Principal, titleOf } from '@rollcall/core'
+import type { EncoderAbsence, EncoderPort } from '@rollcall/module'
 import { fail, firstSentence, isReadOnly, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { CANDIDATES_MAX, type Candidate, candidatesOf } from './candidates.ts'
@@ -18,15 +19,25 @@ const NO_SERVICE = fail(
   'no service that you may use has this name; find_tools without a query lists them',
 )
 const WEAK_NOTE = 'No tool fits this query well. Those listed are only the nearest.'
+const ABSENCE_NOTES: Readonly<Record<EncoderAbsence, string>> = {
+  loading: 'The search model is still loading, so this search ran without it.',
+  failed: 'The search model does not work, so this search ran without it.',
+  overloaded: 'The search model is overloaded, so this search ran without it.',
+}
 
 export const findTools = async (
   callability: Callability,
   asked: ToolQuery,
   viewer: Viewer,
+  encoder: EncoderPort | undefined,
 ): Promise<Result<FoundTools>> => {
   const [{ registry }, { caller }] = [callability, viewer]
   const { catalog, search } = registry
   const { query: text, limit, offset = 0 } = asked
+  const isList = text.trim() === ''
+  // This waits, so it comes before anything is read of the registry and its rules.
+  const compared = isList ? undefined : await encoder?.compare(text)
+  const [encoded, absence] = typeof compared === 'string' ? [undefined, compared] : [compared, undefined]
   const service = asked.service?.trim() ? catalog.find(asked.service.trim()) : undefined
   if (viewer.sees === 'usable' && service !== undefined && !(service.ok && mayKnow(registry, viewer, service.value)))
     return NO_SERVICE
@@ -36,14 +47,13 @@ export const findTools = async (
     : (asked.onlyCallable || viewer.sees === 'usable') &&
       callability.usableBy(caller).flatMap((usable) => usable.entities)
   const among = entities ? new Set(entities.map(({ id }) => id)) : undefined
-  const found = search.tools({ text, among })
+  const found = search.tools({ text, among, encoded })
   if (!found.ok) return found
-  const { matches, isWeak, isPartial } = found.value
+  const { matches, isWeak, isPartial, unencoded } = found.value
   const best = bestOf(callability, caller, candidatesOf(registry, viewer, matches), asked)
   const tools = best
     .slice(offset, offset + limit)
     .flatMap((candidate) => toolJson(callability, caller, candidate) ?? [])
-  const isList = text.trim() === ''
   const isPoor = isWeak || best.length === 0
   const mayBeDown = !isList && service === undefined && offset === 0 && (isPoor || callability.hasDown())
   const down = [
@@ -65,6 +75,7 @@ export const findTools = async (
   const notes = [
     ...down.map(({ service: title }) => `${title} may fit, but is down or cannot be called.`),
     ...(note ? [note] : []),
+    ...(absence ? [ABSENCE_NOTES[absence]] : []),
   ]
   return ok({
     tools,
@@ -73,6 +84,7 @@ export const findTools = async (
     ...(notes.length > 0 && { note: notes.join(' ') }),
     ...(hasMore && { next_offset: offset + limit }),
     ...(isPartial && { complete: false }),
+    ...(compared && { model: absence ?? (unencoded > 0 ? 'partial' : 'used') }),
   })
 }
 

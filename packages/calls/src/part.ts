@@ -49,7 +49,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const approvals = new Approvals(host.registry, offers)
   const tools: Tools = {
     standIns: () => sameAgents.standIns(),
-    find: (query, viewer) => findTools(callability, query, viewer),
+    find: (query, viewer) => findTools(callability, query, viewer, host.ports.encoder),
     instructions: (caller) => instructionsFor(callability, caller),
     overview: (viewer) => overviewFor(callability, viewer),
     describe: (id, viewer) => describeTool(callability, id, viewer),

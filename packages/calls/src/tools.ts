@@ -1,4 +1,5 @@
 import type { EntityView, Principal } from '@rollcall/core'
+import type { EncoderAbsence } from '@rollcall/module'
 import type {
   CallProgress,
   CallResult,
@@ -49,6 +50,8 @@ export interface FoundTools {
   readonly next_offset?: number
   /** Present while the node is indexing tools. */
   readonly complete?: false
+  /** Present on a node with `search.model`. `partial`: some tools have no vector. */
+  readonly model?: 'used' | 'partial' | EncoderAbsence
 }
 
 export interface DownService {

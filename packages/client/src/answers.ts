@@ -106,7 +106,7 @@ export interface ClusterNode extends JsonObject, Pick<ClusterMembers['nodes'][nu
 export interface ClusterWarning extends JsonObject, Readonly<ClusterMembers['warnings'][number]> {}
 
 /** For a node before 0.2.0, the client derives these fields from the states of the nodes. */
-export interface ClusterHealth extends Pick<ClusterMembers, 'missing' | 'whole' | 'healthy'> {
+export interface ClusterHealth extends Pick<ClusterMembers, 'missing' | 'whole' | 'healthy' | 'search_model'> {
   /** Age of the oldest change that a reachable node may still lack. Null if the node does not report it. */
   readonly lag_seconds: number | null
   readonly warnings: readonly ClusterWarning[]
@@ -171,6 +171,9 @@ export const clusterOf = ({ body, registry }: Answer): Cluster & ClusterHealth =
     healthy: converged && whole && body.healthy !== false,
     warnings: listOf(body.warnings).filter(isWarning),
     nodes: members,
+    ...(isJsonObject(body.search_model) && {
+      search_model: body.search_model as NonNullable<ClusterHealth['search_model']>,
+    }),
   }
 }
 

@@ -7,6 +7,7 @@ import type { EntityId, NodeId, RelayAddress, Result, Signer, Verifier } from '@
 import type { ConfigOf, NodeConfig, Setting } from '@rollcall/settings'
 import type { CallsPort } from './calls.ts'
 import type { Cards } from './cards.ts'
+import type { EncoderPort } from './encoder.ts'
 
 export interface Host<Settings extends readonly Setting[], Own extends MetricSpecs = Record<never, never>> {
   readonly config: NodeConfig & ConfigOf<Settings>
@@ -53,6 +54,7 @@ export interface Rows {
 export interface Ports {
   readonly cards: Cards
   readonly calls?: CallsPort
+  readonly encoder?: EncoderPort
   readonly login?: Login
   readonly relay?: RelayPort
 }

@@ -11,6 +11,7 @@
 
 export type * from './calls.ts'
 export * from './cards.ts'
+export type * from './encoder.ts'
 export * from './finder.ts'
 export type * from './host.ts'
 export * from './module.ts'

@@ -56,6 +56,8 @@ export interface Report {
   readonly isOpenToAll: boolean
   /** Fingerprint of its rules, or empty if it has none (Q3). */
   readonly rules: Uint8Array
+  /** Fingerprint of the sentence encoder that the node has loaded, or empty (F1i). */
+  readonly model: string
 }
 
 export const REPORT_BYTES_MAX: number = 128 * 1024
@@ -109,6 +111,7 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
   isPrivate: flag,
   isOpenToAll: flag,
   rules: { absent: new Uint8Array(), layout: (digest) => digest, read: (reader, name) => reader.bytes(name, 32) },
+  model: { absent: '', layout: (text) => text, read: (reader, name) => reader.text(name, NAME_CHARS_MAX) },
 }
 const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
 

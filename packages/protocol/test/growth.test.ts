@@ -90,6 +90,7 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     isLeaving: true,
     isPrivate: true,
     isOpenToAll: false,
+    model: '0123456789ab',
     supported: ['purge', 'later'],
     used: ['purge'],
     settings: [['heartbeat.interval_seconds', 30_000]],

@@ -238,7 +238,7 @@ class NodeRuntime implements Runtime {
       names: new NameService({ ...service, entities }),
       services,
       catalog: this.#catalog,
-      search: new SearchService(service),
+      search: new SearchService({ ...service, peers: this.#peers }),
       cluster: this.#cluster,
       rules: this.#rules,
       vitals: new VitalsService(service),

@@ -11,6 +11,8 @@ const INSTALL_MS = 240_000
 const RUN_MS = 20_000
 
 interface NpmPackage {
+  /** The folder `node_modules` that has the package. */
+  readonly modules: string
   /** Imports a module of the package. */
   readonly load: (module: string) => Promise<unknown>
   /** Runs a program that imports the package. Returns its output. */
@@ -42,6 +44,7 @@ export const npmPackage = async (spec: string): Promise<NpmPackage | { readonly 
   }
   const { resolve } = createRequire(join(folder, 'package.json'))
   return {
+    modules: join(folder, 'node_modules'),
     load: (module) => import(pathToFileURL(resolve(module)).href),
     run: async (program) => {
       const args = ['--input-type=module', '--eval', program]

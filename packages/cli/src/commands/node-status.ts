@@ -21,7 +21,11 @@ export const nodeStatus = (command: Command) => {
         json: { ...cluster, self: self ?? null },
         quiet: [healthWord(cluster)],
         human: [
-          ...facts([...(self === undefined ? [] : nodeFacts(self, problem)), ...peerFacts(context, cluster)]),
+          ...facts([
+            ...(self === undefined ? [] : nodeFacts(self, problem)),
+            ...modelFacts(cluster),
+            ...peerFacts(context, cluster),
+          ]),
           ...healthLines(context, cluster),
         ],
       }
@@ -48,6 +52,11 @@ const nodeFacts = (node: ClusterNode, problem: unknown): Facts => {
     ['digest', textOf(node, 'digest')],
   ]
 }
+
+const modelFacts = ({ search_model: model }: ClusterStatus): Facts =>
+  model === undefined
+    ? []
+    : [['model', `${model.name}${model.fingerprint && ` (${model.fingerprint})`}: ${model.progress}`]]
 
 const peerFacts = (context: Context, cluster: ClusterStatus): Facts => {
   const { nodes, lag_seconds: lagSeconds } = cluster

@@ -65,6 +65,9 @@ const troubleOf = (
     : `${name} does not work: it wants a login, and the variable for its header is not set`
 }
 
+const MODEL_ADVICE =
+  'For a better search, run `npm install --ignore-scripts onnxruntime-node` and start with ROLLCALL_SEARCH_MODEL=Xenova/all-MiniLM-L6-v2'
+
 const personalLines = (drafts: readonly Draft[]): readonly string[] => {
   const names = drafts.filter(({ program }) => PERSONAL.test(program?.command.join(' ') ?? '')).map(({ name }) => name)
   if (names.length === 0) return []
@@ -185,6 +188,7 @@ export class EditorReport {
         `Or use one entry${editors.length > 1 ? ` in ${EDITORS[editor].title}` : ''}, with which the model finds and calls all tools:`,
         ...entryLines(editor, [{ name: 'rollcall', url: `${url}/mcp` }], { by: 'token', token }),
       ]),
+      ...(process.env.ROLLCALL_SEARCH_MODEL ? [] : [MODEL_ADVICE]),
       'Keep the token out of git: `rollcall connect` prints entries that read it from a variable.',
       original === undefined
         ? 'Keep the copy: each start reads it, and its changes apply at once.'

@@ -11,7 +11,7 @@ const { compare } = new Intl.Collator('en', { numeric: true })
 
 /** The nodes are sorted by name, so that all nodes give the same order. */
 export const clusterJson = (cluster: Cluster) => {
-  const { converged, reasons, lagMs, missing, whole, warnings, healthy, nodes } = cluster.view()
+  const { converged, reasons, lagMs, missing, whole, warnings, healthy, nodes, searchModel: model } = cluster.view()
   const sorted = nodes.toSorted((a, b) => compare(a.name, b.name))
   return {
     converged,
@@ -23,6 +23,7 @@ export const clusterJson = (cluster: Cluster) => {
     warnings: warnings.map(({ kind, nodes, text }) => ({ kind, nodes: [...nodes], text })),
     node_id: cluster.nodeId,
     nodes: sorted.map(clusterNodeJson),
+    ...(model && { search_model: { name: model.name, fingerprint: model.fingerprint, progress: model.progress } }),
   }
 }
 

@@ -2,12 +2,14 @@
 
 import type {
   Clock,
+  EntityWithTools,
   FilterVersion,
   Metrics,
   RegistryState,
   Search,
   SearchAnswer,
   SearchAnswerHit,
+  SearchModel,
   ToolMatches,
   ToolSearch,
 } from '@rollcall/core'
@@ -23,6 +25,8 @@ import {
 } from '@rollcall/protocol'
 import type { SearchQuery, SearchResult } from '@rollcall/search'
 import { meaningOf } from '../catalog/names.ts'
+import type { ClusterHealth } from '../replication/cluster-health.ts'
+import type { Peers } from '../replication/peers.ts'
 import type { Filters } from '../search/filters.ts'
 import type { Projection } from '../search/projection.ts'
 import type { Directory } from './directory.ts'
@@ -38,6 +42,8 @@ export interface SearchServiceInit {
   readonly readiness: Readiness
   readonly directory: Directory
   readonly views: Views
+  readonly health: Pick<ClusterHealth, 'searchModel'>
+  readonly peers: Pick<Peers, 'announceModel'>
 }
 
 export class SearchService implements Search {
@@ -97,9 +103,18 @@ export class SearchService implements Search {
     if (rejected !== undefined) return rejected
     if (!projection.isBuilt) return fail('node_not_ready', INDEX_INCOMPLETE)
     const startedMs = clock.monotonicMs()
-    const { matches, isWeak } = projection.index.searchTools(request)
+    const found = projection.index.searchTools(request)
     metrics.observe('search_seconds', (clock.monotonicMs() - startedMs) / 1000)
-    return ok({ matches, isWeak, isPartial: projection.index.hasUnreadTools })
+    return ok({ ...found, isPartial: projection.index.hasUnreadTools })
+  }
+
+  toolLists(): Iterable<EntityWithTools> {
+    return this.#init.projection.index.toolLists()
+  }
+
+  reportModel(model: SearchModel): void {
+    this.#init.health.searchModel = model
+    this.#init.peers.announceModel(model.fingerprint)
   }
 
   filter(known: readonly string[]): Result<FilterVersion> {

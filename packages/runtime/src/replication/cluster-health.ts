@@ -36,6 +36,7 @@ export type Health = Omit<ClusterView, 'nodes'>
 
 export class ClusterHealth {
   readonly tokenUse: TokenUse
+  searchModel: ClusterView['searchModel']
   readonly #init: ClusterHealthInit
   /** Warnings that were logged and still apply. */
   #logged: ReadonlySet<string> = new Set()
@@ -62,7 +63,8 @@ export class ClusterHealth {
     const missing = [
       ...new Set([...silent, ...state.members.unheardOf(), ...unlisted.flatMap(({ peer }) => peer ?? [])]),
     ]
-    const warnings = [...warningsOf({ state, settings, now }), ...this.tokenUse.warnings()]
+    const { searchModel } = this
+    const warnings = [...warningsOf({ state, settings, now, searchModel }), ...this.tokenUse.warnings()]
     const isWhole = missing.length === 0 && unlisted.length === 0
     const problem = state.ready ? ownProblem() : undefined
     const isSevere = warnings.some(({ kind }) => WARNING_KINDS[kind])
@@ -73,6 +75,7 @@ export class ClusterHealth {
         Math.max(0, ...alive.map((member) => (this.#isCompared(member) ? agreement.lagMs(member) : 0))),
       ),
       missing,
+      ...(searchModel && { searchModel }),
       whole: isWhole,
       warnings,
       healthy: disagreements.length === 0 && isWhole && !isSevere && problem === undefined,

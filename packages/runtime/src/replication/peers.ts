@@ -223,6 +223,10 @@ export class Peers {
     this.#reports.refresh()
   }
 
+  announceModel(fingerprint: string): void {
+    this.#reports.model = fingerprint
+  }
+
   handlers(): MeshHandlers {
     return {
       admits: (peer, certificate) => this.#init.membership.admits(peer, certificate),

@@ -45,6 +45,7 @@ export const sharedSettings = (settings: RuntimeSettings): Report['settings'] =>
 
 export class ReportExchange {
   isLeaving = false
+  model = ''
   readonly #init: ReportExchangeInit
   /** The report that each connected peer received last, and the monotonic time of that exchange. */
   readonly #sent = new Map<NodeId, { readonly bytes: Uint8Array; readonly atMs: number }>()
@@ -132,6 +133,7 @@ export class ReportExchange {
       missing: members.flatMap((member) => (state.members.state(member, nowMs) === 'alive' ? [] : [member.id])),
       duplicates: state.members.duplicates(nowMs),
       rules: digestOfRules(state),
+      model: this.model,
     }
   }
 }

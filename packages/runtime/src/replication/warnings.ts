@@ -8,6 +8,7 @@ import {
   nodesWithout,
   type RegistryState,
   refusalOf,
+  type SearchModel,
 } from '@rollcall/core'
 import { FEATURE_NAMES, FEATURES, type NodeId } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
@@ -17,12 +18,20 @@ interface Node {
   readonly state: RegistryState
   readonly settings: RuntimeSettings
   readonly now: ClockReadings
+  readonly searchModel: SearchModel | undefined
 }
 
 export const warningsOf = (node: Node): readonly ClusterWarning[] =>
-  [duplicateNodes, otherSettings, otherClocks, weakerAccess, refusedNodes, waitingFeatures, localData].flatMap((find) =>
-    find(node),
-  )
+  [
+    duplicateNodes,
+    otherSettings,
+    otherClocks,
+    weakerAccess,
+    refusedNodes,
+    waitingFeatures,
+    localData,
+    searchModels,
+  ].flatMap((find) => find(node))
 
 const named = ({ state, settings }: Node, id: NodeId): string =>
   id === state.self ? settings.name : nodeName(id, state.members.get(id))
@@ -127,4 +136,27 @@ const localData = ({ state, settings }: Node): ClusterWarning[] => {
     warnings.push({ kind: 'dormant_limit', nodes: [self], text })
   }
   return warnings
+}
+
+/** Edge nodes pass searches on, and so need no model. */
+const searchModels = (node: Node): ClusterWarning[] => {
+  const { state, settings, searchModel } = node
+  const { fingerprint = '', problem } = searchModel ?? {}
+  const own: ClusterWarning[] =
+    problem === undefined
+      ? []
+      : [{ kind: 'model_unused', nodes: [state.self], text: `search.model on ${settings.name}: ${problem}` }]
+  if (state.isEdge() || (searchModel !== undefined && fingerprint === '')) return own
+  const shown = (model: string): string => (model === '' ? 'no model' : `the model ${model}`)
+  const others = state.members.reporting().filter(({ id, report }) => report.model !== fingerprint && !state.isEdge(id))
+  return [
+    ...own,
+    ...others.map(
+      ({ id, report }): ClusterWarning => ({
+        kind: 'models_differ',
+        nodes: [id],
+        text: `${named(node, id)} searches tools with ${shown(report.model)} and ${settings.name} with ${shown(fingerprint)}, so their results differ; give all nodes the same search.model, and check that each has loaded it`,
+      }),
+    ),
+  ]
 }

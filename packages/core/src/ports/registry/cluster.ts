@@ -14,6 +14,7 @@ import type { ManagedTeams } from '../../admission/teams.ts'
 import type { ClusterToken, ClusterTokens } from '../../admission/tokens.ts'
 import type { AuditHead } from '../../state/audit.ts'
 import type { RequestContext } from './entities.ts'
+import type { SearchModel } from './search.ts'
 
 /**
  * What a node must be ready for. It accepts `sessions` before its index is complete, and `reads`, which are searches and
@@ -105,6 +106,8 @@ export interface ClusterView {
   /** Converged, no member is missing, and no warning is severe. */
   readonly healthy: boolean
   readonly nodes: readonly ClusterNodeView[]
+  /** That of this node. */
+  readonly searchModel?: SearchModel | undefined
 }
 
 /** Kinds of warnings, each with true if answers of the cluster can be wrong because of it. Append only. */
@@ -129,6 +132,10 @@ export const WARNING_KINDS = {
   token_expiring: false,
   /** The cluster has minted most of the tokens that it can. */
   token_limit: false,
+  /** This node searches without the model of `search.model`, at least for some tools or queries. */
+  model_unused: false,
+  /** A full node searches with another model than this one, or only one of them has a model. */
+  models_differ: false,
 } as const
 
 export interface ClusterWarning {

@@ -1,13 +1,46 @@
 /** Full-text search over the entities of the cluster. */
-import type { EntityId, FilterBits, Result, SearchEvidence, SearchRequest, SearchStatistics } from '@rollcall/protocol'
+import type {
+  EntityId,
+  FilterBits,
+  Result,
+  SearchEvidence,
+  SearchRequest,
+  SearchStatistics,
+  ToolList,
+} from '@rollcall/protocol'
 import type { EntityView } from './entities.ts'
 
 export interface Search {
   query(request: SearchRequest): Promise<Result<SearchAnswer>>
   /** Ranks the single tools of active entities. */
   tools(request: ToolSearch): Result<ToolMatches>
+  /** Yields each entity that has tools, in no order. The reader may pause between two of them. */
+  toolLists(): Iterable<EntityWithTools>
+  /** Tells operators and the other nodes with which sentence encoder this node searches (F1i). */
+  reportModel(model: SearchModel): void
   /** Returns the bloom filter of all entities (F2). `known`: versions that the caller has. */
   filter(known: readonly string[]): Result<FilterVersion>
+}
+
+export interface EntityWithTools {
+  /** That of its list. */
+  readonly hash: string
+  readonly isActive: boolean
+  readonly document: {
+    readonly tools?: ToolList | undefined
+    readonly developerId?: string | undefined
+    readonly registeredAtMs: number
+  }
+}
+
+export interface SearchModel {
+  readonly name: string
+  /** A hash of its files. Empty while it is not loaded. */
+  readonly fingerprint: string
+  /** Such as `downloading, 40 %`. */
+  readonly progress: string
+  /** What its operator must know, with the remedy. */
+  readonly problem?: string | undefined
 }
 
 export interface ToolSearch {
@@ -15,6 +48,8 @@ export interface ToolSearch {
   readonly text: string
   /** Default: all entities. */
   readonly among?: ReadonlySet<EntityId> | undefined
+  /** Returns how near the tools of a list are to the text for a sentence encoder, up to 1 and in the order of `toolsByName`. */
+  readonly encoded?: ((listHash: string) => ArrayLike<number> | undefined) | undefined
 }
 
 export interface ToolMatches {
@@ -24,6 +59,8 @@ export interface ToolMatches {
   readonly isWeak: boolean
   /** The node has not yet indexed all tools. */
   readonly isPartial: boolean
+  /** Number of the tools that were ranked without an encoder. */
+  readonly unencoded: number
 }
 
 export interface ToolMatch {

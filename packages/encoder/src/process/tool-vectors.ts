@@ -1,0 +1,70 @@
+/** The vectors of the lists of tools that the node has chosen, and their comparison with a query. */
+import { type Tool, type ToolList, toolsByName } from '@rollcall/protocol'
+import type { Comparison } from './messages.ts'
+import type { Model } from './model.ts'
+import type { Vector } from './vector.ts'
+import type { VectorFile } from './vector-file.ts'
+
+/** The time grows with the tokens, and a query can have to wait for one tool. */
+const TOKENS_MAX = { tool: 128, query: 64 } as const
+const CHARS_MAX = 700
+
+/** It lacks the name of the service, which words find well. So all services with this tool share one vector. */
+const textOf = ({ name, title, description }: Tool): string => {
+  const words = name.replace(/(\p{Ll})(\p{Lu})/gu, '$1 $2').replace(/[_.-]+/g, ' ')
+  return `${words}. ${description || (typeof title === 'string' ? title : '')}`.slice(0, CHARS_MAX)
+}
+
+export class ToolVectors {
+  readonly #model: Model
+  readonly #file: VectorFile
+  readonly #lists = new Map<string, readonly Vector[]>()
+  /** In the order of the layout that the node has. Undefined after a change. */
+  #all: readonly Vector[] | undefined
+
+  constructor(model: Model, file: VectorFile) {
+    this.#model = model
+    this.#file = file
+  }
+
+  /** Queries have their turn between two tools. Returns the number of tools that had no saved vector. */
+  async add(list: ToolList): Promise<number> {
+    const vectors: Vector[] = []
+    let encoded = 0
+    for (const text of toolsByName(list).map(textOf)) {
+      const saved = this.#file.get(text)
+      if (saved === undefined) encoded++
+      vectors.push(saved ?? this.#file.add(text, await this.#model.encode(text, TOKENS_MAX.tool)))
+    }
+    this.#lists.set(list.hash, vectors)
+    this.#all = undefined
+    if (encoded > 0 && this.#file.isFull) this.#file.keepOnly(new Set([...this.#lists.values()].flat()))
+    return encoded
+  }
+
+  remove(hashes: readonly string[]): void {
+    for (const hash of hashes) this.#lists.delete(hash)
+    this.#all = undefined
+  }
+
+  async compare(text: string): Promise<Comparison> {
+    const query = await this.#model.encode(text.slice(0, CHARS_MAX), TOKENS_MAX.query)
+    const layout = this.#all === undefined ? this.#layout() : undefined
+    this.#all ??= [...this.#lists.values()].flat()
+    const similarities = new Float32Array(this.#all.length)
+    this.#all.forEach((tool, at) => {
+      similarities[at] = this.#model.similarity(query, tool)
+    })
+    return { similarities, layout }
+  }
+
+  #layout(): Comparison['layout'] {
+    const layout = new Map<string, number>()
+    let start = 0
+    for (const [hash, { length }] of this.#lists) {
+      layout.set(hash, start)
+      start += length
+    }
+    return layout
+  }
+}
