@@ -10,11 +10,12 @@ import { until } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
-import { type PublicDocument, type PublicSet, readSet } from './public-sets.ts'
-import { recallFigures, weakAnswers, weakFigures } from './tool-quality.ts'
+import { type PublicDocument, type PublicSet, readEveryday, readSet } from './public-sets.ts'
+import { startEngine } from './tool-engines.ts'
+import { namedFigure, recallFigures, weakAnswers, weakFigures } from './tool-quality.ts'
 
 /** One heartbeat keeps a server active for the whole run. */
-const SETTINGS = [
+export const SETTINGS = [
   'heartbeat.inactive_threshold_seconds=3000',
   'limits.reads_per_address_per_minute=0',
   'limits.registrations_per_address_per_minute=0',
@@ -37,6 +38,11 @@ const register = async ({ url }: BenchNode, { id, name, description, tools = [] 
   if (tools.length > 0) await (await NativeSession.open(url, [agent])).beat(agent)
 }
 
+export const registerAll = async (node: BenchNode, { documents }: PublicSet): Promise<void> => {
+  for (let start = 0; start < documents.length; start += AT_ONCE)
+    await Promise.all(documents.slice(start, start + AT_ONCE).map((one) => register(node, one)))
+}
+
 const ask = async (node: BenchNode, agent: Agent, via: string, query: string) => {
   const call = { jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'find_tools', arguments: { query } } }
   const startedMs = performance.now()
@@ -55,7 +61,13 @@ const ask = async (node: BenchNode, agent: Agent, via: string, query: string) =>
 const at = (values: number[], share: number): number =>
   values.sort((a, b) => a - b)[Math.floor(values.length * share)] ?? Number.NaN
 
-const costVia = async (node: BenchNode, via: string, { queries }: PublicSet, rounds: number): Promise<Figure[]> => {
+export const costVia = async (
+  node: BenchNode,
+  via: string,
+  { queries }: PublicSet,
+  rounds: number,
+  msMax = 10,
+): Promise<Figure[]> => {
   const agent = new Agent({ keepAlive: true })
   await until(600_000, 'all tools', async () => (await ask(node, agent, via, 'file')).complete)
   for (const { text } of queries) await ask(node, agent, via, text)
@@ -76,13 +88,13 @@ const costVia = async (node: BenchNode, via: string, { queries }: PublicSet, rou
       what: `${via}: time until answered, p99`,
       value: at(tookMs, 0.99),
       unit: 'ms',
-      goal: { is: 'at most', value: 10 },
+      goal: { is: 'at most', value: msMax },
     },
     { what: `${via}: five hits, median`, value: at(bytes, 0.5), unit: 'bytes', goal: { is: 'at most', value: 1_500 } },
   ]
 }
 
-const setNamed = (name: string): PublicSet => {
+export const setNamed = (name: string): PublicSet => {
   const folder = process.env.ROLLCALL_PUBLIC_SETS
   if (folder === undefined)
     throw new Error('ROLLCALL_PUBLIC_SETS is not set; expected the folder that docs/evidence.md describes')
@@ -97,8 +109,7 @@ const cost = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> =>
     if (node === undefined) throw new Error('no node')
     say(`registering ${catalog.documents.length} servers`)
     await node.start({ join: [] })
-    for (let start = 0; start < catalog.documents.length; start += AT_ONCE)
-      await Promise.all(catalog.documents.slice(start, start + AT_ONCE).map((one) => register(node, one)))
+    await registerAll(node, catalog)
     say('searching')
     return [...(await costVia(node, 'API', catalog, rounds)), ...(await costVia(node, 'MCP', catalog, rounds))]
   } finally {
@@ -106,13 +117,20 @@ const cost = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> =>
   }
 }
 
-const quality = async (): Promise<readonly Figure[]> => {
-  const vectors = await readWordVectors()
-  const functions = ['toole', 'bfcl-live'].map(setNamed)
-  return [
-    ...functions.flatMap((set) => recallFigures(set, vectors)),
-    ...weakFigures(weakAnswers([...functions, setNamed('livemcp')], setNamed('mcp-catalog'), vectors)),
-  ]
+const quality = async ({ quick }: BenchOptions): Promise<readonly Figure[]> => {
+  const [vectors, end] = [await readWordVectors(), new AbortController()]
+  const [sets, catalog] = [['toole', 'bfcl-live', 'livemcp'].map(setNamed), setNamed('mcp-catalog')]
+  const everyday = readEveryday(`${process.env.ROLLCALL_PUBLIC_SETS}/../everyday`)
+  try {
+    const engine = await startEngine(vectors, end.signal)
+    const figures: Figure[] = []
+    for (const set of [everyday, ...sets]) figures.push(...(await recallFigures(set, engine)))
+    if (quick) return figures
+    figures.push(...(await recallFigures(catalog, engine)), await namedFigure(catalog, engine))
+    return [...figures, ...(await weakFigures(weakAnswers(sets, catalog, engine, vectors)))]
+  } finally {
+    end.abort()
+  }
 }
 
 export const findTools: Bench = {

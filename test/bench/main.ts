@@ -21,6 +21,7 @@ import { day } from './day.ts'
 import { dns } from './dns.ts'
 import { failover } from './failover.ts'
 import { files } from './files.ts'
+import { findModel } from './find-model.ts'
 import { findQuality, findTools } from './find-tools.ts'
 import { fleet } from './fleet.ts'
 import { growth } from './growth.ts'
@@ -70,6 +71,7 @@ const BENCHES: readonly Bench[] = [
   ...calls,
   findTools,
   findQuality,
+  findModel,
   alerts,
 ]
 

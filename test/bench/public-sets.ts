@@ -32,6 +32,17 @@ export const readSet = (folder: string, name: string): PublicSet => ({
   queries: linesOf(join(folder, name, 'queries.jsonl')),
 })
 
+/** The set of everyday tools has `servers.jsonl` with whole definitions, and its queries name single tools. */
+export const readEveryday = (folder: string): PublicSet => ({
+  name: 'everyday',
+  documents: linesOf<PublicDocument>(join(folder, 'servers.jsonl')).map((one) => ({
+    ...one,
+    id: one.name,
+    description: '',
+  })),
+  queries: linesOf<PublicQuery>(join(folder, 'queries.jsonl')).map((one) => ({ ...one, kind: 'step' })),
+})
+
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex')
 
 export const entityIdFor = (id: string): EntityId => `zns:${hashOf(id).slice(0, 32)}` as EntityId

@@ -14,7 +14,9 @@ const SAMPLE_FUNCTIONS = 40
 
 export const hasTools = ({ tools = [] }: PublicDocument): boolean => tools.length > 0
 
-const english = ({ queries }: PublicSet): PublicQuery[] => queries.filter(({ kind }) => ENGLISH.includes(kind))
+export const isEnglish = ({ kind }: PublicQuery): boolean => ENGLISH.includes(kind)
+
+const english = ({ queries }: PublicSet): PublicQuery[] => queries.filter(isEnglish)
 
 /** `others`: sets whose queries count as unanswerable here. `unserved`: queries for which no set has a document. */
 export const weakCases = (

@@ -23,6 +23,7 @@ export type NodeCommand =
 export interface NodeStarted {
   readonly url: string
   readonly nodeId: string
+  readonly pid: number
   /** Milliseconds until the API was available. */
   readonly startMs: number
 }
@@ -100,7 +101,7 @@ const start = async (options: NodeOptions): Promise<NodeStarted> => {
   const startedMs = performance.now()
   node = await startNode(loaded.config)
   const startMs = performance.now() - startedMs
-  return { url: node.url, nodeId: node.registry.cluster.nodeId, startMs }
+  return { url: node.url, nodeId: node.registry.cluster.nodeId, pid: process.pid, startMs }
 }
 
 const state = (): NodeState => {
