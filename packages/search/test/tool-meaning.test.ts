@@ -32,7 +32,7 @@ test('one word that a tool shares by chance does not outweigh the meaning', () =
 })
 
 test('the arguments of a tool are part of its meaning', () => {
-  assert.deepEqual([first('lookup novels'), first('lookup savings')], ['lookup_b', 'lookup_a'])
+  assert.deepEqual([first('lookup book'), first('lookup savings')], ['lookup_b', 'lookup_a'])
 })
 
 test('F1i: an encoder decides the order and the mark weak, also in a language that the table lacks', () => {
@@ -42,5 +42,5 @@ test('F1i: an encoder decides the order and the mark weak, also in a language th
 
 test('F1i: an exact name comes first against the encoder, and tools without a vector are still found', () => {
   assert.equal(first('play', [0, 1]), 'play')
-  assert.deepEqual([first('lookup novels', [0.1, 0.1]), search('lookup', [0, 0]).unencoded], ['lookup_b', 2])
+  assert.deepEqual([first('lookup book', [0.1, 0.1]), search('lookup', [0, 0]).unencoded], ['lookup_b', 2])
 })
