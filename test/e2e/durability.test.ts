@@ -101,6 +101,8 @@ const registerUntilKilled = async (
   const register = async ({ id, body }: Registration): Promise<void> => {
     try {
       const reply = await call(`${node.url}/v1/entities`, { method: 'POST', body })
+      // On a busy machine the node sheds load, and has then promised nothing.
+      if (reply.body.error === 'overloaded') return await register({ id, body })
       assert.equal(reply.status, 201, JSON.stringify(reply.body))
       answered.push(id)
     } catch (error) {
