@@ -16,8 +16,18 @@ const EXTERNAL = ['@cdktn/hcl2json', 'level', 'sodium-native', 'undici']
 /** With it, `ws` masks bytes in native code. Without it, in JavaScript. */
 const OPTIONAL = 'bufferutil'
 
-/** Fastify loads these only if it is given no compilers, and we give it ours. In the bundle, each start would parse their 400 kB. */
-const UNUSED = ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler']
+/**
+ * Fastify loads its compilers only if it is given none, and each start would parse their 400 kB. A stub throws, so that a use of
+ * them also fails in a checkout, where they are installed.
+ */
+const withoutCompilers: Plugin = {
+  name: 'without-compilers',
+  setup({ onLoad }) {
+    onLoad({ filter: /@fastify.(ajv|fast-json-stringify)-compiler.index\.js$/ }, () => ({
+      contents: "throw new Error('the bundle has no compilers of schemas; give Fastify NO_COMPILERS')",
+    }))
+  },
+}
 
 const BIN = `#!/usr/bin/env node
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
@@ -62,10 +72,10 @@ export const stageProgram = async (target: string): Promise<void> => {
     format: 'esm',
     platform: 'node',
     target: 'node20.19',
-    external: [...EXTERNAL, OPTIONAL, ...UNUSED],
+    external: [...EXTERNAL, OPTIONAL],
     banner: { js: REQUIRE },
     define: { __dirname: 'import.meta.dirname' },
-    plugins: [dashboard],
+    plugins: [dashboard, withoutCompilers],
     // V8 keeps the text of all files in memory. Names and short lines keep stack traces readable.
     minifyWhitespace: true,
     lineLimit: 200,

@@ -72,8 +72,8 @@ test('the packages install without engine warnings', () => {
 })
 
 // Later, the node could close the idle connection of `ready` while another test blocks this process, and the request would fail.
-test('the node serves its dashboard', async () => {
-  for (const path of ['/', '/dashboard/main.js', '/dashboard/preact.js']) {
+test('the node serves its dashboard and the description of its API', async () => {
+  for (const path of ['/', '/dashboard/main.js', '/dashboard/preact.js', '/openapi.json']) {
     assert.equal((await fetch(`${node?.url}${path}`)).status, 200, path)
   }
 })

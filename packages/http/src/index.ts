@@ -59,6 +59,7 @@ export {
   type RouteRules,
 } from './routing/route.ts'
 export { unknownNames, warn, withWarnings } from './routing/warnings.ts'
+export { NO_COMPILERS } from './server/app.ts'
 export { bodyText, encodingOf } from './server/body.ts'
 export { errorBody, rateLimited, reasonText, retryAfterSeconds, sendFailure } from './server/errors.ts'
 export { HttpServer, type HttpServerInit, type LongConnections } from './server/http-server.ts'

@@ -5,7 +5,7 @@
 
 import { EntitySchema, ErrorSchema, EventSchema } from '@rollcall/answers'
 import type { DeclaredRoute } from '@rollcall/http'
-import { pathOfRoute, SECURITY_SCHEMES } from '@rollcall/http'
+import { NO_COMPILERS, pathOfRoute, SECURITY_SCHEMES } from '@rollcall/http'
 import { ok } from '@rollcall/protocol'
 import Fastify from 'fastify'
 import type { GatewayContext } from '../context.ts'
@@ -16,7 +16,7 @@ import { describeRoute } from './describe-route.ts'
 
 /** The generator reads the routes of an application. It gets one of its own, because most nodes never need to load it. */
 const describeRoutes = async (routes: readonly DeclaredRoute<never>[], context: GatewayContext): Promise<unknown> => {
-  const app = Fastify()
+  const app = Fastify({ schemaController: { compilersFactory: NO_COMPILERS } })
   app.addSchema(EntitySchema)
   app.addSchema(ErrorSchema)
   app.addSchema(EventSchema)

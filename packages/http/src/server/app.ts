@@ -26,8 +26,8 @@ const MIN_CHECK_MS = 25
 const noCompiler = (): never => {
   throw new Error('a route has a schema of Fastify; declare its inputs with route()')
 }
-/** Routes read their own inputs. Fastify would otherwise load two compilers of schemas at each start. */
-const NO_COMPILERS = { buildValidator: noCompiler, buildSerializer: noCompiler }
+/** Routes read their own inputs. Fastify would otherwise load two compilers of schemas at each start, and the bundle lacks them. */
+export const NO_COMPILERS = { buildValidator: noCompiler, buildSerializer: noCompiler }
 
 export const makeApp = (context: Transport): FastifyInstance => {
   const { settings, log } = context
