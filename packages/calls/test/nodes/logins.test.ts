@@ -207,7 +207,7 @@ test('a watcher warns if its key was moved without its logins, and if a copy of 
     return watch([service], { name: watcher.name, key })
   }
   const copy = await from('copy', true)
-  await eventually('the warning', () => watcher.problems.some((one) => /copy of this folder.*refresh token/.test(one)))
+  await eventually('the warning', () => watcher.problems.some((one) => /has a copy of .*refresh token/.test(one)))
   await Promise.all([watcher.stop(), copy.stop()])
   const moved = await from('moved', false)
   await eventually('the warning', () =>

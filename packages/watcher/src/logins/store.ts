@@ -60,7 +60,7 @@ export class LoginStore {
   warnIfMissing(): void {
     if (existsSync(this.#folder)) return
     this.#warn(
-      `found no logins in ${this.#folder}; if the key file was moved, move its folder .logins too and restart, or people must connect again`,
+      `found no logins in ${this.#folder}; if the key file was moved, move this folder with it and restart, or people must connect again`,
     )
   }
 
@@ -68,7 +68,7 @@ export class LoginStore {
   warnOfCopy(): void {
     if (!this.all().some(({ saved }) => saved.grant?.refreshToken !== undefined)) return
     this.#warn(
-      'another watcher has taken over; if it runs from a copy of this folder, stop one of the two, because many providers end a login whose refresh token they see twice',
+      `another watcher has taken over; if it has a copy of ${this.#folder}, stop one of the two, because many providers end a login whose refresh token they see twice`,
     )
   }
 
