@@ -1,5 +1,5 @@
 /** Measures what `search.model` costs with the public catalog: while all tools are encoded, and afterwards. */
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { installModel } from '../../packages/encoder/test/nodes/support.ts'
 import { NativeSession } from '../e2e/support/native-agent.ts'
@@ -98,7 +98,7 @@ const run = async ({ say }: BenchOptions): Promise<readonly Figure[]> => {
       },
     ]
   } finally {
-    if (encoder !== undefined) process.kill(encoder, 'SIGKILL')
+    if (encoder !== undefined && existsSync(`/proc/${encoder}`)) process.kill(encoder, 'SIGKILL')
     await Promise.all(clusters.map((one) => one.stop()))
   }
 }

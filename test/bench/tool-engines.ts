@@ -10,7 +10,7 @@ export type Engine = (
   documents: readonly PublicDocument[],
 ) => Promise<(text: string) => Promise<ReturnType<SearchIndex['searchTools']>>>
 
-export const chosenModel = async () => {
+const chosenModel = async () => {
   if (!process.env.ROLLCALL_SEARCH_MODEL) return undefined
   const model = await installModel(process.env.ROLLCALL_SEARCH_MODEL)
   if ('missing' in model) throw new Error(model.missing)

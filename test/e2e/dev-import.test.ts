@@ -104,6 +104,7 @@ test('a project of Claude Code', (t) =>
         const headers = { Authorization: `Bearer ${token}` }
         assert.deepEqual(entryIn(dev, 'db'), { type: 'http', url: `${url}/mcp/dev/dev-db`, headers })
         assert.deepEqual(entryIn(dev, 'invoices'), { type: 'http', url: `${url}/mcp/dev/invoices`, headers })
+        await dev.printed(/ROLLCALL_SEARCH_MODEL=/)
         assert.ok((dev.stdout + dev.stderr).split('\n').length <= 24, dev.stdout + dev.stderr)
       })
 

@@ -21,7 +21,7 @@ const NO_SERVICE = fail(
 const WEAK_NOTE = 'No tool fits this query well. Those listed are only the nearest.'
 const ABSENCE_NOTES: Readonly<Record<EncoderAbsence, string>> = {
   loading: 'The search model is still loading, so this search ran without it.',
-  failed: 'The search model does not work, so this search ran without it.',
+  failed: 'The search model does not work, so this search ran without it. `rollcall node status` says why.',
   overloaded: 'The search model is overloaded, so this search ran without it.',
 }
 
@@ -36,7 +36,7 @@ export const findTools = async (
   const { query: text, limit, offset = 0 } = asked
   const isList = text.trim() === ''
   // This waits, so it comes before anything is read of the registry and its rules.
-  const compared = isList ? undefined : await encoder?.compare(text)
+  const compared = encoder && /[\p{L}\p{N}]/u.test(text) ? await encoder.compare(text) : undefined
   const [encoded, absence] = typeof compared === 'string' ? [undefined, compared] : [compared, undefined]
   const service = asked.service?.trim() ? catalog.find(asked.service.trim()) : undefined
   if (viewer.sees === 'usable' && service !== undefined && !(service.ok && mayKnow(registry, viewer, service.value)))

@@ -20,29 +20,33 @@ const REDIRECTS_MAX = 5
 const IDLE_MS = 60_000
 /** Progress is reported no more often, so that small files have none. */
 const STEP_BYTES_MIN = 2_000_000
-/** Hugging Face answers 401 for a model that does not exist, and some mirrors answer 403 for a file that they lack. */
-const MISSING = [401, 403, 404]
+/** Hugging Face answers 401 for a model that does not exist. A mirror or a proxy may answer 403. */
+const REFUSED = [401, 403]
 
 /** @throws ModelError */
 export const downloadModel = async (model: string, folder: string, download: Download): Promise<void> => {
   const hub = (process.env.HF_ENDPOINT || 'https://huggingface.co').replace(/\/+$/, '')
   for (const { names, isRequired } of Object.values(MODEL_FILES)) {
-    let code = 0
+    let code = 404
     for (const name of names)
-      if (code !== 200) code = await downloadFile(`${hub}/${model}/resolve/main/${name}`, folder, name, download)
-    if (code !== 200 && isRequired)
+      if (code === 404) code = await downloadFile(`${hub}/${model}/resolve/main/${name}`, folder, name, download)
+    if (REFUSED.includes(code))
+      throw new ModelError(
+        `there is no folder ${model}, and its download is refused (HTTP ${code}); check that the name is right, that the model is public, and that no proxy forbids it`,
+      )
+    if (code === 404 && isRequired)
       throw new ModelError(
         `there is no folder ${model}, and no public model of that name with ${names.join(' or ')} (HTTP ${code}); ${EXPECTED}`,
       )
   }
 }
 
-/** Returns 200, or the status with which the hub says that it has no such file. */
+/** Returns 200, or the status with which the hub says that it has no such file, or refuses it. */
 const downloadFile = async (url: string, folder: string, name: string, download: Download): Promise<number> => {
   try {
     const { answer, sha256 } = await follow(new URL(url), download.signal)
     try {
-      if (MISSING.includes(answer.status)) return answer.status
+      if (answer.status === 404 || REFUSED.includes(answer.status)) return answer.status
       if (answer.status !== 200) throw new ModelError(`HTTP ${answer.status}`, answer.via)
       if (answer.headers['content-type']?.startsWith('text/html'))
         throw new ModelError('a web page came in its place, perhaps from a proxy', answer.via)
@@ -60,8 +64,11 @@ const downloadFile = async (url: string, folder: string, name: string, download:
   }
 }
 
-const causeOf = (error: unknown): string =>
-  codeOf(error).startsWith('UND_ERR') ? 'the connection broke' : codeOf(error)
+const causeOf = (error: unknown): string => {
+  const code = codeOf(error)
+  if (code === 'ENOSPC') return 'the disk of the data directory is full'
+  return code.startsWith('UND_ERR') ? 'the connection broke' : code
+}
 
 /** The redirect to a large file has its SHA-256. */
 const follow = async (first: URL, signal: AbortSignal): Promise<{ answer: Answer; sha256: string | undefined }> => {

@@ -62,6 +62,8 @@ const verified = async (folder: string): Promise<LocatedModel> => {
     readFile(join(folder, FINGERPRINT_FILE), 'utf8'),
   ])
   if ('value' in found && 'value' in saved && found.value === saved.value) return { folder, fingerprint: found.value }
+  // A file that cannot be read at this moment need not be damaged.
+  if ('reason' in found && !(found.reason instanceof ModelError)) throw found.reason
   await remove(folder)
   throw new ModelError('a downloaded file is damaged, so the node will download the model again', folder)
 }

@@ -10,7 +10,11 @@ import { VectorFile } from '../src/process/vector-file.ts'
 
 /** Its vector of a text counts the letters a, b, c and d. */
 const model = {
-  encode: async (text) => vectorOf(Int8Array.from('abcd', (letter) => text.split(letter).length - 1)),
+  dimensions: 4,
+  encode: async (text) =>
+    text.includes('!')
+      ? assert.fail('unknown token')
+      : vectorOf(Int8Array.from('abcd', (letter) => text.split(letter).length - 1)),
   similarity: cosine,
 }
 const listOf = (names) => ({
@@ -27,6 +31,7 @@ const setUp = (t) => {
     new ToolVectors(
       model,
       new VectorFile({ vectorFile, vectorsMax: 100, fingerprint: 'one', ...more }, 4, (text) => warnings.push(text)),
+      (text) => warnings.push(text),
     )
   return { vectorFile, warnings, open }
 }
@@ -67,6 +72,13 @@ test('vectors that cannot be saved are still used, with one warning', async (t) 
   mkdirSync(vectorFile)
   await tools.add(listOf('ab'))
   assert.deepEqual([[...(await tools.compare('b')).similarities], warnings.length], [[0, 1], 1])
+})
+
+test('a text that the model cannot read harms no other', async (t) => {
+  const tools = setUp(t).open()
+  await tools.add(listOf('!a'))
+  assert.deepEqual(await tools.compare('!'), {})
+  assert.deepEqual([...(await tools.compare('a')).similarities], [0, 1])
 })
 
 test('at the limit, running tools of managed teams come first, then the oldest of the others', async () => {

@@ -11,7 +11,7 @@ const taking = (name, description) => ({ properties: { [name]: { description } }
 const [HOME, OFFICE] = [
   [
     { name: 'weather', description: 'Returns the forecast: temperature, clouds and precipitation.' },
-    { name: 'play', description: 'Plays the song of the day.' },
+    { name: 'play', description: 'Plays the song of the day. Песня на сегодня.' },
   ],
   [
     { name: 'lookup_a', inputSchema: taking('iban', 'Number of a bank account') },
@@ -37,6 +37,7 @@ test('the arguments of a tool are part of its meaning', () => {
 
 test('F1i: an encoder decides the order and the mark weak, also in a language that the table lacks', () => {
   assert.deepEqual([first('погода', [0.1, 0.7]), first('погода', [0.7, 0.1])], ['weather', 'play'])
+  assert.equal(first('погода сегодня', [0.2, 0.8]), 'weather')
   assert.deepEqual([search('umbrella', [0, 0.45]).isWeak, search('umbrella', [0, 0.1]).isWeak], [false, true])
 })
 

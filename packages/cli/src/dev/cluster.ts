@@ -282,7 +282,7 @@ export class Cluster {
       this.#screen.print(
         'to run local servers, call tools through a node and get the entries for the editor: add --start',
       )
-    this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.\n`)
+    this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.`)
     if (this.#options.open && process.stdout.isTTY === true && first !== undefined) openBrowser(first.url, this.#screen)
   }
 
@@ -292,6 +292,7 @@ export class Cluster {
     const { agents, instances, hasShop, followed, start } = this.#options
     // The report for the editor names each server, and must fit on one screen.
     const isBrief = start === true && agents + instances === 0
+    if (!isBrief) this.#screen.print('')
     const expected = {
       areWatched: agents + instances === 0,
       instances,

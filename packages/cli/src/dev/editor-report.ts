@@ -188,11 +188,11 @@ export class EditorReport {
         `Or use one entry${editors.length > 1 ? ` in ${EDITORS[editor].title}` : ''}, with which the model finds and calls all tools:`,
         ...entryLines(editor, [{ name: 'rollcall', url: `${url}/mcp` }], { by: 'token', token }),
       ]),
-      ...(process.env.ROLLCALL_SEARCH_MODEL ? [] : [MODEL_ADVICE]),
       'Keep the token out of git: `rollcall connect` prints entries that read it from a variable.',
       original === undefined
         ? 'Keep the copy: each start reads it, and its changes apply at once.'
         : `If ${basename(original)} is the editor's own file, first import a copy, such as ${copy}: each start reads it.`,
+      ...(process.env.ROLLCALL_SEARCH_MODEL ? [] : [MODEL_ADVICE]),
     ]
   }
 }

@@ -25,6 +25,8 @@ export type NodeReport = {
   counts: Counts
   converged: boolean
   reasons: readonly string[]
+  /** What its search model does, if it has one. */
+  model?: string | undefined
 }
 
 /** Number of entities by status. */
@@ -88,7 +90,17 @@ function toReport(search: Record<string, unknown>, cluster: Record<string, unkno
     // Each side of a split has converged.
     converged: cluster.healthy === true,
     reasons: [...reasons, ...(cluster.whole === false ? ['some nodes do not hear each other'] : []), ...warnings],
+    model: modelLine(cluster),
   }
+}
+
+function modelLine({ search_model: model, warnings }: Record<string, unknown>): string | undefined {
+  if (!isObject(model)) return undefined
+  const problem = [warnings]
+    .flat()
+    .filter(isObject)
+    .find(({ kind }) => kind === 'model_unused')
+  return problem === undefined ? `search model: ${model.fingerprint ? 'ready' : model.progress}` : String(problem.text)
 }
 
 export const isOfThisStart = ({ heardAtMs = 0 }: Reported, startedAtMs: number): boolean => heardAtMs >= startedAtMs
@@ -146,7 +158,11 @@ export function tableLines(
       .join('  ')
       .trimEnd(),
   )
-  return [...lines, lastLine(reports, isJoining, isWaiting)]
+  return [
+    ...lines,
+    ...new Set(reports.flatMap((report) => report?.model ?? [])),
+    lastLine(reports, isJoining, isWaiting),
+  ]
 }
 
 const sum = (counts: Counts | undefined): number => (counts === undefined ? 0 : counts.active + counts.inactive)

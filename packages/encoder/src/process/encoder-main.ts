@@ -6,13 +6,14 @@ import { ToolVectors } from './tool-vectors.ts'
 import { VectorFile } from './vector-file.ts'
 
 const reply = (message: Reply): void => void process.send?.(message)
+const warn = (warning: string): void => reply({ warning })
 
 let tools: ToolVectors
 
 const methods: Methods = {
   load: async (place) => {
     const model = await loadModel(place.runtime, place.folder)
-    tools = new ToolVectors(model, new VectorFile(place, model.dimensions, (warning) => reply({ warning })))
+    tools = new ToolVectors(model, new VectorFile(place, model.dimensions, warn), warn)
   },
   add: (list) => tools.add(list),
   remove: (hashes) => tools.remove(hashes),

@@ -10,6 +10,8 @@ import type { Layout, Methods, ModelPlace, Reply, Request } from './messages.ts'
 
 const QUERIES_MAX = 32
 const QUERY_MS_MAX = 500
+/** After this time without an answer, the process counts as hung. A long list has no such limit, but queries pass it. */
+const HUNG_MS: Partial<Record<keyof Methods, number>> = { load: 600_000, compare: 60_000 }
 const OUTPUT_CHARS_MAX = 1_000
 
 const start = (): ChildProcess => {
@@ -112,6 +114,7 @@ export class EncoderProcess {
       const timer = setTimeout(resolve, QUERY_MS_MAX, 'overloaded')
       this.#ask('compare', text)
         .then(({ similarities, layout = this.#layout }) => {
+          if (similarities === undefined) return resolve('failed')
           this.#layout = layout
           resolve((hash) => (layout.has(hash) ? similarities.subarray(layout.get(hash)) : undefined))
         })
@@ -122,17 +125,20 @@ export class EncoderProcess {
 
   /** The process saves each vector at once, so it has nothing to finish. */
   stop(): Promise<void> {
-    this.#child.kill('SIGKILL')
+    if (this.#child.pid !== undefined) this.#child.kill('SIGKILL')
     return this.#closed
   }
 
   #ask<M extends keyof Methods>(method: M, input: Parameters<Methods[M]>[0]): Promise<Awaited<ReturnType<Methods[M]>>> {
-    return new Promise((resolve, reject) => {
+    const onHung = (): void =>
+      this.#fail(new ModelError('the process of the model does not answer; the node starts it again'))
+    const timer = HUNG_MS[method] && setTimeout(onHung, HUNG_MS[method])
+    return new Promise<never>((resolve, reject) => {
       this.#end.signal.throwIfAborted()
       const id = this.#nextId++
       this.#waiting.set(id, { resolve, reject })
       this.#child.send({ id, method, input } satisfies Request)
-    })
+    }).finally(() => clearTimeout(timer))
   }
 
   #fail(error: ModelError): void {

@@ -14,7 +14,8 @@ export interface ModelPlace extends LocatedModel {
 export type Layout = ReadonlyMap<string, number>
 
 export interface Comparison {
-  readonly similarities: Float32Array
+  /** Absent if the model cannot read this query. */
+  readonly similarities?: Float32Array
   /** Absent if it is that of the comparison before. */
   readonly layout?: Layout | undefined
 }

@@ -80,8 +80,9 @@ export const loadModel = async (runtime: string, folder: string): Promise<Model>
   )
   const takesFirstToken = (await readJson(folder, MODEL_FILES.pooling)).pooling_mode_cls_token === true
   const weights = nameIn(folder, MODEL_FILES.weights) as string
-  const session = await attempt(`${weights} is damaged, or no ONNX model that is complete in one file`, () =>
-    InferenceSession.create(join(folder, weights), { intraOpNumThreads: 1, interOpNumThreads: 1 }),
+  const session = await attempt(
+    `${weights} is damaged, or keeps its weights in other files; copy it again, or choose another model`,
+    () => InferenceSession.create(join(folder, weights), { intraOpNumThreads: 1, interOpNumThreads: 1 }),
   )
   const { inputNames, outputNames } = session
   const output = OUTPUTS.find((name) => outputNames.includes(name))

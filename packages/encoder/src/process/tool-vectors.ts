@@ -2,7 +2,7 @@
 import { type Tool, type ToolList, toolsByName } from '@rollcall/protocol'
 import type { Comparison } from './messages.ts'
 import type { Model } from './model.ts'
-import type { Vector } from './vector.ts'
+import { type Vector, vectorOf } from './vector.ts'
 import type { VectorFile } from './vector-file.ts'
 
 /** The time grows with the tokens, and a query can have to wait for one tool. */
@@ -18,11 +18,13 @@ const textOf = ({ name, title, description }: Tool): string => {
 export class ToolVectors {
   readonly #model: Model
   readonly #file: VectorFile
+  readonly #warn: (problem: string) => void
   readonly #lists = new Map<string, readonly Vector[]>()
   /** In the order of the layout that the node has. Undefined after a change. */
   #all: readonly Vector[] | undefined
 
-  constructor(model: Model, file: VectorFile) {
+  constructor(model: Model, file: VectorFile, warn: (problem: string) => void) {
+    this.#warn = warn
     this.#model = model
     this.#file = file
   }
@@ -34,7 +36,8 @@ export class ToolVectors {
     for (const text of toolsByName(list).map(textOf)) {
       const saved = this.#file.get(text)
       if (saved === undefined) encoded++
-      vectors.push(saved ?? this.#file.add(text, await this.#model.encode(text, TOKENS_MAX.tool)))
+      const fresh = saved ? undefined : await this.#encode(text, TOKENS_MAX.tool)
+      vectors.push(saved ?? (fresh ? this.#file.add(text, fresh) : vectorOf(new Int8Array(this.#model.dimensions))))
     }
     this.#lists.set(list.hash, vectors)
     this.#all = undefined
@@ -48,7 +51,8 @@ export class ToolVectors {
   }
 
   async compare(text: string): Promise<Comparison> {
-    const query = await this.#model.encode(text.slice(0, CHARS_MAX), TOKENS_MAX.query)
+    const query = await this.#encode(text.slice(0, CHARS_MAX), TOKENS_MAX.query)
+    if (query === undefined) return {}
     const layout = this.#all === undefined ? this.#layout() : undefined
     this.#all ??= [...this.#lists.values()].flat()
     const similarities = new Float32Array(this.#all.length)
@@ -56,6 +60,16 @@ export class ToolVectors {
       similarities[at] = this.#model.similarity(query, tool)
     })
     return { similarities, layout }
+  }
+
+  /** Anybody can send a text, so one that the model cannot read must not end it. Such a tool is near to no query. */
+  async #encode(text: string, tokensMax: number): Promise<Vector | undefined> {
+    try {
+      return await this.#model.encode(text, tokensMax)
+    } catch (error) {
+      this.#warn(`encoding a text with the search model failed: ${(error as Error).message}`)
+      return undefined
+    }
   }
 
   #layout(): Comparison['layout'] {

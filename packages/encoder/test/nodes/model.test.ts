@@ -11,6 +11,7 @@ import { Cluster } from '../../../../test/e2e/support/node-process.ts'
 import { until } from '../../../../test/e2e/support/wait.ts'
 import { ZyndAgent } from '../../../../test/e2e/support/zynd-agent.ts'
 import { isRunning } from '../../../calls/test/nodes/support/servers.ts'
+import { fetchReport, tableLines } from '../../../cli/src/dev/view.ts'
 import { atBuiltDesk } from '../../../cli/test/command.ts'
 import { locateModel } from '../../src/locate.ts'
 import { EncoderProcess } from '../../src/process/encoder-process.ts'
@@ -83,7 +84,9 @@ test('F1i: during a download and after it breaks, search works as before and say
   hub.fault = 'stall'
   const node = await cluster.add({ settings: [`search.model=${MODEL}`] })
   await reaches(node, /^downloading onnx.*, \d of 23 MB$/)
-  await eventually('the tools', async () => (await find(node)).tools?.length)
+  assert.equal(await node.kill('SIGTERM'), 0, 'a stop does not wait for the download')
+  await reaches(await node.start(), /^downloading/)
+  await eventually('the tools', async () => (await find(node)).tools?.length > 0)
   const loading = await findIn('loading', node)
   assert.deepEqual(loading.tools, (await find(plain)).tools)
   assert.match(loading.note, /model is still loading/)
@@ -113,6 +116,7 @@ test('a node with the model in a folder agrees, and an edge node needs none', { 
   await reaches(other, /^4 of 4/)
   assert.deepEqual(await findIn('used', other), await findIn('used', cluster.node(1)))
   await cluster.connected()
+  await eventually('a search through the edge node', async () => (await find(edge)).tools?.length > 0)
   await eventually('their reports', async () => !/node-[23] searches/.test(await warningsAt(cluster.node(1))))
   assert.equal(encoderOf(edge), undefined)
   for (const node of [other, edge]) assert.equal(await node.kill('SIGTERM'), 0)
@@ -160,12 +164,14 @@ test('without the runtime, the node serves and names what to install', { skip },
   environment.NODE_PATH = ''
   await warned(await node.start(), /npm install --ignore-scripts onnxruntime-node/)
   assert.match((await findIn('failed', node)).note, /ran without it/)
+  const report = await eventually('the report', () => fetchReport(node.url))
+  assert.match(tableLines([node.name], [report]).at(-2), /runtime for models is not installed/, 'rollcall dev shows it')
 })
 
 test('a download with a wrong name or wrong bytes says so, and leaves nothing behind', { skip }, async () => {
   const locate = (name) =>
     locateModel(name, scratch, { signal: AbortSignal.timeout(120_000), onProgress: () => undefined })
-  await assert.rejects(locate('Xenova/all-MiniLM'), /no folder Xenova.all-MiniLM, and no public model/)
+  await assert.rejects(locate('Xenova/all-MiniLM'), /no folder Xenova.all-MiniLM, and its download is refused/)
   await assert.rejects(locate('all-MiniLM-L6-v2'), /neither a folder nor a name/)
   for (const [fault, cause] of Object.entries({ alter: /checksum is wrong/, page: /a web page came/ })) {
     hub.fault = fault
@@ -213,4 +219,17 @@ test('a folder with a damaged file or a model of another kind gives an error tha
       cause,
     )
   }
+})
+
+test('a model that does not answer takes 32 queries, and is given up after a minute', { skip }, async (t) => {
+  const encoder = new EncoderProcess(t.signal, console)
+  t.after(() => encoder.stop())
+  await encoder.load({ ...model, vectorFile: join(scratch, 'vectors') })
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  // No answer can arrive before this function gives way to the event loop.
+  for (let count = 0; count < 32; count++) void encoder.compare(TASK)
+  assert.equal(await encoder.compare(TASK), 'overloaded')
+  t.mock.timers.tick(60_000)
+  t.mock.timers.reset()
+  await assert.rejects(encoder.idle(0), /does not answer/)
 })

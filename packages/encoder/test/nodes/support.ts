@@ -17,7 +17,10 @@ export const installModel = async (name = MODEL) => {
   const download = { signal: AbortSignal.timeout(300_000), onProgress: () => undefined }
   return locateModel(name, join(repoRoot, 'node_modules/.cache/rollcall-models'), download).then(
     (model) => ({ ...model, modules: runtime.modules, runtime: join(runtime.modules, 'onnxruntime-node') }),
-    (error) => ({ missing: `${name} is not installed: ${error.message}` }),
+    (error) =>
+      /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT/.test(error.message)
+        ? { missing: `${name} is not installed: ${error.message}` }
+        : Promise.reject(error),
   )
 }
 

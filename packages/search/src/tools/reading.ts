@@ -1,5 +1,5 @@
 /** Reads a list of tools in small steps, because one list can have 1 MiB of text. */
-import { compareText, copyOf, cutText, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
+import { copyOf, cutText, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
 import { unitVector, type WordVectors } from '../meaning/word-vectors.ts'
 import { impactOf, occurrenceWeight } from '../ranking/fields.ts'
 import { listImpactOf, TOOL_NAME, TOOL_TAGS, TOOL_TEXT } from '../ranking/tools.ts'
@@ -47,12 +47,17 @@ const fieldsOf = ({ name, title, annotations, tags, description, examples }: Too
 /** Arguments often name what a short description leaves out, such as a URL. But many tools of a server have the same ones. */
 const ARGUMENTS_WEIGHT = 0.4
 
-const argumentsOf = ({ inputSchema }: Tool): string =>
-  Object.entries(isJsonObject(inputSchema) && isJsonObject(inputSchema.properties) ? inputSchema.properties : {})
-    // Lists that differ only in the order of members share their vectors, so the cut must not depend on that order.
-    .sort(([a], [b]) => compareText(a, b))
-    .flatMap(([name, schema]) => [name, ...textsIn(isJsonObject(schema) ? schema.description : undefined)])
+const ARGUMENTS_MAX = 64
+
+/** Lists that differ only in the order of fields share their vectors, so the arguments are sorted before they are cut. */
+const argumentsOf = ({ inputSchema }: Tool): string => {
+  const all = isJsonObject(inputSchema) && isJsonObject(inputSchema.properties) ? inputSchema.properties : {}
+  return Object.keys(all)
+    .sort()
+    .slice(0, ARGUMENTS_MAX)
+    .flatMap((name) => [name, ...textsIn(isJsonObject(all[name]) ? all[name].description : undefined)])
     .join('\n')
+}
 
 /** Reads only the beginning of each text, which says what a tool is for. */
 export const vectorOf = (tool: Tool, vectors: WordVectors): Int8Array => {

@@ -4,7 +4,7 @@ import { EQUAL } from '../meaning/word-vectors.ts'
 import type { Plan } from '../query/plan.ts'
 import { IMPACT_MAX } from '../ranking/fields.ts'
 import type { Best } from '../ranking/fit.ts'
-import { ALIKE_MIN, SIMILAR, WORDS_SCORE } from '../ranking/relevance.ts'
+import { ALIKE_MIN, SIMILAR, SIMILAR_BY_PARTS, WORDS_SCORE } from '../ranking/relevance.ts'
 import { WEIGHT_SCALE } from '../ranking/score.ts'
 import { SERVICE_NAME_IMPACT } from '../ranking/tools.ts'
 import { idsOf, type Offer } from './offers.ts'
@@ -39,12 +39,12 @@ const I32_MAX = 2 ** 31 - 1
 const TELLING_WORDS = 8 * WEIGHT_SCALE * IMPACT_MAX
 /** What meaning counts if words count 1. */
 const MEANING_WEIGHT = { table: 0.8, encoder: 2 } as const
-/** The table keeps the rest. It has also read the arguments, and both together find more than the encoder alone. */
+/** The encoder's share of a similarity, beside the table's. The table has also read the arguments, and both together find more than the encoder alone. */
 const ENCODER_SHARE = 0.7
 /** The table finds all texts nearer than the mix does. Without this factor, a tool would gain from having no vector. */
 const TABLE_ALONE = 0.85
-/** An encoder is seldom near by chance, so it finds a tool without a common word from this part of the usual similarity. */
-const ENCODER_THRESHOLD = 0.6
+/** Lowers the similarity that a tool without a shared word needs, because an encoder is seldom near by chance. */
+const ENCODER_THRESHOLD = 0.3
 
 export class ToolRanking {
   readonly best: Best
@@ -127,8 +127,9 @@ const mixed = (ofTable: number | undefined, ofEncoder: number | undefined): numb
 
 /** Overwrites `words`. */
 const toScores = (words: Int32Array, meanings: Int32Array, best: Best, plan: Plan, isEncoded: boolean): Int32Array => {
-  // A text without a known word is a name or has a typing mistake, and there words are the better guide.
-  const isPlain = plan.similarEnough === SIMILAR
+  // A text without a known word is a name or has a typing mistake, and there words are the better guide. But if an
+  // encoder finds a tool near, the text is in a language that only the encoder knows.
+  const isPlain = plan.similarEnough === SIMILAR || (isEncoded && (best.similarity ?? 0) >= SIMILAR_BY_PARTS)
   const perWord = WORDS_SCORE / Math.max(isPlain ? TELLING_WORDS : 1, best.words)
   const weight = isEncoded && isPlain ? MEANING_WEIGHT.encoder : MEANING_WEIGHT.table
   const perSimilarity = (WORDS_SCORE * weight) / Math.max(ALIKE_MIN, best.similarity ?? 0)

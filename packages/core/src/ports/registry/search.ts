@@ -37,7 +37,7 @@ export interface SearchModel {
   readonly name: string
   /** A hash of its files. Empty while it is not loaded. */
   readonly fingerprint: string
-  /** Such as `downloading, 40 %`. */
+  /** Such as `80 of 83 tools encoded`. */
   readonly progress: string
   /** What its operator must know, with the remedy. */
   readonly problem?: string | undefined
