@@ -39,5 +39,7 @@ export async function wiped(world: World, what: 'store' | 'volume'): Promise<str
   const equal = seconds(performance.now() - startMs)
   assert.equal(id === (await nodeIdOf(world.compose.url(NODE))), what === 'store', 'the node id depends on the key')
   await world.correct(left())
+  // After each restart, the nodes would wait for the former one for a whole threshold before they report convergence.
+  if (what === 'volume') await world.compose.run(['exec', '-T', 'node-a', 'rollcall', 'cluster', 'remove', id], STOP_MS)
   return `ready ${ready} after its start, equal after ${equal}`
 }
