@@ -177,7 +177,10 @@ test(
           await page.goto(`${dashboard}/connections?service=payments/${name}`)
           if (name === 'keyed') await page.getByPlaceholder('Your key').fill(`key-of-${user}`)
           await page.getByRole('button', { name: 'Connect', exact: true }).click()
-          await page.getByRole('button', { name: 'Disconnect' }).waitFor()
+          await page
+            .getByRole('button', { name: 'Disconnect' })
+            .waitFor()
+            .catch(async () => assert.fail(`${name} was not connected: ${await page.innerText('body')}`))
         }
       }
       const callsOf = async ({ token }) => {
