@@ -180,7 +180,7 @@ test(
           await page
             .getByRole('button', { name: 'Disconnect' })
             .waitFor()
-            .catch(async () => assert.fail(`${name} was not connected: ${await page.innerText('body')}`))
+            .catch(async () => assert.fail(`${name} was not connected: ${await page.textContent('body')}`))
         }
       }
       const callsOf = async ({ token }) => {
