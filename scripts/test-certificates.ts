@@ -1,6 +1,6 @@
 /**
  * With `NODE_EXTRA_CA_CERTS`, as behind a company's proxy, every Node process parses all certificates when it starts, which takes
- * a fifth of a second. Tests start thousands of processes, and of those only npm reaches another machine.
+ * a fifth of a second. Tests start thousands of processes, and of those only npm and the download of a model reach another machine.
  */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

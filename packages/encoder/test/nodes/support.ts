@@ -1,25 +1,37 @@
 /** The real runtime and a real model, which are installed once, and a hub of the test that serves this model. */
+import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { repoRoot } from '../../../../scripts/repo.ts'
 import { npmPackage } from '../../../../test/clients/support/npm-package.ts'
-import { locateModel } from '../../src/locate.ts'
 
 export const MODEL = 'Xenova/all-MiniLM-L6-v2'
+
+const DOWNLOAD = `
+  const { locateModel } = await import('./packages/encoder/dist/locate.js')
+  const options = { signal: AbortSignal.timeout(300_000), onProgress: () => undefined }
+  console.log(JSON.stringify(await locateModel(process.argv[1], process.argv[2], options)))`
+
+/** It runs in another process, because the runner of tests has taken the machine's extra certificates from this one. */
+const download = async (name) => {
+  const args = ['--input-type=module', '--eval', DOWNLOAD, name, join(repoRoot, 'node_modules/.cache/rollcall-models')]
+  const env = { NODE_EXTRA_CA_CERTS: process.env.npm_config_cafile, ...process.env }
+  return JSON.parse((await promisify(execFile)(process.execPath, args, { cwd: repoRoot, env })).stdout)
+}
 
 /** Returns the folders of the runtime and of the model, or why one of them is missing. */
 export const installModel = async (name = MODEL) => {
   const runtime = await npmPackage('onnxruntime-node@1.31.1')
   if ('missing' in runtime) return runtime
-  const download = { signal: AbortSignal.timeout(300_000), onProgress: () => undefined }
-  return locateModel(name, join(repoRoot, 'node_modules/.cache/rollcall-models'), download).then(
+  return download(name).then(
     (model) => ({ ...model, modules: runtime.modules, runtime: join(runtime.modules, 'onnxruntime-node') }),
     (error) =>
       /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT/.test(error.message)
-        ? { missing: `${name} is not installed: ${error.message}` }
+        ? { missing: `${name} is not installed: its hub is unreachable` }
         : Promise.reject(error),
   )
 }
