@@ -32,7 +32,7 @@ export const dormantIdsFor = (state: RegistryState, events: readonly RegistryInp
         return state.tombstones.upTo(cutoffMs, PURGED_PER_STEP_MAX)
       case 'deltas':
         return event.deltas.flatMap((delta) =>
-          delta.kind === 'entry' && (isAbsent(delta.id) || isDue(state, delta.entry)) ? [delta.id] : [],
+          delta.kind === 'entry' && (wouldReplace(state, delta.entry) || isDue(state, delta.entry)) ? [delta.id] : [],
         )
       case 'register':
         return total.count === 0 ? [] : registeredIds(event.operation).filter(isAbsent)
@@ -47,6 +47,15 @@ export const dormantIdsFor = (state: RegistryState, events: readonly RegistryInp
     }
   })
   return [...new Set(ids)]
+}
+
+/**
+ * True if this node has no entry with this id, or an earlier one. An entry in memory is normally later than its dormant tombstone.
+ * But a clock that is behind can date it earlier (C7a), and then it no longer keeps out what that tombstone has ended.
+ */
+const wouldReplace = (state: RegistryState, entry: Entry): boolean => {
+  const held = state.entities.get(entry.id)?.entry
+  return held === undefined || (tombstoneIn(entry) === undefined && compareStandings(entry, held) > 0)
 }
 
 const registeredIds = (operation: Operation): readonly EntityId[] => {
@@ -95,7 +104,7 @@ const agreedCutoffMs = (state: RegistryState): number => {
 
 /** Returns the dormant tombstone that ends an entry which this node does not hold, if there is one (T5). */
 export const dormantEnd = (context: StepContext, entry: Entry): Tombstone | undefined => {
-  const dormant = context.state.entities.has(entry.id) ? undefined : context.dormant.get(entry.id)
+  const dormant = wouldReplace(context.state, entry) ? context.dormant.get(entry.id) : undefined
   return dormant !== undefined && compareStandings(dormant, entry) > 0 ? dormant : undefined
 }
 

@@ -183,8 +183,8 @@ const processDelta = (context: StepContext, delta: Delta, event: Input<'deltas'>
 /** Merges an entry of a peer unless it must be rejected. */
 const mergeEntry = (context: StepContext, delta: EntryDelta, { from, source }: Input<'deltas'>): void => {
   const end = dormantEnd(context, delta.entry)
-  // In a sync, the peer asks for dormant tombstones itself.
-  if (end !== undefined && source === 'gossip') context.answerWith(end)
+  // In a sync, the peer asks for dormant tombstones itself. The tombstone would also end a backdated entry that this node holds.
+  if (end !== undefined && source === 'gossip' && !context.state.entities.has(delta.id)) context.answerWith(end)
   const reason = end === undefined ? rejectionOf(context, delta) : 'deregistered'
   // A dormant tombstone needs no capacity.
   if ((reason === undefined || reason === 'full') && takeDormant(context, delta.entry)) return

@@ -14,6 +14,11 @@ class NoResurrection implements Checker {
   readonly #world: World
   /** Latest registration or deregistration of each entity seen on each node. */
   readonly #latest = new Map<SimNode, Map<EntityId, Entry>>()
+  /**
+   * Registrations that a node dated before their entity's purged tombstone, because its clock was behind (C7a). They were made
+   * after that tombstone, so their updates bring nothing back. Sync restores their time.
+   */
+  readonly #backdated: { readonly node: SimNode; readonly entry: Entry }[] = []
 
   constructor(world: World) {
     this.#world = world
@@ -62,7 +67,13 @@ class NoResurrection implements Checker {
     const latest = this.#latest.get(node) ?? new Map<EntityId, Entry>()
     this.#latest.set(node, latest)
     // A tombstone from a peer may have become dormant without ever being in memory.
-    const later = [latest.get(id), dormantOn(node, id)].find(
+    const dormant = dormantOn(node, id)
+    if (dormant !== undefined && compareStandings(entry, dormant) < 0 && isAhead(node, newestOperationMs(dormant)))
+      this.#backdated.push({ node, entry })
+    const isBackdated = this.#backdated.some(
+      (one) => one.node === node && one.entry.id === id && compareStandings(one.entry, entry) === 0,
+    )
+    const later = [latest.get(id), isBackdated ? undefined : dormant].find(
       (before) =>
         before !== undefined && compareStandings(entry, before) < 0 && !isAhead(node, newestOperationMs(before)),
     )
