@@ -1,4 +1,4 @@
-/** Compiles the loops of the search index to WebAssembly. */
+/** Compiles the loops of the search index and of the encoder to WebAssembly. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ const compile = (source: string, pages: number, options: readonly string[]): str
   try {
     execFileSync(process.execPath, [
       join(repoRoot, 'node_modules/assemblyscript/bin/asc.js'),
-      join(repoRoot, 'packages/search/kernel', source),
+      join(repoRoot, 'packages', source),
       ...['-O3', '--enable', 'simd', '--runtime', 'stub', '--noAssert', '--outFile', outFile],
       ...['--initialMemory', String(pages), '--memoryBase', String(pages * 65_536), ...options],
     ])
@@ -30,9 +30,14 @@ const constant = (name: string, code: string): string => {
   return `export const ${name}: string = [\n${lines?.join('')}].join('')\n`
 }
 
+const HEAD = '/** Generated from the files in `kernel/`. */'
+
+export const renderEncoderKernel = (): string =>
+  [HEAD, constant('PRODUCTS_CODE', compile('encoder/kernel/products.ts', 1, []))].join('\n')
+
 export const renderKernel = (): string =>
   [
-    '/** Generated from the files in `kernel/`. */',
-    constant('SHARD_CODE', compile('shard.ts', SHARD_PAGES, ['--maximumMemory', String(SHARD_PAGES)])),
-    constant('PIECES_CODE', compile('pieces.ts', 1, [])),
+    HEAD,
+    constant('SHARD_CODE', compile('search/kernel/shard.ts', SHARD_PAGES, ['--maximumMemory', String(SHARD_PAGES)])),
+    constant('PIECES_CODE', compile('search/kernel/pieces.ts', 1, [])),
   ].join('\n')

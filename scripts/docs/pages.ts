@@ -2,7 +2,7 @@
 import { renderDefaultToml } from '@rollcall/node'
 import { renderCli } from './cli.ts'
 import { renderErrors } from './errors.ts'
-import { renderKernel } from './kernel.ts'
+import { renderEncoderKernel, renderKernel } from './kernel.ts'
 import { renderMetrics } from './metrics.ts'
 import { renderOpenapi } from './openapi.ts'
 import { renderRoutes } from './routes.ts'
@@ -18,4 +18,5 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/routes.md': renderRoutes,
   'docs/settings.md': renderSettings,
   'packages/search/src/storage/kernel-code.ts': renderKernel,
+  'packages/encoder/src/process/kernel-code.ts': renderEncoderKernel,
 }

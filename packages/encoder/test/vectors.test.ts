@@ -5,8 +5,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { chooseLists, TOOLS_MAX } from '../src/choice.ts'
 import { ToolVectors } from '../src/process/tool-vectors.ts'
-import { cosine, vectorOf } from '../src/process/vector.ts'
+import { cosine, quantized, vectorOf } from '../src/process/vector.ts'
 import { VectorFile } from '../src/process/vector-file.ts'
+import { VectorTable } from '../src/process/vector-table.ts'
 
 /** Its vector of a text counts the letters a, b, c and d. */
 const model = {
@@ -15,7 +16,7 @@ const model = {
     text.includes('!')
       ? assert.fail('unknown token')
       : vectorOf(Int8Array.from('abcd', (letter) => text.split(letter).length - 1)),
-  similarity: cosine,
+  similarityOf: (value) => value,
 }
 const listOf = (names) => ({
   hash: names,
@@ -95,4 +96,19 @@ test('at the limit, running tools of managed teams come first, then the oldest o
   ]
   const { lists, count, omitted } = await chooseLists(all, new Set(['team']))
   assert.deepEqual([[...lists.keys()], count, omitted], [['ours', 'older'], TOOLS_MAX, TOOLS_MAX / 2])
+})
+
+test('the table gives the cosine of each vector, for any number of dimensions and after it has grown or shrunk', () => {
+  for (const dimensions of [3, 16, 300, 384, 1_024]) {
+    const table = new VectorTable(dimensions)
+    const vector = (seed) => quantized(Float32Array.from({ length: dimensions }, (_, at) => Math.sin(seed * (at + 1))))
+    for (const count of [0, 5, 400, 2]) {
+      const [query, vectors] = [vector(count + 0.5), Array.from({ length: count }, (_, at) => vector(at + 1))]
+      table.replace(vectors)
+      assert.deepEqual(
+        table.cosines(query),
+        Float32Array.from(vectors, (one) => cosine(query, one)),
+      )
+    }
+  }
 })

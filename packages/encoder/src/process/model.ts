@@ -11,7 +11,7 @@ export interface Model {
   readonly dimensions: number
   encode(text: string, tokensMax: number): Promise<Vector>
   /** About 0 for unrelated texts and 1 for equal ones, whatever the model. */
-  similarity(a: Vector, b: Vector): number
+  readonly similarityOf: (cosine: number) => number
 }
 
 /** What we use of `onnxruntime-node`, which is not installed when this is compiled. */
@@ -130,5 +130,5 @@ const calibrated = async (encode: Model['encode']): Promise<Model> => {
     throw new ModelError(
       `the model does not tell related sentences from others, so it is damaged or of another kind; ${EXPECTED}`,
     )
-  return { dimensions: queries[0]?.numbers.length ?? 0, encode, similarity: (a, b) => scaled(cosine(a, b)) }
+  return { dimensions: queries[0]?.numbers.length ?? 0, encode, similarityOf: scaled }
 }

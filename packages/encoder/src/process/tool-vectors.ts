@@ -4,6 +4,7 @@ import type { Comparison } from './messages.ts'
 import type { Model } from './model.ts'
 import { type Vector, vectorOf } from './vector.ts'
 import type { VectorFile } from './vector-file.ts'
+import { VectorTable } from './vector-table.ts'
 
 /** The time grows with the tokens, and a query can have to wait for one tool. */
 const TOKENS_MAX = { tool: 128, query: 64 } as const
@@ -20,13 +21,15 @@ export class ToolVectors {
   readonly #file: VectorFile
   readonly #warn: (problem: string) => void
   readonly #lists = new Map<string, readonly Vector[]>()
-  /** In the order of the layout that the node has. Undefined after a change. */
-  #all: readonly Vector[] | undefined
+  /** In the order of the layout that the node has. */
+  readonly #table: VectorTable
+  #hasChanged = true
 
   constructor(model: Model, file: VectorFile, warn: (problem: string) => void) {
     this.#warn = warn
     this.#model = model
     this.#file = file
+    this.#table = new VectorTable(model.dimensions)
   }
 
   /** Queries have their turn between two tools. Returns the number of tools that had no saved vector. */
@@ -40,26 +43,23 @@ export class ToolVectors {
       vectors.push(saved ?? (fresh ? this.#file.add(text, fresh) : vectorOf(new Int8Array(this.#model.dimensions))))
     }
     this.#lists.set(list.hash, vectors)
-    this.#all = undefined
+    this.#hasChanged = true
     if (encoded > 0 && this.#file.isFull) this.#file.keepOnly(new Set([...this.#lists.values()].flat()))
     return encoded
   }
 
   remove(hashes: readonly string[]): void {
     for (const hash of hashes) this.#lists.delete(hash)
-    this.#all = undefined
+    this.#hasChanged = true
   }
 
   async compare(text: string): Promise<Comparison> {
     const query = await this.#encode(text.slice(0, CHARS_MAX), TOKENS_MAX.query)
     if (query === undefined) return {}
-    const layout = this.#all === undefined ? this.#layout() : undefined
-    this.#all ??= [...this.#lists.values()].flat()
-    const similarities = new Float32Array(this.#all.length)
-    this.#all.forEach((tool, at) => {
-      similarities[at] = this.#model.similarity(query, tool)
-    })
-    return { similarities, layout }
+    const layout = this.#hasChanged ? this.#layout() : undefined
+    if (this.#hasChanged) this.#table.replace([...this.#lists.values()].flat())
+    this.#hasChanged = false
+    return { similarities: this.#table.cosines(query).map(this.#model.similarityOf), layout }
   }
 
   /** Anybody can send a text, so one that the model cannot read must not end it. Such a tool is near to no query. */
