@@ -19,7 +19,7 @@ export const requestIdOf = (request: IncomingMessage, random: Random): string =>
 }
 
 export const makeRequestId = (random: Random): string => {
-  let id = ''
-  for (const byte of random.bytes(ID_CHARS)) id += ALPHABET[byte & 31]
-  return id
+  const codes: number[] = []
+  for (const byte of random.bytes(ID_CHARS)) codes.push(ALPHABET.charCodeAt(byte & 31))
+  return String.fromCharCode(...codes)
 }

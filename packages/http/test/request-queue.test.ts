@@ -11,12 +11,11 @@ describe('the request queue', () => {
     const clock = new ManualClock()
     const queue = new RequestQueue(clock)
     const done: number[] = []
-    const run = async (number: number): Promise<void> => {
-      await queue.turn()
+    const run = (number: number): void => {
       done.push(number)
-      clock.advance(0.6)
+      clock.advance(1.2)
     }
-    for (const number of [1, 2, 3, 4, 5]) void run(number)
+    for (const number of [1, 2, 3, 4, 5]) queue.enter(() => run(number))
     const seen: number[] = []
     while (done.length < 5) {
       await new Promise((resolve) => setImmediate(resolve))
@@ -26,16 +25,24 @@ describe('the request queue', () => {
     assert.deepEqual(seen, [3, 5])
   })
 
+  test('starts a limited number in one iteration, even if they do their work later', async () => {
+    const queue = new RequestQueue(new ManualClock())
+    let started = 0
+    for (let count = 0; count < 100; count++) queue.enter(() => started++)
+    await new Promise((resolve) => setImmediate(resolve))
+    assert.equal(started, 1 + 32)
+  })
+
   test('rejects reads while requests wait for long, and writes only when all reads are rejected', () => {
     const clock = new ManualClock()
     const queue = new RequestQueue(clock)
     const rejected = (kind: RequestKind) =>
       Array.from({ length: 100 }, () => queue.rejects(kind)).filter(Boolean).length
     const shares = () => [rejected('reads'), rejected('writes')]
-    void queue.turn()
+    queue.enter(() => {})
     clock.advance(10_000)
     assert.deepEqual(shares(), [0, 0], 'no request is waiting')
-    void queue.turn()
+    queue.enter(() => {})
     clock.advance(500)
     assert.deepEqual(shares(), [0, 0])
     clock.advance(250)

@@ -5,20 +5,17 @@
  * overload check → body → turn → route → metrics.
  */
 
-import { allows } from '@rollcall/core'
-import { CONTENTS_MEDIA_TYPE, cutText, type Failure, fail } from '@rollcall/protocol'
+import { CONTENTS_MEDIA_TYPE, cutText, fail } from '@rollcall/protocol'
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
-import { CALLER_HEADER } from '../access/forwarded-caller.ts'
-import { addressOf, limitKeyOf } from '../address.ts'
 import { requestIdOf } from '../request-id.ts'
 import { pathOfRoute } from '../routing/route.ts'
 import { takeRawBodies } from './body.ts'
 import { handleClientError } from './client-errors.ts'
-import { sendPreflight, setCommonHeaders } from './cors.ts'
-import { failureOf, rateLimited, sendFailure } from './errors.ts'
+import { setCommonHeaders } from './cors.ts'
+import { failureOf, sendFailure } from './errors.ts'
 import { httpsFactory } from './https-server.ts'
 import { handleUnknownRoutes } from './not-found.ts'
-import type { RequestKind } from './request-queue.ts'
+import { receive } from './receive.ts'
 import type { Transport } from './transport.ts'
 
 const MIN_CHECK_MS = 25
@@ -68,22 +65,16 @@ export const makeApp = (context: Transport): FastifyInstance => {
   })
   handleUnknownRoutes(app)
 
-  app.addHook('onRequest', async (request, reply) => {
-    const { socket } = request.raw
+  // No hook is `async`: most requests wait for nothing, and should not pay for promises.
+  app.addHook('onRequest', (request, reply, done) => {
     request.declared = request.routeOptions.config.declared
-    const earlier = context.order.enter(socket, reply.raw)
-    if (earlier !== undefined) await earlier
-    if (socket.destroyed) return reply.hijack()
-    request.arrivedMs = context.clock.monotonicMs()
-    request.callerAddress = addressOf(request.raw, settings.http.trustProxy)
-    setCommonHeaders(request, reply, settings.security.corsOrigins)
-    if (request.method === 'OPTIONS') return sendPreflight(reply)
-    const rejection = await admit(context, request)
-    return rejection === undefined ? undefined : sendFailure(reply, rejection)
+    const earlier = context.order.enter(request.raw.socket, reply.raw)
+    if (earlier === undefined) receive(context, reply, done)
+    else earlier.then(() => receive(context, reply, done)).catch(done)
   })
   app.addHook('preHandler', (request, reply, done) => {
     if (request.declared?.cost === 'probe') return done()
-    void context.queue.turn().then(() => (request.raw.socket.destroyed ? void reply.hijack() : done()))
+    context.queue.enter(() => (request.raw.socket.destroyed ? void reply.hijack() : done()))
   })
   takeRawBodies(app)
   app.addHook('onSend', (request, reply, payload, done) => {
@@ -104,29 +95,6 @@ export const makeApp = (context: Transport): FastifyInstance => {
     done()
   })
   return app
-}
-
-/** Sets the principal of a request. Returns the failure for a request that must not reach its route. */
-const admit = async (context: Transport, request: FastifyRequest): Promise<Failure | undefined> => {
-  const cost = request.declared?.cost ?? (request.method === 'PUT' || request.method === 'DELETE' ? 'write' : 'read')
-  if (cost !== 'probe' && context.isStopping())
-    return fail('node_not_ready', 'the node is stopping; the request was not executed')
-  const kind: RequestKind = cost === 'write' ? 'writes' : 'reads'
-  const waitSeconds = cost === 'probe' ? 0 : context.limits[kind].take(limitKeyOf(request.callerAddress))
-  if (waitSeconds > 0) {
-    context.metrics.count('dropped_total', { queue: 'http', reason: kind })
-    return rateLimited(`too many ${kind} from your address`, waitSeconds)
-  }
-  const statement = request.headers[CALLER_HEADER]
-  request.forwarded = typeof statement === 'string' && cost !== 'probe' ? await context.callerIn(statement) : undefined
-  request.principal = request.forwarded?.principal ?? (await context.authenticator.principalOf(request.raw))
-  if (cost === 'probe') return undefined
-  // Operators need the dashboard and their requests most while a node is overloaded. A page without one of its files is empty.
-  if (!context.queue.rejects(kind) || cost === 'page' || allows(request.principal, 'read')) {
-    return undefined
-  }
-  context.metrics.count('dropped_total', { queue: 'http', reason: 'overload' })
-  return fail('overloaded', 'this node has more requests than it can process; the request was not executed')
 }
 
 const loggedPath = ({ url, declared }: FastifyRequest): string =>

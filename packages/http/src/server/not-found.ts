@@ -4,17 +4,17 @@ import type { FastifyInstance, RouteOptions } from 'fastify'
 import { sendFailure } from './errors.ts'
 
 export const handleUnknownRoutes = (app: FastifyInstance): void => {
-  const served: { readonly pattern: RegExp; readonly methods: Set<string> }[] = []
+  /** The methods of each path, by its pattern. */
+  const served = new Map<string, { readonly pattern: RegExp; readonly methods: Set<string> }>()
   app.addHook('onRoute', (route: RouteOptions) => {
-    const pattern = new RegExp(`^${route.url.replace(/:[^/]+/g, '[^/]+')}$`)
-    const known = served.find((entry) => entry.pattern.source === pattern.source)
-    const methods = [route.method].flat()
-    if (known === undefined) served.push({ pattern, methods: new Set(methods) })
-    else for (const method of methods) known.methods.add(method)
+    const source = `^${route.url.replace(/:[^/]+/g, '[^/]+')}$`
+    const known = served.get(source) ?? { pattern: new RegExp(source), methods: new Set() }
+    for (const method of [route.method].flat()) known.methods.add(method)
+    served.set(source, known)
   })
   app.setNotFoundHandler((request, reply) => {
     const path = (request.url.split('?')[0] ?? '').replace(/\/{2,}/g, '/').replace(/(?<=.)\/$/, '')
-    const methods = served.find((entry) => entry.pattern.test(path))?.methods
+    const methods = [...served.values()].find((entry) => entry.pattern.test(path))?.methods
     if (methods === undefined) return sendFailure(reply, fail('not_found', `no such path: ${cutText(path, 200)}`))
     const allow = [...methods].join(', ')
     reply.header('allow', allow)

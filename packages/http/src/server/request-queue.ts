@@ -7,8 +7,13 @@
  */
 import type { Clock } from '@rollcall/core'
 
-/** Time for requests in each iteration of the event loop. */
-const SLICE_MS = 1
+/** Time for starting requests in each iteration of the event loop. */
+const SLICE_MS = 2
+/**
+ * Requests that start together also take their later steps together, such as writing their answers. That saves a quarter of their
+ * time, because the processor still has the code of a step at hand. `SLICE_MS` does not cover those steps, so this bounds them.
+ */
+const STARTED_MAX = 32
 /** Reads are rejected if the next request has waited for longer than this, and all of them if it has waited twice as long. */
 const LONG_MS = 500
 const WAITING_MAX = 10_000
@@ -32,14 +37,12 @@ export class RequestQueue {
     this.#clock = clock
   }
 
-  /** Resolves when the request may run. */
-  turn(): Promise<void> {
-    if (!this.#isTurnTaken) {
-      this.#isTurnTaken = true
-      setImmediate(this.#runSome)
-      return Promise.resolve()
-    }
-    return new Promise<void>((run) => this.#waiting.push({ run, sinceMs: this.#clock.monotonicMs() }))
+  /** Calls `run` when the request may start, which may be at once. It must not throw. */
+  enter(run: () => void): void {
+    if (this.#isTurnTaken) return void this.#waiting.push({ run, sinceMs: this.#clock.monotonicMs() })
+    this.#isTurnTaken = true
+    setImmediate(this.#runSome)
+    run()
   }
 
   /** Returns true if a new request of this kind must be rejected. Writes are rejected only when no read is left. */
@@ -55,18 +58,13 @@ export class RequestQueue {
     return true
   }
 
-  readonly #runSome = async (): Promise<void> => {
-    const endMs = this.#clock.monotonicMs() + SLICE_MS
-    do {
-      const first = this.#waiting.shift()
-      if (first === undefined) {
-        this.#isTurnTaken = false
-        return
-      }
-      first.run()
-      // Resolves when the request ended or waits for something else.
-      await new Promise<void>((resolve) => process.nextTick(resolve))
-    } while (this.#clock.monotonicMs() < endMs)
+  readonly #runSome = (): void => {
+    this.#isTurnTaken = this.#waiting.length > 0
+    if (!this.#isTurnTaken) return
     setImmediate(this.#runSome)
+    const endMs = this.#clock.monotonicMs() + SLICE_MS
+    let left = Math.min(STARTED_MAX, this.#waiting.length)
+    do this.#waiting.shift()?.run()
+    while (--left > 0 && this.#clock.monotonicMs() < endMs)
   }
 }
