@@ -49,6 +49,7 @@ const split = (text: string): { host: string; port: string | undefined } => {
 
 /** Parses an IP address as sockets and proxies write it: with or without brackets, zone and port. */
 export const parseIp = (text: string): IpAddress | undefined => {
+  if (IPV4.test(text)) return { address: text, family: 4 }
   const { host, port } = split(text.trim())
   return port === undefined || /^\d{1,5}$/.test(port) ? bareIp(host) : undefined
 }

@@ -40,10 +40,9 @@ export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 export const signedBytes = (domain: Domain, ...parts: readonly (string | Uint8Array)[]): Uint8Array => {
   const chunks = [domain, ...parts].map((part) => (typeof part === 'string' ? utf8(part) : part))
   const out = new Uint8Array(chunks.reduce((sum, chunk) => sum + 4 + chunk.length, 0))
-  const view = new DataView(out.buffer)
   let at = 0
   for (const chunk of chunks) {
-    view.setUint32(at, chunk.length)
+    for (let byte = 0; byte < 4; byte++) out[at + byte] = chunk.length >>> (24 - 8 * byte)
     out.set(chunk, at + 4)
     at += 4 + chunk.length
   }
