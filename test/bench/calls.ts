@@ -1,6 +1,7 @@
 import { agents } from './calls/agents.ts'
 import { callers } from './calls/callers.ts'
 import { conformance } from './calls/conformance.ts'
+import { gateways } from './calls/gateways.ts'
 import { greeting } from './calls/greeting.ts'
 import { kills } from './calls/kills.ts'
 import { loginConformance } from './calls/login-conformance.ts'
@@ -12,6 +13,7 @@ import { editors } from './editors/editors.ts'
 
 export const calls = [
   { name: 'calls', what: 'calls of a tool through two nodes and a watcher, beside direct ones', run: speed },
+  { name: 'gateways', what: 'calls through one node, beside direct ones and those through mcpproxy-go', run: gateways },
   {
     name: 'calls-kills',
     what: '5,000 calls of a tool while servers, watchers and nodes are killed',

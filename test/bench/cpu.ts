@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 
 const TICKS_PER_SECOND = 100
 
@@ -31,6 +31,13 @@ export const cpuSecondsOfTree = (pid: number): number => {
   const ticks = treeOf(pid).flatMap((one) => statFields(one)?.slice(11, 15).map(Number) ?? [])
   return ticks.reduce((sum, value) => sum + value, 0) / TICKS_PER_SECOND
 }
+
+/** Returns the CPU time of the threads of one process. Unlike `cpuSecondsOfTree`, it is not rounded to 10 ms. */
+export const cpuMicrosOf = (pid: number): number =>
+  readdirSync(`/proc/${pid}/task`).reduce(
+    (sum, thread) => sum + Number.parseFloat(readProc(`${pid}/task/${thread}/schedstat`) ?? '0') / 1_000,
+    0,
+  )
 
 /** Returns the resident memory of a process and its descendants. Memory that they share counts once. */
 export const residentBytesOfTree = (pid: number): number => {

@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util'
 import { against } from './against.ts'
 import { alerts } from './alerts.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
+import { bursts } from './bursts.ts'
 import { calls } from './calls.ts'
 import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
@@ -51,6 +52,7 @@ const BENCHES: readonly Bench[] = [
   renewals,
   rivals,
   against,
+  bursts,
   growth,
   scale,
   search,

@@ -14,10 +14,11 @@ const SERVER = fileURLToPath(new URL('server.ts', import.meta.url))
 export const quantile = (values, share) => values.toSorted((a, b) => a - b)[Math.floor(share * (values.length - 1))]
 
 /** Resolves with the figures of `work`. */
-export const onStage = async (size, settings, work) => {
-  const cluster = await Cluster.start(size, ['access.read=token', ...settings])
+export const onStage = async (size, settings, work, command = ROLLCALL) => {
+  const cluster = await Cluster.start(0, ['access.read=token', ...settings])
   const [children, figures] = [[], []]
   await atBuiltDesk(async (desk) => {
+    while (cluster.nodes.length < size) await (await cluster.add({ program: command })).ready()
     const urls = cluster.nodes.map(({ url }) => url)
     const operator = async (line) =>
       (
@@ -35,6 +36,7 @@ export const onStage = async (size, settings, work) => {
       children.push(child)
       const ended = once(child, 'exit')
       const running = {
+        pid: child.pid,
         kill: (signal = 'SIGKILL') => child.kill(signal) && ended,
         start: () => Object.assign(running, program(args), { start: running.start }),
       }
@@ -49,7 +51,7 @@ export const onStage = async (size, settings, work) => {
     const watcherArgs = (name, services) => {
       writeFileSync(desk.path(name), JSON.stringify({ defaults: { callable: true }, services }))
       return [
-        ROLLCALL,
+        command,
         'run',
         '--start',
         '--file',
@@ -62,7 +64,9 @@ export const onStage = async (size, settings, work) => {
     }
     const caller = async (url, token) => (await until(30_000, 'the token', () => editor(`${url}/mcp`, token))).value
     const watch = (name, services) => program(watcherArgs(name, services))
-    figures.push(...(await work({ cluster, desk, urls, env, operator, mint, server, watcherArgs, watch, caller })))
+    figures.push(
+      ...(await work({ cluster, desk, urls, env, operator, mint, program, server, watcherArgs, watch, caller })),
+    )
   }).finally(() => {
     for (const child of children) child.kill('SIGKILL')
     return cluster.stop()

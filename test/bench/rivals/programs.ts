@@ -122,7 +122,7 @@ const consul: Program = {
       'serf-wan-port': wan,
       'log-level': 'err',
       // Recommended for production. The default is for small machines.
-      hcl: 'performance { raft_multiplier = 1 }',
+      hcl: 'performance { raft_multiplier = 1 }\ndisable_update_check = true',
     }
     return rival('consul', ['agent', ...Object.entries(options).map(([name, value]) => `-${name}=${value}`)])
   },

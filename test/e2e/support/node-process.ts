@@ -204,6 +204,7 @@ export class Cluster {
       readonly join?: readonly string[]
       readonly settings?: readonly string[]
       readonly http?: string | undefined
+      readonly program?: string
     } = {},
   ): Promise<NodeProcess> {
     const number = this.nodes.length
@@ -214,6 +215,7 @@ export class Cluster {
       join: options.join ?? this.nodes.map((other) => other.mesh),
       environment: this.#environment,
       http: options.http,
+      program: options.program,
     })
     this.nodes.push(node)
     return node.start()

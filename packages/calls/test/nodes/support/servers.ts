@@ -94,7 +94,7 @@ export const plainClient = (url, token) => {
 }
 
 /** The workshop over HTTP, with sessions or in the revision without them. */
-export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
+export const httpWorkshop = async ({ hasSessions = true, port = 0, makeServer = workshop } = {}) => {
   const state = { ...newState(), sessions: new Map(), logins: new Set(), openPosts: new Set(), streams: 0 }
   const inSession = async (request) => {
     const id = request.headers.get('mcp-session-id')
@@ -105,10 +105,10 @@ export const httpWorkshop = async ({ hasSessions = true, port = 0 } = {}) => {
       onsessioninitialized: (created) => state.sessions.set(created, transport),
       onsessionclosed: (closed) => state.sessions.delete(closed),
     })
-    await workshop(state).connect(transport)
+    await makeServer(state).connect(transport)
     return transport.handleRequest(request)
   }
-  const answer = hasSessions ? inSession : createMcpHandler(() => workshop(state)).fetch
+  const answer = hasSessions ? inSession : createMcpHandler(() => makeServer(state)).fetch
   const pass = async (request, response) => {
     const { method, headers } = request
     const left = new AbortController()

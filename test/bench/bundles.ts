@@ -1,0 +1,44 @@
+/** Builds the checkout and releases as the bundles that users install. */
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { repoRoot } from '../../scripts/repo.ts'
+import { buildRelease } from '../releases/build-release.ts'
+import { RELEASES } from '../releases/releases.ts'
+
+/** Takes the version of a release, or any commit. Of the two 0.1.0, the version means the later one. */
+const commitOf = (text: string): string => RELEASES.findLast(({ version }) => version === text)?.commit ?? text
+
+const STAGE = 'scripts/pack/program.ts'
+
+/** Bundles a built tree with its own script, and returns the command. A commit without that script runs as it is. */
+const bundle = async (root: string, target: string): Promise<string> => {
+  if (!existsSync(join(root, STAGE))) return join(root, 'packages/cli/bin/rollcall.js')
+  await mkdir(target)
+  const script = `await (await import('./${STAGE}')).stageProgram(process.argv[1])`
+  await promisify(execFile)(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script, target], {
+    cwd: root,
+  })
+  await symlink(join(root, 'node_modules'), join(target, 'node_modules'))
+  return join(target, 'bin/rollcall.js')
+}
+
+/** Calls `work` with the command of a release or commit. `.` means the checkout. */
+export const withBundle = async <T>(version: string, work: (command: string) => Promise<T>): Promise<T> => {
+  const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-bundle-'))
+  try {
+    const source = version === '.' ? repoRoot : join(folder, 'source')
+    if (source !== repoRoot) await buildRelease(commitOf(version), source, 'locked')
+    return await work(await bundle(source, join(folder, 'bundle')))
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+export const withBothBundles = <T>(
+  version: string,
+  work: (released: string, checkout: string) => Promise<T>,
+): Promise<T> => withBundle(version, (released) => withBundle('.', (checkout) => work(released, checkout)))
