@@ -41,6 +41,7 @@ export const byRankFor = <Choice extends { readonly entity: EntityView }>(
   caller: Principal,
   choices: readonly Choice[],
 ): readonly Choice[] => {
+  if (choices.length === 1) return choices
   const ranked = choices.map((choice) => ({ choice, rank: rankOf(caller, choice.entity) }))
   return ranked.sort((one, other) => compareText(one.rank, other.rank)).map(({ choice }) => choice)
 }

@@ -1,6 +1,6 @@
 /** The id of a tool, `TEAM/SERVICE:TOOL`, and the instances that have that tool. */
 import { type CatalogService, type EntityView, healthIn, isRouted, type Registry, titleOf } from '@rollcall/core'
-import { fail, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
+import { fail, meaningOfTool, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { isShown, offline, type Viewer } from './refusals.ts'
 import { instancesOf } from './route-call.ts'
@@ -69,6 +69,15 @@ export const toolsOf = ({ record }: EntityView): ReadonlyMap<string, Tool> => {
     chars: tools.text.length,
     byName: new Map(toolsIn(tools).map((tool) => [tool.name, tool])),
   })).byName
+}
+
+const fingerprints = new WeakMap<Tool, string>()
+
+/** Hashes a tool of `toolsOf` only at its first call. */
+export const fingerprintOf = (tool: Tool): string => {
+  const fingerprint = fingerprints.get(tool) ?? meaningOfTool(tool)
+  fingerprints.set(tool, fingerprint)
+  return fingerprint
 }
 
 /**

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { type Clock, type Cluster, type ClusterToken, holder, type Principal } from '@rollcall/core'
 import { type TokenSource, UNKNOWN_TOKEN } from '@rollcall/http'
 import { CLUSTER_TOKEN_PREFIX, fail, ok, type Result } from '@rollcall/protocol'
@@ -23,7 +23,7 @@ export const clusterTokens = (
     check(text) {
       if (!text.startsWith(CLUSTER_TOKEN_PREFIX)) return undefined
       // Several times faster than `hashOfToken`, which also runs in browsers.
-      const token = cluster.tokens.find(createHash('sha256').update(text).digest('hex'))
+      const token = cluster.tokens.find(hash('sha256', text))
       if (token === undefined) {
         // A node that is catching up may not have the token yet. Its clients should try another node.
         const readiness = cluster.readiness('reads')

@@ -36,7 +36,11 @@ const partsOf = (text: string): readonly string[] => {
 export const membersIn = (text = ''): readonly Member[] =>
   (text.trimStart().startsWith('{') ? partsOf(text) : []).map((part) => {
     const end = endOfString(part, 0)
-    return [JSON.parse(part.slice(0, end)), part.slice(part.indexOf(':', end) + 1).trimStart()]
+    const name = part.slice(1, end - 1)
+    return [
+      name.includes('\\') ? JSON.parse(part.slice(0, end)) : name,
+      part.slice(part.indexOf(':', end) + 1).trimStart(),
+    ]
   })
 
 /** Returns the items of a list. Any other value has none. */

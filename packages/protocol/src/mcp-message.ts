@@ -83,7 +83,9 @@ export const errorTo = (request: McpMessage | undefined, code: number, message: 
 
 /** Go reads `Name` and `paramſ` as `name` and `params`, and C ends a text at its first zero. */
 export const looseName = (name: string): string =>
-  name.replace(/\0.*/s, '').normalize('NFKC').toLowerCase().toUpperCase().replace(/\p{M}/gu, '')
+  /^\w*$/.test(name)
+    ? name.toUpperCase()
+    : name.replace(/\0.*/s, '').normalize('NFKC').toLowerCase().toUpperCase().replace(/\p{M}/gu, '')
 
 const DECIDING = new Map(
   ['id', 'method', 'params', 'result', 'name', '_meta', 'inputResponses'].map((name) => [looseName(name), name]),

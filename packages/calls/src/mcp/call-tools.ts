@@ -35,7 +35,7 @@ const FindInput = z.object({
 const Id = z.string().max(1_500).describe('An id from find_tools, such as payments/ledger:list_invoices.')
 const DescribeInput = z.object({ id: Id })
 /** Strict, because arguments that a model puts beside the id would otherwise be dropped in silence. */
-const CallInput = z.strictObject({
+export const CallInput = z.strictObject({
   id: Id,
   arguments: z
     .unknown()
@@ -46,16 +46,27 @@ const CallInput = z.strictObject({
 /** Otherwise the model of Claude Code spends a step on finding these tools, before it can find any other. */
 const ALWAYS_LOADED = { 'anthropic/alwaysLoad': true }
 
+/** Returns the arguments for the server as the client wrote them in `body`, or undefined if they are no object. */
+export const argumentsOf = ({ arguments: given }: z.infer<typeof CallInput>, body: string): string | undefined => {
+  // Some models write the object as a text.
+  if (!isJsonObject(typeof given === 'string' ? parseCallJson(given) : (given ?? {}))) return undefined
+  const written = typeof given === 'string' ? given : given && textAt(body, 'params', 'arguments', 'arguments')
+  return typeof written === 'string' ? asOneLine(written) : '{}'
+}
+
 export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...asker }: ToolCaller): void => {
   const calling =
     (onlyReads: boolean) =>
-    async ({ id, arguments: given }: z.infer<typeof CallInput>, context: ServerContext): Promise<CallToolResult> => {
-      // Some models write the object as a text.
-      const isObject = isJsonObject(typeof given === 'string' ? parseCallJson(given) : (given ?? {}))
-      if (!isObject) return resultOf(fail('validation_failed', 'invalid arguments: expected an object'))
-      const written = typeof given === 'string' ? given : given && textAt(body, 'params', 'arguments', 'arguments')
-      const values = typeof written === 'string' ? asOneLine(written) : '{}'
-      const result = await tools.call({ ...asker, id, arguments: values, onlyReads, onProgress: progressTo(context) })
+    async (input: z.infer<typeof CallInput>, context: ServerContext): Promise<CallToolResult> => {
+      const values = argumentsOf(input, body)
+      if (values === undefined) return resultOf(fail('validation_failed', 'invalid arguments: expected an object'))
+      const result = await tools.call({
+        ...asker,
+        id: input.id,
+        arguments: values,
+        onlyReads,
+        onProgress: progressTo(context),
+      })
       return result.ok ? { content: [{ type: 'text', text: exact.keepToolResult(result.value) }] } : resultOf(result)
     }
   server.registerTool(
@@ -128,8 +139,8 @@ export const addLinkedResources = (
   })
 }
 
-/** The library buffers what a client does not read. */
-const NOTICES_MAX = 10_000
+/** The node keeps what a client does not read. */
+export const NOTICES_MAX = 10_000
 
 const progressTo = ({ mcpReq }: ServerContext): ToolCall['onProgress'] => {
   const progressToken = mcpReq._meta?.progressToken

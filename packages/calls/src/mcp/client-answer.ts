@@ -38,8 +38,9 @@ export class ClientAnswer {
       this.#state = 'over'
       return void raw.end(text)
     }
+    if (head !== undefined && text === undefined) return undefined
     // The watcher's empty line becomes a comment, which keeps proxies from closing the stream.
-    if (raw.write(text ?? (head === undefined ? ': keep-alive\n\n' : '')) || raw.destroyed) return undefined
+    if (raw.write(text ?? ': keep-alive\n\n') || raw.destroyed) return undefined
     return new Promise((resolve) => {
       const done = (): void => {
         raw.off('drain', done).off('close', done)
@@ -70,6 +71,7 @@ export class ClientAnswer {
     this.#reply.hijack()
     this.#state = 'streaming'
     this.#raw.statusCode = passable(head.statusCode)
-    if (isOpen) this.#raw.flushHeaders()
+    // The result often arrives together with the head, and then both leave in one packet.
+    if (isOpen) process.nextTick(() => this.#raw.headersSent || this.#raw.flushHeaders())
   }
 }

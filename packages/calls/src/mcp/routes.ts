@@ -19,7 +19,7 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Viewer } from '../refusals.ts'
-import type { Tools } from '../tools.ts'
+import type { Caller, Tools } from '../tools.ts'
 import { ExactResult } from './exact-result.ts'
 import type { Mcp } from './server.ts'
 
@@ -93,7 +93,7 @@ const isCall = (message: JsonObject | undefined): boolean =>
   message?.method === 'resources/read' ||
   (message?.method === 'tools/call' && ['call_tool', 'read_tool'].includes(String(objectAt(message, 'params').name)))
 
-const answer = async (call: McpCall, { serve, greet }: Mcp, tools: Tools): Promise<Result<unknown>> => {
+const answer = async (call: McpCall, mcp: Mcp, tools: Tools): Promise<Result<unknown>> => {
   const { context, request, reply, body } = call
   const { principal: caller, callerAddress: address } = request
   const message = parseCallJson(body)
@@ -101,32 +101,33 @@ const answer = async (call: McpCall, { serve, greet }: Mcp, tools: Tools): Promi
   if (isCall(message) && caller.id === ANONYMOUS.id && context.login !== undefined)
     return scopeDenial(caller, 'call', 'every call of a tool needs one')
   const tag = message && allows(caller, 'call') ? followCancellation(call, message, tools) : undefined
-  const greeting = greet(message, request.headers, caller)
+  const greeting = mcp.greet(message, request.headers, caller)
   if (greeting !== undefined) {
     reply.type('text/event-stream')
     return ok(greeting)
   }
   const leaving = new AbortController()
   reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
+  const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
+  const trace = traceIn(objectAt(message, 'params', '_meta')) ?? traceIn(request.headers)
+  const asker = { caller, sees: modelOf(call).sees, trace, address, tag, window, isModel: true, signal: leaving.signal }
+  const plain = message && (await mcp.call(message, request.headers, body, asker))
+  if (plain === undefined) return answerWithLibrary(call, mcp, message, asker)
+  reply.type(plain.type).header('x-accel-buffering', 'no')
+  return ok(plain.body)
+}
+
+const answerWithLibrary = async (
+  { context, request, reply, body }: McpCall,
+  { serve }: Mcp,
+  message: JsonObject | undefined,
+  caller: Caller,
+): Promise<Result<unknown>> => {
   const headers = new Headers({ 'content-type': 'application/json' })
   for (const [name, value] of Object.entries(request.headers))
     if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
-  const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
-  const trace = traceIn(objectAt(message, 'params', '_meta')) ?? traceIn(request.headers)
   const exact = new ExactResult(objectAt(message, 'params', '_meta')[`${MCP_META}protocolVersion`] !== undefined)
-  const asker = {
-    context,
-    request,
-    ...modelOf(call),
-    trace,
-    address,
-    tag,
-    window,
-    isModel: true,
-    body,
-    exact,
-    signal: leaving.signal,
-  }
+  const asker = { context, request, body, exact, ...caller }
   const response = await serve(new Request(ENDPOINT, { method: 'POST', headers }), message, asker)
   const type = response.headers.get('content-type')
   if (type !== null) reply.type(type)

@@ -12,9 +12,10 @@ import {
 import type { Principal } from '@rollcall/core'
 import type { RouteContext } from '@rollcall/module'
 import { CALL_LIMITS, type JsonObject, objectAt } from '@rollcall/protocol'
-import type { Tools } from '../tools.ts'
+import type { Caller, Tools } from '../tools.ts'
 import { addAgentTools, type McpAsker } from './agent-tools.ts'
 import { addCallTools, addLinkedResources, type ToolCaller } from './call-tools.ts'
+import { eventOf, type McpAnswer, PlainCalls, plainCallIn, takesBothTypes } from './plain-call.ts'
 
 export type Asker = ToolCaller & McpAsker
 
@@ -30,6 +31,8 @@ export interface Mcp {
    * answers outlive a collection of young objects, which then takes several times as long as the request.
    */
   greet(message: JsonObject | undefined, headers: IncomingHttpHeaders, caller: Principal): string | undefined
+  /** Answers an ordinary call of a tool. Returns undefined for any other request. */
+  call(message: JsonObject, headers: IncomingHttpHeaders, body: string, caller: Caller): Promise<McpAnswer> | undefined
 }
 
 const CAPABILITIES = { tools: { listChanged: true }, resources: {} }
@@ -63,12 +66,16 @@ export const createMcp = (context: RouteContext, tools: Tools): Mcp => {
       return undefined
     const { protocolVersion, _meta: meta } = message.params
     const isPlain = meta === undefined && !Object.keys(headers).some((name) => name.startsWith('mcp-'))
-    const takesBoth = ['application/json', 'text/event-stream'].every((type) => headers.accept?.includes(type))
-    if (!isPlain || !takesBoth || !SUPPORTED_PROTOCOL_VERSIONS.includes(protocolVersion)) return undefined
+    if (!isPlain || !takesBothTypes(headers) || !SUPPORTED_PROTOCOL_VERSIONS.includes(protocolVersion)) return undefined
     const result = { protocolVersion, capabilities: CAPABILITIES, serverInfo, instructions: tools.instructions(caller) }
-    return `event: message\ndata: ${JSON.stringify({ result, jsonrpc: '2.0', id: message.id })}\n\n`
+    return eventOf(JSON.stringify({ result, jsonrpc: '2.0', id: message.id }))
   }
-  return { serve, greet }
+  const plainCalls = new PlainCalls(tools, context.clock, serverInfo)
+  const call: Mcp['call'] = (message, headers, body, caller) => {
+    const plain = plainCallIn(withoutHostArguments(message), headers, body)
+    return plain && plainCalls.answer(plain, caller)
+  }
+  return { serve, greet, call }
 }
 
 /** Gemini CLI adds an argument to the schema of every tool, for its own use, and then sends it on. */

@@ -9,7 +9,7 @@ import type { Share } from '../../quota.ts'
 
 /** The side from which a call came: a caller, another node, or this node. */
 export interface Downstream {
-  readonly body: Readable | undefined
+  readonly body: Readable | Buffer | undefined
   /** Sends the head of the answer and returns the destination of its body. May throw for invalid headers. */
   respond(status: number, headers: IncomingHttpHeaders): Writable
   /** Answers with the failure. If the answer has begun, breaks it, so that nobody takes it for complete. */
@@ -79,6 +79,7 @@ export class Call {
     stream.once('response', (head) => this.#onResponse(stream, head))
     stream.once('close', () => this.#status === undefined && this.fail(INTERRUPTED))
     if (downstream.body === undefined) return
+    if (Buffer.isBuffer(downstream.body)) return this.#sendWhole(stream, downstream.body)
     pump(downstream.body, stream, {
       onChunk: (bytes) => this.#count('sent', bytes),
       // The source closes with the downstream.
@@ -101,6 +102,12 @@ export class Call {
     this.#end()
     const message = `no bytes moved for ${idleMs / 1000} s (relay.idle_seconds); the request may have run`
     this.#init.downstream.fail(fail('timeout', message))
+  }
+
+  #sendWhole(stream: ClientHttp2Stream, body: Buffer): void {
+    const wait = this.#count('sent', body.length)
+    if (wait === undefined) stream.end(body)
+    else void wait.then(() => stream.end(body))
   }
 
   #end(): void {

@@ -1,5 +1,5 @@
 /** A request that this node itself sends into a tunnel. */
-import { PassThrough, Readable } from 'node:stream'
+import { PassThrough } from 'node:stream'
 import type { RelayedAnswer } from '@rollcall/module'
 import { fail, ok, type Result } from '@rollcall/protocol'
 import type { Downstream } from './call.ts'
@@ -13,14 +13,18 @@ export interface OwnRequest extends Omit<Dispatch, 'downstream'> {
 /** Releases the shares at the end. */
 export const sendOwn = (calls: Calls, { text, signal, ...dispatch }: OwnRequest): Promise<Result<RelayedAnswer>> =>
   new Promise((resolve) => {
-    const body = new PassThrough({ signal })
+    const body = new PassThrough()
+    const abort = (): void => void body.destroy(new Error('the request was canceled', { cause: signal.reason }))
+    if (signal.aborted) abort()
+    signal.addEventListener('abort', abort)
     body.on('error', () => undefined)
     body.once('close', () => {
+      signal.removeEventListener('abort', abort)
       for (const share of dispatch.shares) share.release()
       resolve(fail('timeout', 'the agent did not answer in time'))
     })
     const downstream: Downstream = {
-      body: text === undefined ? undefined : Readable.from([Buffer.from(text)]),
+      body: text === undefined ? undefined : Buffer.from(text),
       respond: (statusCode, headers) => {
         resolve(ok(Object.assign(body, { statusCode, headers })))
         return body
@@ -31,6 +35,7 @@ export const sendOwn = (calls: Calls, { text, signal, ...dispatch }: OwnRequest)
       },
       onClose: (listener) => body.once('close', listener),
     }
+    if (body.destroyed) return
     const call = calls.start({ ...dispatch, downstream })
     if (!call.ok) downstream.fail(call)
   })
