@@ -9,6 +9,7 @@ import { MESSAGE_BYTES_MAX, Refused, tooMuch } from '../channels/channel.ts'
 import { request } from '../channels/http-channel.ts'
 import { failureOf } from '../http/request.ts'
 import type { Fetcher } from '../probes/fetcher.ts'
+import { plainRequestOf } from '../probes/plain-fetch.ts'
 import { newPace } from '../process/throttle.ts'
 import type { AgentInterface } from './agent.ts'
 
@@ -81,7 +82,9 @@ const asFault = (error: unknown): Error =>
 
 /** The client would read an answer of any size, and as fast as it comes. */
 const limited = async (fetcher: Fetcher, url: string, init: RequestInit): Promise<Response> => {
-  const response = await request(fetcher, url, init).catch((error: unknown) => Promise.reject(asFault(error)))
+  const response = (
+    await request(fetcher, url, plainRequestOf(init)).catch((error: unknown) => Promise.reject(asFault(error)))
+  ).toResponse()
   const reader = response.body?.getReader()
   if (reader === undefined) return response
   const pace = newPace()

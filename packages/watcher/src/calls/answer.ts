@@ -5,21 +5,29 @@ import { CALL_LIMITS } from '@rollcall/protocol'
 /** A process cannot be slowed down for one caller, so the answer breaks if its caller is this far behind. */
 const UNREAD_BYTES_MAX = 2 * CALL_LIMITS.resultBytesMax
 
+/**
+ * Time for which the start of an answer waits for its end. Each message in the tunnel costs the watcher and the nodes more than
+ * its bytes do, and a quick call then needs one in place of four.
+ */
+const HOLD_MS = 10
+const HELD_CHARS_MAX = 16 * 1024
+
 export class Answer {
   readonly #stream: ServerHttp2Stream
   readonly #leaving = new AbortController()
   readonly #leave = (): void => this.#leaving.abort(new Error('the caller has canceled'))
+  readonly #isEndless: boolean
+  /** The lines so far, until the answer has begun. */
+  #held: string | undefined = ''
+  #timer: NodeJS.Timeout
   #drained: Promise<void> | undefined
 
   /** @param isEndless the stream would keep a tunnel open that has been replaced. Its client opens it again. */
   constructor(stream: ServerHttp2Stream, isEndless: boolean) {
     this.#stream = stream
-    stream.respond({ ':status': 200 })
-    const keepAlive = setInterval(() => {
-      if (isEndless && stream.session?.closed === true) this.#leave()
-      else this.writeUnlessBehind('\n')
-    }, CALL_LIMITS.keepAliveMs)
-    stream.once('close', this.#leave).once('close', () => clearInterval(keepAlive))
+    this.#isEndless = isEndless
+    this.#timer = setTimeout(() => this.#beginStream(), HOLD_MS)
+    stream.once('close', this.#leave).once('close', () => clearTimeout(this.#timer))
   }
 
   /** Aborts when the caller has left. */
@@ -30,6 +38,10 @@ export class Answer {
   /** Returns a promise while the caller does not read. */
   write(line: string): Promise<void> | undefined {
     const stream = this.#stream
+    if (this.#held !== undefined) {
+      this.#held += line
+      return this.#held.length > HELD_CHARS_MAX ? this.#beginStream() : undefined
+    }
     if (stream.writableLength > UNREAD_BYTES_MAX) stream.destroy(new Error('the caller does not read'))
     if (!stream.writable || stream.write(line)) return undefined
     this.#drained ??= new Promise((resolve) => {
@@ -48,6 +60,25 @@ export class Answer {
   }
 
   end(line = ''): void {
-    this.#stream.off('close', this.#leave).end(line)
+    this.#stream.off('close', this.#leave).end(this.#begin() + line)
+  }
+
+  #beginStream(): Promise<void> | undefined {
+    const held = this.#begin()
+    if (this.#stream.destroyed) return undefined
+    this.#timer = setInterval(() => {
+      if (this.#isEndless && this.#stream.session?.closed === true) this.#leave()
+      else this.writeUnlessBehind('\n')
+    }, CALL_LIMITS.keepAliveMs)
+    return held === '' ? undefined : this.write(held)
+  }
+
+  /** Sends the head unless that was done, and returns the lines that have waited for it. */
+  #begin(): string {
+    const [stream, held] = [this.#stream, this.#held]
+    clearTimeout(this.#timer)
+    this.#held = undefined
+    if (held !== undefined && !stream.destroyed && !stream.closed) stream.respond({ ':status': 200 })
+    return held ?? ''
   }
 }

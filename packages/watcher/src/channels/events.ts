@@ -2,11 +2,6 @@
 import { Lines, parseMcpMessage } from '@rollcall/protocol'
 import { MESSAGE_BYTES_MAX, type Part, tooMuch } from './channel.ts'
 
-export async function* textOf(body: ReadableStream<Uint8Array> | null): AsyncGenerator<string> {
-  const decoder = new TextDecoder()
-  for await (const chunk of body ?? []) yield decoder.decode(chunk, { stream: true })
-}
-
 /** @throws TooMuch */
 export async function* eventsIn(pieces: AsyncIterable<string>): AsyncGenerator<Part> {
   const collected = new Lines(MESSAGE_BYTES_MAX)
@@ -51,7 +46,7 @@ const partOf = (lines: readonly string[]): Part => {
 
 /** Returns the value of a field such as `id`. */
 export const fieldOf = ({ rest = '' }: Part, name: string): string | undefined =>
-  new RegExp(`^${name}: ?(.*)$`, 'm').exec(rest)?.[1]
+  rest.includes(name) ? new RegExp(`^${name}: ?(.*)$`, 'm').exec(rest)?.[1] : undefined
 
 export const eventText = ({ message, rest = 'event: message\n' }: Part): string =>
   `${rest}${message === undefined ? '' : `data: ${message.text}\n`}\n`

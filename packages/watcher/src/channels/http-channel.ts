@@ -4,6 +4,7 @@ import { asksForLogin, EndpointFault, endMcpSession } from '@rollcall/client'
 import { carriedAnswerHeaders, isEventStream, type McpMessage, parseMcpMessage } from '@rollcall/protocol'
 import { failureOf } from '../http/request.ts'
 import type { Fetcher } from '../probes/fetcher.ts'
+import type { PlainRequest, PlainResponse } from '../probes/plain-fetch.ts'
 import {
   type Channel,
   following,
@@ -17,7 +18,7 @@ import {
   tooMuch,
   Unreachable,
 } from './channel.ts'
-import { eventsIn, messagesIn, textOf } from './events.ts'
+import { eventsIn, messagesIn } from './events.ts'
 
 /** Time for a server to end its stream after the response. The connection can then be used again. */
 const LINGER_MS = 1_000
@@ -26,18 +27,18 @@ const LINGER_MS = 1_000
 export const request = async (
   fetcher: Fetcher,
   url: string,
-  init: RequestInit,
+  init: PlainRequest,
   callerHeaders?: Headers,
-): Promise<Response> => {
+): Promise<PlainResponse> => {
   let isConnected = false
   const response = await fetcher
-    .send(url, init, { onConnect: () => (isConnected = true), callerHeaders })
+    .sendPlain(url, init, { onConnect: () => (isConnected = true), callerHeaders })
     .catch((error: unknown) => {
       if (error instanceof Refused) throw error
       throw isConnected || init.signal?.aborted ? error : new Unreachable(`is unreachable: ${failureOf(error)}`)
     })
   if (!asksForLogin(response.status)) return response
-  await response.body?.cancel()
+  response.discard()
   // A tool may pass on the status of an API behind it, after part of its work.
   throw new EndpointFault(`refuses the login of its owner (HTTP ${response.status})`)
 }
@@ -74,7 +75,7 @@ export class HttpChannel implements Channel {
         ...(message !== undefined && { 'content-type': 'application/json' }),
         ...(this.#session !== undefined && { 'mcp-session-id': this.#session }),
       },
-      body: message?.text ?? null,
+      body: message?.text,
     }
     await following([signal, this.ended], async (ending) => {
       const response = await request(
@@ -84,8 +85,8 @@ export class HttpChannel implements Channel {
         callerHeaders,
       )
       if (message?.method === 'initialize' && response.ok)
-        this.#session ??= response.headers.get('mcp-session-id') ?? undefined
-      const head = carriedAnswerHeaders(Object.fromEntries(response.headers))
+        this.#session ??= response.fields['mcp-session-id']?.toString()
+      const head = carriedAnswerHeaders(response.fields)
       const hasLines = message?.method === 'subscriptions/listen' && response.ok && !isEventStream(head)
       if (!isEventStream(head) && !hasLines) {
         const text = await wholeText(response)
@@ -99,7 +100,7 @@ export class HttpChannel implements Channel {
         return receiver.onPart(answer === undefined ? { rest: text } : { message: answer })
       }
       receiver.onHead?.(response.status, hasLines ? { ...head, 'content-type': 'text/event-stream' } : head)
-      const events = (hasLines ? messagesIn : eventsIn)(textOf(response.body))
+      const events = (hasLines ? messagesIn : eventsIn)(response.text())
       for (let next = await events.next(); next.done !== true; next = await events.next()) {
         if (next.value.message?.method !== undefined) this.#onNotice?.(next.value.message.method)
         await receiver.onPart(next.value)
@@ -134,9 +135,9 @@ const saysUnknownSession = (status: number, body: string, request: McpMessage): 
 
 const isResponse = ({ message }: Part): boolean => message !== undefined && message.method === undefined
 
-const wholeText = async ({ body }: Response): Promise<string> => {
+const wholeText = async (response: PlainResponse): Promise<string> => {
   let text = ''
-  for await (const piece of textOf(body)) {
+  for await (const piece of response.text()) {
     text += piece
     if (text.length > MESSAGE_BYTES_MAX) throw tooMuch()
   }

@@ -2,7 +2,7 @@
 import { EndpointFault } from '@rollcall/client'
 import type { Fetcher } from '../probes/fetcher.ts'
 import { NotSent } from './channel.ts'
-import { eventsIn, fieldOf, textOf } from './events.ts'
+import { eventsIn, fieldOf } from './events.ts'
 import { request } from './http-channel.ts'
 import type { Pipe, PipeListener } from './pipe-channel.ts'
 
@@ -11,7 +11,7 @@ export const ssePipe = (fetcher: Fetcher, listener: PipeListener): Pipe => {
   const { signal } = ending
   const follow = async (onEndpoint: (url: string) => void): Promise<never> => {
     const response = await request(fetcher, fetcher.url, { headers: { accept: 'text/event-stream' }, signal })
-    for await (const part of eventsIn(textOf(response.body))) {
+    for await (const part of eventsIn(response.text())) {
       if (part.message !== undefined) listener.onMessage(part.message)
       else if (fieldOf(part, 'event') === 'endpoint') onEndpoint(ownUrl(fieldOf(part, 'data') ?? '', fetcher.url))
     }
@@ -28,12 +28,9 @@ export const ssePipe = (fetcher: Fetcher, listener: PipeListener): Pipe => {
       const url = await endpoint
       if (url === undefined) throw new NotSent('has opened no stream')
       const headers = { 'content-type': 'application/json' }
-      const {
-        ok,
-        status,
-        body: answer,
-      } = await request(fetcher, url, { method: 'POST', headers, body, signal }, callerHeaders)
-      await answer?.cancel()
+      const response = await request(fetcher, url, { method: 'POST', headers, body, signal }, callerHeaders)
+      const { ok, status } = response
+      response.discard()
       if (!ok) throw new (status < 500 ? NotSent : EndpointFault)(`answered ${status}`)
     },
     close: async () => ending.abort(),

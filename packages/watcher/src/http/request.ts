@@ -97,7 +97,7 @@ const exchange = (url: URL, outgoing: Outgoing, way: RequestOptions): Promise<In
     if (idleMs) request.on('timeout', () => request.destroy(new Error(`no answer within ${idleMs / 1_000} s`)))
     request.once('close', () => {
       signal?.removeEventListener('abort', abort)
-      reject(new Error('the connection was closed'))
+      if (answer === undefined) reject(new Error('the connection was closed'))
     })
     // Later errors reach the reader of the answer.
     request.on('error', reject).once('response', (message) => {

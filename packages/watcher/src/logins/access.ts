@@ -3,7 +3,7 @@ import { asksForLogin } from '@rollcall/client'
 import { type Failure, fail } from '@rollcall/protocol'
 import { type Headers, Refused } from '../channels/channel.ts'
 import { headerSecrets } from '../probes/secrets.ts'
-import type { Identity } from '../probes/types.ts'
+import type { Identity, ResponseHead } from '../probes/types.ts'
 import { type Caller, envFor, type ForCallers, fixedPartsOf, headersFor, valuesOf, WATCHER } from './caller-values.ts'
 import type { Credential } from './credential.ts'
 import type { ServerLogins } from './server-logins.ts'
@@ -80,13 +80,14 @@ export class Access implements Identity {
   }
 
   /** @throws Refused */
-  async onAnswer({ status, ok, headers }: Response, sent: Headers, isRepeat: boolean): Promise<boolean> {
+  async onAnswer(response: ResponseHead, sent: Headers, isRepeat: boolean): Promise<boolean> {
+    const { status, ok } = response
     const { credential, logins } = this
     if (credential === undefined) return false
     if (ok) this.onVerdict(credential, false)
     if (!asksForLogin(status)) return false
     const { grant, isShared } = credential.saved
-    const challenge = headers.get('www-authenticate')
+    const challenge = response.headers.get('www-authenticate')
     const whose = isShared ? 'the login of its team' : grant === undefined ? 'your key' : 'your login'
     if (status === 403) {
       if (grant === undefined || !challenge?.includes('insufficient_scope'))
@@ -151,7 +152,7 @@ export class WatcherAccess extends Access {
       .catch((error: unknown) => (error instanceof Refused ? this.callerHeaders : Promise.reject(error)))
   }
 
-  override onAnswer(response: Response, sent: Headers, isRepeat: boolean): Promise<boolean> {
+  override onAnswer(response: ResponseHead, sent: Headers, isRepeat: boolean): Promise<boolean> {
     return super
       .onAnswer(response, sent, isRepeat)
       .catch((error: unknown) => (error instanceof Refused ? false : Promise.reject(error)))

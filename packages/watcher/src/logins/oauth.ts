@@ -18,9 +18,8 @@ import {
 } from '@modelcontextprotocol/client'
 import { reasonOf } from '@rollcall/client'
 import { cutText, type ProviderAnswer, quoteText } from '@rollcall/protocol'
-import { textOf } from '../channels/events.ts'
 import { Fetcher } from '../probes/fetcher.ts'
-import { plainFetch } from '../probes/plain-fetch.ts'
+import { plainFetch, plainRequestOf } from '../probes/plain-fetch.ts'
 import { TIMEOUT_MS } from '../probes/requests.ts'
 import type { Target } from '../target.ts'
 
@@ -91,9 +90,9 @@ const fetchOf = ({ address, headers: owners, internalHost, timeoutMs = TIMEOUT_M
     for (const [name, value] of new Headers(init.headers)) headers.set(name, value)
     const sent = { ...init, headers, body: init.body?.toString() ?? null, signal: AbortSignal.timeout(timeoutMs) }
     try {
-      const response = await plainFetch(url, sent, await fetcher.route(url))
+      const response = await plainFetch(url, plainRequestOf(sent), await fetcher.route(url))
       let text = ''
-      for await (const piece of textOf(response.body)) {
+      for await (const piece of response.text()) {
         text += piece
         if (text.length > ANSWER_CHARS_MAX) throw new Error('its answer is larger than 1 MiB')
       }

@@ -1,5 +1,9 @@
 /** The cookies of one chain of redirects. Some applications set a cookie, and redirect until they get it back. */
 import type { CookieJar } from 'tough-cookie'
+import type { ResponseHead } from './types.ts'
+
+/** By their names in lowercase. */
+type Headers = Record<string, string>
 
 const COOKIES_MAX = 100
 /** The limit of browsers. */
@@ -10,7 +14,7 @@ export class RedirectCookies {
   #room = COOKIES_MAX
 
   /** Keeps the cookies of a redirect. @param sent the headers of its request. */
-  async keep(url: URL, sent: Headers, { headers }: Response): Promise<void> {
+  async keep(url: URL, sent: Headers, { headers }: ResponseHead): Promise<void> {
     const fitting = headers.getSetCookie().filter(({ length }) => length <= COOKIE_CHARS_MAX)
     for (const cookie of fitting.slice(0, this.#room)) {
       this.#room--
@@ -24,15 +28,15 @@ export class RedirectCookies {
   async addTo(url: URL, headers: Headers): Promise<void> {
     const cookies = (await this.#jar?.getCookies(seenByServer(url, headers))) ?? []
     if (cookies.length === 0) return
-    const configured = headers.get('cookie')?.split(/;\s*/) ?? []
+    const configured = headers.cookie?.split(/;\s*/) ?? []
     const kept = configured.filter((pair) => pair !== '' && !cookies.some(({ key }) => pair.startsWith(`${key}=`)))
-    headers.set('cookie', [...kept, ...cookies.map((cookie) => cookie.cookieString())].join('; '))
+    headers.cookie = [...kept, ...cookies.map((cookie) => cookie.cookieString())].join('; ')
   }
 }
 
 /** An application sets cookies for the name in the header Host, which the owner may have changed. */
 const seenByServer = (url: URL, headers: Headers): string => {
   const seen = new URL(url)
-  seen.host = headers.get('host') ?? url.host
+  seen.host = headers.host ?? url.host
   return seen.href
 }

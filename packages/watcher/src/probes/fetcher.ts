@@ -2,16 +2,16 @@
 import { EndpointFault } from '@rollcall/client'
 import { DIRECT, type Route, routeTo } from '../http/route.ts'
 import { RedirectCookies } from './cookies.ts'
-import { plainFetch } from './plain-fetch.ts'
-import type { ProbeOptions } from './types.ts'
+import { type PlainRequest, type PlainResponse, plainFetch, plainRequestOf } from './plain-fetch.ts'
+import type { ProbeOptions, ResponseHead } from './types.ts'
 
 const REDIRECTS = new Set([301, 302, 303, 307, 308])
 const REDIRECTS_MAX = 5
 
 /** Returns where a response redirects to. */
-export const redirectOf = ({ status, headers }: Response, from: URL | string): URL | undefined => {
-  const location = headers.get('location')
-  return REDIRECTS.has(status) && location !== null ? new URL(location, from) : undefined
+export const redirectOf = (response: ResponseHead, from: URL | string): URL | undefined => {
+  const location = REDIRECTS.has(response.status) ? response.headers.get('location') : null
+  return location === null ? undefined : new URL(location, from)
 }
 
 /** The change to TLS, and that to or from `www`, stay within a site. */
@@ -23,6 +23,12 @@ const isSameSite = (from: URL, to: URL): boolean => {
 /** The watcher runs on the machine of the agent, where the address on which it listens is also a destination. */
 export const dialable = (url: string): string =>
   url.replace(/(?<=^|\/\/)0\.0\.0\.0\b/, '127.0.0.1').replace('//[::]', '//[::1]')
+
+/** As `fetch` does, it drops white space around a value, such as the line break after a key from a file. */
+const setHeaders = (headers: Record<string, string>, added: readonly (readonly [string, string])[]): void => {
+  for (const [name, value] of added)
+    headers[name.toLowerCase()] = value.replace(/^[ \t\r\n]+|(?<![ \t\r\n])[ \t\r\n]+$/g, '')
+}
 
 export interface FetcherOptions extends Pick<ProbeOptions, 'headers' | 'identity' | 'internalHost'> {
   /** Gets the connections to the endpoint, in place of the address in its URL. */
@@ -59,7 +65,10 @@ export class Fetcher {
     return chosen
   }
 
-  readonly send = async (url: string, init: RequestInit, how: How = {}): Promise<Response> => {
+  readonly send = async (url: string, init: RequestInit, how: How = {}): Promise<Response> =>
+    (await this.sendPlain(url, plainRequestOf(init), how)).toResponse()
+
+  async sendPlain(url: string, init: PlainRequest, how: How): Promise<PlainResponse> {
     const { headers, identity } = this.#options
     if (identity === undefined) return this.#follow(url, init, how, headers)
     for (let isRepeat = false; ; isRepeat = true) {
@@ -67,25 +76,31 @@ export class Fetcher {
       const response = await this.#follow(url, init, how, { ...headers, ...own })
       const [repeats] = await Promise.allSettled([identity.onAnswer(response, own, isRepeat)])
       if (repeats.status === 'fulfilled' && !repeats.value) return response
-      await response.body?.cancel()
+      response.discard()
       if (repeats.status === 'rejected') throw repeats.reason
     }
   }
 
-  async #follow(first: string, init: RequestInit, how: How, own: ProbeOptions['headers'] = {}): Promise<Response> {
+  async #follow(
+    first: string,
+    init: PlainRequest,
+    how: How,
+    own: ProbeOptions['headers'] = {},
+  ): Promise<PlainResponse> {
     const secrets = Object.entries(own)
     const start = new URL(this.url)
     const cookies = new RedirectCookies()
-    let at = new URL(first)
+    let at = first === this.url ? start : new URL(first)
     for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-      const headers = new Headers(init.headers)
-      if (at.origin === start.origin) for (const [name, value] of secrets) headers.set(name, value)
+      const headers: Record<string, string> = {}
+      setHeaders(headers, Object.entries(init.headers))
+      if (at.origin === start.origin) setHeaders(headers, secrets)
       else if (secrets.length > 0) this.warning = `redirects to ${at.origin}, which does not get its headers`
       await cookies.addTo(at, headers)
       const response = await plainFetch(at, { ...init, headers }, await this.route(at), how.onConnect)
       const next = redirectOf(response, at)
       if (next === undefined || (how.staysWithinSite && !isSameSite(start, next))) return response
-      await response.body?.cancel()
+      response.discard()
       await cookies.keep(at, headers, response)
       at = next
     }

@@ -20,6 +20,8 @@ export const isAlive = ({ outcome }: CheckResult): boolean => outcome === 'answe
 export type Kind = 'mcp' | 'a2a' | 'http'
 export type Transport = 'streamable-http' | 'sse' | 'stdio'
 
+export type ResponseHead = Pick<Response, 'status' | 'ok' | 'headers'>
+
 /** What a server gets beside the owner's fixed headers and variables. It depends on who asks, and tokens change with time. */
 export interface Identity {
   readonly env: Readonly<Record<string, string>>
@@ -27,7 +29,7 @@ export interface Identity {
   readonly secrets: readonly string[]
   headers(): Promise<Readonly<Record<string, string>>>
   /** Learns how the server has taken those headers. Returns true if it has refused the request unread, and new ones may help. */
-  onAnswer(response: Response, sent: Readonly<Record<string, string>>, isRepeat: boolean): Promise<boolean>
+  onAnswer(response: ResponseHead, sent: Readonly<Record<string, string>>, isRepeat: boolean): Promise<boolean>
 }
 
 export interface ProbeOptions {
