@@ -18,6 +18,12 @@ const PAGE = 20
 /** The loss of a tunnel has no event. */
 const REFRESH_MS = 10_000
 
+const MODEL_PROBLEMS: ReadonlyMap<string, string> = new Map([
+  ['loading', 'is still loading'],
+  ['failed', 'does not work'],
+  ['overloaded', 'is overloaded'],
+])
+
 const pathWith = (old: URLSearchParams, changes: Readonly<Record<string, string>>): string => {
   const query = new URLSearchParams(old)
   for (const [name, value] of Object.entries({ page: '', ...changes })) {
@@ -39,7 +45,7 @@ export const ToolSearch = (): JSX.Element => {
     callable: `${onlyCallable}`,
   })
   const loaded = useApi<Found>(`/v1/tools?${asked}`, `${useLive().version} ${Math.floor(useNow() / REFRESH_MS)}`)
-  const { tools = [], down = [], next_offset: next } = loaded.value ?? {}
+  const { tools = [], down = [], next_offset: next, model = '' } = loaded.value ?? {}
   return (
     <main class="tight tool-search">
       <h1 aria-live="polite">{titleOf(loaded, words.trim(), onlyCallable)}</h1>
@@ -77,6 +83,9 @@ export const ToolSearch = (): JSX.Element => {
           )}
         </div>
         {loaded.error === undefined ? null : <Problem error={loaded.error} />}
+        {MODEL_PROBLEMS.has(model) ? (
+          <p class="quiet">The search model {MODEL_PROBLEMS.get(model)}, so this search ran without it.</p>
+        ) : null}
         {down.map(({ service, cause }) => (
           <p key={service} class="problem">
             <Link class="inline" href={servicePath(service)}>
