@@ -140,6 +140,17 @@ test('only new tools are encoded, and a restart computes and downloads nothing',
   assert.deepEqual([await encodedAt(node), hub.asked.length], [0, asked])
 })
 
+test('an answer says so while some tools have no vector yet', { skip }, async () => {
+  const description = 'Counts the sheep on one of many green hills. '.repeat(10)
+  const farm = await register(
+    'farm',
+    Array.from({ length: 300 }, (_, at) => ({ name: `count_${at}`, description })),
+  )
+  assert.equal((await findIn('partial', cluster.node(1))).tools[0].id, 'office:reboot_host')
+  await farm.deregister(new ZyndAgent('farm').id)
+  await reaches(cluster.node(1), /^4 of 4/)
+})
+
 test('search goes on while the model hangs, and a model that has died with a damaged file comes back', {
   skip,
 }, async () => {
