@@ -9,11 +9,18 @@ import { logins } from './calls/logins.ts'
 import { publicServers } from './calls/public-servers.ts'
 import { rules } from './calls/rules.ts'
 import { speed } from './calls/speed.ts'
+import { watcherMemory } from './calls/watcher-memory.ts'
 import { editors } from './editors/editors.ts'
 
 export const calls = [
   { name: 'calls', what: 'calls of a tool through two nodes and a watcher, beside direct ones', run: speed },
   { name: 'gateways', what: 'calls through one node, beside direct ones and those through mcpproxy-go', run: gateways },
+  {
+    name: 'watcher-memory',
+    argument: 'VERSION',
+    what: 'a watcher with ten callable servers, beside that of a release; above 1, the checkout is smaller',
+    run: watcherMemory,
+  },
   {
     name: 'calls-kills',
     what: '5,000 calls of a tool while servers, watchers and nodes are killed',

@@ -111,7 +111,7 @@ const table = (figures: readonly Figure[]): string => {
 
 const list = (): void => {
   for (const { name, argument = '', what } of BENCHES)
-    process.stdout.write(`${`${name} ${argument}`.padEnd(16)} ${what}\n`)
+    process.stdout.write(`${`${name} ${argument}`.padEnd(22)} ${what}\n`)
 }
 
 /** Returns the benchmarks that the words name, each with its argument, or what is wrong. */

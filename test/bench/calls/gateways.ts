@@ -15,6 +15,7 @@ import { startMcpproxy } from './mcpproxy.ts'
 import { onStage } from './stage.ts'
 
 const SERVER = fileURLToPath(new URL('tool-server.ts', import.meta.url))
+const BARE_PROXY = fileURLToPath(new URL('bare-proxy.mjs', import.meta.url))
 const SIZES = [5, 100]
 const CALLERS = 16
 const TURNS = 3
@@ -66,6 +67,13 @@ const offer = async ({ urls: [url], operator, env, watch }, servers) => {
   }
   await operator(`service approval on --token ${admin}`)
   return watcher
+}
+
+/** A node and a watcher are two hops, so this is their limit. */
+const bareWayTo = async ({ program }, server) => {
+  const ports = [await freePort(), await freePort(), new URL(server.url).port].map(String)
+  const [first, second] = [0, 1].map((at) => program([BARE_PROXY, ports[at], ports[at + 1]]).pid)
+  return { name: 'two bare proxies', url: `http://127.0.0.1:${ports[0]}/mcp`, params: ECHO, pids: { first, second } }
 }
 
 const waysTo = (server, node, watcher, rival) => {
@@ -140,7 +148,7 @@ const compare = async (stage, { quick, say }) => {
     const rival = await startMcpproxy(stage.desk.path(server.name), [{ name: server.name, url: server.url }])
     if (rival === undefined) say(`${RIVAL}: skipped, not installed`)
     try {
-      const ways = waysTo(server, node, watcher, rival)
+      const ways = [...waysTo(server, node, watcher, rival), await bareWayTo(stage, server)]
       for (const way of ways) {
         way.lanes = []
         for (const token of tokens)
@@ -163,4 +171,6 @@ const compare = async (stage, { quick, say }) => {
 }
 
 export const gateways = (options) =>
-  withBundle('.', (command) => onStage(1, [...UNLIMITED, 'log.calls=true'], (stage) => compare(stage, options), command))
+  withBundle('.', (command) =>
+    onStage(1, [...UNLIMITED, 'log.calls=true'], (stage) => compare(stage, options), command),
+  )

@@ -15,7 +15,7 @@ export class Shop {
   readonly #servers: ManyServers
   readonly #entries: { name: string; id?: string; url: string }[] = []
 
-  constructor(file: string, servers: ManyServers, count: number) {
+  constructor(file: string, servers: ManyServers, count: number, others = []) {
     this.#file = file
     this.#servers = servers
     for (let at = 0; at < count; at++) {
@@ -24,6 +24,7 @@ export class Shop {
       if (at % DEPLOYED_ONE_IN !== 0) this.#entries.push(entry)
       else for (const id of ['a', 'b']) this.#entries.push({ ...entry, id: `${at}${id}`, url: entry.url + id })
     }
+    this.#entries.push(...others)
     this.#save()
   }
 
