@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
-import { connect, type Socket } from 'node:net'
+import { connect, Socket } from 'node:net'
 import { test } from 'node:test'
 import { ManualClock } from '@rollcall/testkit'
 import { addEntity, type Harness, startGateway } from '../../gateway/test/support/harness.ts'
 import { SocketClient } from '../../gateway/test/support/socket-client.ts'
 import { until } from '../../gateway/test/support/within.ts'
+import { UnreadBytes } from '../src/server/unread-bytes.ts'
 
 /** Makes each list about 7 MiB long, which exceeds the socket buffers of the operating system. Counts the lists. */
 const lengthen = ({ registry }: Harness): { readonly lists: number } => {
@@ -57,4 +58,14 @@ test('a client that does not read its response is disconnected after a timeout, 
   assert.equal(closedConnections(gateway), 1)
   assert.equal(idle.ws.readyState, idle.ws.OPEN)
   silent?.destroy()
+})
+
+test('the connection of a client that has left before its answer is not kept', () => {
+  const unread = new UnreadBytes({ settings: { unreadBytesMax: 100, unreadBytesPerAddressMax: 100 } })
+  const sockets = [new Socket(), new Socket().destroy()]
+  for (const socket of sockets) unread.add(socket, '127.0.0.1', 1)
+  assert.deepEqual(
+    sockets.map((socket) => socket.listenerCount('close')),
+    [1, 0],
+  )
 })

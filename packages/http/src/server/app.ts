@@ -87,7 +87,11 @@ export const makeApp = (context: Transport): FastifyInstance => {
   app.setErrorHandler((error, request, reply) => {
     const failure = failureOf(error, settings.limits.bodyBytes, request.headers['content-type'] === CONTENTS_MEDIA_TYPE)
     if (failure !== undefined) return sendFailure(reply, failure)
-    log.error('request failed', { requestId: request.id, method: request.method, path: loggedPath(request), error })
+    // A client may leave before the first byte of a stream.
+    const hasLeft =
+      request.raw.socket.destroyed && (error as NodeJS.ErrnoException).code === 'ERR_STREAM_PREMATURE_CLOSE'
+    if (!hasLeft)
+      log.error('request failed', { requestId: request.id, method: request.method, path: loggedPath(request), error })
     return sendFailure(reply, fail('internal_error', 'internal error; see the node log for this request id'))
   })
   app.addHook('onResponse', (request, reply, done) => {

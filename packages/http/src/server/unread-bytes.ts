@@ -53,8 +53,8 @@ export class UnreadBytes {
 
   /** Tracks a connection until it closes, and adds `bytes` that are about to be written to it. */
   add(socket: Duplex, address: string, bytes = 0): void {
-    // Injected requests have no connection.
-    if (!(socket instanceof Socket)) return
+    // Injected requests have no connection. That of a client who has left would never close again, and so be kept for good.
+    if (!(socket instanceof Socket) || socket.destroyed) return
     const reader = this.#readers.get(socket) ?? this.#track(socket)
     this.#count(reader, 0)
     reader.key = limitKeyOf(address)
