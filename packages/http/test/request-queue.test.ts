@@ -13,7 +13,7 @@ describe('the request queue', () => {
     const done: number[] = []
     const run = (number: number): void => {
       done.push(number)
-      clock.advance(1.2)
+      clock.advance(2.4)
     }
     for (const number of [1, 2, 3, 4, 5]) queue.enter(() => run(number))
     const seen: number[] = []
@@ -25,12 +25,23 @@ describe('the request queue', () => {
     assert.deepEqual(seen, [3, 5])
   })
 
-  test('starts a limited number in one iteration, even if they do their work later', async () => {
-    const queue = new RequestQueue(new ManualClock())
-    let started = 0
-    for (let count = 0; count < 100; count++) queue.enter(() => started++)
-    await new Promise((resolve) => setImmediate(resolve))
-    assert.equal(started, 1 + 32)
+  test('starts quick requests in large groups, and slow ones alone, also if they work after an await', async () => {
+    const groupsOf = async (workMs) => {
+      const clock = new ManualClock()
+      const queue = new RequestQueue(clock)
+      const groups = [0]
+      const run = async () => {
+        groups[groups.length - 1]++
+        await null
+        await null
+        clock.advance(workMs)
+      }
+      for (let count = 0; count < 100; count++) queue.enter(run)
+      while (groups.push(0) < 5) await new Promise((resolve) => setImmediate(resolve))
+      return groups.slice(0, 4)
+    }
+    assert.deepEqual(await groupsOf(0.1), [1, 8, 32, 32])
+    assert.deepEqual(await groupsOf(5), [1, 8, 1, 1])
   })
 
   test('rejects reads while requests wait for long, and writes only when all reads are rejected', () => {

@@ -7,13 +7,13 @@
  */
 import type { Clock } from '@rollcall/core'
 
-/** Time for starting requests in each iteration of the event loop. */
-const SLICE_MS = 2
+/** Time for requests in each iteration of the event loop. */
+const SLICE_MS = 4
 /**
  * Requests that start together also take their later steps together, such as writing their answers. That saves a quarter of their
- * time, because the processor still has the code of a step at hand. `SLICE_MS` does not cover those steps, so this bounds them.
+ * time, because the processor still has the code of a step at hand. The time of the last group decides the size of the next one.
  */
-const STARTED_MAX = 32
+const GROUP = { first: 8, max: 32 } as const
 /** Reads are rejected if the next request has waited for longer than this, and all of them if it has waited twice as long. */
 const LONG_MS = 500
 const WAITING_MAX = 10_000
@@ -30,6 +30,7 @@ export class RequestQueue {
   /** Oldest first. */
   readonly #waiting: Waiting[] = []
   #isTurnTaken = false
+  #groupSize: number = GROUP.first
   /** Shares of requests that are still to be rejected. A request is rejected when they add up to one. */
   readonly #due: Record<RequestKind, number> = { reads: 0, writes: 0 }
 
@@ -60,11 +61,20 @@ export class RequestQueue {
 
   readonly #runSome = (): void => {
     this.#isTurnTaken = this.#waiting.length > 0
-    if (!this.#isTurnTaken) return
+    if (!this.#isTurnTaken) {
+      this.#groupSize = Math.min(this.#groupSize, GROUP.first)
+      return
+    }
     setImmediate(this.#runSome)
-    const endMs = this.#clock.monotonicMs() + SLICE_MS
-    let left = Math.min(STARTED_MAX, this.#waiting.length)
+    const [startedMs, size] = [this.#clock.monotonicMs(), Math.min(this.#groupSize, this.#waiting.length)]
+    const tookMs = (): number => this.#clock.monotonicMs() - startedMs
+    let started = 0
     do this.#waiting.shift()?.run()
-    while (--left > 0 && this.#clock.monotonicMs() < endMs)
+    while (++started < size && tookMs() < SLICE_MS)
+    const resize = (): void => {
+      this.#groupSize = Math.min(Math.ceil((started * SLICE_MS) / tookMs()), GROUP.max)
+    }
+    // This runs when each request has ended or waits for something else.
+    queueMicrotask(() => process.nextTick(resize))
   }
 }
