@@ -17,7 +17,10 @@ export interface Field<T> {
   readonly schema?: TSchema
   /** Other names, in the order of precedence. */
   readonly aliases?: readonly string[]
-  /** @param name the name under which the client sent the value */
+  /**
+   * Its result for an absent value is shared by all requests.
+   * @param name the name under which the client sent the value
+   */
   read(value: Json | undefined, name: string): Result<T>
 }
 
@@ -132,13 +135,38 @@ const alias = <T>(base: Field<T>, ...aliases: string[]): Field<T> => ({ ...base,
 
 export const field = { text, count, limit, flag, words, labels, choice, segment, ignored, convert, alias }
 
+interface ReadingPlan {
+  /** What each field is if a request lacks it. Copying these takes less time than reading the thirty fields of a search. */
+  readonly defaults: Readonly<Record<string, unknown>>
+  readonly steps: readonly {
+    key: string
+    names: readonly string[]
+    read: Field<unknown>['read']
+    hasDefault: boolean
+  }[]
+}
+
+const plans = new WeakMap<Fields, ReadingPlan>()
+
+const newPlan = (fields: Fields): ReadingPlan => {
+  const steps = Object.entries(fields).map(([key, { aliases = [], read }]) => {
+    const absent = read(undefined, key)
+    return { key, names: [key, ...aliases], read, hasDefault: absent.ok, value: absent.ok ? absent.value : undefined }
+  })
+  const plan = { steps, defaults: Object.fromEntries(steps.map(({ key, value }) => [key, value])) }
+  plans.set(fields, plan)
+  return plan
+}
+
 /** Reads the fields in the order of their declaration. Returns the first failure. */
 export const parseFields = <F extends Fields>(fields: F, given: JsonObject): Result<Values<F>> => {
-  const values: Record<string, unknown> = {}
-  for (const key in fields) {
-    const { aliases, read } = fields[key] as Field<unknown>
-    const name = aliases === undefined ? key : (nameInUse(given, [key, ...aliases]) ?? key)
-    const value = read(given[name] ?? undefined, name)
+  const { defaults, steps } = plans.get(fields) ?? newPlan(fields)
+  const values = { ...defaults }
+  for (const { key, names, read, hasDefault } of steps) {
+    const name = names.length === 1 ? key : (nameInUse(given, names) ?? key)
+    const sent = given[name] ?? undefined
+    if (sent === undefined && hasDefault) continue
+    const value = read(sent, name)
     if (!value.ok) return value
     values[key] = value.value
   }
