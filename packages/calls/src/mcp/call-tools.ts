@@ -139,7 +139,7 @@ export const addLinkedResources = (
   })
 }
 
-/** The node keeps what a client does not read. */
+/** Notifications of progress for one call. The node keeps those that a client does not read. */
 export const NOTICES_MAX = 10_000
 
 const progressTo = ({ mcpReq }: ServerContext): ToolCall['onProgress'] => {

@@ -5,8 +5,17 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { PassThrough, type Readable } from 'node:stream'
 import { classifyInboundRequest, SUPPORTED_PROTOCOL_VERSIONS } from '@modelcontextprotocol/server'
-import type { Clock } from '@rollcall/core'
-import { CALL_LIMITS, type Json, type JsonObject, MCP_META, type Member, objectAt } from '@rollcall/protocol'
+import type { RouteContext } from '@rollcall/module'
+import {
+  CALL_LIMITS,
+  type Failure,
+  fail,
+  type Json,
+  type JsonObject,
+  MCP_META,
+  type Member,
+  objectAt,
+} from '@rollcall/protocol'
 import type { Caller, ToolCall, Tools } from '../tools.ts'
 import { argumentsOf, CallInput, NOTICES_MAX } from './call-tools.ts'
 import { toolResultText, withMembers } from './exact-result.ts'
@@ -17,6 +26,7 @@ const PARAMS: readonly string[] = ['name', 'arguments', '_meta']
 const EVENTS = 'text/event-stream'
 /** A longer event is sent as a stream, because the node would count all of a text as unread by its client. */
 const WHOLE_CHARS_MAX = 64 * 1024
+const BROKEN: Failure = fail('internal_error', 'the call may have run; see the log of the node')
 
 export interface McpAnswer {
   readonly type: string
@@ -62,13 +72,13 @@ export const plainCallIn = (message: JsonObject, headers: IncomingHttpHeaders, b
 
 export class PlainCalls {
   readonly #tools: Tools
-  readonly #clock: Clock
+  readonly #context: RouteContext
   /** What the revision without a handshake adds to each result. */
   readonly #statelessMembers: readonly Member[]
 
-  constructor(tools: Tools, clock: Clock, serverInfo: JsonObject) {
+  constructor(tools: Tools, context: RouteContext, serverInfo: JsonObject) {
     this.#tools = tools
-    this.#clock = clock
+    this.#context = context
     this.#statelessMembers = [
       ['resultType', '"complete"'],
       ['_meta', JSON.stringify({ [`${MCP_META}serverInfo`]: serverInfo })],
@@ -77,28 +87,26 @@ export class PlainCalls {
 
   /** Resolves with the whole answer, or with a stream as soon as anything must be sent before the result. */
   answer(call: PlainCall, caller: Caller): Promise<McpAnswer> {
-    return new Promise((resolve, reject) => {
+    return new Promise((resolve) => {
       let stream: PassThrough | undefined
       const streamed = (): PassThrough => {
         stream ??= new PassThrough()
         resolve({ type: EVENTS, body: stream })
         return stream
       }
-      this.#run(call, caller, (text) => streamed().write(text)).then(
-        (response) => {
-          if (stream === undefined && call.isStateless) resolve({ type: 'application/json', body: response })
-          else if (stream === undefined && response.length <= WHOLE_CHARS_MAX)
-            resolve({ type: EVENTS, body: eventOf(response) })
-          else streamed().end(eventOf(response))
-        },
-        (error: Error) => (stream === undefined ? reject(error) : stream.destroy(error)),
-      )
+      void this.#run(call, caller, (text) => streamed().write(text)).then((response) => {
+        if (stream === undefined && call.isStateless) resolve({ type: 'application/json', body: response })
+        else if (stream === undefined && response.length <= WHOLE_CHARS_MAX)
+          resolve({ type: EVENTS, body: eventOf(response) })
+        else streamed().end(eventOf(response))
+      })
     })
   }
 
-  /** Returns the text of the response. */
+  /** Returns the text of the response. Never rejects, because a client may repeat a call after an error of HTTP. */
   async #run(call: PlainCall, caller: Caller, write: (text: string) => void): Promise<string> {
     const { requestId, progressToken, isStateless, asked } = call
+    const { clock, log } = this.#context
     let notices = 0
     const onProgress: ToolCall['onProgress'] = (progress) => {
       if (progressToken === undefined || notices++ >= NOTICES_MAX) return
@@ -110,16 +118,19 @@ export class PlainCalls {
     }
     const keepAlive = (): void => {
       write(': keepalive\n\n')
-      cancel = this.#clock.schedule(CALL_LIMITS.keepAliveMs, keepAlive)
+      cancel = clock.schedule(CALL_LIMITS.keepAliveMs, keepAlive)
     }
-    let cancel = this.#clock.schedule(CALL_LIMITS.keepAliveMs, keepAlive)
+    let cancel = clock.schedule(CALL_LIMITS.keepAliveMs, keepAlive)
+    let text: string
     try {
       const result = await this.#tools.call({ onProgress, ...caller, ...asked })
-      const text = result.ok ? toolResultText(result.value, isStateless) : JSON.stringify(resultOf(result))
-      const shown = isStateless ? withMembers(text, this.#statelessMembers) : text
-      return `{"result":${shown},"jsonrpc":"2.0","id":${JSON.stringify(requestId)}}`
-    } finally {
-      cancel()
+      text = result.ok ? toolResultText(result.value, isStateless) : JSON.stringify(resultOf(result))
+    } catch (error) {
+      log.error('call failed', { error })
+      text = JSON.stringify(resultOf(BROKEN))
     }
+    cancel()
+    const shown = isStateless ? withMembers(text, this.#statelessMembers) : text
+    return `{"result":${shown},"jsonrpc":"2.0","id":${JSON.stringify(requestId)}}`
   }
 }

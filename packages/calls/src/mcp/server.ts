@@ -70,7 +70,7 @@ export const createMcp = (context: RouteContext, tools: Tools): Mcp => {
     const result = { protocolVersion, capabilities: CAPABILITIES, serverInfo, instructions: tools.instructions(caller) }
     return eventOf(JSON.stringify({ result, jsonrpc: '2.0', id: message.id }))
   }
-  const plainCalls = new PlainCalls(tools, context.clock, serverInfo)
+  const plainCalls = new PlainCalls(tools, context, serverInfo)
   const call: Mcp['call'] = (message, headers, body, caller) => {
     const plain = plainCallIn(withoutHostArguments(message), headers, body)
     return plain && plainCalls.answer(plain, caller)

@@ -1,7 +1,10 @@
 /** Ordinary calls at `/mcp` are answered without the MCP library, and no client may notice that. */
 import assert from 'node:assert/strict'
+import { text as bodyOf } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { plainCallIn } from '../../src/mcp/plain-call.ts'
+import { CALL_LIMITS } from '@rollcall/protocol'
+import { ManualClock } from '@rollcall/testkit'
+import { PlainCalls, plainCallIn } from '../../src/mcp/plain-call.ts'
 import { company, eventually } from './support/company.ts'
 
 const { b, support, listed, server, editor, watch } = await company()
@@ -74,3 +77,14 @@ for (const version of ['2025-03-26', '2025-11-25', STATELESS]) {
     assert.equal(ledger.ran.length, ran)
   })
 }
+
+test('a slow call keeps its connection alive, and an internal error is a result that says it may have run', async () => {
+  const [clock, errors] = [new ManualClock(), []]
+  const tools = { call: () => new Promise((_, reject) => clock.schedule(2.5 * CALL_LIMITS.keepAliveMs, reject)) }
+  const answer = new PlainCalls(tools, { clock, log: { error: (line) => errors.push(line) } }, {}).answer({
+    requestId: 1,
+  })
+  clock.advance(2.5 * CALL_LIMITS.keepAliveMs)
+  assert.match(await bodyOf((await answer).body), /^(: keepalive\n\n){2}event: message\n.*"isError":true.*may have run/)
+  assert.deepEqual(errors, ['call failed'])
+})
