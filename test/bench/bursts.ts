@@ -33,6 +33,7 @@ const cycle = async (servers, lanes) => {
     await new Promise((resolve) => setTimeout(resolve, 2))
     micros.push((server.cpuMicros() - before) / BURST)
   }
+  if (micros.every((value) => value === 0)) throw new Error('this kernel reports no CPU time in /proc/PID/schedstat')
   return micros
 }
 

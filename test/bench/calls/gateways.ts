@@ -155,7 +155,7 @@ const compare = async (stage, { quick, say }) => {
           way.lanes.push(
             (await until(60_000, way.name, () => leanCaller({ ...way, token: way.isOurs && token }))).value,
           )
-        // V8 needs some thousand calls to compile the code.
+        // V8 needs some thousand calls to compile the code. Go is compiled already.
         await runLanes(way.lanes, way.name === RIVAL || quick ? 3 : 20, 5_000)
       }
       const rounds = []

@@ -52,6 +52,7 @@ export const dormantIdsFor = (state: RegistryState, events: readonly RegistryInp
 /**
  * True if this node has no entry with this id, or an earlier one. An entry in memory is normally later than its dormant tombstone.
  * But a clock that is behind can date it earlier (C7a), and then it no longer keeps out what that tombstone has ended.
+ * A peer's tombstone for an entry in memory does not count, because it brings nothing back.
  */
 const wouldReplace = (state: RegistryState, entry: Entry): boolean => {
   const held = state.entities.get(entry.id)?.entry
@@ -102,7 +103,7 @@ const agreedCutoffMs = (state: RegistryState): number => {
   return named.length === 0 && !state.ready ? 0 : Math.min(...named)
 }
 
-/** Returns the dormant tombstone that ends an entry which this node does not hold, if there is one (T5). */
+/** Returns the dormant tombstone that ends a peer's entry which this node would otherwise take, if there is one (T5). */
 export const dormantEnd = (context: StepContext, entry: Entry): Tombstone | undefined => {
   const dormant = wouldReplace(context.state, entry) ? context.dormant.get(entry.id) : undefined
   return dormant !== undefined && compareStandings(dormant, entry) > 0 ? dormant : undefined

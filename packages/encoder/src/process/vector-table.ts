@@ -20,7 +20,7 @@ export class VectorTable {
   readonly #kernel = new WebAssembly.Instance(new WebAssembly.Module(Buffer.from(PRODUCTS_CODE, 'base64'))).exports
   /** The query is padded with zeros to this width, so it does not matter what follows a vector in its row. */
   readonly #width: number
-  #lengths: readonly number[] = []
+  #norms: readonly number[] = []
 
   constructor(dimensions: number) {
     this.#width = STEP_BYTES * Math.ceil(dimensions / STEP_BYTES)
@@ -32,17 +32,17 @@ export class VectorTable {
     if (missing > 0) memory.grow(Math.ceil(missing / PAGE_BYTES))
     const rows = new Int8Array(memory.buffer, this.#width)
     for (const [at, { numbers }] of vectors.entries()) rows.set(numbers, at * this.#width)
-    this.#lengths = vectors.map(({ length }) => length)
+    this.#norms = vectors.map(({ norm }) => norm)
   }
 
   cosines(query: Vector): Float32Array {
     const { memory, multiply } = this.#kernel
-    const count = this.#lengths.length
+    const count = this.#norms.length
     new Int8Array(memory.buffer).set(query.numbers)
     multiply(this.#width, count)
     const cosines = new Float32Array(new Int32Array(memory.buffer, (count + 1) * this.#width, count))
     for (let at = 0; at < count; at++)
-      cosines[at] = (cosines[at] as number) / (query.length * (this.#lengths[at] as number))
+      cosines[at] = (cosines[at] as number) / (query.norm * (this.#norms[at] as number))
     return cosines
   }
 }

@@ -1,7 +1,7 @@
 /** A direction in eight bits for each dimension, which ranks like the original in a quarter of the memory. */
 export interface Vector {
   readonly numbers: Int8Array
-  readonly length: number
+  readonly norm: number
 }
 
 const dot = (a: Int8Array, b: Int8Array): number => {
@@ -10,11 +10,11 @@ const dot = (a: Int8Array, b: Int8Array): number => {
   return sum
 }
 
-export const vectorOf = (numbers: Int8Array): Vector => ({ numbers, length: Math.sqrt(dot(numbers, numbers)) || 1 })
+export const vectorOf = (numbers: Int8Array): Vector => ({ numbers, norm: Math.sqrt(dot(numbers, numbers)) || 1 })
 
 export const quantized = (values: Float32Array): Vector => {
   const scale = 127 / values.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
   return vectorOf(new Int8Array(values.map((value) => Math.round(value * scale))))
 }
 
-export const cosine = (a: Vector, b: Vector): number => dot(a.numbers, b.numbers) / (a.length * b.length)
+export const cosine = (a: Vector, b: Vector): number => dot(a.numbers, b.numbers) / (a.norm * b.norm)

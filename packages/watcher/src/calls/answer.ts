@@ -19,6 +19,7 @@ export class Answer {
   readonly #isEndless: boolean
   /** The lines so far, until the answer has begun. */
   #held: string | undefined = ''
+  /** First ends the holding, and then keeps the stream alive. */
   #timer: NodeJS.Timeout
   #drained: Promise<void> | undefined
 
@@ -60,11 +61,12 @@ export class Answer {
   }
 
   end(line = ''): void {
-    this.#stream.off('close', this.#leave).end(this.#begin() + line)
+    const held = this.#sendHead()
+    this.#stream.off('close', this.#leave).end(held + line)
   }
 
   #beginStream(): Promise<void> | undefined {
-    const held = this.#begin()
+    const held = this.#sendHead()
     if (this.#stream.destroyed) return undefined
     this.#timer = setInterval(() => {
       if (this.#isEndless && this.#stream.session?.closed === true) this.#leave()
@@ -74,7 +76,7 @@ export class Answer {
   }
 
   /** Sends the head unless that was done, and returns the lines that have waited for it. */
-  #begin(): string {
+  #sendHead(): string {
     const [stream, held] = [this.#stream, this.#held]
     clearTimeout(this.#timer)
     this.#held = undefined

@@ -3,7 +3,7 @@ import type { CookieJar } from 'tough-cookie'
 import type { ResponseHead } from './types.ts'
 
 /** By their names in lowercase. */
-type Headers = Record<string, string>
+type SentHeaders = Record<string, string>
 
 const COOKIES_MAX = 100
 /** The limit of browsers. */
@@ -14,7 +14,7 @@ export class RedirectCookies {
   #room = COOKIES_MAX
 
   /** Keeps the cookies of a redirect. @param sent the headers of its request. */
-  async keep(url: URL, sent: Headers, { headers }: ResponseHead): Promise<void> {
+  async keep(url: URL, sent: SentHeaders, { headers }: ResponseHead): Promise<void> {
     const fitting = headers.getSetCookie().filter(({ length }) => length <= COOKIE_CHARS_MAX)
     for (const cookie of fitting.slice(0, this.#room)) {
       this.#room--
@@ -25,7 +25,7 @@ export class RedirectCookies {
   }
 
   /** Adds the cookies that a browser would send. Each replaces one of its name that the owner has configured. */
-  async addTo(url: URL, headers: Headers): Promise<void> {
+  async addTo(url: URL, headers: SentHeaders): Promise<void> {
     const cookies = (await this.#jar?.getCookies(seenByServer(url, headers))) ?? []
     if (cookies.length === 0) return
     const configured = headers.cookie?.split(/;\s*/) ?? []
@@ -35,7 +35,7 @@ export class RedirectCookies {
 }
 
 /** An application sets cookies for the name in the header Host, which the owner may have changed. */
-const seenByServer = (url: URL, headers: Headers): string => {
+const seenByServer = (url: URL, headers: SentHeaders): string => {
   const seen = new URL(url)
   seen.host = headers.host ?? url.host
   return seen.href
