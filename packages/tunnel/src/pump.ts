@@ -1,3 +1,4 @@
+import { OutgoingMessage } from 'node:http'
 import type { Readable, Writable } from 'node:stream'
 
 /** Each write costs a system call and, between nodes, a frame of three protocols. Node.js would pause after 16 KiB. */
@@ -12,6 +13,15 @@ export interface PumpOptions {
   readonly onBroken: () => void
 }
 
+/** What arrived together leaves together. The source reports its end one tick after its last chunk. */
+const corkForNow = (to: Writable): void => {
+  // On Node.js 24, a corked HTTP message keeps its chunks in a buffer of its own, and may never emit `drain` for them.
+  const corked = to instanceof OutgoingMessage ? to.socket : to
+  if (corked === null || corked.writableCorked > 0) return
+  corked.cork()
+  process.nextTick(() => process.nextTick(() => corked.uncork()))
+}
+
 /**
  * Copies a body with backpressure. Unlike `pipe`, it tells a reset HTTP/2 stream from a complete one: Node.js emits `end`
  * for both. It discards what arrives after the destination has closed.
@@ -21,14 +31,9 @@ export const pump = (from: Readable & { readonly rstCode?: number }, to: Writabl
   let held: Promise<void> | undefined
   let isComplete = false
   const isOpen = (): boolean => !to.destroyed && !to.writableEnded
-  const uncork = (): void => void (to.writableCorked > 0 && to.uncork())
   const write = (chunk: Buffer): boolean => {
     if (!isOpen()) return true
-    // What arrived together leaves together. The source reports its end one tick after its last chunk.
-    if (to.writableCorked === 0) {
-      to.cork()
-      process.nextTick(() => process.nextTick(uncork))
-    }
+    corkForNow(to)
     return to.write(chunk) || to.writableLength < BATCH_BYTES
   }
   const resume = (): void => void (held === undefined && from.resume())
