@@ -4,7 +4,7 @@
  */
 import { load, type State, YAMLException } from 'js-yaml'
 import { EXCESS, FILE_LIMITS, TextError } from './file-limits.ts'
-import { isCollection, SCHEMA } from './yaml-scalars.ts'
+import { detached, isCollection, SCHEMA } from './yaml-scalars.ts'
 
 /** Stands for the quotes and separators of a value, so that empty ones count too. */
 const VALUE_CHARS = 4
@@ -90,6 +90,8 @@ export class BoundedYaml {
     const frame = this.#open.pop()
     if (frame === undefined) return
     if (this.#hasStandIns && typeof state.result === 'string') state.result = state.result.replace(STAND_IN, restored)
+    if (state.kind === 'scalar' && frame.children === 0 && typeof state.result === 'string')
+      state.result = detached(state.result)
     // A list that grew item by item has room for 16 more.
     if (state.kind === 'sequence' && !state.anchor && frame.last !== state.result) state.result = state.result.slice()
     const { chars, depth } = this.#sizeAt(frame, state)

@@ -5,6 +5,12 @@ import { FAILSAFE_SCHEMA, Type } from 'js-yaml'
 /** Members whose numbers and booleans keep their type. */
 const TYPED: readonly string[] = ['server_json', 'tools']
 
+/**
+ * In V8, a part of a text keeps the whole text alive, so each service would keep the version of the file in which it last changed.
+ * Joining it to another text makes a copy.
+ */
+export const detached = (part: string): string => ` ${part}`.slice(1)
+
 /** A number or a boolean that JavaScript would write otherwise. */
 class Literal {
   readonly #text: string
@@ -31,7 +37,7 @@ const scalar = (name: string, pattern: RegExp, construct: (text: string) => unkn
   new Type(`tag:yaml.org,2002:${name}`, { kind: 'scalar', resolve: (text) => pattern.test(text ?? ''), construct })
 
 const literal = (text: string): Literal | number | boolean => {
-  const written = new Literal(text)
+  const written = new Literal(detached(text))
   const value = written.typed()
   return String(value) === text ? value : written
 }
