@@ -12,7 +12,7 @@ const SCRIPT = `
   };
   %DebugPrint(process.nextTick)`
 
-test('V8 still knows the one shape of the objects of process.nextTick after full collections', () => {
+test('the engine still knows the one shape of the objects of process.nextTick after full collections', () => {
   const args = ['--expose-gc', '--allow-natives-syntax', '--input-type=module', '-e', SCRIPT]
   const states = execFileSync(process.execPath, args, { encoding: 'utf8' }).match(/(?<=InLiteral )\w+/g)
   assert.deepEqual(new Set(states), new Set(['MONOMORPHIC']))
