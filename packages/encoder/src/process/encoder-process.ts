@@ -116,7 +116,10 @@ export class EncoderProcess {
         .then(({ similarities, layout = this.#layout }) => {
           if (similarities === undefined) return resolve('failed')
           this.#layout = layout
-          resolve((hash) => (layout.has(hash) ? similarities.subarray(layout.get(hash)) : undefined))
+          resolve((hash) => {
+            const start = layout.get(hash)
+            return start === undefined ? undefined : similarities.subarray(start)
+          })
         })
         .catch(() => resolve('failed'))
         .finally(() => clearTimeout(timer))

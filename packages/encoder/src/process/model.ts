@@ -1,6 +1,7 @@
 /** Loads a sentence encoder, and checks that it is one. */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { Tokenizer } from '@huggingface/tokenizers'
 import { ModelError } from '../model-error.ts'
@@ -38,6 +39,13 @@ const INPUTS: ReadonlyMap<string, (id: number) => bigint> = new Map([
   ['token_type_ids', () => 0n],
 ])
 const OUTPUTS = ['sentence_embedding', 'last_hidden_state', 'token_embeddings']
+
+/** A second thread saves a third of the time of a long query. It must sleep between texts, because the node needs the cores too. */
+const SESSION_OPTIONS = {
+  intraOpNumThreads: Math.min(2, availableParallelism()),
+  interOpNumThreads: 1,
+  extra: { session: { intra_op: { allow_spinning: '0' } } },
+} as const
 
 /** Pairs of one meaning. No pair has to do with another. */
 const PROBES = [
@@ -82,7 +90,7 @@ export const loadModel = async (runtime: string, folder: string): Promise<Model>
   const weights = nameIn(folder, MODEL_FILES.weights) as string
   const session = await attempt(
     `${weights} is damaged, or keeps its weights in other files; copy it again, or choose another model`,
-    () => InferenceSession.create(join(folder, weights), { intraOpNumThreads: 1, interOpNumThreads: 1 }),
+    () => InferenceSession.create(join(folder, weights), SESSION_OPTIONS),
   )
   const { inputNames, outputNames } = session
   const output = OUTPUTS.find((name) => outputNames.includes(name))

@@ -55,10 +55,13 @@ export class ToolRanking {
   readonly #offers: readonly Offer[]
   /** In the order of the offers and their tools. 0: no match. */
   readonly #scores: Int32Array
+  /** Where the scores of each offer end. */
+  readonly #ends: number[] = []
 
   /** `columns`: scored with this plan. */
   constructor(offers: readonly Offer[], columns: ToolColumns, plan: Plan, encoded?: EncodedSimilarities) {
-    const { sums, similarities } = columns
+    const { sums } = columns
+    const similarities = plan.meaning && columns.similarities
     this.#offers = offers
     this.size = offers.reduce((count, { list }) => count + list.numbers.length, 0)
     const weights = new Map(plan.words?.map(({ term, weight }) => [term, weight]))
@@ -73,15 +76,15 @@ export class ToolRanking {
       for (const term of named) ofName += (weights.get(term) ?? 0) * SERVICE_NAME_IMPACT
       const { numbers } = list
       const ofEncoder = encoded?.(list.hash)
-      for (let i = 0; i < numbers.length; i += 1) {
-        const number = numbers[i] as number
-        words[start + i] = Math.min(I32_MAX, (sums[number] as number) + ofName)
-        const ofTable = plan.meaning && similarities[number]
-        meanings[start + i] = isEncoded ? mixed(ofTable, ofEncoder?.[i]) : (ofTable ?? 0)
-        if (isName && sums[number] !== 0 && columns.has(plan.name.term, number)) exact.push(start + i)
-      }
+      gather(words, start, numbers, sums, ofName)
+      if (similarities !== undefined) gather(meanings, start, numbers, similarities, 0)
+      if (isEncoded) mix(meanings, start, numbers.length, ofEncoder, similarities === undefined ? 1 : ENCODER_SHARE)
+      if (isName)
+        for (const [i, number] of numbers.entries())
+          if (sums[number] !== 0 && columns.has(plan.name.term, number)) exact.push(start + i)
       if (ofEncoder !== undefined) this.encodedCount += numbers.length
       start += numbers.length
+      this.#ends.push(start)
     }
     this.best = { words: greatest(words), similarity: plan.meaning || isEncoded ? greatest(meanings) : undefined }
     // Whoever types the name of a tool wants that one, even if the description of another is nearer.
@@ -106,23 +109,46 @@ export class ToolRanking {
 
   #within(least: number, most: number): RankedTool[] {
     const found: RankedTool[] = []
-    let at = 0
-    for (const offer of this.#offers) {
+    const [scores, ends] = [this.#scores, this.#ends]
+    for (let at = 0, index = 0; at < scores.length; at += 1) {
+      const score = scores[at] as number
+      if (score < least || score > most) continue
+      while ((ends[index] as number) <= at) index += 1
+      const offer = this.#offers[index] as Offer
       const { numbers, shown } = offer.list
-      for (let i = 0; i < numbers.length; i += 1) {
-        const score = this.#scores[at++] as number
-        if (score < least || score > most) continue
-        const { name } = shown[i] as MatchedTool
-        found.push({ name, score, entityIds: idsOf(offer), offer, number: numbers[i] as number })
-      }
+      const i = at - (ends[index] as number) + numbers.length
+      const { name } = shown[i] as MatchedTool
+      found.push({ name, score, entityIds: idsOf(offer), offer, number: numbers[i] as number })
     }
     return found
   }
 }
 
-const mixed = (ofTable: number | undefined, ofEncoder: number | undefined): number => {
-  if (ofEncoder === undefined) return TABLE_ALONE * (ofTable ?? 0)
-  return ofTable === undefined ? EQUAL * ofEncoder : ENCODER_SHARE * EQUAL * ofEncoder + (1 - ENCODER_SHARE) * ofTable
+/** Copies the values of some tools from a column. These loops are functions of their own, so that V8 compiles them early. */
+const gather = (
+  into: Int32Array,
+  start: number,
+  numbers: readonly number[],
+  column: ArrayLike<number>,
+  added: number,
+): void => {
+  for (let i = 0; i < numbers.length; i += 1)
+    into[start + i] = Math.min(I32_MAX, (column[numbers[i] as number] as number) + added)
+}
+
+/** Mixes the encoder's similarities into those of the table. */
+const mix = (
+  meanings: Int32Array,
+  start: number,
+  count: number,
+  ofEncoder: ArrayLike<number> | undefined,
+  share: number,
+): void => {
+  for (let i = 0; i < count; i += 1) {
+    const ofTable = meanings[start + i] as number
+    meanings[start + i] =
+      ofEncoder === undefined ? TABLE_ALONE * ofTable : share * EQUAL * (ofEncoder[i] as number) + (1 - share) * ofTable
+  }
 }
 
 /** Overwrites `words`. */
