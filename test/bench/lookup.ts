@@ -7,6 +7,7 @@ import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { BenchNodes } from './bench-node.ts'
 import type { BareCommand } from './load/bare-route.ts'
 import { CommandProcess } from './load/command-process.ts'
+import { median } from './ratios.ts'
 import { registered } from './seed/entity.ts'
 import { writeStore } from './seed/stores.ts'
 
@@ -80,7 +81,13 @@ const run = async ({ quick }: BenchOptions): Promise<readonly Figure[]> => {
       { name: 'look-ups by id', url: node.url, look: () => node.look() },
       { name: 'bare Fastify route', url, look: () => bare.do({ type: 'look' }) },
     ]
-    return await compare(servers, paths, { each: quick ? 400 : 2_000 })
+    await compare(servers, paths, { each: 1_000, rounds: 2 })
+    const rounds: Figure[][] = []
+    while (rounds.length < (quick ? 1 : 3)) rounds.push(await compare(servers, paths, { each: 100, rounds: 20 }))
+    const ratioOf = ([ours, , theirs]: Figure[]): number => ours.value / theirs.value
+    const ratio = median(rounds.map(ratioOf))
+    const figures = rounds.find((round) => ratioOf(round) === ratio) ?? []
+    return [...figures, { what: 'ratio of the rates', value: ratio, unit: '×', goal: { is: 'at least', value: 0.65 } }]
   } finally {
     await bare.end()
     await all.stop()
