@@ -32,12 +32,11 @@ if (changes.length === 0) throw new Error('nothing to release: describe changes 
 const previous = String(readManifest('packages/cli').version)
 run('npx', 'changeset', 'version')
 const version = String(readManifest('packages/cli').version)
-const section = [
-  `## [${version}] - ${new Date().toISOString().slice(0, 10)}`,
-  changes.map((text) => `- ${text.replaceAll('\n', '\n  ')}`).join('\n'),
-]
+const heading = `## [${version}] - ${new Date().toISOString().slice(0, 10)}`
+const lines = changes.map((text) => `- ${text.replaceAll('\n', '\n  ')}\n`).join('')
+// The new lines go to the end of the section, because it starts with what an operator must know before the upgrade.
 edit('CHANGELOG.md', (text) =>
-  text.replace(/^(?:## \[Unreleased\]\n\n|(?=## \[))/m, () => `${section.join('\n\n')}\n\n`),
+  text.replace(/^(?:## \[Unreleased\]\n\n(.*?)\n?)?(?=^## \[)/ms, (_, written = '') => `${heading}\n\n${written}${lines}\n`),
 )
 edit('packages/client/src/version.ts', (text) => text.replace(/(?<=CLIENT_VERSION = ')[^']+/, version))
 edit('packages/python/pyproject.toml', (text) => text.replace(/(?<=^version = ")[^"]+/m, version))

@@ -22,8 +22,7 @@ test('the commands of the README work in a row beside the demo, and leave every 
   const registry = `http://127.0.0.1:${port}`
   const machine = new Machine({ ROLLCALL_REGISTRY_URL: registry })
   const own = await serve({ '/mcp': newServer('tides').route })
-  // The second one replaces the first, and dev-editor.test.ts runs it.
-  const [dev = '', , ...commands] = COMMANDS
+  const [dev = '', ...commands] = COMMANDS
   const demo = machine.startShell(`exec ${dev} --http-port ${port} --mesh-port ${port + 3}`)
   t.after(async () => {
     demo.kill('SIGINT')
