@@ -36,7 +36,10 @@ const heading = `## [${version}] - ${new Date().toISOString().slice(0, 10)}`
 const lines = changes.map((text) => `- ${text.replaceAll('\n', '\n  ')}\n`).join('')
 // The new lines go to the end of the section, because it starts with what an operator must know before the upgrade.
 edit('CHANGELOG.md', (text) =>
-  text.replace(/^(?:## \[Unreleased\]\n\n(.*?)\n?)?(?=^## \[)/ms, (_, written = '') => `${heading}\n\n${written}${lines}\n`),
+  text.replace(
+    /^(?:## \[Unreleased\]\n\n(.*?)\n?)?(?=^## \[)/ms,
+    (_, written = '') => `${heading}\n\n${written}${lines}\n`,
+  ),
 )
 edit('packages/client/src/version.ts', (text) => text.replace(/(?<=CLIENT_VERSION = ')[^']+/, version))
 edit('packages/python/pyproject.toml', (text) => text.replace(/(?<=^version = ")[^"]+/m, version))

@@ -63,7 +63,10 @@ test('the guide leads from an open cluster to a private one with two teams and a
   assert.equal(lines.length, 8, 'with the restart, nine commands')
 
   await guide.follow('5.')
-  await assert.rejects(machine.shell('ROLLCALL_TOKEN=$PAYMENTS rollcall service allow payments/ledger support'), /admin/)
+  await assert.rejects(
+    machine.shell('ROLLCALL_TOKEN=$PAYMENTS rollcall service allow payments/ledger support'),
+    /admin/,
+  )
 
   for (const title of ['6.', 'Let programs read', 'Send each team']) await guide.follow(title)
   const statusWith = async (token) =>
