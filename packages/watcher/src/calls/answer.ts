@@ -6,8 +6,8 @@ import { CALL_LIMITS } from '@rollcall/protocol'
 const UNREAD_BYTES_MAX = 2 * CALL_LIMITS.resultBytesMax
 
 /**
- * Time for which the start of an answer waits for its end. Each message in the tunnel costs the watcher and the nodes more than
- * its bytes do, and a quick call then needs one in place of four.
+ * An answer is buffered for this long, so that a quick call needs one message in the tunnel instead of four. Each message costs
+ * the watcher and the nodes more than its bytes do.
  */
 const HOLD_MS = 10
 const HELD_CHARS_MAX = 16 * 1024

@@ -29,9 +29,10 @@ export class PlainResponse {
     this.ok = this.status < 300
     this.#message = message
     const encoding = WITHOUT_BODY.includes(this.status) ? undefined : this.fields['content-encoding']
-    const decoder = DECODERS.get(encoding?.toLowerCase())
-    // The reader of the body gets the error.
-    this.#body = decoder === undefined ? message : pipeline(message, decoder(), () => undefined)
+    const decoder = DECODERS.get(encoding?.toLowerCase())?.()
+    // The reader of the body gets any error. zlib reports a truncated body after `pipeline` has stopped listening.
+    decoder?.on('error', () => undefined)
+    this.#body = decoder === undefined ? message : pipeline(message, decoder, () => undefined)
   }
 
   /** The headers, by their names in lowercase. */
