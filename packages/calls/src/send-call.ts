@@ -20,7 +20,7 @@ import { teamsOf } from './refusals.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
 import { needsApproval } from './rules/policy.ts'
 import { NOT_WHOLE, permitAt } from './rules/verdict.ts'
-import { fingerprintOf, type NamedTool, type Provider, providersOf, toolsOf } from './tool-id.ts'
+import { cachedFingerprint, type NamedTool, type Provider, providersOf, toolsOf } from './tool-id.ts'
 import type { Caller, ToolCall } from './tools.ts'
 
 const MAY_WRITE = fail('forbidden', 'the tool is not marked as read-only, and was not called; use call_tool')
@@ -71,7 +71,7 @@ export class CallSender {
       },
       send: async ({ entity, tool }, hasOthers) => {
         if (call.onlyReads === true && tool !== undefined && !isReadOnly(tool)) return MAY_WRITE
-        const definition = tool === undefined ? '' : fingerprintOf(tool)
+        const definition = tool === undefined ? '' : cachedFingerprint(tool)
         const isApproved = needsApproval(registry) || undefined
         const asked = { tool: name, definition, arguments: call.arguments, onlyReads: call.onlyReads, isApproved }
         const answer = await this.#send(call, entity, asked, hasOthers)

@@ -74,7 +74,7 @@ export const toolsOf = ({ record }: EntityView): ReadonlyMap<string, Tool> => {
 const fingerprints = new WeakMap<Tool, string>()
 
 /** Hashes a tool of `toolsOf` only at its first call. */
-export const fingerprintOf = (tool: Tool): string => {
+export const cachedFingerprint = (tool: Tool): string => {
   const fingerprint = fingerprints.get(tool) ?? meaningOfTool(tool)
   fingerprints.set(tool, fingerprint)
   return fingerprint

@@ -1,5 +1,6 @@
 /** Tools with which a language model finds and calls the tools of others. Their list is fixed, because clients keep it. */
 import { type CallToolResult, type McpServer, ProtocolError, type ServerContext } from '@modelcontextprotocol/server'
+import type { Log } from '@rollcall/core'
 import {
   asOneLine,
   type CallProgress,
@@ -54,20 +55,35 @@ export const argumentsOf = ({ arguments: given }: z.infer<typeof CallInput>, bod
   return typeof written === 'string' ? asOneLine(written) : '{}'
 }
 
-export const addCallTools = (server: McpServer, tools: Tools, { body, exact, ...asker }: ToolCaller): void => {
+/** Logs an internal error, and returns a result that keeps a model from simply repeating the call. */
+export const brokenCall = (log: Log, error: unknown): CallToolResult => {
+  log.error('call failed', { error })
+  return resultOf(fail('internal_error', 'the call may have run; see the log of the node'))
+}
+
+export const addCallTools = (
+  server: McpServer,
+  tools: Tools,
+  { body, exact, ...asker }: ToolCaller,
+  log: Log,
+): void => {
   const calling =
     (onlyReads: boolean) =>
     async (input: z.infer<typeof CallInput>, context: ServerContext): Promise<CallToolResult> => {
       const values = argumentsOf(input, body)
       if (values === undefined) return resultOf(fail('validation_failed', 'invalid arguments: expected an object'))
-      const result = await tools.call({
-        ...asker,
-        id: input.id,
-        arguments: values,
-        onlyReads,
-        onProgress: progressTo(context),
-      })
-      return result.ok ? { content: [{ type: 'text', text: exact.keepToolResult(result.value) }] } : resultOf(result)
+      try {
+        const result = await tools.call({
+          ...asker,
+          id: input.id,
+          arguments: values,
+          onlyReads,
+          onProgress: progressTo(context),
+        })
+        return result.ok ? { content: [{ type: 'text', text: exact.keepToolResult(result.value) }] } : resultOf(result)
+      } catch (error) {
+        return brokenCall(log, error)
+      }
     }
   server.registerTool(
     'find_tools',

@@ -6,18 +6,9 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { PassThrough, type Readable } from 'node:stream'
 import { classifyInboundRequest, SUPPORTED_PROTOCOL_VERSIONS } from '@modelcontextprotocol/server'
 import type { RouteContext } from '@rollcall/module'
-import {
-  CALL_LIMITS,
-  type Failure,
-  fail,
-  type Json,
-  type JsonObject,
-  MCP_META,
-  type Member,
-  objectAt,
-} from '@rollcall/protocol'
+import { CALL_LIMITS, type Json, type JsonObject, MCP_META, type Member, objectAt } from '@rollcall/protocol'
 import type { Caller, ToolCall, Tools } from '../tools.ts'
-import { argumentsOf, CallInput, NOTICES_MAX } from './call-tools.ts'
+import { argumentsOf, brokenCall, CallInput, NOTICES_MAX } from './call-tools.ts'
 import { toolResultText, withMembers } from './exact-result.ts'
 import { resultOf } from './result.ts'
 
@@ -26,7 +17,6 @@ const PARAMS: readonly string[] = ['name', 'arguments', '_meta']
 const EVENTS = 'text/event-stream'
 /** A longer event is sent as a stream, because the node would count all of a text as unread by its client. */
 const WHOLE_CHARS_MAX = 64 * 1024
-const BROKEN: Failure = fail('internal_error', 'the call may have run; see the log of the node')
 
 export interface McpAnswer {
   readonly type: string
@@ -126,8 +116,7 @@ export class PlainCalls {
       const result = await this.#tools.call({ onProgress, ...caller, ...asked })
       text = result.ok ? toolResultText(result.value, isStateless) : JSON.stringify(resultOf(result))
     } catch (error) {
-      log.error('call failed', { error })
-      text = JSON.stringify(resultOf(BROKEN))
+      text = JSON.stringify(brokenCall(log, error))
     }
     cancel()
     const shown = isStateless ? withMembers(text, this.#statelessMembers) : text

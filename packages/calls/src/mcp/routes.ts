@@ -107,6 +107,8 @@ const answer = async (call: McpCall, mcp: Mcp, tools: Tools): Promise<Result<unk
     return ok(greeting)
   }
   const leaving = new AbortController()
+  // The first request waits for the library to load, and its client can leave meanwhile.
+  if (request.raw.socket.destroyed) leaving.abort()
   reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
   const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
   const trace = traceIn(objectAt(message, 'params', '_meta')) ?? traceIn(request.headers)

@@ -45,7 +45,7 @@ export const createMcp = (context: RouteContext, tools: Tools): Mcp => {
     const server = new McpServer(serverInfo, options)
     // These tools show every service, so they are only for a caller who may read.
     if (asker.sees !== 'usable') addAgentTools(server, asker, tools)
-    addCallTools(server, tools, asker)
+    addCallTools(server, tools, asker, context.log)
     addLinkedResources(server, tools, asker)
     return server
   }

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { CALL_LIMITS } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { PlainCalls, plainCallIn } from '../../src/mcp/plain-call.ts'
+import { createMcp } from '../../src/mcp/server.ts'
 import { company, eventually } from './support/company.ts'
 
 const { b, support, listed, server, editor, watch } = await company()
@@ -86,5 +87,16 @@ test('a slow call keeps its connection alive, and an internal error is a result 
   })
   clock.advance(2.5 * CALL_LIMITS.keepAliveMs)
   assert.match(await bodyOf((await answer).body), /^(: keepalive\n\n){2}event: message\n.*"isError":true.*may have run/)
+  assert.deepEqual(errors, ['call failed'])
+})
+
+test('an internal error of a call that the library answers also says that it may have run', async () => {
+  const errors = []
+  const context = { info: { version: '1' }, log: { error: (line) => errors.push(line) } }
+  const { serve } = createMcp(context, { call: () => Promise.reject(new Error('a bug')) })
+  const { headers, message } = requestOf('2025-11-25', 'call_tool', ECHO)
+  const request = new Request(b.url, { method: 'POST', headers: { ...headers, 'content-type': 'application/json' } })
+  const response = await serve(request, message, { sees: 'usable', body: JSON.stringify(message) })
+  assert.match(await response.text(), /may have run/)
   assert.deepEqual(errors, ['call failed'])
 })
