@@ -10,9 +10,9 @@ interface Waiting extends Check {
 }
 
 /** Checks in one message. The thread answers a message as a whole, so longer ones would delay the first checks. */
-const BATCH_MAX = 32
+const BATCH_MAX = 16
 /** Each message wakes a thread twice. While it has this many to answer, later checks gather for the next one. */
-const SENT_MAX = 2
+const SENT_MAX = 3
 const MEGABYTES = 16
 
 /**
