@@ -12,6 +12,7 @@ const SLICE_MS = 4
 /**
  * Requests that start together also take their later steps together, such as writing their answers. That saves a quarter of their
  * time, because the processor still has the code of a step at hand. The time of the last group decides the size of the next one.
+ * So if slow requests follow quick ones, and do their work after an `await`, one group of up to `max` can exceed the slice.
  */
 const GROUP = { first: 8, max: 32 } as const
 /** Reads are rejected if the next request has waited for longer than this, and all of them if it has waited twice as long. */
@@ -74,7 +75,7 @@ export class RequestQueue {
     const resize = (): void => {
       this.#groupSize = Math.min(Math.ceil((started * SLICE_MS) / tookMs()), GROUP.max)
     }
-    // This runs when each request has ended or waits for something else.
+    // A tick that is queued from a microtask runs after all microtasks, and so after the steps that follow an `await`.
     queueMicrotask(() => process.nextTick(resize))
   }
 }
