@@ -20,7 +20,7 @@ with a warning. \`--registry\` and \`rollcall context add\` refuse it.
 
 ### Paths
 
-\`~\` is the home directory in every path. A path with a control character, a stray quote or a variable such as \`$HOME\` is
+\`~\` is the home directory in every path. A path with a control character, a stray quote or an environment variable such as \`$HOME\` is
 refused. Write Windows paths in single quotes in TOML: in \`"C:\\rollcall"\`, \`\\r\` is a control character.
 
 If a file or a directory with content exists under the literal name, such as \`./~/data\`, it stays in use. A warning then
@@ -28,7 +28,7 @@ says where to move it.
 
 ### Variables
 
-An unknown variable that starts with a section, such as \`ROLLCALL_HTTP_PORT\`, stops the node. Any other unknown
+An unknown environment variable that starts with a section, such as \`ROLLCALL_HTTP_PORT\`, stops the node. Any other unknown
 \`ROLLCALL_\` variable causes a warning with the nearest name. Commands print warnings to standard error, except with
 \`--json\`; \`rollcall node check --json\` returns them as \`warnings\`. The variables that Kubernetes and Docker set for
 services are ignored.

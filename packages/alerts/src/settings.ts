@@ -50,7 +50,7 @@ export const ALERT_SETTINGS = [
         default: [],
         format: SETTING_FORMATS.team,
         max: 256,
-        reason: 'One of them must own the subject.',
+        reason: 'Sends only alerts about what one of these teams owns.',
       },
       {
         key: 'labels',
@@ -58,7 +58,7 @@ export const ALERT_SETTINGS = [
         default: [],
         format: SETTING_FORMATS.label,
         max: 64,
-        reason: 'The subject must have all.',
+        reason: 'Sends only alerts about what has all of these labels.',
       },
       { key: 'types', kind: 'list', default: [], choices: ALERT_TYPES, max: 64, reason: 'Types of events to send.' },
     ],

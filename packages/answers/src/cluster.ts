@@ -64,7 +64,7 @@ export const ComparisonSchema = Type.Object({
 export type ComparisonJson = Static<typeof ComparisonSchema>
 
 export const ClusterSchema = Type.Object({
-  converged: Type.Boolean({ description: 'True if the reachable nodes agree. Also true on each side of a split.' }),
+  converged: Type.Boolean({ description: 'True if the reachable nodes agree. Also true on each side of a network partition.' }),
   reasons: Type.Array(Type.String()),
   lag_seconds: Type.Number({
     description: 'Age of the oldest change that this node or a reachable one may still lack.',

@@ -26,8 +26,8 @@ export const ForeignSchema = Type.Object({
       {
         name: Type.String(),
         url: Type.String(),
-        unverified: names('Members that are the word of that registry, because no signature covers them.'),
-        omitted: Type.Optional(names('Long members of the record that the registry did not send.')),
+        unverified: names('Fields that this node cannot verify, because no signature covers them.'),
+        omitted: Type.Optional(names('Long fields of the record that the registry did not send.')),
       },
       { description: 'The linked registry that holds the entity. Absent for an entity of this registry.' },
     ),

@@ -62,7 +62,7 @@ export const ServiceSchema = Type.Object({
   counts: Type.Object({
     total: Count('Instances that should run: all but the stopped ones.'),
     healthy: Count('Active and not suspect.'),
-    not_checked: Count('Listed by a watcher that has no check for them.'),
+    not_checked: Count('Registered by a watcher that has no check for them.'),
     suspect: Count('Active, but their connection is lost.'),
     unknown: Count('Their watchers are gone.'),
     failed: Count('Inactive after a silence, a failed check or an exit.'),
@@ -87,13 +87,13 @@ export const ServiceSchema = Type.Object({
   versions: Type.Array(Type.String(), { description: 'Of the active instances, or of all if none is active.' }),
   protocols: Type.Array(Type.String()),
   keys: Type.Array(Type.Object({ public_key: Type.String(), until: Type.Optional(Time) }), {
-    description: 'Keys of the secrets that may create instances. Those of earlier secrets have an end.',
+    description: 'Keys of the secrets that may create instances. The keys of earlier secrets expire.',
   }),
   revoked_keys: Type.Optional(
     Type.Array(Type.String(), { description: 'Keys of the latest secrets that were rotated without an overlap.' }),
   ),
   expire_seconds: Type.Number({
-    description: "Time after which inactive instances disappear, unless a team's watcher lists them. 0: never.",
+    description: "Time after which inactive instances disappear, unless a team's watcher keeps them registered. 0: never.",
   }),
   mcp_name: Type.Optional(Type.String({ description: 'Name in the MCP registry that the owner has reserved.' })),
   created_at: Time,

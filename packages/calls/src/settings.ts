@@ -121,7 +121,7 @@ export const CALL_SETTINGS = [
     kind: 'flag',
     default: false,
     reason:
-      'Names the called services in the metrics of a private node too. Whoever reads those may be unable to read the registry.',
+      'Shows the names of called services in the metrics even if access.read is token. People who may read only metrics then see these names.',
   },
 ] as const satisfies readonly Setting[]
 

@@ -83,7 +83,7 @@ export const METRICS = {
   cluster_converged: {
     kind: 'gauge',
     labels: [],
-    help: '1 if the reachable nodes agree, else 0. It is also 1 on each side of a split.',
+    help: '1 if the reachable nodes agree, else 0. It is also 1 on each side of a network partition.',
   },
   tombstones: { kind: 'gauge', labels: [], help: 'Tombstones held by this node.' },
   capacity_used_ratio: {

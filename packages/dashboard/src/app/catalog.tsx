@@ -44,8 +44,8 @@ export const Headline = ({ list, cluster }: { list: ServiceList | undefined; clu
 }
 
 export const FirstService = () => (
-  <Section title="List a service">
-    <p>Run a program and keep it listed, or list the containers of this machine. They appear here within seconds.</p>
+  <Section title="Register a service">
+    <p>Run a program and keep it registered, or register the containers of this machine. They appear here within seconds.</p>
     <Copy
       label="program"
       text={`rollcall run --registry ${NODE_URL} --name my-agent --url http://localhost:5000 -- node agent.js`}

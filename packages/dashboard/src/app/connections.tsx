@@ -90,7 +90,7 @@ const Connection = ({ connection, onChange }: Props): JSX.Element => {
       <FactList
         facts={[
           ['Team', service.split('/')[0]],
-          ['Server', host ?? 'a program or an address that its team does not list'],
+          ['Server', host ?? 'a program or an address that its team does not publish'],
           ['Kept by', watcher && <Revealed text={`the watcher ${watcher}`} />],
           ['Used for', login === 'shared' ? 'the calls of all callers' : 'your calls only'],
           [

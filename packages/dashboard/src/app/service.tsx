@@ -104,7 +104,7 @@ export const ServicePage = ({ id }: { id: string }) => {
         <Section title="Call it">
           {service.contested ? (
             <p class="problem">
-              Anybody can join this name, so its instances may have different owners. Call one that you trust by its id,
+              Anybody can register under this name, so its instances may have different owners. Call one that you trust by its id,
               which its page shows.
             </p>
           ) : null}
@@ -185,10 +185,10 @@ const Facts = ({ service, nowMs }: { service: ServiceDetail; nowMs: number }) =>
           ],
           ['Versions', service.versions.join(', ')],
           ['Protocol', service.protocols.join(', ')],
-          ['Earlier secrets end', overlap.map((until) => clockTime(until, nowMs)).join(', ')],
+          ['Earlier secrets expire', overlap.map((until) => clockTime(until, nowMs)).join(', ')],
           [
-            'Ended instances stay',
-            expireSeconds === 0 ? undefined : `${duration(1_000 * expireSeconds)}, unless a team's watcher lists them`,
+            'Inactive instances expire after',
+            expireSeconds === 0 ? undefined : `${duration(1_000 * expireSeconds)}, unless a team's watcher keeps them registered`,
           ],
           ['Id', service.service_id],
         ]}
