@@ -119,7 +119,7 @@ describe('the listing', () => {
 
   test('waits until every server is active on every node', () => {
     const both = nodeWith(active, active)
-    assert.equal(lineOf([both, both]), 'all 2 servers are listed on all 2 nodes')
+    assert.equal(lineOf([both, both]), 'all 2 servers are registered on all 2 nodes')
     assert.equal(lineOf([both, nodeWith(active, { status: 'inactive' })]), undefined)
     assert.equal(lineOf([both, undefined]), undefined)
   })
@@ -127,36 +127,36 @@ describe('the listing', () => {
   test('counts what an earlier start has left once any node has heard of it again', () => {
     const left = nodeWith(active, { ...active, heardAtMs: 1_000 })
     assert.equal(lineOf([left, left]), undefined)
-    assert.equal(lineOf([left, nodeWith(active, active)]), 'all 2 servers are listed on all 2 nodes')
+    assert.equal(lineOf([left, nodeWith(active, active)]), 'all 2 servers are registered on all 2 nodes')
   })
 
   test('does not take the instance of somebody else for an imported server', () => {
     const watched = { ...active, isWatched: true }
     assert.equal(lineOf([nodeWith(watched, active)], { areWatched: true }), undefined)
-    assert.equal(lineOf([nodeWith(watched, watched)], { areWatched: true }), 'all 2 servers are listed on the node')
+    assert.equal(lineOf([nodeWith(watched, watched)], { areWatched: true }), 'all 2 servers are registered on the node')
   })
 
   test('does not wait for a server whose watcher has named a cause', () => {
     const failed = { status: 'inactive', heardAtMs: 3_000, failure: 'it exited', isWatched: true }
-    assert.equal(lineOf([nodeWith(active, failed)]), 'servers listed on the node: 1 of 2')
+    assert.equal(lineOf([nodeWith(active, failed)]), 'servers registered on the node: 1 of 2')
   })
 
   test('ends the wait when it takes too long, without hiding a result', () => {
     const late = { isOverdue: true }
-    assert.match(lineOf([nodeWith(active)], late), /^not all servers are listed after 60 s; /)
-    assert.equal(lineOf([nodeWith(active, active)], late), 'all 2 servers are listed on the node')
+    assert.match(lineOf([nodeWith(active)], late), /^not all servers are registered after 60 s; /)
+    assert.equal(lineOf([nodeWith(active, active)], late), 'all 2 servers are registered on the node')
   })
 
   test('counts the instances of the demo service among the servers', () => {
     assert.equal(
       lineOf([nodeWith(active, active)], { servers: 1, instances: 1 }),
-      'all 2 servers are listed on the node',
+      'all 2 servers are registered on the node',
     )
   })
 
   test('waits for tools, which can follow the first heartbeat', () => {
     const expected = { servers: 1, withTools: 1 }
-    assert.equal(lineOf([nodeWith({ ...active, hasTools: true })], expected), 'the server is listed on the node')
+    assert.equal(lineOf([nodeWith({ ...active, hasTools: true })], expected), 'the server is registered on the node')
     assert.equal(lineOf([nodeWith(active)], expected), undefined)
   })
 })

@@ -54,5 +54,5 @@ export const logInAndOut = async ({ desk, signInAt, startInstance }: Setup): Pro
 
   // A copy of the file from before the logout is useless.
   age(desk, { ...renewed, renewAtMs: 0, expiresAtMs: 0 })
-  await fails(desk.call(['service', 'list']), 4, /has ended .*invalid_grant.*run `rollcall login`/)
+  await fails(desk.call(['service', 'list']), 4, /has expired .*invalid_grant.*run `rollcall login`/)
 }

@@ -99,7 +99,7 @@ test("R14: an agent on Zynd's SDK for Python finishes a task, and only its key m
   assert.equal(asked.stdout, 'Formal or informal?\n', asked.stderr)
 
   const rival = run('borrowed', url, ['--agent-key', desk.path('other')], { ROLLCALL_TOKEN: support })
-  await rival.printed(/also lists itself, so models find it twice/)
+  await rival.printed(/also registers itself, so models find it twice/)
   await listed('borrowed')
   assert.deepEqual((await search()).agents.map(({ service }) => service).sort(), [
     'payments/interpreter',

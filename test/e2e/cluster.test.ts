@@ -95,7 +95,7 @@ const CALLS = [
 test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops every process', async () => {
   const port = await freePortRange(6)
   const { child, seen, ended, shown } = startWith(CHECKOUT, port)
-  await shown(/^all 7 servers are listed on all 3 nodes$/m)
+  await shown(/^all 7 servers are registered on all 3 nodes$/m)
   await shown(/^all nodes have converged$/m)
   for (let node = 0; node < 3; node++) {
     const answer = await fetch(`http://127.0.0.1:${port + node}/v1/search?status=active`)
@@ -134,7 +134,7 @@ test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops 
 
 test('a restart reuses the agents; a killed instance is suspect; a killed node is reported and makes the exit code 1', async () => {
   const { child, seen, ended, shown } = startCluster(await freePortRange(6))
-  await shown(/^all 7 servers are listed on all 3 nodes$/m)
+  await shown(/^all 7 servers are registered on all 3 nodes$/m)
   process.kill(Number(/lose an instance: kill -9 (\d+)$/m.exec(seen.text)?.[1]), 'SIGKILL')
   await shown(/^To restart it: ROLLCALL_SERVICE=\$\(cat \S+checkout.secret\) npx rollcall run /m)
   // On a busy machine, the threshold can pass before the table is drawn again.
@@ -157,7 +157,7 @@ test('a restart reuses the agents; a killed instance is suspect; a killed node i
 test('--agents starts numbered agents, and the next start lists none of them, even if they were killed', async () => {
   const port = await freePortRange(6)
   const numbered = startCluster(port, '--nodes', '1', '--agents', '2', '--instances', '0', '--fresh')
-  await numbered.shown(/^all 2 servers are listed on the node$/m)
+  await numbered.shown(/^all 2 servers are registered on the node$/m)
   await lists(port, ['agent-1 healthy 1', 'agent-2 healthy 1'])
   process.kill(Number(/^agent-2 +\(pid (\d+)\)/m.exec(numbered.seen.text)?.[1]), 'SIGKILL')
   await numbered.shown(/^agent-2 ended unexpectedly/m)
@@ -176,7 +176,7 @@ test('--agents starts numbered agents, and the next start lists none of them, ev
 test('a cluster that has only instances says when they are listed', async () => {
   const port = await freePortRange(6)
   const only = startCluster(port, '--nodes', '1', '--agents', '0', '--instances', '2', '--fresh')
-  await only.shown(/^all 2 servers are listed on the node$/m)
+  await only.shown(/^all 2 servers are registered on the node$/m)
   only.child.kill('SIGINT')
   assert.equal(await only.ended, 0)
 })

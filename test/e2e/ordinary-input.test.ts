@@ -137,14 +137,14 @@ test('an answer names the members and parameters that were ignored', async () =>
     `unknown ${what} was ignored; did you mean "${nearest}"?`,
   ]
   const registered = await register(agent, { sumary: 'typo' })
-  assert.deepEqual([registered.status, registered.body.warnings], [201, ignored('member "sumary"', 'summary')])
+  assert.deepEqual([registered.status, registered.body.warnings], [201, ignored('field "sumary"', 'summary')])
   const update = (fields: JsonObject): Promise<Reply> =>
     native(`PUT /v1/entities/${agent.id}`, 'update', agent, { entity_id: agent.id, ...fields })
-  assert.deepEqual((await update({ summary: 's', Tags: [] })).body.warnings, ignored('member "Tags"', 'tags'))
+  assert.deepEqual((await update({ summary: 's', Tags: [] })).body.warnings, ignored('field "Tags"', 'tags'))
   assert.equal((await update({ summary: 't' })).body.warnings, undefined)
   assert.deepEqual(
     (await registerDeveloper(developer, { hadnle: 'a' })).body.warnings,
-    ignored('member "hadnle"', 'handle'),
+    ignored('field "hadnle"', 'handle'),
   )
   for (const path of ['entities', 'search'])
     assert.deepEqual(
@@ -155,7 +155,7 @@ test('an answer names the members and parameters that were ignored', async () =>
   assert.equal(cluster.headers.get('x-warning'), 'unknown parameter "\\u5929\\u6c14" was ignored')
   assert.deepEqual(Object(await cluster.json()).warnings, [])
   const described = await registerWith(new ZyndAgent('described'), { description: 'Reads invoices.' })
-  assert.deepEqual(Object(await described.json()).warnings, ignored('member "description"', 'summary'))
+  assert.deepEqual(Object(await described.json()).warnings, ignored('field "description"', 'summary'))
 })
 
 test('a refusal names the field and the limit, and has no "409" for the SDK of Zynd', async () => {

@@ -30,7 +30,7 @@ test('the commands of the README work in a row beside the demo, and leave every 
     await machine.clear()
     own.close()
   })
-  await demo.printed(/^all 7 servers are listed on all 3 nodes$/m, Math.ceil(stretched(WAIT_MS)))
+  await demo.printed(/^all 7 servers are registered on all 3 nodes$/m, Math.ceil(stretched(WAIT_MS)))
   assert.match(demo.stdout, /^the servers are still starting.*^all 7 servers/ms)
 
   const servicesAt = async (url: string): Promise<string[]> => {

@@ -97,7 +97,7 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
     assert.deepEqual([url, tools], [bare.url, 1])
     assert.equal((await shown('api', isActive)).entity_url, api.url)
     await shown('nothing', hasFailed)
-    await watcher.printed(/bare: .* listed with the path \/mcp; url sets the path/)
+    await watcher.printed(/bare: .* registered with the path \/mcp; url sets the path/)
     await watcher.printed(/api: .* \/health is checked; check sets what is checked/)
     await watcher.printed(/nothing: .* answered 404; url sets the path/)
   })

@@ -82,7 +82,7 @@ const CASES = {
   },
   login: async ({ server, sees, watcher }) => {
     await server.refuse(401)
-    await watcher.printed(/needs a login \(HTTP 401\), although it is sent one/, 60_000)
+    await watcher.printed(/needs a login \(HTTP 401\), although the watcher sends one/, 60_000)
     const { status, tools_count: tools } = await sees(({ health }) => /needs a login/.test(health?.check))
     assert.deepEqual([status, tools], ['active', 1])
     await server.refuse(0)

@@ -166,7 +166,7 @@ test('a watcher of Kubernetes', { skip: withoutKubernetes() }, (t) =>
       await services.addSlice('named', 'named-2', [{}, {}], [{ port: 9000 }])
       await services.addSlice('named', 'named-3', Array(3).fill({ ready: false }), [{ port: 7000 }])
       assert.equal((await at('named', 9000)).entity_id, id)
-      await watcher.printed(/named\): its pods listen on the ports 9000, 8080, and only the first is listed/)
+      await watcher.printed(/named\): its pods listen on the ports 9000, 8080, and only the first is registered/)
 
       for (const slice of ['named-3', 'named', 'named-2']) await services.setEndpoints(slice, [])
       await at('named', 9000, hasFailed)

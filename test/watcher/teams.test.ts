@@ -134,9 +134,9 @@ test('one watcher serves the teams of its tokens, and an entry moves with its `t
   desk.write([...apis, { name: 'mover', team: 'payments' }, { name: 'nobodys' }])
   let watcher = desk.watch('both', `${payments}\n${support}\n`)
   for (const name of ['payments/api', 'support/api', 'payments/mover']) await shows(name, healthy(1))
-  await watcher.printed(/nobodys is not listed: it has no team; set team to one of payments, support/)
+  await watcher.printed(/nobodys is not registered: it has no team; set team to one of payments, support/)
   desk.write([...apis, { name: 'mover', team: 'suport' }])
-  await watcher.printed(/mover is not listed: the watcher has no token of the team "suport", only of payments, support/)
+  await watcher.printed(/mover is not registered: the watcher has no token of the team "suport", only of payments, support/)
   await shows('payments/mover', healthy(1))
   desk.write([...apis, { name: 'mover', team: 'support' }])
   await shows('support/mover', healthy(1))
@@ -160,7 +160,7 @@ test('an entry keeps its id when the namesake of another team comes or goes, and
   const idOf = async (name) => (await shows(name, healthy(1))).instances[0].entity_id
   desk.write([second, { name: 'kv', team: 'support' }, { name: 'support-kv', team: 'support' }])
   const watcher = desk.watch('twins', `${payments},${support}`)
-  await watcher.printed(/kv is not listed: its service would be support-kv, like that of "support-kv"/)
+  await watcher.printed(/kv is not registered: its service would be support-kv, like that of "support-kv"/)
   const earlier = await idOf('support/twin')
   desk.write([first, second])
   const later = await idOf('payments/twin')
@@ -213,7 +213,7 @@ test('a label chooses a team only where the watcher allows it for the project', 
     await shows(name, healthy(1))
   await watcher.printed(/rollcall.team has no effect: the team payments is not allowed for desk/)
   await watcher.printed(
-    /stray is not listed: the team payments is not allowed for lab; start the watcher with --team payments=lab/,
+    /stray is not registered: the team payments is not allowed for lab; start the watcher with --team payments=lab/,
   )
   for (const name of ['payments/intruder', 'stray']) await assert.rejects(client.service(name), { http: 404 })
   await stop(watcher)

@@ -13,7 +13,7 @@ const watcherOf = ({ record }: EntityView): string => {
 export const notRunning = (entity: EntityView): Obstacle => ({
   reason: 'not_running',
   cause: healthIn(entity).cause ?? 'no instance runs',
-  remedy: `Check that ${watcherOf(entity)} runs, and read its log. That also has what a local server has printed.`,
+  remedy: `Check that ${watcherOf(entity)} runs, and read its log. The log also has the output of a local server.`,
 })
 
 /** A watcher whose token has ended cannot report that, so no node knows which of the two causes it is. */
@@ -39,7 +39,7 @@ const REPORTED: Readonly<Record<OfOwner, readonly [cause: string, remedy: (watch
   login_refused: [
     'its server refuses the login of its watcher',
     (watcher) =>
-      `Put a valid login into the headers that ${watcher} sends. If it comes from a variable, that needs a restart.`,
+      `Put a valid login into the headers that ${watcher} sends. If it comes from an environment variable, restart the watcher.`,
   ],
   login_missing: [
     'its server wants a login, and its watcher has none',

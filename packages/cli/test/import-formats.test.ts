@@ -366,7 +366,7 @@ test('a variable of the user is never taken for the address of a server', () =>
     const { stdout, stderr } = await desk.call(['import', write(desk, 'f', { mcpServers: { supabase } }), '--out', '-'])
     assert.equal(parseServices(stdout, 'f', desk.environment)[0]?.address, url)
     assert.match(stderr, /from ROLLCALL_IMPORT_SUPABASE_URL_2/)
-    assert.doesNotMatch(stderr, /unknown variable/)
+    assert.doesNotMatch(stderr, /unknown environment variable/)
   }))
 
 test('a file beyond a limit is refused, as a source and as the output', () =>

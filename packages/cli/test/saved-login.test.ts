@@ -128,15 +128,15 @@ test('watch goes on with a new token when the node ends the feed of the old one'
   assert.equal(issuer.refreshes.length, 1)
 })
 
-test('a login that has ended says to log in, and stops no command that needs no token', async (t) => {
+test('a login that has expired says to log in, and stops no command that needs no token', async (t) => {
   const { desk, logIn } = begin(t)
   await logIn(['--registry', node.url, '--registry', open.url])
   age(desk)
   issuer.refreshTokens.clear()
-  await fails(desk.call(['bans', '--json']), 4, /has ended \(.*invalid_grant.*\); run `rollcall login`/)
-  await fails(desk.call(['node', 'drain']), 4, /your login at \S+ has ended; run `rollcall login`/)
-  assert.match((await succeeds(desk.call(['bans', '--registry', open.url]))).stderr, /warning: .*has ended/)
-  assert.match((await succeeds(desk.call(['whoami']))).stdout, /ada at \S+, has ended; run `rollcall login`/)
+  await fails(desk.call(['bans', '--json']), 4, /has expired \(.*invalid_grant.*\); run `rollcall login`/)
+  await fails(desk.call(['node', 'drain']), 4, /your login at \S+ has expired; run `rollcall login`/)
+  assert.match((await succeeds(desk.call(['bans', '--registry', open.url]))).stderr, /warning: .*has expired/)
+  assert.match((await succeeds(desk.call(['whoami']))).stdout, /ada at \S+, has expired; run `rollcall login`/)
   assert.equal(issuer.refreshes.length, 1)
 })
 

@@ -33,7 +33,7 @@ const teamInstanceKey = async (token: Token | undefined, given: string | undefin
   const team = token && Team.ofToken((await textOfToken(token)) ?? '', nativeSigner)
   if (!team)
     throw new RangeError(
-      'an instance needs the option `secret` or the variable ROLLCALL_SERVICE, or a token from `rollcall team token`',
+      'an instance needs the option `secret` or the environment variable ROLLCALL_SERVICE, or a token from `rollcall team token`',
     )
   if (!given) throw new RangeError('with the token of a team, an instance needs the field `name` of its service')
   const [name, signer] = [foldText(given), nativeSigner(generateSeed())]

@@ -16,7 +16,7 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/\p{Cc}/u, 'has a control character; in TOML, write a path with backslashes in single quotes'],
   [/^["'“”‘’]|["“”]$/, 'has a quote at its start or end; remove it'],
   [/^~[a-z_][\w.-]*\//i, 'starts with the home directory of another user; write the whole path'],
-  [/^(?:\$\w+|%\w+%)|\$\{\w+\}/, 'has a variable that nothing expanded; write its value'],
+  [/^(?:\$\w+|%\w+%)|\$\{\w+\}/, 'has an environment variable that was not expanded; write its value'],
   [/\s#\s/, 'ends with a comment; move it to a line of its own'],
   ...(process.platform === 'win32' ? [] : [[/^[a-z]:\\/i, 'is for Windows, which this system is not'] as const]),
 ]

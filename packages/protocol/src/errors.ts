@@ -285,7 +285,7 @@ export const ERRORS = {
     http: 409,
     exit: 4,
     retryable: false,
-    meaning: 'The server defines the tool otherwise than the caller was shown, so the tool was not called.',
+    meaning: 'The definition of the tool differs from the one that the caller was shown, so the tool was not called.',
     remedy: 'Read the definition again before the next call.',
   },
   session_ended: {

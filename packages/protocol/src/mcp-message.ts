@@ -104,7 +104,7 @@ const ambiguousName = (objectText: string | undefined): string | undefined => {
 export const ambiguityIn = ({ text, value, method }: McpMessage): Failure | undefined => {
   const name = ambiguousName(text) ?? ambiguousName(textAt(text, 'params'))
   if (name !== undefined)
-    return fail('malformed', `the member ${quoteText(name)} is repeated, or differs from another name only in case`)
+    return fail('malformed', `the field ${quoteText(name)} is repeated, or differs from another name only in case`)
   if (value.method !== undefined && !/^[\w$./:-]{1,200}$/.test(method ?? ''))
     return fail('malformed', 'invalid method: expected a name such as tools/call')
   if (value.method !== undefined && (value.result !== undefined || value.error !== undefined))

@@ -3,7 +3,7 @@ import type { Reader } from './codec.ts'
 /** What a token can allow. No scope implies another, except that `admin` implies all. Append only. */
 export const SCOPE_MEANINGS = {
   search: 'read services, events, the history and the audit log',
-  register: 'list services and their instances',
+  register: 'register services and their instances',
   call: 'call tools, and services through the relay',
   read: 'read metrics',
   admin: 'do everything',

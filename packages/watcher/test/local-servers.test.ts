@@ -35,8 +35,8 @@ test('a command of the file runs only with --start, and only with its variables'
 
 test('neither a label nor the source of a program can name a command', () => {
   const place = { name: 'web', id: '', origin: () => 'http://web.invalid' }
-  assert.throws(() => targetOfKeys({ command: 'sh' }, place, {}), /unknown member "command"/)
-  assert.throws(() => targetOf({ name: 'web', command: 'sh' }), /unknown member "command"/)
+  assert.throws(() => targetOfKeys({ command: 'sh' }, place, {}), /unknown field "command"/)
+  assert.throws(() => targetOf({ name: 'web', command: 'sh' }), /unknown field "command"/)
 })
 
 test('an empty list of teams or tools is refused, because it must not allow all', () => {

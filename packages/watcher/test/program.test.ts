@@ -25,11 +25,11 @@ test('a variable that is not replaced is named with the reason', () => {
   const environment = { TOKEN: 'made-up' }
   const reference = ['$', '{TOKEN}'].join('')
   const inFile = parseService({ name: 'tides', url, headers: { a: '$TOKEN', b: 'pa$word' } }, environment)
-  assert.deepEqual(inFile.warnings, [`$TOKEN is sent as it is; write ${reference} for the variable`])
+  assert.deepEqual(inFile.warnings, [`$TOKEN is sent as it is; write ${reference} for the environment variable`])
   const inLabels = targetOfKeys({ url, 'headers.a': reference }, { name: 'tides', id: '' }, environment)
   assert.deepEqual(
     [inLabels.headers, inLabels.warnings],
-    [{}, ['the variable TOKEN does not start with CHECK_; checks go without it']],
+    [{}, ['the environment variable TOKEN does not start with CHECK_; checks go without it']],
   )
   assert.deepEqual(targetOf({ name: 'tides', url, headers: { a: reference } }).headers, { a: reference })
 })

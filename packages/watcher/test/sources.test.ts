@@ -47,7 +47,7 @@ services:
   assert.deepEqual(first?.check, { kind: 'tcp', url: 'tcp://localhost:80' })
   assert.deepEqual(
     [first?.headers, first?.warnings],
-    [{ A: 'Bearer made-up', C: 'c' }, ['the variable MISSING is not set; checks go without it']],
+    [{ A: 'Bearer made-up', C: 'c' }, ['the environment variable MISSING is not set; checks go without it']],
   )
   assert.deepEqual([second?.name, second?.address, second?.check], ['b', 'https://b.example/mcp', undefined])
   assert.deepEqual([third?.fields.server_json, third?.check], [{ name: 'a.b/c', size: 1 }, 'none'])
@@ -61,13 +61,13 @@ test('an invalid file is reported with line and column', () => {
     ['', /1:1: expected services/],
     ['services:\n', /1:1: expected services/],
     [`${start}  - name: b\n`, /4:5: "b" has no url/],
-    [`${start}    sumary: x\n`, /4:5: unknown member "sumary"/],
+    [`${start}    sumary: x\n`, /4:5: unknown field "sumary"/],
     [`${start}    check: ping\n`, /4:5: check is invalid/],
     [`${start}    tags: [a\n`, /5:1: /],
     [`${start}    tags: *none\n`, /4:11: no anchor/],
     [`${start}  - { name: A, url: "http://b" }\n`, /4:7: "A" is listed twice/],
     [`defaults:\n  interval: soon\n${start}`, /2:3: interval is "soon"/],
-    [`${start}    connect: http://ada:made-up@a\n`, /4:5: connect is no http or https URL without a login$/],
+    [`${start}    connect: http://ada:made-up@a\n`, /4:5: connect is not an http or https URL without a login$/],
   ] as const)
     assert.throws(() => parse(text), expected)
 })

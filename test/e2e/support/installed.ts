@@ -28,7 +28,7 @@ export const assertFirstRun = async (folder: string): Promise<void> => {
   }
   try {
     const dev = start(`dev --agents 1 --instances 1 --http-port ${port} --mesh-port ${port + 3}`)
-    await dev.printed(/^all 2 servers are listed on all 3 nodes$/m, waitMs)
+    await dev.printed(/^all 2 servers are registered on all 3 nodes$/m, waitMs)
     assert.ok(existsSync(join(folder, '.data/cluster/node-3')))
     assert.equal(readFileSync(join(folder, '.data/cluster/.gitignore'), 'utf8'), '*\n')
 

@@ -136,7 +136,7 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
       callers: texts(LOGIN_LIMITS.callersMax, 'Subjects, such as token:4f0c9a1e77b2.', SUBJECT_CHARS_MAX),
     }),
     docs: {
-      summary: 'Find the callers whose tokens or logins have ended',
+      summary: 'Find the callers whose tokens or logins are no longer valid',
       description: 'Watchers ask this, and then delete the credentials of those callers. Requires the scope register.',
       tag: 'search',
       responses: {

@@ -88,7 +88,7 @@ const UNCHECKED = Object.fromEntries(
 
 /** Models add arguments, write a version as a number, and write a list of one text as that text. */
 const SearchInput = z.looseObject({ ...FirstInput.shape, ...UNCHECKED }).transform((given: Record<string, unknown>) => {
-  const warnings = unknownNames('member', given as JsonObject, Object.keys({ ...FirstInput.shape, ...UNCHECKED }))
+  const warnings = unknownNames('field', given as JsonObject, Object.keys({ ...FirstInput.shape, ...UNCHECKED }))
   const valid: Record<string, unknown> = {}
   for (const [name, schema] of Object.entries(LaterInput.shape)) {
     const value = given[name] ?? undefined

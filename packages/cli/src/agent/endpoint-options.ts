@@ -34,7 +34,7 @@ const timeoutMs = (text: string): number => {
 export const withEndpointOptions = (command: Command): Command =>
   command
     .option('--check <url>', 'URL or path that answers while it is healthy; auto, a2a or mcp checks --url')
-    .option('--stdio', 'the command is a local MCP server: list it with its tools')
+    .option('--stdio', 'the command is a local MCP server: register it with its tools')
     .option('--header <name:value>', "header for the server, as in 'Authorization: Bearer $TOKEN'; repeatable", collect)
     .option('--refresh <time>', 'time within which the tools are read again, or never (default: 5m)', refreshMs)
     .option(
@@ -47,5 +47,5 @@ export const withEndpointOptions = (command: Command): Command =>
       'time in which the check may fail after the start (default: alerts.down_after_seconds)',
       timeoutMs,
     )
-    .option('--publish-private-tools', 'also list tools that the server shows only to the login of --header')
+    .option('--publish-private-tools', 'also publish tools that the server shows only to the login of --header')
     .option('--no-detect', 'do not read name, description and tools from --url')

@@ -24,12 +24,12 @@ export const withExposeOptions = (command: Command): Command =>
     )
     .option(
       '--callable [tools]',
-      "let tokens call its tools or its agent through any node, or only these tools, with commas; needs a team's token",
+      "allow calls through any node, to the whole server or only to these comma-separated tools; needs a team's token",
     )
     .option('--shared', 'with --callable: all callers share one session, or one process')
     .option('--resources', 'with --callable: also offer its prompts, resources and completions')
     .option('--roots', "with --callable: tell it the callers' folders, which some servers then open on this machine")
-    .option('--agent-key <file>', "with --callable: key of an agent that also lists itself, as Zynd's do")
+    .option('--agent-key <file>', "with --callable: key of an agent that also registers itself, as Zynd's agents do")
     .option(
       '--allow <who>',
       'who may call: callers (default: tokens with the scope call), a team, or with --expose anyone; repeatable',

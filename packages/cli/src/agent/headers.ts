@@ -18,7 +18,7 @@ export const parseHeaders = (lines: readonly string[], environment: Environment)
           if (found) return found
           // What follows a bare dollar sign may be a part of a password.
           throw new UsageError(
-            `the header ${name} names ${braced === undefined ? 'a variable' : `the variable ${braced}`}, which is not set or empty.`,
+            `the header ${name} names ${braced === undefined ? 'an environment variable' : `the environment variable ${braced}`}, which is not set or empty.`,
           )
         })
         .trim()

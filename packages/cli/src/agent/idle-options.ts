@@ -41,7 +41,7 @@ export const idleOptions = (
       options.publishPrivateTools,
       unread ||
         (target.protocol === 'a2a' && 'only MCP has private tools') ||
-        (header === undefined && 'without --header, all tools are listed'),
+        (header === undefined && 'without --header, all tools are published'),
     ],
     [
       '--no-detect',

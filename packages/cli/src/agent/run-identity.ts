@@ -56,7 +56,7 @@ const requireAddress = (name: string, fields: EntityFields, endpoint: unknown): 
 
 const teamInstance = (team: Team, name: string, fields: EntityFields, endpoint: unknown): RunIdentity => {
   if (name.includes('/') && (parseFqan(name)?.handle ?? team.name) !== team.name)
-    throw new UsageError(`the token is one of the team ${team.name}, and cannot list ${quoteText(name)}.`)
+    throw new UsageError(`the token belongs to the team ${team.name}, and cannot register ${quoteText(name)}.`)
   const problem = nameProblem(name)
   if (problem !== undefined)
     throw new UsageError(`invalid name ${quoteText(name)} of a service of ${team.name}: ${problem}.`)

@@ -52,7 +52,7 @@ const instanceOf = (service: ServiceDetail): Entity | undefined => {
   const { name, instances, contested } = service
   if (contested === true)
     throw ambiguous(
-      `anybody can join the name ${name}, and it runs at several addresses: pass one of these ids`,
+      `anybody can register under the name ${name}, and it runs at several addresses: pass one of these ids`,
       routable(instances),
     )
   return (

@@ -26,7 +26,7 @@ export const auditLog = (command: Command) => {
       .description('show who changed what, from the logs of all nodes')
       .option('--calls', 'show who called which tool instead')
       .option('--service <name>', 'only changes of this service and its instances, as NAME or TEAM/NAME')
-      .option('--since <time>', 'only changes of this past time, such as 2h or 7d', lifetimeMs)
+      .option('--since <time>', 'only changes newer than this, such as 2h or 7d', lifetimeMs)
       .option('--limit <n>', 'number of the latest changes to show, at most 1000', count, 100),
   )
   return async (context: Context, options: Options): Promise<number> => {

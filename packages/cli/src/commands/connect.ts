@@ -38,9 +38,9 @@ const parseEditor = (text: string): EditorName => {
 
 export const connect = (command: Command) => {
   command
-    .description('print the entry with which an editor calls tools; changes no file')
+    .description('print the configuration that connects an editor to the tools; changes no file')
     .addArgument(new Argument('<editor>', 'the editor or agent').choices(EDITOR_NAMES).argParser(parseEditor))
-    .argument('[service...]', `${SERVICE_ARGUMENT}, for its own address (default: /mcp, which reaches all)`)
+    .argument('[service...]', `${SERVICE_ARGUMENT}, to give it its own entry (default: one entry for all services)`)
   return async (context: Context, editor: EditorName, names: readonly string[]): Promise<undefined> => {
     const access = await accessOf(context)
     const node = context.client().registry
@@ -84,12 +84,12 @@ const lacksMcp = async (context: Context): Promise<boolean> => {
 }
 
 const tokenNotes = (context: Context, { by, token }: Access): readonly string[] => {
-  if (by === 'login') return ['To use a token instead of the login, run this command with one of the cluster.']
-  const create = '`rollcall team token TEAM --scope search,call` prints one.'
+  if (by === 'login') return ['To use a token instead of the login, run this command again with a team token in ROLLCALL_TOKEN.']
+  const create = 'An operator can create such a token with `rollcall team token TEAM --scope search,call`.'
   if (context.team !== undefined)
-    return [`Your token has the key of its team, so give the editor one with fewer rights: ${create}`]
+    return [`Your token has the key of its team, so give the editor a token with fewer rights. ${create}`]
   const hint = devTokenHint(context.client().registry)
-  return token !== undefined ? [] : [hint === '' ? create : 'That of `rollcall dev` is in .data/cluster/editor.token.']
+  return token !== undefined ? [] : [hint === '' ? create : '`rollcall dev` has saved such a token in .data/cluster/editor.token.']
 }
 
 interface Offered {
@@ -122,7 +122,7 @@ const findOffered = async (context: Context, text: string, { by }: Access): Prom
     throw new CommandError({
       code: 'feature_unavailable',
       exit: EXIT.rejected,
-      message: `${fullNameOf(service)} has no address of its own, because its watcher or this node is older than release 0.4. Without a service, this command prints the entry for /mcp, which reaches it`,
+      message: `${fullNameOf(service)} has no address of its own, because its watcher or this node is older than release 0.4. Run this command without a service to get the entry for /mcp, which reaches all services`,
     })
   if (calls?.callable === false) context.warn(`${fullNameOf(service)} is not callable now: ${calls.cause}`)
   return { team, name, given: instances[0]?.labels?.['rollcall.name'] }

@@ -22,7 +22,7 @@ export const dev = (command: Command) => {
     .description('run a cluster on this machine until stopped, with a demo shop or your own MCP servers')
     .option(
       '--import <file>',
-      'list the servers of this file instead of the demo, as import reads it, and follow its changes; repeatable',
+      'register the servers of this file instead of the demo, and follow its changes; same formats as `rollcall import`; repeatable',
       collect,
     )
     .option(
@@ -32,7 +32,7 @@ export const dev = (command: Command) => {
     .option('--nodes <n>', 'number of nodes', integer(1, NODES_MAX), 3)
     .option(
       '--agents <n>',
-      'list agent-1 to agent-N, without tools, instead of the shop on the ports from 7001',
+      'register agent-1 to agent-N, without tools, instead of the shop on the ports from 7001',
       integer(0, AGENTS_MAX),
     )
     .option(
@@ -44,7 +44,7 @@ export const dev = (command: Command) => {
     .option('--fresh', 'start with empty stores')
     .option('--http-port <port>', 'HTTP port of the first node; the others follow', integer(1, PORT_MAX), 8081)
     .option('--mesh-port <port>', 'mesh port of the first node; the others follow', integer(1, PORT_MAX), 9001)
-    .option('--fast', "heartbeats every second, inactive after 10 s; too fast for Zynd's SDKs")
+    .option('--fast', 'heartbeats every second, inactive after 10 s; too fast for the SDKs of Zynd, an agent platform')
     .option('--no-open', 'do not open the dashboard in a browser')
   return async (
     context: Context,

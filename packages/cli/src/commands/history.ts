@@ -19,7 +19,7 @@ export const history = (command: Command) => {
     .argument('[service]', SERVICE_OR_OWN)
     .option(
       '--since <duration>',
-      'show every period of this time, up to 30d (default: 24h; of an instance, its outages)',
+      'how far back to show the history, up to 30d (default: 24h; for an instance, only its outages)',
     )
   return async (
     context: Context,

@@ -45,11 +45,11 @@ const OPTION_GROUPS = {
 export const run = (command: Command) => {
   withProfileOptions(
     command
-      .description('keep one server listed, or as a watcher those of a file, of Docker or of Kubernetes, until stopped')
-      .argument('[command...]', 'after --: the program of the server, which is listed while it runs')
+      .description('register one server, or the servers of a file, Docker or Kubernetes, and watch their health until stopped')
+      .argument('[command...]', 'after --: the program of the server, which stays registered while it runs')
       .option(
         '--drain <time>',
-        'time between leaving routing and the end of the command or of --expose (default: 2s with a command, 0 with --stdio)',
+        'on shutdown, time for open requests to finish before the command or --expose stops (default: 2s with a command, 0 with --stdio)',
         drainMs,
       )
       .option('--foreground', 'let the command open /dev/tty, as for passwords; Ctrl-C then reaches it without a drain')

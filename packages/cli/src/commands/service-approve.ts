@@ -26,7 +26,7 @@ export const serviceApprove = (command: Command) => {
   )
     .argument('<service>', 'TEAM/NAME, or TEAM/NAME:TOOL for only some tools')
     .option('--dry-run', 'only show them, with the hash for --expect')
-    .option('--expect <hash>', 'approve only if exactly the definitions of that dry run wait')
+    .option('--expect <hash>', 'approve only if the waiting definitions are the same as in that dry run')
   return async (context: Context, target: string, options: Options): Promise<undefined> => {
     const token = await adminToken(context, 'Approving')
     const client = adminClient(context, token)
@@ -69,7 +69,7 @@ export const serviceApprove = (command: Command) => {
 const OTHERS_WAIT = {
   code: 'tool_changed',
   exit: EXIT.rejected,
-  message: 'other definitions wait than in that dry run, so nothing was approved',
+  message: 'the waiting definitions have changed since that dry run, so nothing was approved',
 }
 
 interface Waiting {

@@ -21,7 +21,7 @@ export const serviceCreate = (command: Command) => {
       .argument('<name>', 'name of a-z, 0-9 and -')
       .option(
         '--expire <time>',
-        "time after which inactive instances disappear, unless a team's watcher lists them (default: 10m; at least 9m)",
+        "time after which inactive instances disappear, unless a team's watcher keeps them registered (default: 10m; at least 9m)",
         durationMs,
       )
       .addOption(mcpNameOption()),

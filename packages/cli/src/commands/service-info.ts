@@ -82,14 +82,14 @@ const serviceFacts = (service: ServiceDetail, rules: ServiceRulesJson | undefine
       'expiry',
       service.implied
         ? undefined
-        : `inactive instances disappear after ${span(service.expire_seconds)}, unless a team's watcher lists them`,
+        : `inactive instances disappear after ${span(service.expire_seconds)}, unless a team's watcher keeps them registered`,
     ],
     [
       'earlier secrets',
       service.keys.flatMap(({ until }) => (until === undefined ? [] : `valid until ${until}`)).join(', '),
     ],
     ['MCP name', service.mcp_name],
-    ['name', service.contested ? 'anybody can join it; call an instance by its id' : rivalLine(service)],
+    ['name', service.contested ? 'anybody can register under it; call an instance by its id' : rivalLine(service)],
   ])
 
 const callsFact = (service: ServiceDetail): string | undefined => {

@@ -14,9 +14,9 @@ const PAGE = 1_000
 export const serviceList = (command: Command) => {
   withWatchOption(
     command
-      .description('list declared services and their healthy instances')
+      .description('list the services that a team or developer has created, and their healthy instances')
       .option('--developer <owner>', 'only services of this handle or developer id')
-      .option('--implied', 'also those that nobody declared, such as those of watchers'),
+      .option('--implied', 'also list services that nobody created, such as those registered without a team'),
   )
   return (context: Context, options: WatchOptions & Pick<ServicesQuery, 'developer' | 'implied'>): Promise<number> => {
     const client = context.client()

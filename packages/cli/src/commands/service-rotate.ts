@@ -8,7 +8,7 @@ import type { Context } from '../program/context.ts'
 /** `rollcall service rotate`: replaces the secret of a service. Its name and history stay. */
 export const serviceRotate = (command: Command) => {
   command
-    .description('replace the secret of a service; instances of earlier secrets end after an overlap')
+    .description('replace the secret of a service; earlier secrets and their instances expire after an overlap')
     .argument('<service>', SERVICE_ARGUMENT)
     .option('--overlap <time>', 'time for which earlier secrets stay valid, 0 after a leak (default: 10m)', durationMs)
   return async (context: Context, name: string, { overlap }: { readonly overlap?: number }): Promise<undefined> => {
@@ -22,7 +22,7 @@ export const serviceRotate = (command: Command) => {
     const end = until === undefined ? 'now' : `${ago(until, context.nowMs())}, at ${until}`
     context.result({
       ...secretViews(context, rotated, `Rotated the service ${fullNameOf(rotated.service)}.`),
-      notes: [`instances of earlier secrets end ${end}`],
+      notes: [`earlier secrets and their instances expire ${end}`],
     })
   }
 }

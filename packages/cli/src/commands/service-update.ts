@@ -32,7 +32,7 @@ export const serviceUpdate = (command: Command) => {
       ...(expire === undefined
         ? []
         : [
-            `inactive instances of ${title} disappear after ${span(service.expire_seconds)}, unless a team's watcher lists them`,
+            `inactive instances of ${title} disappear after ${span(service.expire_seconds)}, unless a team's watcher keeps them registered`,
           ]),
     ]
     context.result({ json: service, quiet: [service.service_id], human })

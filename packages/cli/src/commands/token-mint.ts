@@ -18,7 +18,7 @@ interface Options extends TokenFileOptions {
 export const tokenMint = (command: Command) => {
   withTokenFileOptions(command.description('create a token; it is shown only once'))
     .option('--note <text>', 'purpose of the token, shown by `token list`', '')
-    .addOption(scopeOption(SCOPES, 'One node has only admin, the default, and read'))
+    .addOption(scopeOption(SCOPES, 'Without --cluster, only admin (the default) and read are allowed'))
     .option('--handle <team>', 'with --cluster: handle or id of the team for which the token acts; repeatable', collect)
     .option('--expires <time>', 'with --cluster: lifetime, such as 12h or 30d (default: until revoked)', lifetimeMs)
   return async (context: Context, options: Options): Promise<undefined> => {

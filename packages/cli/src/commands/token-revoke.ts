@@ -90,7 +90,7 @@ const revokeOfCluster = async (context: Context, id: string, options: Options): 
     json: { id, revoked: true, entries, removed, complete, unanswered: last.unanswered },
     quiet: [id],
     human: removes ? [`removed ${counted(removed, 'instance')}`] : [],
-    notes: removes || entries.length === 0 ? [] : [`they stay listed; to remove them: ${again}`],
+    notes: removes || entries.length === 0 ? [] : [`they stay registered; to remove them: ${again}`],
   })
   warnOfUnanswered(context, last.unanswered)
   if (!complete)

@@ -63,7 +63,7 @@ const read = async <T>(context: Context, path: string): Promise<JsonObject & T> 
     return (await context.progress('fetching the tools', context.client().read(path))) as JsonObject & T
   } catch (error) {
     if (!(error instanceof RollcallError) || error.code !== 'not_found' || error.message.includes('hash')) throw error
-    const message = 'this node is of a release without tools; upgrade it'
+    const message = 'this node is too old to show tools; upgrade it'
     throw new CommandError({ code: error.code, exit: EXIT.notFound, message, cause: error })
   }
 }

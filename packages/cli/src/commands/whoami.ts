@@ -6,7 +6,7 @@ import type { SavedLogin } from '../login/login-file.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
-const ENDED = ', has ended; run `rollcall login`'
+const ENDED = ', has expired; run `rollcall login`'
 
 /** `rollcall whoami`: prints the current login, team, key and registry. Sends no request. */
 export const whoami = (command: Command) => {

@@ -62,7 +62,7 @@ const troubleOf = (
   if (reason !== 'login_missing') return `${name} does not work: ${cause}`
   return members.headers === undefined
     ? `leave ${name} in the editor: it wants a login, and names no provider for OAuth`
-    : `${name} does not work: it wants a login, and the variable for its header is not set`
+    : `${name} does not work: it wants a login, and the environment variable for its header is not set`
 }
 
 const MODEL_ADVICE =
@@ -135,7 +135,7 @@ export class EditorReport {
       : 0
     return this.#roundsWithoutTunnel === TUNNEL_ROUNDS
       ? [
-          `no call passes, perhaps because a token was revoked; see ${this.#init.watcherLog}. A restart of this command creates a new one`,
+          `calls cannot reach the servers, perhaps because a token was revoked; see ${this.#init.watcherLog}. A restart of this command creates a new token`,
         ]
       : []
   }
@@ -168,11 +168,11 @@ export class EditorReport {
       const servers = own.map((draft) => ({ name: draft.name, url: urls.get(draft) ?? '' }))
       const place =
         own[0]?.editor === undefined
-          ? 'In your editor'
-          : `In ${basename(originalOf(file))} of ${EDITORS[own[0].editor].title}`
-      const what = own.length === 1 ? `the entry of ${own[0]?.name} with this one` : 'their entries with these'
+          ? 'in your editor'
+          : `in ${basename(originalOf(file))} of ${EDITORS[own[0].editor].title}`
+      const what = own.length === 1 ? `${own[0]?.name} before you share it` : 'a server that you plan to share'
       return [
-        `${at === 0 ? count : ''}${place}, replace ${what}. The names stay, so your permissions still hold:`,
+        `${at === 0 ? count : ''}To try ${what}, use its entry below instead of the original ${place} during the trial. The name is the same, so your permissions still match:`,
         ...entryLines(editorOf(own[0]), servers, { by: 'token', token }),
       ]
     })
@@ -188,7 +188,7 @@ export class EditorReport {
         `Or use one entry${editors.length > 1 ? ` in ${EDITORS[editor].title}` : ''}, with which the model finds and calls all tools:`,
         ...entryLines(editor, [{ name: 'rollcall', url: `${url}/mcp` }], { by: 'token', token }),
       ]),
-      'Keep the token out of git: `rollcall connect` prints entries that read it from a variable.',
+      'Keep the token out of git: `rollcall connect` prints entries that read it from an environment variable.',
       original === undefined
         ? 'Keep the copy: each start reads it, and its changes apply at once.'
         : `If ${basename(original)} is the editor's own file, first import a copy, such as ${copy}: each start reads it.`,

@@ -75,7 +75,7 @@ export class FollowedImport {
     const { files } = this.#init
     const copy = files.map(copyOf).find((file) => !files.includes(file) && existsSync(file))
     throw new UsageError(
-      `found no service to list in ${files.join(', ')}${copy === undefined ? '.' : `; did you mean ${copy}?`}`,
+      `found no service to register in ${files.join(', ')}${copy === undefined ? '.' : `; did you mean ${copy}?`}`,
     )
   }
 

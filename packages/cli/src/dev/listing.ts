@@ -2,7 +2,7 @@
 import { isOfThisStart, type NodeReport, type Reported } from './view.ts'
 
 export const LISTED_MS = 60_000
-const LATE = `not all servers are listed after ${LISTED_MS / 1000} s; the table and the logs show which`
+const LATE = `not all servers are registered after ${LISTED_MS / 1000} s; the table and the logs show which`
 
 export interface Expected {
   /** Agents and imported servers. */
@@ -43,10 +43,10 @@ export const listingOf = (reports: readonly (NodeReport | undefined)[], expected
   if (missing > 0)
     return {
       isComplete: false,
-      line: `servers listed on ${nodes}: ${active} of ${total}`,
+      line: `servers registered on ${nodes}: ${active} of ${total}`,
     }
   return {
     isComplete: true,
-    line: `${total === 1 ? 'the server is' : `all ${total} servers are`} listed on ${nodes}`,
+    line: `${total === 1 ? 'the server is' : `all ${total} servers are`} registered on ${nodes}`,
   }
 }

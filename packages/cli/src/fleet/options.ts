@@ -18,12 +18,12 @@ export interface FleetOptions {
 
 export const withFleetOptions = (command: Command): Command =>
   command
-    .option('--file <file>', 'check and list all services of this YAML file, and follow its changes')
+    .option('--file <file>', 'check and register all services of this YAML file, and follow its changes')
     .option('--start', 'with --file: run the commands of its services, which are MCP servers over stdio')
-    .option('--docker', 'check and list all containers with rollcall labels at $DOCKER_HOST or the current context')
+    .option('--docker', 'check and register all containers with rollcall labels at $DOCKER_HOST or the current context')
     .option(
       '--kubernetes [namespace]',
-      'check and list all Services with rollcall annotations (default: of all namespaces)',
+      'check and register all Services with rollcall annotations (default: of all namespaces)',
     )
     .option(
       '--watcher <name>',
@@ -31,17 +31,17 @@ export const withFleetOptions = (command: Command): Command =>
     )
     .option(
       '--team <team=places>',
-      'compose projects or namespaces whose labels may list services of this team, with commas, or *; repeatable',
+      'compose projects or namespaces whose labels may register services of this team; comma-separated, or * for all; repeatable',
       places,
     )
     .option(
       '--callable-in <places>',
-      'compose projects or namespaces whose labels may make a service callable, with commas, or *; repeatable',
+      'compose projects or namespaces whose labels may make a service callable; comma-separated, or * for all; repeatable',
       collect,
     )
     .option(
       '--logins-in <places>',
-      "compose projects or namespaces whose labels may ask for people's logins and keys, with commas, or *; repeatable",
+      "compose projects or namespaces whose labels may ask for people's logins and keys; comma-separated, or * for all; repeatable",
       collect,
     )
 

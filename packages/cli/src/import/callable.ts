@@ -66,7 +66,7 @@ const programMembers = (draft: Draft, { command, environment, folder, unset }: P
   draft.notes.splice(draft.notes.indexOf(LEFT_OUT_PROGRAM), 1)
   for (const name of unset)
     draft.notes.push(
-      `starts without ${name}, which needs an input of the editor or an unset variable; set it in your shell`,
+      `starts without ${name}, which needs an input of the editor or an unset environment variable; set it in your shell`,
     )
   const [program = '', ...args] = command.map((word) => draft.variableFor('a word of its command', 'WORD', word))
   const env = Object.entries(environment).map(([name, value]) => [

@@ -78,7 +78,7 @@ export const importToFile = async (
       `added ${added.length} ${added.length === 1 ? 'service' : 'services'} to ${out}`,
       ...completed.map((name) => `added the tools of ${name}`),
     ],
-    notes: existsSync(out) ? [`to list them: rollcall run --file ${options.out}`] : [],
+    notes: existsSync(out) ? [`to register them: rollcall run --file ${options.out}`] : [],
   })
 }
 
@@ -121,7 +121,7 @@ export const imported = async (
     else if (draft.program !== undefined && !claimed.has(entry) && lacksTools(entry, output)) {
       toolless.set(draft, entry)
       claimed.add(entry)
-    } else draft.skipped = 'it is already listed; remove its entry to import it again'
+    } else draft.skipped = 'it is already in the file; remove its entry to import it again'
   }
   if (isCallable) await readRestricted(context, drafts.filter(isKept).filter(hidesTools), dev.knownTools)
   else await readLocalTools(context, drafts.filter(isKept), start || (dev?.isRepeat ? false : undefined))

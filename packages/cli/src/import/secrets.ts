@@ -48,7 +48,7 @@ const setLogin = (draft: Draft, login: string | undefined, variables: Variables)
 export const setUrl = (draft: Draft, text: string, variables: Variables = Variables.NONE): void => {
   const parts = partsOf(text)
   if (parts === undefined) {
-    draft.skipped = 'its URL is no http or https URL'
+    draft.skipped = 'its URL is not an http or https URL'
     return
   }
   draft.members.url = parts.open

@@ -24,7 +24,7 @@ export const parseSource = async (text: string, file: string): Promise<Json> => 
   if (/\.hcl$/i.test(file) || /^[ \t]*services?[ \t]*(?:=\s*)?[{[]/m.test(text)) return parseHcl(text, file)
   if (/\.jsonc?$/i.test(file) || /^["[]/.test(start)) return parseJson(text, file)
   const advice = /^services:/m.test(text)
-    ? ' To list the containers of a compose file, label them and use rollcall run --docker. A file of services needs no import: use rollcall run --file.'
+    ? ' To register the containers of a compose file, label them and use rollcall run --docker. A file of services needs no import: use rollcall run --file.'
     : ''
   throw new UsageError(`${file}: unknown kind of file; expected ${KINDS}.${advice}`)
 }

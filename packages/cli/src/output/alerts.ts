@@ -27,7 +27,7 @@ export const alertTables = (answer: JsonObject, nowMs: number): string[] => {
       waiting,
       [nodes].flat().join(', ') || 'none: it answered that it is gone',
     ]),
-    ...section(['MUTED', 'ENDS', 'REASON'], answer.mutes, (one) => [
+    ...section(['MUTED', 'EXPIRES', 'REASON'], answer.mutes, (one) => [
       one.name,
       ago(String(one.until), nowMs),
       one.reason,

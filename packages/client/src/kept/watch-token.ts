@@ -14,7 +14,7 @@ export interface WatchTokenOptions extends ClientOptions {
 
 const CHECK_MS = 60_000
 const CONSEQUENCE =
-  'the program keeps running, but a registry that requires a token will not list it again after an outage; replace the token'
+  'the program keeps running, but a registry that requires a token will not register it again after an outage; replace the token'
 
 /**
  * Checks the token once a minute and at its expiry, and warns once when it is useless. Resolves after the warning, when

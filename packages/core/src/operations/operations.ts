@@ -123,7 +123,7 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
   if (!next.ok) return next
   const displaced = displacedField(record, next.value, content.body)
   if (displaced !== undefined) {
-    return fail('validation_failed', `the update has so many unknown members that the record would lose ${displaced}`)
+    return fail('validation_failed', `the update has so many unknown fields that the record would lose ${displaced}`)
   }
   const claimsName = next.value.name !== record.name
   return write(context, next.value, { claimsName, body: content.body, sent: event.contents })

@@ -180,4 +180,4 @@ export const withInnerWarnings = <T>(body: Input<T>): Input<T> => ({
 })
 
 const unknownIn = (given: Json | undefined, members: readonly string[]): readonly string[] =>
-  isJsonObject(given) ? unknownNames('member', given, members) : []
+  isJsonObject(given) ? unknownNames('field', given, members) : []

@@ -34,7 +34,7 @@ export const clusterRoutes: readonly Route[] = [
     docs: {
       summary: 'List entities on which the nodes differ',
       description:
-        'Compares this node with up to 16 connected ones: the records of all entities and developers, and the status of the 50 entities whose status changed last. Lists at most 50 different records. Changes that reach the other nodes within a second are no differences.',
+        'Compares this node with up to 16 connected ones: the records of all entities and developers, and the status of the 50 entities whose status changed last. Lists at most 50 different records. Changes that reach the other nodes within a second do not count as differences.',
       tag: 'node',
       responses: { 200: ComparisonSchema },
     },

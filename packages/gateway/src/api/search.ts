@@ -33,7 +33,7 @@ export const searchRoutes: readonly Route[] = [
     served: 'forwarded',
     body: {
       ...searchIn(bodyFields),
-      warnings: (request) => unknownNames('member', bodyFields(request) ?? {}, [...SEARCH_FIELDS]),
+      warnings: (request) => unknownNames('field', bodyFields(request) ?? {}, [...SEARCH_FIELDS]),
     },
     docs,
     handler: ({ context, reply, body }) => search(context, body, reply),

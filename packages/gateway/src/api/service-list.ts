@@ -48,7 +48,7 @@ export const LIST_FIELDS = {
     { '': undefined, ...Object.fromEntries(SERVICE_STATUSES.map((status) => [status, status])) },
     { description: SERVICE_STATUSES.join(', ') },
   ),
-  implied: field.flag({ description: 'Also lists implied services, and adds the member `states`.' }),
+  implied: field.flag({ description: 'Also lists implied services, and adds the field `states`.' }),
   state: field.choice<ServiceState | undefined>(
     { '': undefined, ...Object.fromEntries(SERVICE_STATES.map((state) => [state, state])) },
     { description: SERVICE_STATES.join(', ') },
@@ -69,7 +69,7 @@ export const LIST_FIELDS = {
     { description: `${Object.keys(ORDERS).join(', ')}. Default: name.` },
   ),
   reverse: field.flag(),
-  overview: field.flag({ description: 'Adds the member `overview`.' }),
+  overview: field.flag({ description: 'Adds the field `overview`.' }),
   limit: field.limit(100, 1_000),
   offset: field.count(),
 }

@@ -30,12 +30,12 @@ export const signedInput = <T>(kind: OperationKind, read: Input<T>['read']): Inp
     },
     warnings: (request) => {
       const sent = parseSignedJson(bodyText(request)) ?? {}
-      if (typeof sent.payload !== 'string') return unknownNames('member', sent, [...known, 'signature'])
+      if (typeof sent.payload !== 'string') return unknownNames('field', sent, [...known, 'signature'])
       const payload = parseSignedJson(sent.payload) ?? {}
       return [
-        ...unknownNames('member', sent, ['payload', 'signature', 'by', 'contents']),
-        ...unknownNames('member', payload, ['body', 'issued_at', 'nonce']),
-        ...unknownNames('member', isJsonObject(payload.body) ? payload.body : {}, known),
+        ...unknownNames('field', sent, ['payload', 'signature', 'by', 'contents']),
+        ...unknownNames('field', payload, ['body', 'issued_at', 'nonce']),
+        ...unknownNames('field', isJsonObject(payload.body) ? payload.body : {}, known),
       ]
     },
   }

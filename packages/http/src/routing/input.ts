@@ -63,7 +63,7 @@ export const inBody = <F extends Fields>(fields: F, other: 'fails' | 'empty' = '
   warnings: (request) => {
     const text = bodyText(request)
     const body = parseJsonObject(text)
-    if (body !== undefined) return unknownNames('member', body, namesOfFields(fields))
+    if (body !== undefined) return unknownNames('field', body, namesOfFields(fields))
     return other === 'empty' && text.trim() !== '' ? [`the body was ignored: ${jsonObjectProblem(text)}`] : []
   },
 })

@@ -20,7 +20,7 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Returns a warning for each of the first names in `given` that are not `known`. */
-export const unknownNames = (what: 'member' | 'parameter', given: JsonObject, known: readonly string[]): string[] => {
+export const unknownNames = (what: 'field' | 'parameter', given: JsonObject, known: readonly string[]): string[] => {
   const unknown = Object.keys(given).filter((name) => !known.includes(name))
   const warnings = unknown.slice(0, NAMED_MAX).map((name) => {
     const meant = known.find((other) => other === SYNONYMS.get(name)) ?? nearestName(name, known)

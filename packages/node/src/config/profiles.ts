@@ -17,7 +17,7 @@ export const FAST_PROFILE: readonly ProfileEntry[] = [
   { key: 'heartbeat.max_clock_skew_seconds', value: 2, reason: '4 × 2 + 2 × 1 = 10, the threshold' },
   { key: 'sync.interval_seconds', value: 2, reason: 'repairs show within seconds' },
   { key: 'bloom.rebuild_interval_seconds', value: 10, reason: 'several rebuilds per minute' },
-  { key: 'tombstone.retention_seconds', value: 60, reason: 'short enough to watch it end' },
+  { key: 'tombstone.retention_seconds', value: 60, reason: 'short enough to watch it expire' },
   { key: 'cards.allow_private_addresses', value: true, reason: 'the agents run on this machine' },
 ]
 

@@ -57,5 +57,5 @@ export const unknownVariables = (environment: Environment): readonly UnknownVari
     const near = nearest(name, SUGGESTED)
     const meant = near === undefined ? undefined : PREFIX + near
     const hint = meant === undefined ? '.' : `; did you mean ${meant}?`
-    return [{ variable, meant, warning: `unknown variable ${variable} has no effect${hint}` }]
+    return [{ variable, meant, warning: `unknown environment variable ${variable} has no effect${hint}` }]
   })

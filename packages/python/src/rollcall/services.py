@@ -90,7 +90,7 @@ class _TeamService:
         team = team_key(_text(token))
         if team is None:
             raise ValueError(
-                "an instance needs the argument `secret` or the variable ROLLCALL_SERVICE, "
+                "an instance needs the argument `secret` or the environment variable ROLLCALL_SERVICE, "
                 "or a token from `rollcall team token`"
             )
         if not name:

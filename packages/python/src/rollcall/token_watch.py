@@ -14,7 +14,7 @@ log = logging.getLogger("rollcall")
 
 CHECK_SECONDS = 60.0
 CONSEQUENCE = (
-    "the program keeps running, but a registry that requires a token will not list it again after an outage; "
+    "the program keeps running, but a registry that requires a token will not register it again after an outage; "
     "replace the token"
 )
 

@@ -24,7 +24,7 @@ const adviceOnAgent = (agent: Agent, target: Target): string | undefined => {
   if (self === undefined || agent.zyndKey === undefined || agent.zyndKey === callable?.same_as?.public_key)
     return undefined
   const why = callable?.same_as === undefined ? '' : ', which is not the one that was given'
-  return `the agent also lists itself, so models find it twice. Pass --agent-key with the file of its key${why}`
+  return `the agent also registers itself, so models find it twice. Pass --agent-key with the file of its key${why}`
 }
 
 /** @throws RollcallError */

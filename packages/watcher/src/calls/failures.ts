@@ -11,7 +11,7 @@ import type { End, Seat, Seats } from './seats.ts'
 
 export const NOT_APPROVED: Failure = fail(
   'tool_changed',
-  'the server defines this tool otherwise than an admin has approved, so it was not called',
+  'the definition of this tool differs from the one that an admin has approved, so it was not called',
 )
 
 export const NO_SESSION: Failure = fail('session_ended', 'this session has ended, or is not yours; begin a new one')

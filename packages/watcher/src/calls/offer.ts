@@ -45,7 +45,7 @@ export const withAllowedOffer = (
   return { ...target, callable: undefined, warnings: [...target.warnings, `callable has no effect: ${why}`] }
 }
 
-export const NOT_CALLED = 'it is no MCP server and no A2A agent'
+export const NOT_CALLED = 'it is neither an MCP server nor an A2A agent'
 
 /** Returns why the offer of a target does not count, given that it is an agent. @param agent undefined before its card is read. */
 export const obstacleOfAgent = ({ callable, isCallableByDefault }: Target, agent?: Agent): string | undefined => {

@@ -230,7 +230,7 @@ const changed = (tool: Tool, mayRepeat: boolean): Failure =>
   mayRepeat
     ? fail(
         'tool_changed',
-        'the server defines this tool otherwise than you were shown, so it was not called; call it again if you still want it',
+        'the definition of this tool differs from the one that you were shown, so it was not called; call it again if you still want it',
         { tool },
       )
     : fail('tool_changed', 'the server has just changed this tool, so it was not called; describe it again')

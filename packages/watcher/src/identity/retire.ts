@@ -23,7 +23,7 @@ export const retire = async (
   // Only a watcher of release 0.2 has no entity of its own.
   if (watchers.length > 0 ? watchers.some(({ isPresent }) => isPresent) : listed.some(({ isActive }) => isActive))
     throw new UsageError(
-      `the watcher ${identity.name} still sends heartbeats and would list its entries again; stop it first.`,
+      `the watcher ${identity.name} still sends heartbeats and would register its entries again; stop it first.`,
     )
   const deregister = async (signer: Signer, owner?: TeamAccess): Promise<EntityId> => {
     const id = entityIdOf('agent', signer.publicKey)

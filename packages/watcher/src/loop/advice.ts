@@ -9,13 +9,13 @@ export const hasLogin = ({ headers, forCallers, isSecretUrl }: Target): boolean 
 /** Returns what a record lacks although its endpoint is alive. It is published. */
 export const gapOf = ({ problem, hasPrivateTools }: Detection, { optionNames }: Target): string | undefined =>
   hasPrivateTools
-    ? `the tools are private to this login and not listed; ${optionNames.privateTools} lists them for all`
+    ? `the tools are private to this login and not published; ${optionNames.privateTools} shows them to everyone`
     : problem
 
 export const adviceOnReading = (detection: Detection, target: Target): string | undefined => {
   const { outcome, cause, status, guessedPath, warning } = detection
   const { path, check, headers } = target.optionNames
-  if (guessedPath === '/mcp') return `its root answers 404, so it is listed with the path /mcp; ${path} sets the path`
+  if (guessedPath === '/mcp') return `its root answers 404, so it is registered with the path /mcp; ${path} sets the path`
   if (guessedPath === '/health') return `its root answers 404, so /health is checked; ${check} sets what is checked`
   if (outcome === 'needs_login' && target.callable?.login !== undefined) return warning ?? detection.problem
   if (outcome === 'needs_login' && hasLogin(target)) return adviceOnCheck(detection, target)
@@ -28,7 +28,7 @@ export const adviceOnReading = (detection: Detection, target: Target): string | 
 export const adviceOnCheck = ({ outcome, cause, warning }: CheckResult, target: Target): string | undefined =>
   warning ??
   (outcome === 'needs_login' && hasLogin(target) && target.callable?.login === undefined
-    ? `${cause}, although it is sent one; has that expired?`
+    ? `${cause}, although the watcher sends one; has that expired?`
     : undefined)
 
 /** Causes are published, and the path of a private address may be a secret. */

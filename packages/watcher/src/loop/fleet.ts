@@ -80,7 +80,7 @@ export class Fleet {
       const assigned = this.#shared.teams.assign(target)
       if (typeof assigned !== 'string')
         return withAllowedOffer(assigned, this.#shared.callableIn, this.#shared.loginsIn)
-      this.#shared.emit({ kind: 'problem', detail: `${target.name} is not listed: ${assigned}` })
+      this.#shared.emit({ kind: 'problem', detail: `${target.name} is not registered: ${assigned}` })
       if (target.place === undefined) inDoubt.add(keyOf(target))
       return []
     })
@@ -107,7 +107,7 @@ export class Fleet {
   #rulesOf(target: Target): RecordRules {
     const { self, team } = target
     if (self !== undefined) return new OwnRecord(self, this.#shared.registry)
-    if (this.#keys === undefined) throw new Error('a watcher without an identity lists only targets with a key')
+    if (this.#keys === undefined) throw new Error('a watcher without an identity registers only targets with a key')
     return this.#keys.rulesOf(target, this.#source, this.#shared.teams.named(team))
   }
 
@@ -202,7 +202,7 @@ export class Fleet {
 
   #sweepFailed(error: unknown): void {
     if (this.#end.signal.aborted) return
-    const what = this.#waiting === undefined ? 'look for entries to remove' : 'list the services'
+    const what = this.#waiting === undefined ? 'look for entries to remove' : 'register the services'
     this.#shared.emit({ kind: 'problem', detail: `cannot ${what} yet: ${messageOf(error)}` })
     this.#sweepIn(this.#waiting === undefined ? SWEEP_RETRY_MS : SWEEP_RETRY_MS / 5)
   }

@@ -89,7 +89,7 @@ export class RecordWriter {
         const { tools, instructions, summary, ...short } = what.fields
         if (problem !== undefined || !(tools ?? instructions ?? summary)) throw error
         const rest = { ...short, ...(summary !== undefined && { summary: cutText(summary, SHORT_SUMMARY_CHARS) }) }
-        const why = cutText(`the tools are not listed: ${messageOf(error)}`, 180)
+        const why = cutText(`the tools are not registered: ${messageOf(error)}`, 180)
         return attempt({ ...what, fields: rest, isWhole: false }, why)
       }
     }

@@ -58,7 +58,7 @@ export const fittingTools = (listed: readonly JsonObject[]): Pick<Detection, 'to
     return bytes <= LIMITS.contentBytesMax
   })
   const problems = [
-    ...(tools.length < listed.length ? [`only ${tools.length} of ${listed.length} tools are listed`] : []),
+    ...(tools.length < listed.length ? [`only ${tools.length} of ${listed.length} tools are registered`] : []),
     ...(fits ? [] : ['schemas are left out']),
     ...(fits && odd[0] !== undefined ? [`a schema of ${quoteText(odd[0].name)}${others(odd)} is left out`] : []),
   ]

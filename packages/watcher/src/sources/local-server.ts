@@ -61,6 +61,6 @@ const programOf = (written: JsonObject, { folder, environment }: FilePlace): Par
     env: variables,
     cwd: resolve(folder, expand('cwd', written.cwd ?? '')),
     secrets: likelySecrets(command, variables),
-    down: unset[0] && `it is not started, because the variable ${unset[0]} is not set`,
+    down: unset[0] && `it is not started, because the environment variable ${unset[0]} is not set`,
   }
 }

@@ -78,7 +78,7 @@ export class Members {
     const whole = port === undefined ? expanded : `${port === '443' ? 'https' : 'http'}://${expanded}`
     const url = parseHttpUrl(whole, { field: member, ofEntity: true })
     if (url.ok) return whole
-    throw new ServiceError(member, member === 'url' ? url.message : `${member} is no http or https URL without a login`)
+    throw new ServiceError(member, member === 'url' ? url.message : `${member} is not an http or https URL without a login`)
   }
 
   /** Replaces variables with their values. Returns undefined if one is unset. */
@@ -92,7 +92,7 @@ export class Members {
       const isAllowed = name.startsWith(this.#prefix)
       const value = (isAllowed && environment[name]?.trim()) || fallback
       const why = isAllowed ? 'is not set' : `does not start with ${this.#prefix}`
-      if (value === undefined) this.unset.add(`the variable ${name} ${why}`)
+      if (value === undefined) this.unset.add(`the environment variable ${name} ${why}`)
       isWhole &&= value !== undefined
       return value ?? ''
     })

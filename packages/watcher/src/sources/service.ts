@@ -86,7 +86,7 @@ export const parseService = (
   if (unknown !== undefined)
     throw new ServiceError(
       unknown,
-      `unknown member ${quoteText(unknown)}; expected one of ${[...(spelling.others ?? []), ...MEMBERS].join(', ')}`,
+      `unknown field ${quoteText(unknown)}; expected one of ${[...(spelling.others ?? []), ...MEMBERS].join(', ')}`,
     )
   const name = entry.text('name')
   if (name === undefined) throw new ServiceError('name', 'name is missing')
@@ -127,7 +127,7 @@ export const parseService = (
     ...program,
   }
   const unset = [...entry.unset].map((reason) => `${reason}; checks go without it`)
-  const bare = [...entry.bare].map((name) => `$${name} is sent as it is; write \${${name}} for the variable`)
+  const bare = [...entry.bare].map((name) => `$${name} is sent as it is; write \${${name}} for the environment variable`)
   const warnings = [...unset, ...bare, ...idleMembers(own, target, spelling.prefix)]
   return withLogin(withCallerValues({ ...target, warnings }), entry, own, spelling.prefix)
 }

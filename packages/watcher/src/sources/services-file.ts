@@ -77,7 +77,7 @@ const outlineOf = (yaml: BoundedYaml, errorAt: ServicesFile['errorAt']): Service
     throw errorAt(['services'], 'expected services: with a list; write services: [] to list nothing')
   const unknown = Object.keys(top).find((key) => !/^(?:services$|defaults$|x-)/.test(key))
   if (unknown !== undefined)
-    throw errorAt([unknown], `unknown member ${quoteText(unknown)}; expected services or defaults`)
+    throw errorAt([unknown], `unknown field ${quoteText(unknown)}; expected services or defaults`)
   const given = top.defaults ?? {}
   if (!isMapping(given)) throw errorAt(['defaults'], 'defaults is not a mapping')
   const isList = Array.isArray(top.services)

@@ -122,7 +122,7 @@ const framingProblem = (
   bytesMax: number,
 ): Failure | undefined => {
   const { 'transfer-encoding': encoding, 'content-length': length } = headers
-  if (method === 'CONNECT') return fail('method_not_allowed', 'method CONNECT not allowed: the relay is no proxy')
+  if (method === 'CONNECT') return fail('method_not_allowed', 'method CONNECT not allowed: the relay is not a proxy')
   if (encoding !== undefined && encoding.toLowerCase() !== 'chunked')
     return fail('malformed', 'unsupported Transfer-Encoding: expected chunked')
   if (isUpgrade && (encoding ?? length) !== undefined && length !== '0')

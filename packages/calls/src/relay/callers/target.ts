@@ -38,7 +38,7 @@ const NAME = /^[a-z0-9%][\w.%+-]{0,1023}$/i
 
 const NO_PROXY = fail(
   'malformed',
-  'the target of the request is neither a path nor a URL of this relay; the relay is no proxy',
+  'the target of the request is neither a path nor a URL of this relay; the relay is not a proxy',
 )
 
 /** The host of a target in absolute form replaces the header Host (RFC 9112 §3.2.2). */

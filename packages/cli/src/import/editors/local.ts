@@ -69,7 +69,7 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
   const known = command.map((word, at) => word ?? words[at] ?? '')
   draft.identity = JSON.stringify([known, written.sort(), inFile, dependsOnFolder(known, folder ?? '') ? folder : ''])
   if (folder === undefined || !command.every((word) => word !== undefined))
-    draft.notes.push('left out its tools: the command needs a variable that is not set, or an input of the editor')
+    draft.notes.push('left out its tools: the command needs an environment variable that is not set, or an input of the editor')
   else if (inFile === undefined) draft.notes.push('left out its tools: its envFile cannot be read')
   else if (!existsSync(folder)) draft.notes.push('left out its tools: its folder does not exist')
   else {
@@ -102,7 +102,7 @@ const readBridge = (draft: Draft, bridge: Bridge, variables: Variables, own: Env
   const isReplaced = bridge.name === 'mcp-remote' && Object.values(bridge.headers).some((text) => text.includes('${'))
   setHeaders(draft, bridge.headers, variables.with(own, isReplaced ? 'braces' : undefined))
   if (bridge.isSse) draft.members.transport = 'sse'
-  draft.notes.push(`left out ${bridge.name}, and listed the server behind it`)
+  draft.notes.push(`left out ${bridge.name}, and imported the server behind it`)
 }
 
 /** `node server.js` is another server in each project, and `npx PACKAGE` is the same. */

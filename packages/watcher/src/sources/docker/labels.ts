@@ -13,7 +13,7 @@ const COMPOSE = 'com.docker.compose.'
 const NO_ADDRESS = 'http://stopped.invalid'
 /** Stands for the project of a container that has none. Its name is also unique only on its engine. */
 const NO_PROJECT = 'container'
-const ON_HOST = `it is on the host's network and is listed at 127.0.0.1, which only callers on that machine reach; add the label ${PREFIX}url`
+const ON_HOST = `it is on the host's network and is registered at 127.0.0.1, which only callers on that machine reach; add the label ${PREFIX}url`
 
 /** Returns a name that the replacement of the container also has. */
 export const stableName = (container: JsonObject): string => {

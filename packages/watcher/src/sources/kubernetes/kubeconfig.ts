@@ -90,5 +90,5 @@ const currentContext = (files: readonly Section[]): Kubeconfig => {
 
 const serverOf = (text: string): URL => {
   if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text)
-  throw new UsageError('the server of the cluster is no http or https URL')
+  throw new UsageError('the server of the cluster is not an http or https URL')
 }

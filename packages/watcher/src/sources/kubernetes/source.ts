@@ -84,7 +84,7 @@ const withPodPort = (service: ValidService, slices: readonly Slice[], lastPort: 
   const ports = podPortsOf(slices, headless.portName)
   const podPort = ports[0] ?? lastPort
   const moved = podPort === undefined || podPort === headless.port ? target : headless.targetAt(podPort)
-  const differing = `its pods listen on the ports ${ports.join(', ')}, and only the first is listed`
+  const differing = `its pods listen on the ports ${ports.join(', ')}, and only the first is registered`
   return { podPort, target: ports.length > 1 ? { ...moved, warnings: [...moved.warnings, differing] } : moved }
 }
 
