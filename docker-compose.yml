@@ -11,7 +11,7 @@
 # `docker compose --profile observability up` also starts Prometheus at http://127.0.0.1:9090 and Grafana at
 # http://127.0.0.1:3000, with the alerts and the dashboard in deploy/.
 #
-# To list other containers by their labels, add the watcher of docs/fleet.md. It needs the socket of the engine.
+# To register other containers by their labels, add the watcher of docs/fleet.md. It needs the socket of the engine.
 #
 # Works with compose v2 and with docker-compose 1.29.
 
@@ -46,6 +46,8 @@ x-settings: &settings
   ROLLCALL_ACCESS_GRANTS:
   ROLLCALL_ACCESS_DASHBOARD_CLIENT_ID:
   ROLLCALL_REGISTRATION_POLICY:
+  ROLLCALL_SECURITY_ZYND_SIGNATURES:
+  ROLLCALL_LOG_CALLS:
   ROLLCALL_ALERTS_WEBHOOK_URL:
   ROLLCALL_ALERTS_WEBHOOK_SECRET:
   ROLLCALL_ALERTS_RECEIVERS:

@@ -1,0 +1,165 @@
+/** Follows the guides for an operator, a team and a developer, and both recipes, on one node. Only addresses and paths differ. */
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { dirname, join } from 'node:path'
+import { after, test } from 'node:test'
+import { startLedger } from '../../packages/calls/test/nodes/support/ledger.ts'
+import { editor } from '../../packages/calls/test/nodes/support/servers.ts'
+import { repoRoot } from '../../scripts/repo.ts'
+import { serve } from '../clients/support/mcp-servers.ts'
+import { pypiProgram } from '../clients/support/pypi-program.ts'
+import { freePort } from './support/free-port.ts'
+import { Machine } from './support/guide.ts'
+import { until } from './support/wait.ts'
+
+const WAIT_MS = 90_000
+const pageOf = (name) => readFileSync(join(repoRoot, `docs/${name}.md`), 'utf8')
+const eventually = async (what, check) => (await until(WAIT_MS, what, async () => check())).value
+
+const answerWith = (body) => (request, response) =>
+  response
+    .writeHead(request.headers.authorization === 'Bearer made-up' ? 200 : 401, { 'content-type': 'application/json' })
+    .end(JSON.stringify(body))
+const operation = (operationId) => ({
+  operationId,
+  parameters: [{ name: 'id', in: 'path', required: true, schema: { type: 'integer' } }],
+  responses: { 200: { description: 'Done.' } },
+})
+const api = await serve({
+  '/orders/7': answerWith({ item: 'kettle' }),
+  '/openapi.json': answerWith({
+    openapi: '3.1.0',
+    info: { title: 'Orders', version: '1' },
+    paths: { '/orders/{id}': { get: operation('get_order'), delete: operation('delete_order') } },
+  }),
+})
+const ledger = await startLedger()
+ledger.tools.push({ name: 'list_invoices', description: 'Lists the invoices.', inputSchema: { type: 'object' } })
+const python = await pypiProgram(/`pip install (.+?)`/.exec(pageOf('recipes'))[1], 'python3')
+
+const [httpPort, meshPort, collectorPort] = [await freePort(), await freePort(), await freePort()]
+const url = `http://127.0.0.1:${httpPort}`
+const [operator, team, developer] = [new Machine({ ROLLCALL_REGISTRY_URL: url }), new Machine({}), new Machine({})]
+after(async () => {
+  for (const machine of [developer, team, operator]) await machine.clear()
+  for (const server of [api, ledger]) server.close()
+})
+
+const OURS = {
+  'http://127.0.0.1:8081': url,
+  'https://rollcall.example.com': url,
+  'http://127.0.0.1:8000/mcp': ledger.url,
+  'http://127.0.0.1:9000': api.url,
+  '"logs.example.org" port="5170"': `"127.0.0.1" port="${collectorPort}"`,
+  '/var/log/rollcall': operator.folder,
+  '--data DIR': '--data ./data',
+  'rollcall node start': `exec rollcall node start --http 127.0.0.1:${httpPort} --mesh /ip4/127.0.0.1/tcp/${meshPort}/ws`,
+  'rollcall run': 'exec rollcall run',
+  'npx ': '',
+  // git-install.test.ts runs this.
+  'npm install git+URL': '',
+}
+
+/** Returns the blocks of code between the heading that starts so and the next heading. */
+const blocksOf = (page, heading) => {
+  const sections = pageOf(page).split(/^#+ /m)
+  const section = sections.find((text) => text.startsWith(heading)) ?? assert.fail(`no heading ${heading}`)
+  return [...section.matchAll(/^```\w+\n(.*?)^```$/gms)].map(([, code]) =>
+    Object.entries(OURS).reduce((text, [written, ours]) => text.replaceAll(written, ours), code),
+  )
+}
+const follow = (machine, code) => machine.shell(`set -e\n${code}`)
+const save = (machine, name, text) => writeFileSync(join(machine.folder, name), text)
+const isReady = () => eventually('the node', async () => (await fetch(`${url}/ready`)).ok)
+const stop = (running) => {
+  running.kill('SIGTERM')
+  return running.ended
+}
+
+const node = operator.startShell(blocksOf('company', 'Run it')[0])
+await isReady()
+
+test('a team offers a server', async () => {
+  const [mint, exports] = blocksOf('calls', '1. Get a token')
+  save(team, 'payments.token', /rcc_\S+/.exec(await follow(operator, mint))[0])
+  for (const line of (await follow(team, `${exports}env | grep ^ROLLCALL_`)).split('\n')) team.set(...line.split('='))
+  save(team, 'services.yaml', blocksOf('calls', '2. Describe')[0])
+  team.startShell(blocksOf('calls', '3. Start')[0])
+  await eventually('the service', async () => /^calls +callable/m.test(await team.shell('rollcall info ledger')))
+  assert.match(await follow(team, blocksOf('calls', '4. Check')[0]), /healthy.*list_invoices.*done/s)
+  await operator.shell('rollcall team create support --data ./data')
+  await follow(team, blocksOf('calls', '5. Let others')[0])
+  assert.match(await follow(operator, blocksOf('credentials', 'Which')[0]), /payments\/ledger +healthy/)
+})
+
+test('a developer connects an editor, and can call only what the team has allowed', async (t) => {
+  await follow(developer, blocksOf('mcp', '1. Install')[0])
+  const token = await operator.shell('rollcall team token support --scope search,call --data ./data --note desk-2 -q')
+  developer.set('ROLLCALL_TOKEN', token)
+  const [command, ...shown] = blocksOf('mcp', '3. Add')[0].trim().split('\n')
+  const entry = await developer.shell(`${command.slice('$ '.length)} 2>&1`)
+  assert.equal(entry, shown.join('\n'))
+  assert.match(await follow(developer, blocksOf('mcp', '4. Check')[0]), /payments\/ledger:list_invoices.*callable/s)
+  assert.match(
+    await follow(developer, blocksOf('mcp', '5. Make')[0]),
+    /desk-2 .* called payments\/ledger:list_invoices/,
+  )
+
+  const ownEntry = await follow(developer, blocksOf('mcp', 'Connect to one')[0])
+  const [all, own] = await Promise.all([entry, ownEntry].map((text) => editor(/url = "(.+)"/.exec(text)[1], token)))
+  t.after(() => Promise.all([all.client.close(), own.client.close()]))
+  assert.equal((await all.client.listTools()).tools.length, 6)
+  assert.equal(await all.text('payments/ledger:list_invoices'), 'done')
+  assert.deepEqual(
+    (await own.client.listTools()).tools.map(({ name }) => name),
+    ['list_invoices'],
+  )
+  assert.match(await follow(team, blocksOf('calls', 'Who called')[0]), /desk-2/)
+})
+
+test('FastMCP offers the chosen operations of an OpenAPI service', { skip: python.missing }, async (t) => {
+  const [bridge, file, run, call] = blocksOf('recipes', 'Offer an OpenAPI')
+  save(team, 'bridge.py', bridge)
+  save(team, 'orders.yaml', file)
+  const watcher = team.startShell(
+    `export PATH='${dirname(python.program)}':$PATH ORDERS_TOKEN=made-up FASTMCP_CHECK_FOR_UPDATES=off\n${run}`,
+  )
+  t.after(() => stop(watcher))
+  await watcher.printed(/registered.*orders|orders.*registered/, WAIT_MS)
+  assert.match(await eventually('the call', () => follow(team, call)), /kettle/)
+  await assert.rejects(follow(team, call.replace('get_order', 'delete_order')), /not offer|not callable/)
+})
+
+const skip = spawnSync('rsyslogd', ['-v']).status !== 0 && 'rsyslog is not installed'
+
+test('rsyslog sends the calls to a collector, also those from while it was down', { skip }, async (t) => {
+  const [settings, start, rules] = blocksOf('recipes', 'Send the call log')
+  await stop(node)
+  save(operator, 'node.toml', settings)
+  operator.startShell(start)
+  await isReady()
+  save(operator, 'rsyslog.conf', `global(workDirectory="${operator.folder}")\n${rules}`)
+  const rsyslog = operator.startShell('exec rsyslogd -n -f "$PWD/rsyslog.conf" -i NONE')
+  await eventually('a call', () => developer.shell(`rollcall call payments/ledger:list_invoices -d '{"q":"private"}'`))
+  await rsyslog.printed(/cannot connect/, WAIT_MS)
+
+  let received = ''
+  const collector = createServer((socket) => socket.on('data', (data) => (received += data)))
+  await once(collector.listen(collectorPort, '127.0.0.1'), 'listening')
+  t.after(() => stop(rsyslog).then(() => collector.close()))
+  const { client, call } = await editor(`${url}/mcp`, await developer.shell('echo $ROLLCALL_TOKEN'))
+  await call('payments/ledger:delete_account').finally(() => client.close())
+  await eventually('the lines', () => /delete_account.*\n/.test(received))
+  const calls = received
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+  assert.deepEqual(
+    calls.slice(-2).map(({ actor, service, tool, outcome }) => [actor.note, service, tool, outcome].join(' ')),
+    ['desk-2 payments/ledger list_invoices ok', 'desk-2 payments/ledger delete_account forbidden'],
+  )
+  assert.doesNotMatch(received, /private/)
+})
