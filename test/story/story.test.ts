@@ -297,6 +297,9 @@ test('the story', async (t) => {
     await agree()
   })
 
+  const changes = () => operator('audit', 'log', '--service', 'payments/ledger', '--since', '1d')
+  const changesBeforeBackup = await changes()
+
   await t.test('7. the nodes restart, lose one for a while, and are restored from a backup', async () => {
     const backup = desk.path('nodes.backup')
     await nodes[0].command('backup', backup, '--online')
@@ -339,8 +342,13 @@ test('the story', async (t) => {
     const { call } = JSON.parse(cluster.node(2).log.findLast((line) => line.includes('tide_2')))
     assert.deepEqual([call.actor.note, call.service, call.outcome], ['helpdesk', 'payments/ledger', 'ok'])
     await watchers.second.printed(new RegExp(call.id))
-    const log = await operator('audit', 'log', '--service', 'payments/ledger', '--since', '1d')
-    assert.match(log, /watchers \(token \w+\) created the service payments\/ledger, from 127\.0\.0\.1 at node-0/)
+    assert.match(
+      changesBeforeBackup,
+      /watchers \(token \w+\) created the service payments\/ledger, from 127\.0\.0\.1 at node-\d/,
+    )
+    // A watcher writes to another node if the first is slow, and only the log of node-0 is in the backup.
+    const log = await changes()
+    for (const line of changesBeforeBackup.match(/.* at node-0$/gm)) assert.ok(log.includes(line), `${line}\n${log}`)
     assert.match(log, /on-call \(token \w+\) muted payments\/ledger for 10 min/)
     assert.match(
       await operator('audit', 'log', '--service', 'payments/refunds'),
