@@ -136,7 +136,9 @@ test('one watcher serves the teams of its tokens, and an entry moves with its `t
   for (const name of ['payments/api', 'support/api', 'payments/mover']) await shows(name, healthy(1))
   await watcher.printed(/nobodys is not registered: it has no team; set team to one of payments, support/)
   desk.write([...apis, { name: 'mover', team: 'suport' }])
-  await watcher.printed(/mover is not registered: the watcher has no token of the team "suport", only of payments, support/)
+  await watcher.printed(
+    /mover is not registered: the watcher has no token of the team "suport", only of payments, support/,
+  )
   await shows('payments/mover', healthy(1))
   desk.write([...apis, { name: 'mover', team: 'support' }])
   await shows('support/mover', healthy(1))

@@ -64,7 +64,9 @@ export const ComparisonSchema = Type.Object({
 export type ComparisonJson = Static<typeof ComparisonSchema>
 
 export const ClusterSchema = Type.Object({
-  converged: Type.Boolean({ description: 'True if the reachable nodes agree. Also true on each side of a network partition.' }),
+  converged: Type.Boolean({
+    description: 'True if the reachable nodes agree. Also true on each side of a network partition.',
+  }),
   reasons: Type.Array(Type.String()),
   lag_seconds: Type.Number({
     description: 'Age of the oldest change that this node or a reachable one may still lack.',

@@ -93,7 +93,8 @@ export const ServiceSchema = Type.Object({
     Type.Array(Type.String(), { description: 'Keys of the latest secrets that were rotated without an overlap.' }),
   ),
   expire_seconds: Type.Number({
-    description: "Time after which inactive instances disappear, unless a team's watcher keeps them registered. 0: never.",
+    description:
+      "Time after which inactive instances disappear, unless a team's watcher keeps them registered. 0: never.",
   }),
   mcp_name: Type.Optional(Type.String({ description: 'Name in the MCP registry that the owner has reserved.' })),
   created_at: Time,

@@ -157,8 +157,10 @@ export const entryNotes = (editor: EditorName, name: string, access: Access): re
   if (access.by === 'login')
     return [place, login ? `Then log in with \`${login.replace('NAME', name)}\`.` : `${title} then asks you to log in.`]
   const needed = 'a token with the scopes search and call'
-  if (readsVariable(editor, access)) return [place, `Start ${title} with ${needed} in the environment variable ${TOKEN_VARIABLE}.`]
-  const holds = access.token === undefined ? `Replace ${TOKEN_PLACEHOLDER} with ${needed}` : 'The entry contains your token'
+  if (readsVariable(editor, access))
+    return [place, `Start ${title} with ${needed} in the environment variable ${TOKEN_VARIABLE}.`]
+  const holds =
+    access.token === undefined ? `Replace ${TOKEN_PLACEHOLDER} with ${needed}` : 'The entry contains your token'
   return [place, `${holds}, so keep the file out of git.`]
 }
 

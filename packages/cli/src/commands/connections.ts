@@ -44,7 +44,9 @@ export const connections = (command: Command) => {
       notes:
         rows.length === 0
           ? []
-          : [`of ${answer.caller}; \`rollcall login SERVICE\` connects one, and \`rollcall logout SERVICE\` disconnects it`],
+          : [
+              `of ${answer.caller}; \`rollcall login SERVICE\` connects one, and \`rollcall logout SERVICE\` disconnects it`,
+            ],
     })
   }
 }

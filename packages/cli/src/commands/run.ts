@@ -45,7 +45,9 @@ const OPTION_GROUPS = {
 export const run = (command: Command) => {
   withProfileOptions(
     command
-      .description('register one server, or the servers of a file, Docker or Kubernetes, and watch their health until stopped')
+      .description(
+        'register one server, or the servers of a file, Docker or Kubernetes, and watch their health until stopped',
+      )
       .argument('[command...]', 'after --: the program of the server, which stays registered while it runs')
       .option(
         '--drain <time>',

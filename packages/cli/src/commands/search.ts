@@ -63,7 +63,9 @@ export const search = (command: Command) => {
     .addOption(new Option('--links', 'also search the linked registries').conflicts('allNodes'))
     .addOption(new Option('--federated', 'the same as --links').conflicts('allNodes'))
     .option('--instances', 'show single instances instead of services')
-    .addOption(new Option('--group', 'show each service only once, even with --json and --quiet').conflicts('instances'))
+    .addOption(
+      new Option('--group', 'show each service only once, even with --json and --quiet').conflicts('instances'),
+    )
     .option('--limit <n>', 'maximum number of results', count, LIMIT)
     .option('--all-nodes', 'query every node and compare the results')
   const ofEntities = command.options.map((one) => one.attributeName()).filter((name) => !TOOL_OPTIONS.includes(name))

@@ -10,7 +10,9 @@ import { warnOfUnconfirmed } from '../remote/rules.ts'
 export const serviceApproval = (command: Command) => {
   withTokenOption(
     command.description('require approval of new and changed tools, or list what waits for it'),
-  ).addArgument(new Argument('[state]', 'turning it on also approves all current tool definitions').choices(['on', 'off']))
+  ).addArgument(
+    new Argument('[state]', 'turning it on also approves all current tool definitions').choices(['on', 'off']),
+  )
   return async (context: Context, state: 'on' | 'off' | undefined): Promise<undefined> => {
     if (state === undefined) return listWaiting(context)
     const token = await adminToken(context, 'Changing approval')

@@ -157,7 +157,9 @@ export class Cluster {
       ? await Promise.all(SHOP_AGENTS.map((name, index) => this.#demo.shopAgent(name, index + 1)))
       : Array.from({ length: agents }, (_, index) => this.#demo.numberedAgent(index + 1))
     await this.#demo.removeEarlierAgents(this.#urls).catch((error: unknown) => {
-      this.#screen.print(`the agents of an earlier run stay registered: ${error instanceof Error ? error.message : error}`)
+      this.#screen.print(
+        `the agents of an earlier run stay registered: ${error instanceof Error ? error.message : error}`,
+      )
     })
     for (const [index, { name, args }] of runs.entries())
       this.#agents.push(this.#start(name, [...args, ...this.#registryFlags(index + 1)]))

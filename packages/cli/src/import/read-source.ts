@@ -17,7 +17,9 @@ export const readSource = async (reading: Reading): Promise<readonly Draft[]> =>
       fromCard(top, reading) ?? fromServerJson(top, reading) ?? fromConsul(top, reading) ?? fromEditor(top, reading),
   )
   if (found.every((drafts) => drafts === undefined))
-    throw new UsageError(`${file} has no MCP servers, and is not a server.json, A2A card or service definition of Consul`)
+    throw new UsageError(
+      `${file} has no MCP servers, and is not a server.json, A2A card or service definition of Consul`,
+    )
   return found.flatMap(
     (drafts, at) => drafts ?? [Object.assign(reading.draft(`item ${at + 1}`), { skipped: 'it is not a service' })],
   )

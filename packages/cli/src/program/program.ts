@@ -29,7 +29,9 @@ export const makeProgram = (
 ): Command => {
   const program = new Command('rollcall')
     .configureOutput(output)
-    .description('A distributed registry for AI agents, MCP servers and services, in which what is listed is alive. MCP is the protocol with which editors and models call tools.')
+    .description(
+      'A distributed registry for AI agents, MCP servers and services, in which what is listed is alive. MCP is the protocol with which editors and models call tools.',
+    )
     .version(VERSION, hasVersionValue ? '-V' : '-V, --version', 'print the version')
     .option('--registry <url>', 'URL of a node; repeatable, later ones are fallbacks', collect)
     .option('--context <name>', 'saved context whose nodes to use')

@@ -45,7 +45,9 @@ export const Headline = ({ list, cluster }: { list: ServiceList | undefined; clu
 
 export const FirstService = () => (
   <Section title="Register a service">
-    <p>Run a program and keep it registered, or register the containers of this machine. They appear here within seconds.</p>
+    <p>
+      Run a program and keep it registered, or register the containers of this machine. They appear here within seconds.
+    </p>
     <Copy
       label="program"
       text={`rollcall run --registry ${NODE_URL} --name my-agent --url http://localhost:5000 -- node agent.js`}

@@ -104,8 +104,8 @@ export const ServicePage = ({ id }: { id: string }) => {
         <Section title="Call it">
           {service.contested ? (
             <p class="problem">
-              Anybody can register under this name, so its instances may have different owners. Call one that you trust by its id,
-              which its page shows.
+              Anybody can register under this name, so its instances may have different owners. Call one that you trust
+              by its id, which its page shows.
             </p>
           ) : null}
           <Snippets snippets={callsOf(service, example, NODE_URL)} />
@@ -188,7 +188,9 @@ const Facts = ({ service, nowMs }: { service: ServiceDetail; nowMs: number }) =>
           ['Earlier secrets expire', overlap.map((until) => clockTime(until, nowMs)).join(', ')],
           [
             'Inactive instances expire after',
-            expireSeconds === 0 ? undefined : `${duration(1_000 * expireSeconds)}, unless a team's watcher keeps them registered`,
+            expireSeconds === 0
+              ? undefined
+              : `${duration(1_000 * expireSeconds)}, unless a team's watcher keeps them registered`,
           ],
           ['Id', service.service_id],
         ]}

@@ -50,7 +50,9 @@ const serviceKeys = Type.Array(
   { maxItems: LIMITS.serviceKeysMax, description: 'Keys that may create instances. Replaces the whole list.' },
 )
 const expireSeconds = optional(
-  Type.Number({ description: "Time after which inactive instances disappear, unless a team's watcher keeps them registered." }),
+  Type.Number({
+    description: "Time after which inactive instances disappear, unless a team's watcher keeps them registered.",
+  }),
 )
 
 /** Members of `body` in the payload. */

@@ -15,7 +15,8 @@ export const gapOf = ({ problem, hasPrivateTools }: Detection, { optionNames }: 
 export const adviceOnReading = (detection: Detection, target: Target): string | undefined => {
   const { outcome, cause, status, guessedPath, warning } = detection
   const { path, check, headers } = target.optionNames
-  if (guessedPath === '/mcp') return `its root answers 404, so it is registered with the path /mcp; ${path} sets the path`
+  if (guessedPath === '/mcp')
+    return `its root answers 404, so it is registered with the path /mcp; ${path} sets the path`
   if (guessedPath === '/health') return `its root answers 404, so /health is checked; ${check} sets what is checked`
   if (outcome === 'needs_login' && target.callable?.login !== undefined) return warning ?? detection.problem
   if (outcome === 'needs_login' && hasLogin(target)) return adviceOnCheck(detection, target)

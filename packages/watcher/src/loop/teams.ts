@@ -135,7 +135,9 @@ export const withDistinctServices = (
   return targets.filter(({ team, name }, at) => {
     const holder = holders.get(`${team}/${services[at]}`) ?? name
     if (team === undefined || foldText(holder) === foldText(name)) return true
-    report(`${name} is not registered: its service would be ${services[at]}, like that of ${quoteText(holder)}; rename one`)
+    report(
+      `${name} is not registered: its service would be ${services[at]}, like that of ${quoteText(holder)}; rename one`,
+    )
     return false
   })
 }

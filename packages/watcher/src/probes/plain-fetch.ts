@@ -95,7 +95,8 @@ export const plainFetch = async (
   route: Route,
   onConnect?: () => void,
 ): Promise<PlainResponse> => {
-  if (!/^https?:$/.test(url.protocol)) throw new EndpointFault('redirects to something that is not an http or https URL')
+  if (!/^https?:$/.test(url.protocol))
+    throw new EndpointFault('redirects to something that is not an http or https URL')
   const sent = { accept: '*/*', 'user-agent': USER_AGENT, ...headers }
   const response = new PlainResponse(await sendRequest(url, { route, onConnect, method, headers: sent, body, signal }))
   if (response.status >= 200 && response.status <= 599) return response

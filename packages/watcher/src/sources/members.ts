@@ -78,7 +78,10 @@ export class Members {
     const whole = port === undefined ? expanded : `${port === '443' ? 'https' : 'http'}://${expanded}`
     const url = parseHttpUrl(whole, { field: member, ofEntity: true })
     if (url.ok) return whole
-    throw new ServiceError(member, member === 'url' ? url.message : `${member} is not an http or https URL without a login`)
+    throw new ServiceError(
+      member,
+      member === 'url' ? url.message : `${member} is not an http or https URL without a login`,
+    )
   }
 
   /** Replaces variables with their values. Returns undefined if one is unset. */

@@ -127,7 +127,9 @@ export const parseService = (
     ...program,
   }
   const unset = [...entry.unset].map((reason) => `${reason}; checks go without it`)
-  const bare = [...entry.bare].map((name) => `$${name} is sent as it is; write \${${name}} for the environment variable`)
+  const bare = [...entry.bare].map(
+    (name) => `$${name} is sent as it is; write \${${name}} for the environment variable`,
+  )
   const warnings = [...unset, ...bare, ...idleMembers(own, target, spelling.prefix)]
   return withLogin(withCallerValues({ ...target, warnings }), entry, own, spelling.prefix)
 }

@@ -69,7 +69,9 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
   const known = command.map((word, at) => word ?? words[at] ?? '')
   draft.identity = JSON.stringify([known, written.sort(), inFile, dependsOnFolder(known, folder ?? '') ? folder : ''])
   if (folder === undefined || !command.every((word) => word !== undefined))
-    draft.notes.push('left out its tools: the command needs an environment variable that is not set, or an input of the editor')
+    draft.notes.push(
+      'left out its tools: the command needs an environment variable that is not set, or an input of the editor',
+    )
   else if (inFile === undefined) draft.notes.push('left out its tools: its envFile cannot be read')
   else if (!existsSync(folder)) draft.notes.push('left out its tools: its folder does not exist')
   else {
