@@ -24,6 +24,8 @@ export interface McpOpening extends McpGreeting {
   readonly result?: JsonObject | undefined
   /** The stream of the SSE transport, from its first byte. */
   readonly stream?: Response | undefined
+  /** `status` is the answer to a GET, which the SSE transport begins with, and not to a POST. */
+  readonly isOfGet?: boolean | undefined
   /** The JSON-RPC error with which the server refused `initialize`. */
   readonly refusal?: JsonObject | undefined
   /** A greeting met an error of the server or its proxy, so the refusal may pass. */
@@ -74,7 +76,7 @@ const greetIn = async (asked: McpDialect, request: EndpointRequest): Promise<Mcp
     if (asked === 'sse') {
       const stream = await sseTransportOf(response, signal)
       dialect = stream && asked
-      return { dialect, status, namesMetadata, stream }
+      return { dialect, status, namesMetadata, stream, isOfGet: true }
     }
     const message = await answerIn(response, signal)
     const [result, error] = [message?.result, message?.error].map((part) => (isJsonObject(part) ? part : undefined))

@@ -91,7 +91,7 @@ export class UrlProbe implements Probe {
       return this.#checkedBy(new McpCheck({ onlyPosts: true }), request, found)
     }
     if (asMcp !== undefined && kind === 'mcp')
-      return asMcp.outcome === 'needs_login' ? this.#checkedByPost(asMcp) : asMcp
+      return asMcp.outcome === 'needs_login' ? this.#checkedLike(opening, url, asMcp) : asMcp
     if (kind !== 'http') {
       const { result, found } = await findCard(request, wanted === 'a2a' ? () => true : looksLikeCard)
       if (found !== undefined || wanted === 'a2a') this.#check = { kind: 'a2a', url: found?.url ?? url }
@@ -99,12 +99,12 @@ export class UrlProbe implements Probe {
       if (wanted === 'a2a') return result
     }
     if (asMcp?.outcome === 'needs_login' && opening?.namesMetadata)
-      return this.#checkedByPost({ ...asMcp, kind: 'mcp' })
+      return this.#checkedLike(opening, url, { ...asMcp, kind: 'mcp' })
     const asHttp = await checkHttp(request)
     // Many web applications answer any POST with 403, and many MCP servers any GET with an error.
     const isRefused = (asHttp.status ?? 0) >= 400
     if (asMcp?.outcome === 'needs_login' && (isRefused || (opening?.status === 401 && asHttp.outcome === 'answers')))
-      return this.#checkedByPost(asMcp)
+      return this.#checkedLike(opening, url, asMcp)
     // The server may have come up between the greeting and this request.
     const again = asHttp.outcome === 'answers' && opening?.hasFailed ? await openMcp(request) : undefined
     if (again?.dialect !== undefined) return this.#readMcp(request, again, known)
@@ -130,9 +130,9 @@ export class UrlProbe implements Probe {
     return learned.status === 'fulfilled' ? found : { ...found, warning: ONLY_PORT }
   }
 
-  /** For a server that has refused a POST. Its answer to a GET may not show when it stops doing so. */
-  #checkedByPost(detection: Detection): Detection {
-    this.#check = new McpCheck({ onlyPosts: true })
+  /** Checks with the method for which the server wanted a login. The other may fail, or not show when the login is accepted. */
+  #checkedLike(refused: McpOpening | undefined, url: string, detection: Detection): Detection {
+    this.#check = refused?.isOfGet ? { kind: 'http', url } : new McpCheck({ onlyPosts: true })
     return detection
   }
 
