@@ -61,7 +61,7 @@ test('T2: restoring an old backup reverts neither deregistrations nor updates', 
       assert.deepEqual([rejected.code, /is not empty/.test(rejected.stderr)], [4, true])
       const forced = await desk.run(['restore', file, '--data', restored.dataDir, '--force'])
       assert.equal(forced.code, 0, forced.stderr)
-      assert.match(forced.stderr, /secrets that were revoked since the backup work again/)
+      assert.match(forced.stderr, /secrets that were revoked or replaced since the backup work again/)
       const { nodeId } = restored
       await restored.start()
       assert.equal(restored.nodeId, nodeId, 'the key was in the backup')

@@ -135,7 +135,8 @@ export const InstanceSchema = Type.Intersect([EntityRef, InstanceMembers])
 export const ServiceDetailSchema = Type.Object({
   ...ServiceSchema.properties,
   contested: Type.Boolean({
-    description: 'Anybody can join this name, and its instances may have different owners. Call one by its id.',
+    description:
+      'Anybody can register under this name, and its instances may have different owners. Call one by its id.',
   }),
   instances: Type.Array(InstanceSchema, {
     description: 'The selected instances, each as the entity whose verdict counts: healthy ones first, then by id.',

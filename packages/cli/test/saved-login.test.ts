@@ -133,10 +133,20 @@ test('a login that has expired says to log in, and stops no command that needs n
   await logIn(['--registry', node.url, '--registry', open.url])
   age(desk)
   issuer.refreshTokens.clear()
-  await fails(desk.call(['bans', '--json']), 4, /has expired \(.*invalid_grant.*\); run `rollcall login`/)
-  await fails(desk.call(['node', 'drain']), 4, /your login at \S+ has expired; run `rollcall login`/)
-  assert.match((await succeeds(desk.call(['bans', '--registry', open.url]))).stderr, /warning: .*has expired/)
-  assert.match((await succeeds(desk.call(['whoami']))).stdout, /ada at \S+, has expired; run `rollcall login`/)
+  await fails(
+    desk.call(['bans', '--json']),
+    4,
+    /has expired or was revoked \(.*invalid_grant.*\); run `rollcall login`/,
+  )
+  await fails(desk.call(['node', 'drain']), 4, /your login at \S+ has expired or was revoked; run `rollcall login`/)
+  assert.match(
+    (await succeeds(desk.call(['bans', '--registry', open.url]))).stderr,
+    /warning: .*has expired or was revoked/,
+  )
+  assert.match(
+    (await succeeds(desk.call(['whoami']))).stdout,
+    /ada at \S+, has expired or was revoked; run `rollcall login`/,
+  )
   assert.equal(issuer.refreshes.length, 1)
 })
 

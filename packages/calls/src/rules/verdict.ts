@@ -92,7 +92,7 @@ const refusal = (message: string, rule: string): Failure => fail('forbidden', me
 
 const NOT_ALLOWED = refusal('no rule of the service allows it to a team of this caller', 'not_allowed')
 const NOT_APPROVED = refusal(
-  'its definition is new or has changed, and waits for an admin to approve it',
+  'its definition is new or has changed, and waits for an admin to approve it with `rollcall service approve`',
   'not_approved',
 )
 export const NOT_WHOLE = refusal(

@@ -44,7 +44,7 @@ export const connect = (command: Command) => {
   return async (context: Context, editor: EditorName, names: readonly string[]): Promise<undefined> => {
     const access = await accessOf(context)
     const node = context.client().registry
-    if (await lacksMcp(context)) context.warn(`${node} has http.mcp = false, so no editor can use it`)
+    await checkNode(context, node)
     const services = await Promise.all(names.map((name) => findOffered(context, name, access)))
     const servers = services.length === 0 ? [{ name: 'rollcall', url: `${node}/mcp` }] : serversOf(node, services)
     const lines = fileLines(editor, servers, access)
@@ -78,9 +78,12 @@ const hasIssuer = async (context: Context): Promise<boolean> => {
 }
 
 /** A node that does not answer has already caused a warning. */
-const lacksMcp = async (context: Context): Promise<boolean> => {
+const checkNode = async (context: Context, node: string): Promise<void> => {
   const [info] = await Promise.allSettled([context.client().read('/v1/info')])
-  return 'value' in info && info.value.mcp === false
+  if ('value' in info) {
+    if (info.value.mcp === false) context.warn(`${node} has http.mcp = false, so no editor can use it`)
+  } else if (info.reason instanceof RollcallError && info.reason.http === 404)
+    context.warn(`${node} is not the URL of a node, so the entry will not work; leave out a path such as /mcp`)
 }
 
 const tokenNotes = (context: Context, { by, token }: Access): readonly string[] => {

@@ -29,7 +29,7 @@ export const restore = (command: Command) => {
     if (!hasKey)
       context.note('the backup contains no key: the node keeps the key in its data directory or creates a new one')
     context.warn(
-      'if no other node is left, the tokens and secrets that were revoked since the backup work again, and later teams are not managed: repeat those revocations, rotations, bans and `team create`',
+      'if no other node is left, the tokens and secrets that were revoked or replaced since the backup work again, and later teams are not managed: repeat those revocations, rotations, bans and `team create`',
     )
     context.note('start the node and check `node status`: the first sync applies all changes since the backup')
   }

@@ -6,7 +6,7 @@ import type { SavedLogin } from '../login/login-file.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
-const ENDED = ', has expired; run `rollcall login`'
+const ENDED = ', has expired or was revoked; run `rollcall login`'
 
 /** `rollcall whoami`: prints the current login, team, key and registry. Sends no request. */
 export const whoami = (command: Command) => {
@@ -17,9 +17,9 @@ export const whoami = (command: Command) => {
     const saved = context.login?.saved()
     const login = saved?.ok ? loginView(saved.value, context.nowMs()) : undefined
     if (saved?.ok === false) context.warn(saved.message)
-    // A login and the token of a team need no key file.
+    // Somebody with a login or a token needs no key file.
     const view =
-      (token ?? saved) !== undefined && !existsSync(path) ? undefined : keyView(await context.key(path), path)
+      (context.token ?? saved) !== undefined && !existsSync(path) ? undefined : keyView(await context.key(path), path)
     const { urls, source } = context.registries
     context.result({
       json: { login, ...token, ...view, registries: urls, registry_source: source },

@@ -172,7 +172,7 @@ export class EditorReport {
           : `in ${basename(originalOf(file))} of ${EDITORS[own[0].editor].title}`
       const what = own.length === 1 ? `${own[0]?.name} before you share it` : 'a server that you plan to share'
       return [
-        `${at === 0 ? count : ''}To try ${what}, use its entry below instead of the original ${place} during the trial. The name is the same, so your permissions still match:`,
+        `${at === 0 ? count : ''}To try ${what}, temporarily swap its entry ${place} for the one below. The name is the same, so your permissions still match:`,
         ...entryLines(editorOf(own[0]), servers, { by: 'token', token }),
       ]
     })

@@ -89,7 +89,7 @@ export class Login {
     const { issuer, token, refreshToken } = login.value
     const reason = this.#failed?.token === token ? ` (${this.#failed.reason})` : ''
     return refreshToken === undefined
-      ? unusable(`your login at ${issuer} has expired${reason}`)
+      ? unusable(`your login at ${issuer} has expired or was revoked${reason}`)
       : unusable(`cannot renew your login${reason}`, `try again, or ${LOG_IN}`)
   }
 

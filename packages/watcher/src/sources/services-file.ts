@@ -74,7 +74,7 @@ export const parseServicesFile = (text: string, file: string): ServicesFile => {
 const outlineOf = (yaml: BoundedYaml, errorAt: ServicesFile['errorAt']): ServicesFile => {
   const { top } = yaml
   if (!isMapping(top) || !isCollection(top.services))
-    throw errorAt(['services'], 'expected services: with a list; write services: [] to list nothing')
+    throw errorAt(['services'], 'expected services: with a list; write services: [] to register nothing')
   const unknown = Object.keys(top).find((key) => !/^(?:services$|defaults$|x-)/.test(key))
   if (unknown !== undefined)
     throw errorAt([unknown], `unknown field ${quoteText(unknown)}; expected services or defaults`)
