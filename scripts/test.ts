@@ -2,6 +2,7 @@
  * Runs the checks (types, format and lint, rules) and the tests.
  *
  *   npm test                     the checks and the quick tests; test-files.ts selects them
+ *   npm test -- --no-checks      only the quick tests
  *   npm test -- gossip e2e/      all test files whose path contains one of these words, without the checks
  *   npm run test:all             the checks and all tests, with more cases of property tests and more simulator seeds
  *   npm run test:all -- --rest   the same without what `npm test` has already shown
@@ -124,7 +125,7 @@ async function main(): Promise<number> {
   const flag = { type: 'boolean' } as const
   const { values, positionals: words } = parseArgs({
     allowPositionals: true,
-    options: { all: flag, rest: flag, watch: flag, 'no-skips': flag, part: { type: 'string' } },
+    options: { all: flag, rest: flag, watch: flag, 'no-skips': flag, 'no-checks': flag, part: { type: 'string' } },
   })
   const hasWords = words.length > 0
   // `npm test` follows a depth in the environment too, and then leaves no cases to repeat.
@@ -137,7 +138,7 @@ async function main(): Promise<number> {
   leaveCertificatesToNpm(folderOfRun('trust'))
   if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => !isAlone(path))])
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
-  const failedChecks = hasWords || values.rest ? [] : await runChecks()
+  const failedChecks = hasWords || values.rest || values['no-checks'] ? [] : await runChecks()
   if (files.some(isAlone) && !failedChecks.includes('types')) await bundleProgram()
   const results = await runFiles(files, hasWords, values.part === 'seeds')
   if (!hasWords) console.log(describeSlowest(results))
