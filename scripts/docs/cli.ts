@@ -12,7 +12,7 @@ go to standard output, everything else to standard error. Progress and color app
 
 The registry is the first of: \`--registry\`, \`--context\`, \`ROLLCALL_REGISTRY_URL\`, \`ZYND_REGISTRY_URL\`, the context chosen with
 \`rollcall context use\`, \`registry_url\` in \`~/.zynd/config.json\`, \`http://127.0.0.1:8081\`. The variables may list several URLs, separated by commas. The key file is the
-first of: \`--key\`, \`ROLLCALL_KEY\`, \`~/.rollcall/key.json\`. Key files have Zynd's format. \`rollcall whoami\` shows both.
+first of: \`--key\`, \`ROLLCALL_KEY\`, \`~/.rollcall/key.json\`. Key files have the format of Zynd, an agent platform. \`rollcall whoami\` shows both.
 
 Global options:
 `

@@ -1,4 +1,7 @@
-/** Follows the guides for an operator, a team and a developer, and both recipes, on one node. Only addresses and paths differ. */
+/**
+ * Follows the guides for a team and a developer, and both recipes, on one node. Only addresses and paths differ. Each test builds on
+ * the earlier ones. company.test.ts follows the guide for an operator.
+ */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,7 +16,7 @@ import { serve } from '../clients/support/mcp-servers.ts'
 import { pypiProgram } from '../clients/support/pypi-program.ts'
 import { freePort } from './support/free-port.ts'
 import { Machine } from './support/guide.ts'
-import { until } from './support/wait.ts'
+import { stretched, until } from './support/wait.ts'
 
 const WAIT_MS = 90_000
 const pageOf = (name) => readFileSync(join(repoRoot, `docs/${name}.md`), 'utf8')
@@ -67,9 +70,11 @@ const OURS = {
 const blocksOf = (page, heading) => {
   const sections = pageOf(page).split(/^#+ /m)
   const section = sections.find((text) => text.startsWith(heading)) ?? assert.fail(`no heading ${heading}`)
-  return [...section.matchAll(/^```\w+\n(.*?)^```$/gms)].map(([, code]) =>
-    Object.entries(OURS).reduce((text, [written, ours]) => text.replaceAll(written, ours), code),
-  )
+  return [...section.matchAll(/^```\w+\n(.*?)^```$/gms)].map(([, written]) => {
+    const code = Object.entries(OURS).reduce((text, [theirs, ours]) => text.replaceAll(theirs, ours), written)
+    assert.doesNotMatch(code, /example\.(?:org|com)|:\d{4}\b/, 'OURS lacks an address of the page')
+    return code
+  })
 }
 const follow = (machine, code) => machine.shell(`set -e\n${code}`)
 const save = (machine, name, text) => writeFileSync(join(machine.folder, name), text)
@@ -86,7 +91,7 @@ test('a team offers a server', async () => {
   const [mint, exports] = blocksOf('calls', '1. Get a token')
   save(team, 'payments.token', /rcc_\S+/.exec(await follow(operator, mint))[0])
   for (const line of (await follow(team, `${exports}env | grep ^ROLLCALL_`)).split('\n')) team.set(...line.split('='))
-  save(team, 'services.yaml', blocksOf('calls', '2. Describe')[0])
+  save(team, 'ledger.yaml', blocksOf('calls', '2. Describe')[0])
   team.startShell(blocksOf('calls', '3. Start')[0])
   await eventually('the service', async () => /^calls +callable/m.test(await team.shell('rollcall info ledger')))
   assert.match(await follow(team, blocksOf('calls', '4. Check')[0]), /healthy.*list_invoices.*done/s)
@@ -102,6 +107,8 @@ test('a developer connects an editor, and can call only what the team has allowe
   const [command, ...shown] = blocksOf('mcp', '3. Add')[0].trim().split('\n')
   const entry = await developer.shell(`${command.slice('$ '.length)} 2>&1`)
   assert.equal(entry, shown.join('\n'))
+  assert.ok((await developer.shell('rollcall whoami')).includes(url))
+  assert.match(await developer.shell(`rollcall connect codex --registry ${url}/mcp 2>&1`), /leave out a path/)
   assert.match(await follow(developer, blocksOf('mcp', '4. Check')[0]), /payments\/ledger:list_invoices.*callable/s)
   assert.match(
     await follow(developer, blocksOf('mcp', '5. Make')[0]),
@@ -113,6 +120,7 @@ test('a developer connects an editor, and can call only what the team has allowe
   t.after(() => Promise.all([all.client.close(), own.client.close()]))
   assert.equal((await all.client.listTools()).tools.length, 6)
   assert.equal(await all.text('payments/ledger:list_invoices'), 'done')
+  assert.equal((await all.call('payments/ledger:delete_account')).isError, true)
   assert.deepEqual(
     (await own.client.listTools()).tools.map(({ name }) => name),
     ['list_invoices'],
@@ -128,7 +136,7 @@ test('FastMCP offers the chosen operations of an OpenAPI service', { skip: pytho
     `export PATH='${dirname(python.program)}':$PATH ORDERS_TOKEN=made-up FASTMCP_CHECK_FOR_UPDATES=off\n${run}`,
   )
   t.after(() => stop(watcher))
-  await watcher.printed(/registered.*orders|orders.*registered/, WAIT_MS)
+  await watcher.printed(/registered.*orders|orders.*registered/, Math.ceil(stretched(WAIT_MS)))
   assert.match(await eventually('the call', () => follow(team, call)), /kettle/)
   await assert.rejects(follow(team, call.replace('get_order', 'delete_order')), /not offer|not callable/)
 })
@@ -144,7 +152,7 @@ test('rsyslog sends the calls to a collector, also those from while it was down'
   save(operator, 'rsyslog.conf', `global(workDirectory="${operator.folder}")\n${rules}`)
   const rsyslog = operator.startShell('exec rsyslogd -n -f "$PWD/rsyslog.conf" -i NONE')
   await eventually('a call', () => developer.shell(`rollcall call payments/ledger:list_invoices -d '{"q":"private"}'`))
-  await rsyslog.printed(/cannot connect/, WAIT_MS)
+  await rsyslog.printed(/cannot connect/, Math.ceil(stretched(WAIT_MS)))
 
   let received = ''
   const collector = createServer((socket) => socket.on('data', (data) => (received += data)))
