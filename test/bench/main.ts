@@ -14,7 +14,6 @@ import { parseArgs } from 'node:util'
 import { against } from './against.ts'
 import { alerts } from './alerts.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
-import { bursts } from './bursts.ts'
 import { calls } from './calls.ts'
 import { churn } from './churn.ts'
 import { crowd } from './crowd.ts'
@@ -27,6 +26,7 @@ import { findQuality, findTools } from './find-tools.ts'
 import { fleet } from './fleet.ts'
 import { growth } from './growth.ts'
 import { healing } from './heal.ts'
+import { instructions } from './instructions.ts'
 import { links } from './links.ts'
 import { lists } from './lists.ts'
 import { lookup } from './lookup.ts'
@@ -52,7 +52,7 @@ const BENCHES: readonly Bench[] = [
   renewals,
   rivals,
   against,
-  bursts,
+  instructions,
   growth,
   scale,
   search,

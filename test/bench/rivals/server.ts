@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { freePort } from '../../e2e/support/free-port.ts'
 import { killWithThisProcess } from '../../e2e/support/node-process.ts'
 import { within } from '../../e2e/support/wait.ts'
-import { cpuMicrosOf, cpuSecondsOfTree, residentBytesOfTree } from '../cpu.ts'
+import { cpuSecondsOfTree, residentBytesOfTree } from '../cpu.ts'
 import type { Command, Place, Program } from './programs.ts'
 
 const NOBODY = 65_534
@@ -63,8 +63,8 @@ export class Server {
     return cpuSecondsOfTree(this.#pid())
   }
 
-  cpuMicros(): number {
-    return cpuMicrosOf(this.#pid())
+  get pid(): number {
+    return this.#pid()
   }
 
   residentBytes(): number {
