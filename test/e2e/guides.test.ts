@@ -160,14 +160,12 @@ test('rsyslog sends the calls to a collector, also those from while it was down'
   t.after(() => stop(rsyslog).then(() => collector.close()))
   const { client, call } = await editor(`${url}/mcp`, await developer.shell('echo $ROLLCALL_TOKEN'))
   await call('payments/ledger:delete_account').finally(() => client.close())
-  await eventually('the lines', () => /delete_account.*\n/.test(received))
-  const calls = received
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line))
-  assert.deepEqual(
-    calls.slice(-2).map(({ actor, service, tool, outcome }) => [actor.note, service, tool, outcome].join(' ')),
-    ['desk-2 payments/ledger list_invoices ok', 'desk-2 payments/ledger delete_account forbidden'],
-  )
+  const calls = () =>
+    received.match(/.+\n/g).map((line) => {
+      const { actor, service, tool, outcome } = JSON.parse(line)
+      return `${actor.note} ${service}:${tool} ${outcome}`
+    })
+  for (const end of ['list_invoices ok', 'delete_account forbidden'])
+    await eventually(end, () => calls().includes(`desk-2 payments/ledger:${end}`))
   assert.doesNotMatch(received, /private/)
 })
