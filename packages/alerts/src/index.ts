@@ -2,7 +2,7 @@
  * Alerts without a leader. `watch` compares the registry with a replicated `ledger` and adds an event for each difference.
  * `send` delivers the events that the ledger does not list as delivered. Nodes take turns in both.
  */
-import { defineModule } from '@rollcall/module'
+import { defineModule } from '@rollcall/module/declaration'
 import { METRICS } from './metrics.ts'
 import { ALERT_SETTINGS } from './settings.ts'
 

@@ -5,7 +5,7 @@
  *
  *     caller ─HTTP─► entry node ─HTTP/2 in the mesh─► node with the tunnel ─HTTP/2 in a WebSocket─► watcher or agent
  */
-import { defineModule } from '@rollcall/module'
+import { defineModule } from '@rollcall/module/declaration'
 import { METRICS } from './metrics.ts'
 import { CALL_SETTINGS, callProblems } from './settings.ts'
 

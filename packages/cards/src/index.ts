@@ -1,5 +1,5 @@
 /** The cards of agents: fetched from their URLs or through the relay, verified, and cached. */
-import { defineModule } from '@rollcall/module'
+import { defineModule } from '@rollcall/module/declaration'
 import { METRICS } from './metrics.ts'
 import { CARD_SETTINGS } from './settings.ts'
 

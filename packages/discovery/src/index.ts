@@ -1,5 +1,5 @@
 /** Active entities in the formats of other tools: DNS, Consul, Traefik, Prometheus, ARD and the MCP registry. */
-import { defineModule } from '@rollcall/module'
+import { defineModule } from '@rollcall/module/declaration'
 import { METRICS } from './metrics.ts'
 import { DISCOVERY_SETTINGS, discoveryProblems } from './settings.ts'
 

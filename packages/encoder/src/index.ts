@@ -4,7 +4,7 @@
  *
  *     node: part ─► supervisor ─► locate, choice ─► encoder-process ─IPC─► encoder-main ─► model, vector file
  */
-import { defineModule } from '@rollcall/module'
+import { defineModule } from '@rollcall/module/declaration'
 import { METRICS } from './metrics.ts'
 import { ENCODER_SETTINGS } from './settings.ts'
 

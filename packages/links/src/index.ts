@@ -1,5 +1,5 @@
 /** Linked registries: follows their filters, searches them, and answers their searches. */
-import { defineModule } from '@rollcall/module'
+import { defineModule } from '@rollcall/module/declaration'
 import { METRICS } from './metrics.ts'
 import { LINK_SETTINGS, linkProblems } from './settings.ts'
 

@@ -1,5 +1,5 @@
 /** The login by OpenID Connect. A node is only a resource server: it verifies tokens, and issues none. */
-import { defineModule } from '@rollcall/module'
+import { defineModule } from '@rollcall/module/declaration'
 import { loginContradictions } from './relations.ts'
 import { LOGIN_SETTINGS } from './settings.ts'
 

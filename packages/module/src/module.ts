@@ -1,4 +1,7 @@
-/** The declaration of a module. Every command loads all declarations, so they import their code only in `create`. */
+/**
+ * The declaration of a module. Every command loads all declarations, so they import their code only in `create`. For the same
+ * reason they import this file as `@rollcall/module/declaration`: the rest of the package loads the HTTP server.
+ */
 import type { MetricSpec } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
 import type { ConfigOf, NodeConfig, Setting } from '@rollcall/settings'

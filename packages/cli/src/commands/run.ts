@@ -6,6 +6,7 @@ import { withProfileOptions } from '../agent/profile-options.ts'
 import type { RunOptions } from '../agent/run.ts'
 import { withTokenOption } from '../credentials/admin-token.ts'
 import { type FleetOptions, isFleet, withFleetOptions } from '../fleet/options.ts'
+import { keepHeapSmall } from '../fleet/small-heap.ts'
 import type { Context } from '../program/context.ts'
 import { groupOptions } from '../program/option-groups.ts'
 
@@ -63,10 +64,13 @@ export const run = (command: Command) => {
   withFleetOptions(command)
   groupOptions(command, OPTION_GROUPS)
   // Other commands start faster without the watcher.
-  return async (context: Context, words: readonly string[], options: RunOptions & FleetOptions): Promise<number> =>
-    isFleet(options)
-      ? (await import('../fleet/run.ts')).runFleet(context, words, options)
-      : (await import('../agent/run.ts')).runOne(context, words, { ...command.parent?.opts(), ...options })
+  return async (context: Context, words: readonly string[], options: RunOptions & FleetOptions): Promise<number> => {
+    if (!isFleet(options))
+      return (await import('../agent/run.ts')).runOne(context, words, { ...command.parent?.opts(), ...options })
+    // This comes first, because loading the watcher would already grow the heap.
+    keepHeapSmall()
+    return (await import('../fleet/run.ts')).runFleet(context, words, options)
+  }
 }
 
 const DRAIN_MS_MAX = 86_400_000

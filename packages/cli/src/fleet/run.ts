@@ -20,7 +20,6 @@ import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { words as commaWords } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
 import type { FleetOptions } from './options.ts'
-import { keepHeapSmall } from './small-heap.ts'
 import { watcherTokens } from './tokens.ts'
 
 interface Options extends FleetOptions {
@@ -49,7 +48,6 @@ const FIRST_ANSWER_MS = 10_000
 
 export const runFleet = async (context: Context, words: readonly string[], options: Options): Promise<number> => {
   checkOptions(words, options)
-  keepHeapSmall()
   const { environment } = context
   const name = options.watcher === undefined ? undefined : watcherName(options.watcher, '--watcher')
   const sources: Source[] = []

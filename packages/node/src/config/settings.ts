@@ -1,5 +1,5 @@
 /** All settings of a node, in the order of deploy/config/default.toml. */
-import { settingsOf } from '@rollcall/module'
+import { settingsOf } from '@rollcall/module/declaration'
 import { type ConfigOf, NODE_SETTINGS } from '@rollcall/settings'
 import { MODULES } from '../modules.ts'
 import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { build } from 'esbuild'
+
+const onlyStaticImports = {
+  name: 'only-static-imports',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /./ }, ({ kind }) => (kind === 'dynamic-import' ? { external: true } : undefined)),
+}
+
+test('commands and watchers start without the libraries that only a node needs', async () => {
+  const { metafile } = await build({
+    absWorkingDir: fileURLToPath(new URL('../src', import.meta.url)),
+    entryPoints: ['program/main.ts', 'program/commands.ts', 'fleet/run.ts', 'agent/run.ts'],
+    conditions: ['@rollcall/source'],
+    plugins: [onlyStaticImports],
+    platform: 'node',
+    format: 'esm',
+    bundle: true,
+    metafile: true,
+    outdir: 'unused',
+    write: false,
+  })
+  const isLoaded = (name) => Object.keys(metafile.inputs).some((path) => path.includes(`node_modules/${name}/`))
+  assert.ok(isLoaded('commander'))
+  assert.deepEqual(['fastify', 'libp2p', 'level'].filter(isLoaded), [])
+})
