@@ -24,5 +24,9 @@ test('commands and watchers start without the libraries that only a node needs',
   })
   const isLoaded = (name) => Object.keys(metafile.inputs).some((path) => path.includes(`node_modules/${name}/`))
   assert.ok(isLoaded('commander'))
-  assert.deepEqual(['fastify', 'libp2p', 'level'].filter(isLoaded), [])
+  assert.deepEqual(
+    ['fastify', 'libp2p', 'level'].filter(isLoaded),
+    [],
+    'load these with import(), and declare modules with @rollcall/module/declaration',
+  )
 })

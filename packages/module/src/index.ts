@@ -2,6 +2,8 @@
  * The plug by which a module joins a node.
  *
  * @example
+ * import { defineModule } from '@rollcall/module/declaration'
+ *
  * export const greeting = defineModule({
  *   name: 'greeting',
  *   settings: [{ key: 'greeting.text', kind: 'text', default: 'Hello', reason: 'Shown to visitors.' }] as const,
