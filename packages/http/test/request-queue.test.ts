@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { describe, test } from 'node:test'
@@ -26,7 +27,7 @@ describe('the request queue', () => {
   })
 
   test('starts quick requests in large groups, and slow ones alone, also if they work after an await', async () => {
-    const groupsOf = async (workMs) => {
+    const groupsOf = async (workMs, connections = 0) => {
       const clock = new ManualClock()
       const queue = new RequestQueue(clock)
       const groups = [0]
@@ -37,11 +38,15 @@ describe('the request queue', () => {
         clock.advance(workMs)
       }
       for (let count = 0; count < 100; count++) queue.enter(run)
-      while (groups.push(0) < 5) await new Promise((resolve) => setImmediate(resolve))
+      for (let turn = 0; groups.push(0) < 5; turn++) {
+        if (turn < connections) queue.noteConnection()
+        await new Promise((resolve) => setImmediate(resolve))
+      }
       return groups.slice(0, 4)
     }
     assert.deepEqual(await groupsOf(0.1), [1, 8, 32, 32])
     assert.deepEqual(await groupsOf(5), [1, 8, 1, 1])
+    assert.deepEqual(await groupsOf(0.1, 2), [1, 2, 8, 32], 'groups are smaller only while clients connect')
   })
 
   test('rejects reads while requests wait for long, and writes only when all reads are rejected', () => {
@@ -127,4 +132,26 @@ test('requests whose bodies arrive together still run in turn', async (t) => {
   await Promise.all(answers)
   isRunning = false
   assert.equal(new Set(ranIn).size, 10)
+})
+
+test('a busy node accepts a waiting connection after each millisecond of requests', async (t) => {
+  let nowMs = 0
+  const { gateway, port, registry } = await startGateway(t, {}, { clock: { ...systemClock, monotonicMs: () => nowMs } })
+  const acceptedMs = []
+  const onAccepted = () => acceptedMs.push(nowMs)
+  subscribe('net.server.socket', onAccepted)
+  const sockets = []
+  registry.onSearch = () => {
+    while (sockets.length < 10) sockets.push(connect(port, '127.0.0.1'))
+    nowMs++
+  }
+  const searchUntilAllAreAccepted = async () => {
+    while (acceptedMs.length < 10) await gateway.inject({ method: 'GET', url: '/v1/search?q=x' })
+  }
+  await Promise.all(Array.from({ length: 50 }, searchUntilAllAreAccepted))
+  unsubscribe('net.server.socket', onAccepted)
+  for (const socket of sockets) socket.destroy()
+  const gapsMs = acceptedMs.slice(1).map((ms, at) => ms - acceptedMs[at])
+  // The median, because a busy kernel may deliver a connection late.
+  assert.ok(gapsMs.toSorted((a, b) => a - b)[4] <= 1, `milliseconds between connections: ${gapsMs}`)
 })

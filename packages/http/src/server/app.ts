@@ -55,6 +55,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
   // By default, Node drops headers after the first 2,000. Without its Content-Length, the body of a reinjected request
   // would be read as another request. `maxHeaderSize` still limits their total size.
   app.server.maxHeadersCount = 0
+  app.server.on('connection', () => context.queue.noteConnection())
   app.decorateRequest('callerAddress', '')
   app.decorateRequest('arrivedMs', 0)
   app.decorateRequest('principal')

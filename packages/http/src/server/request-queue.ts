@@ -9,6 +9,8 @@ import type { Clock } from '@rollcall/core'
 
 /** Time for requests in each iteration of the event loop. */
 const SLICE_MS = 4
+/** The same while clients connect. With the full slice, the last of 2,000 new clients would wait at least 8 s to be accepted. */
+const SHORT_SLICE_MS = 1
 /**
  * Requests that start together also take their later steps together, such as writing their answers. That saves a quarter of their
  * time, because the processor still has the code of a step at hand. The time of the last group decides the size of the next one.
@@ -32,6 +34,7 @@ export class RequestQueue {
   readonly #waiting: Waiting[] = []
   #isTurnTaken = false
   #groupSize: number = GROUP.first
+  #nextSliceMs = SLICE_MS
   /** Shares of requests that are still to be rejected. A request is rejected when they add up to one. */
   readonly #due: Record<RequestKind, number> = { reads: 0, writes: 0 }
 
@@ -45,6 +48,11 @@ export class RequestQueue {
     this.#isTurnTaken = true
     setImmediate(this.#runSome)
     run()
+  }
+
+  /** Shortens the next turn, because more connections may be waiting behind the one that was just accepted. */
+  noteConnection(): void {
+    this.#nextSliceMs = SHORT_SLICE_MS
   }
 
   /** Returns true if a new request of this kind must be rejected. Writes are rejected only when no read is left. */
@@ -61,17 +69,20 @@ export class RequestQueue {
   }
 
   readonly #runSome = (): void => {
+    const sliceMs = this.#nextSliceMs
+    this.#nextSliceMs = SLICE_MS
     this.#isTurnTaken = this.#waiting.length > 0
     if (!this.#isTurnTaken) {
       this.#groupSize = Math.min(this.#groupSize, GROUP.first)
       return
     }
     setImmediate(this.#runSome)
-    const [startedMs, size] = [this.#clock.monotonicMs(), Math.min(this.#groupSize, this.#waiting.length)]
+    const startedMs = this.#clock.monotonicMs()
+    const size = Math.min((this.#groupSize * sliceMs) / SLICE_MS, this.#waiting.length)
     const tookMs = (): number => this.#clock.monotonicMs() - startedMs
     let started = 0
     do this.#waiting.shift()?.run()
-    while (++started < size && tookMs() < SLICE_MS)
+    while (++started < size && tookMs() < sliceMs)
     const resize = (): void => {
       this.#groupSize = Math.min(Math.ceil((started * SLICE_MS) / tookMs()), GROUP.max)
     }
