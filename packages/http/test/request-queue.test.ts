@@ -27,7 +27,7 @@ describe('the request queue', () => {
   })
 
   test('starts quick requests in large groups, and slow ones alone, also if they work after an await', async () => {
-    const groupsOf = async (workMs, connections = 0) => {
+    const groupsOf = async (workMs, turnsWithConnection = 0) => {
       const clock = new ManualClock()
       const queue = new RequestQueue(clock)
       const groups = [0]
@@ -39,7 +39,7 @@ describe('the request queue', () => {
       }
       for (let count = 0; count < 100; count++) queue.enter(run)
       for (let turn = 0; groups.push(0) < 5; turn++) {
-        if (turn < connections) queue.noteConnection()
+        if (turn < turnsWithConnection) queue.noteConnection()
         await new Promise((resolve) => setImmediate(resolve))
       }
       return groups.slice(0, 4)
@@ -138,19 +138,22 @@ test('a busy node accepts a waiting connection after each millisecond of request
   let nowMs = 0
   const { gateway, port, registry } = await startGateway(t, {}, { clock: { ...systemClock, monotonicMs: () => nowMs } })
   const acceptedMs = []
-  const onAccepted = () => acceptedMs.push(nowMs)
+  const onAccepted = ({ socket }) => socket.localPort === port && acceptedMs.push(nowMs)
   subscribe('net.server.socket', onAccepted)
+  t.after(() => unsubscribe('net.server.socket', onAccepted))
   const sockets = []
   registry.onSearch = () => {
-    while (sockets.length < 10) sockets.push(connect(port, '127.0.0.1'))
+    while (sockets.length < 10) sockets.push(connect(port, '127.0.0.1').end())
     nowMs++
   }
   const searchUntilAllAreAccepted = async () => {
-    while (acceptedMs.length < 10) await gateway.inject({ method: 'GET', url: '/v1/search?q=x' })
+    while (acceptedMs.length < 10) {
+      const { statusCode } = await gateway.inject({ method: 'GET', url: '/v1/search?q=x' })
+      assert.equal(statusCode, 200)
+      assert.ok(nowMs < 10_000, 'the connections were never accepted')
+    }
   }
   await Promise.all(Array.from({ length: 50 }, searchUntilAllAreAccepted))
-  unsubscribe('net.server.socket', onAccepted)
-  for (const socket of sockets) socket.destroy()
   const gapsMs = acceptedMs.slice(1).map((ms, at) => ms - acceptedMs[at])
   // The median, because a busy kernel may deliver a connection late.
   assert.ok(gapsMs.toSorted((a, b) => a - b)[4] <= 1, `milliseconds between connections: ${gapsMs}`)

@@ -9,7 +9,10 @@ import type { Clock } from '@rollcall/core'
 
 /** Time for requests in each iteration of the event loop. */
 const SLICE_MS = 4
-/** The same while clients connect. With the full slice, the last of 2,000 new clients would wait at least 8 s to be accepted. */
+/**
+ * Time for requests in an iteration that accepted a connection. It serves fewer requests per second, but with the full slice the
+ * last of 2,000 new clients would wait about 8 s to be accepted.
+ */
 const SHORT_SLICE_MS = 1
 /**
  * Requests that start together also take their later steps together, such as writing their answers. That saves a quarter of their
