@@ -269,8 +269,8 @@ test('node drain moves the sessions of a node to other nodes and requires an adm
     const drain = ['node', 'drain', '--registry', drained]
     const rejected = await desk.run([...drain, '--token', 'rca_none'])
     assert.deepEqual([rejected.code, /^rollcall: forbidden: /m.test(rejected.stderr)], [4, true])
-    const { code, stdout } = await desk.run(drain, { ROLLCALL_ADMIN_TOKEN: adminToken })
-    assert.deepEqual([code, stdout], [0, `${drained} is draining: its sessions move to other nodes\n`])
+    const { code, stdout, stderr } = await desk.run(drain, { ROLLCALL_ADMIN_TOKEN: adminToken })
+    assert.deepEqual([code, stdout], [0, `${drained} is draining: its sessions move to other nodes\n`], stderr)
     await running.printed(/is stopping(?:.*\n)+.*connected/)
     await until(10_000, 'another home node', async () => {
       const { home_node: home, status } = await json(desk, ['info', id])
