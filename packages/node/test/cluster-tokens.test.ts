@@ -93,3 +93,22 @@ test('P4: a restarted node accepts no token until it has the decisions of a read
     await cluster.pass(2_000)
     assert.deepEqual([b.isReady, await verdictsAt(b)], [false, ['unauthenticated', 'ok', 'ok']])
   }))
+
+test('P4: a sync does not make a restarted node ready if fetching the decisions has failed', () =>
+  withCluster(2, async (cluster) => {
+    const [a, b] = [cluster.node(0), cluster.node(1)]
+    await grant(cluster, 'rcc_first')
+    await grant(cluster, 'rcc_kept')
+    await b.stop()
+    await revoke(cluster, 'rcc_first')
+    await grant(cluster, 'rcc_second')
+    const answer = a.mesh.answer.bind(a.mesh)
+    a.mesh.answer = async (protocol, body, from) =>
+      protocol === '/rollcall/decisions/1' ? { ok: false } : answer(protocol, body, from)
+    await cluster.until(b.start())
+    await cluster.pass(2_000)
+    assert.deepEqual([b.isReady, await verdictsAt(b)], [false, Array(3).fill('node_not_ready')])
+    a.mesh.answer = answer
+    await cluster.pass(6_000)
+    assert.deepEqual([b.isReady, await verdictsAt(b)], [true, ['unauthenticated', 'ok', 'ok']])
+  }))

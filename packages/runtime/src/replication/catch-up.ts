@@ -69,12 +69,12 @@ export class CatchUp {
     const member = state.members.get(peer)
     const isPeerReady = report?.ready ?? member?.status?.ready ?? false
     if (state.caughtUpWith.has(peer) && (this.#hasReadySource || !isPeerReady)) return
-    await decisions.compare(peer)
+    const hasDecisions = await decisions.compare(peer)
     await settled('both')
     const known = report ?? member?.report
     const hasRules = known ? await rules.compare(peer, known.rules) : !state.usedFeatures.has('rules')
     beats.missed(peer, 0)
-    const result = hasRules ? await sync.with(peer) : 'failed'
+    const result = hasDecisions && hasRules ? await sync.with(peer) : 'failed'
     if (result === 'complete' && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady
     else if (result !== 'yielded' && this.#waitedMs() >= CONNECT_MS)
       this.#failures.set(peer, (this.#failures.get(peer) ?? 0) + 1)

@@ -47,7 +47,7 @@ const ANSWER_BYTES_MAX: number = ANSWER_BYTES + LIMITS.decisionBytesMax + 1024
 
 export class DecisionExchange {
   readonly #init: DecisionExchangeInit
-  readonly #running = new Map<NodeId, Promise<void>>()
+  readonly #running = new Map<NodeId, Promise<boolean>>()
   /** Ids of the decisions that wait for the engine. It takes no step while the store fails. */
   readonly #queued = new Set<string>()
   /** Tokens that verified decisions revoke, whether or not the engine has applied them. */
@@ -96,20 +96,23 @@ export class DecisionExchange {
 
   /**
    * Requests missing decisions from a peer whose fingerprint differs or is unknown, and submits them to the engine. Joins a
-   * request under way: a node that catches up must not become ready before it knows of tokens and bans. Never rejects.
+   * request under way: a node that catches up must not become ready before it knows of tokens and bans. Never rejects, and
+   * resolves with false if the request failed.
    */
-  async compare(peer: NodeId, digest: Uint8Array = new Uint8Array()): Promise<void> {
-    if (equalBytes(digest, this.#init.state.decisions.digest)) return
+  async compare(peer: NodeId, digest: Uint8Array = new Uint8Array()): Promise<boolean> {
+    if (equalBytes(digest, this.#init.state.decisions.digest)) return true
     const running = this.#running.get(peer) ?? this.#pullAll(peer).finally(() => this.#running.delete(peer))
     this.#running.set(peer, running)
-    await running
+    return running
   }
 
-  async #pullAll(peer: NodeId): Promise<void> {
+  async #pullAll(peer: NodeId): Promise<boolean> {
     try {
       while ((await this.#pull(peer)) > 0);
+      return true
     } catch (error) {
       this.#init.log.debug('fetching decisions failed', { peer, error })
+      return false
     }
   }
 
