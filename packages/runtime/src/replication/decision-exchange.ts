@@ -97,7 +97,7 @@ export class DecisionExchange {
   /**
    * Requests missing decisions from a peer whose fingerprint differs or is unknown, and submits them to the engine. Joins a
    * request under way: a node that catches up must not become ready before it knows of tokens and bans. Never rejects, and
-   * resolves with false if the request failed.
+   * resolves with false if decisions are still missing that a later request could bring.
    */
   async compare(peer: NodeId, digest: Uint8Array = new Uint8Array()): Promise<boolean> {
     if (equalBytes(digest, this.#init.state.decisions.digest)) return true
@@ -112,7 +112,8 @@ export class DecisionExchange {
       return true
     } catch (error) {
       this.#init.log.debug('fetching decisions failed', { peer, error })
-      return false
+      // A node that has the maximum can never take the others, so it must not wait for them.
+      return this.#init.state.decisions.size >= ALL_DECISIONS_MAX
     }
   }
 
@@ -145,14 +146,20 @@ export class DecisionExchange {
       reader.list('decisions', ALL_DECISIONS_MAX, (items) => items.bytes('decision', LIMITS.decisionBytesMax)),
     )
     if (!found.ok) throw new Error(found.message)
+    let isQueueFull = false
     for (let at = 0; at < found.value.length; at += TAKEN_AT_ONCE) {
       const part = found.value.slice(at, at + TAKEN_AT_ONCE)
       // A full queue must not hide the revocations that follow. The next comparison requests the decision again.
-      for (const taken of await Promise.all(part.map((bytes) => this.submit(bytes))))
-        if (!taken.ok && !isUnknownKind(taken) && taken.code !== 'storage_unavailable') throw new Error(taken.message)
+      for (const taken of await Promise.all(part.map((bytes) => this.submit(bytes)))) {
+        if (taken.ok || isUnknownKind(taken)) continue
+        if (taken.code !== 'storage_unavailable') throw new Error(taken.message)
+        isQueueFull = true
+      }
       await inTime(clock, WRITE_WAIT_MS, settled('both'))
     }
-    return this.#knownIds().size - known.size
+    const added = this.#knownIds().size - known.size
+    if (added === 0 && isQueueFull) throw new Error('the queue of the engine is full')
+    return added
   }
 
   #knownIds(): ReadonlySet<string> {
