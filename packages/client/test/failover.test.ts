@@ -12,7 +12,10 @@ const rejection = (code: ErrorCode): Response =>
 /** Behavior of each registry: respond, drop the connection or never answer. */
 type Behaviour = Response | 'lost' | 'silent'
 
-function setUp(behaviours: Record<string, Behaviour>): { failover: Failover; asked: string[]; clock: ManualClock } {
+function setUp(
+  behaviours: Record<string, Behaviour>,
+  deadlineMs = 8_000,
+): { failover: Failover; asked: string[]; clock: ManualClock } {
   const clock = new ManualClock()
   const asked: string[] = []
   const fetch = async (url: string, init: RequestInit): Promise<Response> => {
@@ -26,7 +29,7 @@ function setUp(behaviours: Record<string, Behaviour>): { failover: Failover; ask
     })
   }
   const registries = Object.keys(behaviours)
-  const failover = new Failover({ registries, fetch, clock, attemptTimeoutMs: 5_000, deadlineMs: 8_000 })
+  const failover = new Failover({ registries, fetch, clock, attemptTimeoutMs: 5_000, deadlineMs })
   return { failover, asked, clock }
 }
 
@@ -96,6 +99,13 @@ describe('failover', () => {
     const outcome = await asking
     assert.equal(codeOf(outcome), 'timeout')
     assert.deepEqual(asked, ['http://a', 'http://b'], 'the deadline passed before the third')
+  })
+
+  test('a timeout is given in whole milliseconds, also if it is the rest of the deadline', async () => {
+    const { failover, clock } = setUp({ 'http://a': 'silent' }, 3_820.547_4)
+    const asking = failover.request(get)
+    await clock.advanceAsync(4_000)
+    assert.equal((await asking).error.message, 'no answer from http://a within 3.821 s')
   })
 
   test('if all registries fail, the error lists each failure and has the code of the one that answered', async () => {

@@ -70,7 +70,9 @@ export const exchange = async (
     if (error instanceof RollcallError) throw error
     if (request.signal?.aborted) throw request.signal.reason
     if (limit.signal.aborted) {
-      throw new RollcallError('timeout', `no answer from ${registry} within ${timeoutMs / 1000} s`, { registry })
+      throw new RollcallError('timeout', `no answer from ${registry} within ${Math.round(timeoutMs) / 1000} s`, {
+        registry,
+      })
     }
     throw new RollcallError('unreachable', `${registry}: ${reasonOf(error)}`, { registry, cause: error })
   } finally {
