@@ -18,7 +18,8 @@ before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'rollcall-admin-'))
   const file = join(folder, 'tokens')
   adminToken = mintToken(file, 'test').token
-  cluster = await Cluster.start(3, [...FAST, `security.admin_token_file=${file}`])
+  // On a busy machine, a command can take longer to start than the fast settings keep a tombstone.
+  cluster = await Cluster.start(3, [...FAST, 'tombstone.retention_seconds=3600', `security.admin_token_file=${file}`])
   await until(20_000, 'converged', () => hasConverged(cluster.node(0).url, 3))
 })
 

@@ -262,9 +262,11 @@ test('prompts and resources are only for those who may use the whole service', a
 test('the command says that it calls directly, and needs a flag for that once the service has rules', async () => {
   const server = await offer('direct')
   server.watcher.want([{ ...server.entry, callable: false }])
-  await eventually('the end of the offer', async () =>
-    /not made it callable/.test(await member.text('direct:get_balance')),
-  )
+  // The watcher refuses calls at once, but the command goes by the record, which changes a moment later.
+  await eventually('the end of the offer', async () => {
+    const { instances } = JSON.parse(await done(support, 'info payments/direct --json'))
+    return instances.length === 1 && !instances[0].callable
+  })
   const call = 'call payments/direct delete_account'
   assert.match((await as(support, call)).stderr, /directly at its own address, so no node checks or logs/)
   await done(payments, 'service allow payments/direct payments')
