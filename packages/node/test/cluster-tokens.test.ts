@@ -1,10 +1,10 @@
 /** Tokens of the cluster at nodes that are not well. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Decision, hashOfToken, signDecision, tokenIdOf } from '@rollcall/protocol'
+import { type Decision, hashOfToken, logoutKeyOf, ok, signDecision, tokenIdOf } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
 import { Agent } from '../../runtime/test/support/agent.ts'
-import { type TestCluster, type TestNode, withCluster } from '../../runtime/test/support/cluster.ts'
+import { TestCluster, type TestNode, withCluster } from '../../runtime/test/support/cluster.ts'
 import { clusterTokens } from '../src/cluster-tokens.ts'
 
 const decide = async (cluster: TestCluster, decision: Omit<Decision, 'issuedAtMs' | 'subjects'>): Promise<void> => {
@@ -112,3 +112,46 @@ test('P4: a sync does not make a restarted node ready if fetching the decisions 
     await cluster.pass(6_000)
     assert.deepEqual([b.isReady, await verdictsAt(b)], [true, ['unauthenticated', 'ok', 'ok']])
   }))
+
+/** Two full nodes and an edge node. All but the first are down during `change`, and the first then fails to answer `protocol`. */
+const afterMissing = async (t, change, protocol) => {
+  const cluster = new TestCluster(3)
+  const [current, full, edge] = [cluster.node(0), cluster.node(1), cluster.node(2)]
+  current.settings = { url: 'http://10.0.0.1' }
+  edge.settings = { mode: 'edge' }
+  await cluster.start()
+  t.after(() => cluster.stop())
+  for (const token of TOKENS) await grant(cluster, token)
+  for (const node of [full, edge]) await node.stop()
+  await change(cluster)
+  const answer = current.mesh.answer.bind(current.mesh)
+  current.mesh.answer = async (asked, body, from) => (asked === protocol ? { ok: false } : answer(asked, body, from))
+  for (const node of [full, edge]) await cluster.until(node.start())
+  await cluster.pass(5_000)
+  const heal = () => {
+    current.mesh.answer = answer
+    return cluster.pass(3_000)
+  }
+  return { full, edge, heal, isReadyFor: (use) => edge.registry.cluster.readiness(use).ready }
+}
+
+test('P4, S4d: a restarted edge node accepts no token, and vouches for none, until it has the decisions of a ready full node', async (t) => {
+  const change = (cluster) => revoke(cluster, 'rcc_first')
+  const { full, edge, heal, isReadyFor } = await afterMissing(t, change, '/rollcall/decisions/1')
+  for (const node of [edge, full]) assert.deepEqual(await verdictsAt(node), Array(3).fill('node_not_ready'))
+  assert.deepEqual([isReadyFor('reads'), isReadyFor('sessions')], [false, true])
+  await heal()
+  assert.deepEqual([isReadyFor('reads'), await verdictsAt(edge)], [true, ['unauthenticated', 'ok', 'ok']])
+})
+
+test('Q7, S4d: a restarted edge node waits for the logins that were ended while it was down', async (t) => {
+  const key = logoutKeyOf('https://login.example#7')
+  const plan = ok({ drafts: [{ ...key, isOn: true }], deed: { action: 'end_logins', subject: 'login' } })
+  const change = async (cluster) =>
+    assert.ok((await cluster.until(cluster.node(0).registry.rules.change(() => plan, {}))).ok)
+  const { edge, heal, isReadyFor } = await afterMissing(t, change, '/rollcall/rules/1')
+  const { rules } = edge.registry
+  assert.deepEqual([isReadyFor('reads'), rules.isCurrent], [false, false])
+  await heal()
+  assert.deepEqual([isReadyFor('reads'), rules.isCurrent, rules.get(key)?.isOn], [true, true, true])
+})

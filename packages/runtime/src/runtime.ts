@@ -200,7 +200,13 @@ class NodeRuntime implements Runtime {
     this.#history = new TransitionHistory({ state, store, clock, log: init.log })
     const rejectedBeats = new RejectedBeats(init.log)
     const views = new Views({ ...init, state, directory, rejectedBeats })
-    this.#readiness = new Readiness({ ...init, state, loop: this.#loop, membership })
+    this.#readiness = new Readiness({
+      ...init,
+      state,
+      loop: this.#loop,
+      membership,
+      isEdgeBehind: () => this.#peers.isEdgeBehind,
+    })
     const ownProblem = (): string | undefined => this.#readiness.readProblem()
     this.#uptime = new UptimeRecorder({ ...init, state, ownProblem, onService: (id) => this.#catalog.onHistory(id) })
     const history: Registry['history'] = {

@@ -170,12 +170,13 @@ export class ClusterService implements Cluster {
   }
 
   knowsRevocations(): boolean {
-    const { state } = this.#init
-    return (
-      state.ready ||
-      [...state.members.all()].some(
-        ({ status }) => status?.ready === true && equalBytes(status.decisions, state.decisions.digest),
-      )
+    const { state, readiness } = this.#init
+    if (state.ready) return readiness.hasCaughtUp
+    // The status of an edge node says ready from its start, so it counts only where there is no other full node.
+    const members = [...state.members.all()]
+    const full = members.filter(({ id }) => !state.isEdge(id))
+    return (full.length > 0 ? full : members).some(
+      ({ status }) => status?.ready === true && equalBytes(status.decisions, state.decisions.digest),
     )
   }
 

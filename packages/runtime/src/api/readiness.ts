@@ -12,6 +12,7 @@ export interface ReadinessInit {
   readonly mesh: Mesh
   readonly membership: Membership
   readonly signer: MemberSigner
+  readonly isEdgeBehind: () => boolean
 }
 
 /** Reason to reject searches and lists after the start. Writes and heartbeats are accepted. */
@@ -42,6 +43,11 @@ export class Readiness {
     this.#isDraining = false
   }
 
+  /** False after a start, while this node waits for what it has missed (S4). */
+  get hasCaughtUp(): boolean {
+    return this.#init.state.ready && !this.#init.isEdgeBehind()
+  }
+
   /** Returns why this node does not accept writes; undefined if it does. */
   problem(use: NodeUse = 'everything'): string | undefined {
     if (this.#isStopping) return 'this node is stopping'
@@ -60,6 +66,7 @@ export class Readiness {
     // The agents of a restarted node must not wait for its peers.
     if (use === 'sessions' ? state.isNew : !state.ready) return UNSYNCED
     if (this.#isIsolated) return 'this edge node is connected to no full node'
+    if (use !== 'sessions' && !this.hasCaughtUp) return UNSYNCED
     // The loop waits for the store, so agents that stopped would remain active here.
     if (loop.failing !== undefined) return loop.failing
     return state.members.contradictClock({ monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() })

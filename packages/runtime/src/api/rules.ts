@@ -70,8 +70,8 @@ export class RuleService implements RuleBook {
   }
 
   get isCurrent(): boolean {
-    const { ready, usedFeatures } = this.#init.state
-    return ready || !usedFeatures.has('rules')
+    const { readiness, state } = this.#init
+    return readiness.hasCaughtUp || !state.usedFeatures.has('rules')
   }
 
   subscribe(listener: () => void): () => void {

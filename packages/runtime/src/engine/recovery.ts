@@ -87,7 +87,7 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
 /** Decides what the node must wait for (S4). A first sync that was interrupted leaves entries, but not all of them. */
 const restoreReadiness = async (state: RegistryState, init: RestoreInit, knowsMembers: boolean): Promise<void> => {
   const stored = await readMeta(init, utf8('synced'), readSyncedRow)
-  // An edge node lacks nothing: it fetches the entities that send it heartbeats (F3).
+  // An edge node waits for no entries: it fetches the entities that send it heartbeats (F3).
   state.ready = state.isEdge() || !(init.joins || knowsMembers)
   state.isNew = !state.ready && init.joins && !(stored ?? (state.entities.size > 0 || knowsMembers))
   // The store of an edge node must not pass for complete if the node becomes a full one. A node that has always been alone

@@ -1,6 +1,6 @@
 /** Syncs with the peers after a start, and decides when this node is ready (S4). */
-import type { Clock, Mesh, RegistryInput, RegistryState } from '@rollcall/core'
-import type { NodeId } from '@rollcall/protocol'
+import type { Clock, Log, Mesh, RegistryInput, RegistryState } from '@rollcall/core'
+import type { NodeId, Report } from '@rollcall/protocol'
 import type { QueueSelection } from '../engine/inbox.ts'
 import type { DecisionExchange } from './decision-exchange.ts'
 import { connectedFullNodes } from './full-nodes.ts'
@@ -13,6 +13,7 @@ export interface CatchUpInit {
   readonly state: RegistryState
   readonly mesh: Mesh
   readonly clock: Clock
+  readonly log: Log
   readonly reports: Pick<ReportExchange, 'with' | 'own'>
   readonly decisions: Pick<DecisionExchange, 'compare'>
   readonly rules: Pick<RuleSync, 'compare'>
@@ -34,8 +35,9 @@ export class CatchUp {
   readonly #running = new Set<NodeId>()
   /** Number of syncs with each peer that failed after the time to connect. */
   readonly #failures = new Map<NodeId, number>()
-  /** True after a complete sync with a peer that was ready when it began. */
+  /** True after a complete sync with a peer that was ready when it began. For an edge node, its decisions and rules are enough. */
   #hasReadySource = false
+  #hasWarned = false
 
   constructor(init: CatchUpInit) {
     this.#init = init
@@ -45,14 +47,20 @@ export class CatchUp {
     this.#startMs = this.#init.clock.monotonicMs()
   }
 
+  /** An edge node waits for no entries, but must learn which tokens and logins were ended while it was down (S4d). */
+  get isEdgeBehind(): boolean {
+    return !this.#hasReadySource && this.#init.state.isEdge()
+  }
+
   /** Retries the syncs that are still missing. Call it periodically. */
   continue(): void {
+    if (this.isEdgeBehind) for (const peer of connectedFullNodes(this.#init)) void this.with(peer)
     if (this.#init.state.ready) return
     for (const peer of this.#pending()) void this.with(peer)
     this.#decide()
   }
 
-  /** Takes the decisions, rules, entries and heartbeats of a peer. Never rejects. */
+  /** Takes the decisions, rules, entries and heartbeats of a peer. An edge node takes only the first two. Never rejects. */
   async with(peer: NodeId): Promise<void> {
     if (this.#running.has(peer)) return
     this.#running.add(peer)
@@ -62,22 +70,37 @@ export class CatchUp {
   }
 
   async #take(peer: NodeId): Promise<void> {
-    const { state, reports, decisions, rules, sync, beats, settled } = this.#init
+    const { state, reports, sync, beats, settled } = this.#init
     const report = await reports.with(peer)
     // The sync needs the report to know whether the peer has dormant tombstones.
     await settled('both')
     const member = state.members.get(peer)
     const isPeerReady = report?.ready ?? member?.status?.ready ?? false
     if (state.caughtUpWith.has(peer) && (this.#hasReadySource || !isPeerReady)) return
-    const hasDecisions = await decisions.compare(peer)
-    await settled('both')
-    const known = report ?? member?.report
-    const hasRules = known ? await rules.compare(peer, known.rules) : !state.usedFeatures.has('rules')
+    const hasTaken = await this.#takeDecisionsAndRules(peer, report)
+    if (state.isEdge()) {
+      this.#hasReadySource ||= hasTaken && isPeerReady && member?.status?.mode === 'full'
+      return
+    }
     beats.missed(peer, 0)
-    const result = hasDecisions && hasRules ? await sync.with(peer) : 'failed'
+    const result = hasTaken ? await sync.with(peer) : 'failed'
     if (result === 'complete' && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady
     else if (result !== 'yielded' && this.#waitedMs() >= CONNECT_MS)
       this.#failures.set(peer, (this.#failures.get(peer) ?? 0) + 1)
+  }
+
+  async #takeDecisionsAndRules(peer: NodeId, report: Report | undefined): Promise<boolean> {
+    const { state, decisions, rules, settled, log } = this.#init
+    const hasDecisions = await decisions.compare(peer)
+    await settled('both')
+    const known = report ?? state.members.get(peer)?.report
+    const hasRules = known ? await rules.compare(peer, known.rules) : !state.usedFeatures.has('rules')
+    if (hasDecisions && hasRules) return true
+    if (!this.#hasWarned && this.#waitedMs() >= CONNECT_MS) {
+      this.#hasWarned = true
+      log.warn('could not fetch the tokens, bans and rules of a peer; log.level=debug shows why', { peer })
+    }
+    return false
   }
 
   #decide(): void {

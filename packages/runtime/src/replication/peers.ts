@@ -194,6 +194,10 @@ export class Peers {
     })
   }
 
+  get isEdgeBehind(): boolean {
+    return this.#catchUp.isEdgeBehind
+  }
+
   /** Starts the periodic work. */
   start(): void {
     const { timers, settings } = this.#init
@@ -329,6 +333,7 @@ export class Peers {
     if (!mesh.connectedPeers().includes(origin)) return
     void this.decisions.compare(origin, status.decisions)
     if (!status.ready) return
+    if (this.isEdgeBehind && status.mode === 'full') void this.#catchUp.with(origin)
     if (!this.#init.state.ready) this.#syncWith(origin)
     else if (this.#needsSync(origin, status)) this.#syncSoon(origin)
   }
