@@ -14,7 +14,7 @@ export class LocalCluster {
   readonly nodes: RunningNode[] = []
   readonly #key = `mesh.cluster_key_file=${join(this.folder, 'cluster.key')}`
 
-  /** Starts a node, or an earlier one again. Resolves when it is ready. */
+  /** Starts a node, or an earlier one again. Resolves when it is ready and connected to all full nodes. */
   async start(name: string, settings: readonly string[], http = '127.0.0.1:0'): Promise<RunningNode> {
     const set = [this.#key, 'log.level=error', ...settings]
     const addresses = { http, mesh: '/ip4/127.0.0.1/tcp/0/ws' }
@@ -23,6 +23,14 @@ export class LocalCluster {
     const node = await startNode(loaded.ok ? loaded.config : assert.fail(loaded.problems.join('\n')))
     this.nodes.push(node)
     await until(60_000, `${name} ready`, async () => node.registry.cluster.readiness().ready)
+    // Nodes learn each other's features only over a connection. A node that stopped before that would block new features.
+    await until(60_000, `${name} connected`, async () =>
+      this.nodes.every(
+        ({ registry: { cluster } }) =>
+          cluster.self().mode === 'edge' ||
+          cluster.view().nodes.some(({ id, connected }) => id === node.registry.cluster.nodeId && connected),
+      ),
+    )
     return node
   }
 

@@ -102,12 +102,14 @@ test('a disabled tool is refused at every node as soon as the command returns, a
   const { client } = await editorOf('vault')
   let changes = 0
   client.setNotificationHandler('notifications/tools/list_changed', () => void changes++)
-  // The editor opens its stream a moment after the greeting.
-  await eventually(
-    'a notice',
-    async () =>
-      (await done(admin, 'service disable payments/vault:delete_account --reason incident-12')) && changes > 0,
-  )
+  const disable = () => done(admin, 'service disable payments/vault:delete_account --reason incident-12')
+  await disable()
+  // The editor opens its stream a moment after the greeting, and hears only of changes that come later.
+  await eventually('a notice', async () => {
+    if (changes > 0) return true
+    await done(admin, 'service enable payments/vault:delete_account')
+    await disable()
+  })
   for (const session of sessions)
     for (const name of ['delete_account', 'Delete_Account '])
       assert.match(await session.call(name), /an admin has disabled the tool \(incident-12\)/)

@@ -128,7 +128,11 @@ test('the tools that return what a server says are marked as open to the world',
 test('a search says that a fitting service is down', async () => {
   time.close()
   await listed('time', 0)
-  const { down, note } = await find({ query: 'current time in Tokyo' })
+  // The cause comes with an update of the record, which can arrive after the goodbye.
+  const { down, note } = await eventually('the cause', async () => {
+    const found = await find({ query: 'current time in Tokyo' })
+    return found.down?.[0]?.cause !== 'its check failed' && found
+  })
   assert.deepEqual(
     down?.map(({ service }) => service),
     ['payments/time'],
