@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { KEY_PROOF_HEADER } from '@rollcall/protocol'
 import { until } from '../e2e/support/wait.ts'
 import { LocalCluster } from './local-cluster.ts'
 
@@ -38,6 +39,22 @@ test('an edge node tells why a token has ended, as a full node does', async (t) 
   for (const token of [revoked, expired, 'rcc_unknown'])
     for (const [path, body] of requests)
       assert.equal(await refusalAt(edge, path, token, body), await refusalAt(full, path, token, body))
+})
+
+test('a wrong token does not open a private edge node whose full node is open', async (t) => {
+  const cluster = new LocalCluster()
+  t.after(() => cluster.clear())
+  await cluster.start('full', [])
+  const edge = await cluster.start('edge', ['access.read=token', 'node.mode=edge'])
+  const valid = await cluster.mint('--scope search')
+  const id = (await cluster.command('keys new --quiet')).stdout
+  await cluster.command('register --name hidden --url http://hidden.example')
+  // Only the full node can tell whether a key owns the entity, so the edge node passes on every request that has a proof.
+  const statusWith = async (token) => {
+    const headers = { authorization: `Bearer ${token}`, [KEY_PROOF_HEADER]: 'no proof' }
+    return (await fetch(`${edge.url}/v1/entities/${id}`, { headers })).status
+  }
+  assert.deepEqual([await statusWith(valid), await statusWith('rcc_unknown')], [200, 400])
 })
 
 test('cluster remove finds a node by its name with the cluster key alone', async () => {

@@ -114,10 +114,11 @@ const FORGED = fail('unauthenticated', `invalid ${CALLER_HEADER}: expected the s
 const UNKNOWN_NODE = fail('node_not_ready', 'the full node does not know this edge node as a member')
 const OUTDATED = fail('clock_skew', 'the clocks of the edge node and the full node differ')
 
+/** A statement that cannot be verified denies nothing, so an open node still answers. */
 const stranger = (rejection: typeof FORGED): Caller => ({
   principal: { ...ANONYMOUS, rejection },
   address: '',
-  isDenied: true,
+  isDenied: false,
 })
 
 /** Edge nodes of release 0.2 do not send it. */

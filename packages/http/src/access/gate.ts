@@ -20,9 +20,8 @@ type Gate = Pick<HttpContext, 'readAccess' | 'settings'>
 /** Returns the failure for a caller that may not read this view, by default the API. */
 export const readDenial = (gate: Gate, arrival: Arrival, view: RouteRules['view'] = 'api'): Failure | undefined => {
   const { principal, forwarded } = arrival
-  // The stricter node decides. At an open node, a statement that cannot be verified changes nothing.
-  if (forwarded?.isDenied === true && principal.rejection === undefined)
-    return scopeDenial(principal, 'search', 'this registry is private')
+  // The stricter node decides.
+  if (forwarded?.isDenied === true) return scopeDenial(principal, 'search', 'this registry is private')
   if (gate.readAccess.admits(principal)) return undefined
   return gate.readAccess.denial(principal, forwarded?.address ?? ownAddress(arrival.raw, gate.settings), view)
 }
