@@ -36,6 +36,7 @@ const CANCELED = fail('call_interrupted', 'the call was canceled, and may have r
 const TOKEN_ENDED = fail('call_interrupted', 'the token was revoked; the call may have run')
 const STOPPING = fail('node_not_ready', 'the node is stopping')
 const RULES_CHANGED = fail('call_interrupted', 'the rules of the service have changed')
+const STREAM_HEAD = { statusCode: 200, headers: { 'content-type': 'text/event-stream' } } as const
 const LIST_CHANGED = 'event: message\ndata: {"jsonrpc":"2.0","method":"notifications/tools/list_changed"}\n\n'
 const TOO_LONG = fail(
   'call_interrupted',
@@ -178,8 +179,9 @@ export class Calls {
     const ending = endingOf(call)
     const stopWatching = this.#host.authenticator.watch(call.caller, () => ending.abort(TOKEN_ENDED))
     const onChange = (): void => {
-      // The client reads the list again, and opens a stream that has the new rules.
-      if (call.verb === 'GET') void call.onPiece({ text: LIST_CHANGED })
+      // The client reads the list again, and opens a stream that has the new rules. The head counts only if the server has sent
+      // none yet.
+      if (call.verb === 'GET') void call.onPiece({ head: STREAM_HEAD, text: LIST_CHANGED })
       ending.abort(RULES_CHANGED)
     }
     const stopFollowing = [onRulesOf(this.#host.registry, service, onChange)]
@@ -191,7 +193,7 @@ export class Calls {
       if (!awaitsLogin && result.details?.rule !== 'disabled') return result
       if (awaitsLogin) stopFollowing.push(onToolsOf(this.#host.registry, service, onChange))
       // After a refused stream, a client stops listening, and would never hear that the service is enabled again, or has tools now.
-      void call.onPiece({ head: { statusCode: 200, headers: { 'content-type': 'text/event-stream' } } })
+      void call.onPiece({ head: STREAM_HEAD })
       if (!ending.signal.aborted) await once(ending.signal, 'abort')
       return result
     } finally {

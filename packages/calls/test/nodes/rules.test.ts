@@ -132,6 +132,20 @@ test('a disabled tool is refused at every node as soon as the command returns, a
   for (const session of sessions) assert.equal(await session.call('delete_account'), 'done')
 })
 
+test('an editor also hears of a rule that changes while its stream is still opening', async () => {
+  const server = await offer('slow')
+  const session = plainOf('slow')
+  await session.begin()
+  const asked = new Promise((resolve) => Object.assign(server, { onStream: resolve }))
+  const headers = { authorization: `Bearer ${support}`, accept: 'text/event-stream', 'mcp-session-id': session.session }
+  const opening = fetch(`${b.url}/mcp/payments/slow`, { headers })
+  await asked
+  await done(admin, 'service disable payments/slow:delete_account')
+  const stream = await opening
+  assert.deepEqual([stream.status, stream.headers.get('content-type')], [200, 'text/event-stream'])
+  assert.match(await stream.text(), /notifications\/tools\/list_changed/)
+})
+
 test('an open editor hears that a whole service is enabled again, and a refused call is logged for any token', async () => {
   await offer('safe')
   const narrow = plainOf('safe', await mint.support('--scope call --note narrow'))

@@ -20,6 +20,7 @@ export const startLedger = async () => {
     ],
     ran: [],
     sessions: new Set(),
+    onStream: (response) => response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders(),
   }
   const results = {
     initialize: () => ({
@@ -45,7 +46,7 @@ export const startLedger = async () => {
     const body = await text(request)
     const session = request.headers['mcp-session-id'] ?? [...state.sessions.add(randomUUID())].at(-1)
     if (!state.sessions.has(session)) return response.writeHead(404).end()
-    if (request.method === 'GET') return response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders()
+    if (request.method === 'GET') return state.onStream(response)
     const { id, method, params } = JSON.parse(body || '{}')
     if (id === undefined) return response.writeHead(202).end()
     const result = results[method]?.(params, request.headers) ?? (method === 'ping' ? {} : undefined)
