@@ -139,7 +139,7 @@ test('P4, S4d: a restarted edge node accepts no token, and vouches for none, unt
   const change = (cluster) => revoke(cluster, 'rcc_first')
   const { full, edge, heal, isReadyFor } = await afterMissing(t, change, '/rollcall/decisions/1')
   for (const node of [edge, full]) assert.deepEqual(await verdictsAt(node), Array(3).fill('node_not_ready'))
-  assert.deepEqual([isReadyFor('reads'), isReadyFor('sessions')], [false, true])
+  assert.deepEqual([isReadyFor('reads'), isReadyFor('sessions'), edge.registry.rules.isCurrent], [false, true, false])
   await heal()
   assert.deepEqual([isReadyFor('reads'), await verdictsAt(edge)], [true, ['unauthenticated', 'ok', 'ok']])
 })

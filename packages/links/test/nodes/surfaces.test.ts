@@ -43,6 +43,7 @@ before(async () => {
   home = await startNode(configIn(folder, key, `links.registries=${JSON.stringify(links)}`, 'links.timeout_ms=10000'))
   edge = await startNode(configIn(newFolder(), key, 'node.mode=edge', `mesh.join=${home.meshAddresses[0]}`))
   await until(30_000, 'the node', async () => (await call(`${home.url}/v1/search`)).status === 200)
+  await until(30_000, 'a ready edge node', async () => edge.registry.cluster.readiness().ready)
   // Until then, the node takes the new member for a full node that does not answer, and cannot say that an id is unknown.
   await until(30_000, 'the edge node', async () =>
     /"mode":"edge"/.test(await (await fetch(`${home.url}/v1/cluster`)).text()),

@@ -98,7 +98,9 @@ export class CatchUp {
     if (hasDecisions && hasRules) return true
     if (!this.#hasWarned && this.#waitedMs() >= CONNECT_MS) {
       this.#hasWarned = true
-      log.warn('could not fetch the tokens, bans and rules of a peer; log.level=debug shows why', { peer })
+      log.warn('could not fetch the tokens, bans or rules of a peer, and will try again; log.level=debug shows why', {
+        peer,
+      })
     }
     return false
   }

@@ -8,7 +8,7 @@ export interface RuleBook extends Pick<Rules, 'get' | 'of' | 'all'> {
   readonly size: number
   /** Grows with each change of a rule, and with each decision of the operator, such as the removal of a team. */
   readonly version: number
-  /** False after a start, until this node has the changes that it has missed, or has found no peer. */
+  /** False after a start, until this node has the changes that it has missed. A full node stops waiting if it finds no peer. */
   readonly isCurrent: boolean
   /**
    * Signs and stores the changes that `plan` returns, all or none, and waits a moment for the other nodes. It calls `plan` once the
