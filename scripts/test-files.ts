@@ -37,14 +37,9 @@ const LONG_RUN = [
   'test/watcher/kubernetes.test.ts',
   'test/watcher/traces.test.ts',
   'test/zynd/python-sdk.test.ts',
-  // These follow the guides, install the packages, or upgrade releases, and so matter most before a release.
-  'test/e2e/company.test.ts',
-  'test/e2e/examples.test.ts',
-  'test/e2e/fleet.test.ts',
+  // These install the packages or upgrade releases, and so matter most before a release.
   'test/e2e/git-install.test.ts',
-  'test/e2e/operating.test.ts',
   'test/e2e/published.test.ts',
-  'test/e2e/tutorial.test.ts',
   'test/releases/membership.test.ts',
   'test/releases/rolling-upgrade-older.test.ts',
   'test/releases/watchers.test.ts',
