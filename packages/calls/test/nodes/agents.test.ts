@@ -65,6 +65,12 @@ for (const [version, streaming] of [
     assert.deepEqual([second.taskId, third], [first.taskId, undefined])
   })
 
+test('the command blames a mistyped skill, and not the name of its agent', async () => {
+  await offer('speller')
+  const { stderr } = await cluster.command('call speller:proofred hello', { ROLLCALL_TOKEN: support })
+  assert.match(stderr, /entity_not_found: .*did you mean "proofread"/)
+})
+
 test('a skill is found, and returns text, data and files, with its status as progress', async () => {
   const { agent, call, text } = await offer('translator', {}, { headers: { 'x-key': 'secret of the owner' } })
   const found = await model.use('find_tools', { query: 'correct spelling', service: 'translator' })

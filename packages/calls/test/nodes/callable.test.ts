@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
 import { startWebhook } from '../../../alerts/test/nodes/receivers.ts'
+import { parseFileService } from '../../../watcher/src/sources/local-server.ts'
 import { company, eventually } from './support/company.ts'
 import { BY_HAND } from './support/servers.ts'
 
@@ -186,4 +187,12 @@ test('R13: a restart of a watcher and of each node sends no alert about calls', 
   failing.refusal = [401]
   await alerted('calls.down', 'marker')
   assert.deepEqual(alertsOn('steady'), [])
+})
+
+test('the doctor names --start for a local server that its watcher does not run', async () => {
+  const entry = { name: 'unstarted', command: 'python3', callable: true }
+  const target = parseFileService(entry, entry, { folder: cluster.folder, environment: {}, mayStart: false })
+  await watch([], { sources: [{ name: 'file', follow: async ({ want }) => want([target]) }] })
+  await eventually('the service', async () => (await read('/v1/services/payments/unstarted')).state === 'not_checked')
+  assert.match((await command('doctor payments/unstarted')).stdout, /not checked.*the watcher has --start/)
 })

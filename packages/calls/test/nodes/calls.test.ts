@@ -119,6 +119,7 @@ test('the command takes the id of a tool, as a search prints it', async () => {
   for (const service of ['ledger', 'payments/ledger', b.registry.catalog.find('ledger').value.id])
     assert.equal((await run(`call ${service}:echo -d {"text":"hi"}`)).stdout, 'hi', service)
   assert.match((await run('call ledger:ecko')).stderr, /did you mean "echo"/)
+  assert.match((await run('call ledger:echo hi')).stderr, /entity_not_found: .* is a tool.* with --data/)
   const unknown = await run('call nothing:echo --json')
   assert.equal(unknown.code, 3)
   assert.match(unknown.stderr, /entity_not_found/)

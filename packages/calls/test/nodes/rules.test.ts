@@ -230,6 +230,26 @@ test('a token of one node changes no rule, and neither does an edge node', async
   }
 })
 
+test('the command warns of a rule for a team that no instance allows', async () => {
+  await offer('narrow', { allow: ['payments'] })
+  assert.equal((await as(payments, 'service allow payments/narrow payments')).stderr, '')
+  const warning = / support cannot call despite the rule, because the instances allow only other teams/
+  assert.match((await as(payments, 'service allow payments/narrow support')).stderr, warning)
+  assert.match(await done(payments, 'info narrow'), warning)
+  await offer('narrow', {}, onLaptop('wide'), 2)
+  assert.doesNotMatch(await done(payments, 'info narrow'), warning)
+})
+
+test('a rule gets no such warning if an instance names the team by its id, or if the service does not exist yet', async () => {
+  const { id } = a.registry.cluster.teams.list().find(({ name }) => name === 'support')
+  await offer('by-id', { allow: ['payments', id] })
+  for (const name of ['by-id', 'planned']) {
+    const { code, stderr } = await as(payments, `service allow payments/${name} support`)
+    assert.equal(code, 0)
+    assert.doesNotMatch(stderr, /despite the rule/)
+  }
+})
+
 test('a mistyped name is an error where nothing can come of it, and otherwise a warning', async () => {
   await offer('typos')
   assert.match((await as(payments, 'service allow payments/typos support')).stderr, /no rule allows payments itself/)

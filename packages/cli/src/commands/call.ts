@@ -1,5 +1,5 @@
 import { constants } from 'node:os'
-import type { Entity } from '@rollcall/client'
+import { type Entity, RollcallError } from '@rollcall/client'
 import { routableOrAll } from '@rollcall/core'
 import { isJsonObject, objectAt, textsIn } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
@@ -56,7 +56,7 @@ export const call = (command: Command) => {
       return { name, arguments: argumentsIn(data), skipsCheck: options.skipCheck === true }
     }
     const given = what === undefined || isPath(what) ? undefined : toolCallOf(what)
-    const { named, text, tool, failure } = await calleeOf(context, first, what)
+    const { named, text, tool } = await calleeOf(context, first, what)
     const toolCall = tool === undefined ? given : toolCallOf(tool)
     const { service } = named
     // Stopped instances count only if none runs, so that an owner can take an offer back.
@@ -68,7 +68,10 @@ export const call = (command: Command) => {
     if (task !== undefined && options.direct)
       throw new UsageError('--task needs a call through a node, and no --direct')
     if (cancel && task === undefined) throw new UsageError('--cancel needs --task')
-    if (tool !== undefined && what !== undefined && !isForAgent) throw failure
+    if (tool !== undefined && what !== undefined && !isForAgent)
+      throw notFound(
+        `${first} is a tool, and only a callable agent takes a message; pass the arguments of a tool with --data`,
+      )
     if (task !== undefined && !isForAgent) throw new UsageError('--task needs a callable agent, and no path')
     if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0 && !options.direct) {
       if (options.header !== undefined || options.skipCheck)
@@ -101,20 +104,25 @@ export const call = (command: Command) => {
   }
 }
 
+/** For `A:B` with a second argument, scripts expect this code whenever no service has the whole name. */
+const notFound = (message: string): CommandError =>
+  new CommandError({ code: 'entity_not_found', exit: EXIT.notFound, message })
+
 /** A whole name or id wins over its reading as `SERVICE:TOOL`. Only the skill of an agent can have a message after it. */
 const calleeOf = async (
   context: Context,
   first: string,
   what: string | undefined,
-): Promise<{ readonly named: Named; readonly text: string; readonly tool?: string; readonly failure?: unknown }> => {
+): Promise<{ readonly named: Named; readonly text: string; readonly tool?: string }> => {
   try {
     return { named: await findNamed(context, first), text: first }
   } catch (failure) {
     if ((what !== undefined && isPath(what)) || !first.includes(':')) throw failure
     const { service, tool } = await divideToolId(context, first, failure).catch((error: unknown) => {
-      throw what === undefined ? error : failure
+      if (what === undefined) throw error
+      throw error instanceof RollcallError && error.code === 'tool_not_found' ? notFound(error.message) : failure
     })
-    return { named: await findNamed(context, service), text: service, tool, failure }
+    return { named: await findNamed(context, service), text: service, tool }
   }
 }
 

@@ -5,7 +5,7 @@ import { isJsonObject, textsIn } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { counted } from '../output/counted.ts'
 import { callsInWords, countsInWords, healthIn, healthInWords, painted, stateOfService } from '../output/health.ts'
-import { ruleFacts } from '../output/rules.ts'
+import { ruleFacts, unofferedWarning } from '../output/rules.ts'
 import { fullNameOf, rivalLine, SERVICE_ARGUMENT } from '../output/service.ts'
 import { facts, table } from '../output/table.ts'
 import { span } from '../output/time.ts'
@@ -45,6 +45,8 @@ export const showService = async (context: Context, name: string, options: Optio
     const { instances, instances_total: total } = service
     const rules = service.developer_handle === undefined ? undefined : await rulesOf(client, service.service_id)
     const hasRules = ruleFacts(rules).length > 0
+    const isFiltered = options.version !== undefined || options.label !== undefined
+    const unoffered = isFiltered ? undefined : unofferedWarning(service, rules)
     return {
       exit: EXIT.ok,
       json: hasRules ? { ...service, rules } : service,
@@ -53,7 +55,7 @@ export const showService = async (context: Context, name: string, options: Optio
         headline(context, service),
         ...(instances.length === 0 ? [] : ['', ...instanceTable(context, instances)]),
         '',
-        ...serviceFacts(service, rules),
+        ...serviceFacts(service, rules, unoffered),
       ],
       notes: instances.length < total ? [`${instances.length} of ${total} instances; --offset shows others`] : [],
     }
@@ -63,7 +65,11 @@ export const showService = async (context: Context, name: string, options: Optio
 const headline = ({ style }: Context, service: ServiceDetail): string =>
   `${fullNameOf(service)}  ${painted(style, stateOfService(service))}${callsInWords(style, service)}, ${countsInWords(service)}${service.instances.length === 0 && service.cause ? `; ${service.cause}` : ''}`
 
-const serviceFacts = (service: ServiceDetail, rules: ServiceRulesJson | undefined): readonly string[] =>
+const serviceFacts = (
+  service: ServiceDetail,
+  rules: ServiceRulesJson | undefined,
+  unoffered: string | undefined,
+): readonly string[] =>
   facts([
     ['id', service.service_id],
     [
@@ -77,6 +83,7 @@ const serviceFacts = (service: ServiceDetail, rules: ServiceRulesJson | undefine
     ['warning', service.calls?.warning],
     ...ruleFacts(rules),
     ['offered to', offeredTo(service)],
+    ['warning', unoffered],
     ['versions', service.versions.join(', ')],
     [
       'expiry',

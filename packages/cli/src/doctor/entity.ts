@@ -14,6 +14,7 @@ import { type Rejection, rejectionRemedy, rejectionText } from './rejection.ts'
 /** Gossip takes under a second. A repair by sync takes longer. */
 const TIMEOUT_MS = 10_000
 const POLL_MS = 200
+const HOW_TO_START = 'a local server runs only if its entry has a command and the watcher has --start'
 
 export const ofError = (error: RollcallError): Finding =>
   failed(`${error.code}: ${error.message}`, remedyOf(error.code), exitOf(error.code))
@@ -29,9 +30,9 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
   const watcher = entity.observed_by
   if (watcher && health.is !== 'healthy') {
     const text = `${healthInWords(health)}, by the word of the watcher ${watcher}, ${when}`
-    return health.is === 'not_checked'
-      ? passed(text)
-      : failed(text, watchedRemedy(health, watcher, entity), EXIT.failed)
+    if (health.is !== 'not_checked') return failed(text, watchedRemedy(health, watcher, entity), EXIT.failed)
+    // This is no failure, because a team may register a local server only so that others can find it.
+    return passed(entity.transport === 'stdio' ? `${text}; ${HOW_TO_START}` : text)
   }
   if (health.is === 'suspect') {
     const remedy = 'Check that its process still runs, and the network and proxies between it and its node.'

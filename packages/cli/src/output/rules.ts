@@ -1,5 +1,7 @@
 /** Says who may call what. */
 import type { RuleJson, ServiceRulesJson } from '@rollcall/answers'
+import type { ServiceDetail } from '@rollcall/client'
+import { objectAt, parseDeveloperId, textsIn } from '@rollcall/protocol'
 import { counted } from './counted.ts'
 import { revealed } from './tools.ts'
 
@@ -27,6 +29,22 @@ export const ruleCaveats = (json: ServiceRulesJson | undefined): readonly string
     disabled.length > 0 && revealed(`a rule disables ${disabled.join(', ')}`),
     json.waiting > 0 && waitingText(json),
   ].filter((text) => text !== false)
+}
+
+/** A call must pass both the rules and the `allow` of an instance. Returns a warning if a rule names a team that no instance allows. */
+export const unofferedWarning = (service: ServiceDetail, json: ServiceRulesJson | undefined): string | undefined => {
+  const { instances, instances_total: total } = service
+  const offered = instances.flatMap(({ callable }) => textsIn(objectAt(callable).allow))
+  // For an instance with several watchers, the answer has only one of their offers.
+  const hasAllOffers =
+    instances.length === total && !instances.some(({ observers }) => Array.isArray(observers) && observers.length > 1)
+  // Rules have the names of teams, so an id in an offer could mean any of them.
+  const mayAllowAny = offered.some((team) => team === 'callers' || parseDeveloperId(team) !== undefined)
+  if (json === undefined || offered.length === 0 || !hasAllOffers || mayAllowAny) return undefined
+  const allowed = json.rules.flatMap(({ kind, team }) => (kind === 'allow' && team) || [])
+  const refused = [...new Set(allowed)].filter((team) => team !== 'callers' && !offered.includes(team))
+  if (refused.length === 0) return undefined
+  return `${refused.join(', ')} cannot call despite the rule, because the instances allow only other teams; change \`rollcall run --allow\`, or \`allow\` in the watcher's file`
 }
 
 /** Returns one line for each rule. */

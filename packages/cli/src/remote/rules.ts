@@ -2,7 +2,7 @@
 import type { RuleListJson, RuleOutcomeJson, ServiceRulesJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError, type RuleChange } from '@rollcall/client'
 import { adminClient, adminToken } from '../credentials/admin-token.ts'
-import { ruleFacts } from '../output/rules.ts'
+import { ruleFacts, unofferedWarning } from '../output/rules.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
@@ -29,7 +29,8 @@ export const warnOfUnconfirmed = (context: Context, { unconfirmed }: RuleOutcome
 /** Prints all rules that the service has afterwards. @param done what the change has done, in words. */
 export const changeRules = async (context: Context, change: RuleChange, done: string): Promise<undefined> => {
   const token = await adminToken(context, 'Changing a rule', 'the token of its team or an admin token')
-  const answer = await context.progress('changing', adminClient(context, token).changeRules(change, token))
+  const client = adminClient(context, token)
+  const answer = await context.progress('changing', client.changeRules(change, token))
   const lines = facts(ruleFacts(answer))
   context.result({
     json: answer,
@@ -40,4 +41,12 @@ export const changeRules = async (context: Context, change: RuleChange, done: st
     ],
   })
   warnOfUnconfirmed(context, answer)
+  if (change.action === 'allow' && !context.json) await warnOfUnoffered(context, client, answer)
+}
+
+const warnOfUnoffered = async (context: Context, client: RollcallClient, rules: ServiceRulesJson): Promise<void> => {
+  // The rule is already stored, so the command succeeds even if the service does not exist yet or cannot be read.
+  const service = await client.service(rules.service).catch(() => undefined)
+  const warning = service && unofferedWarning(service, rules)
+  if (warning !== undefined) context.warn(warning)
 }
