@@ -86,3 +86,18 @@ test('at a node with an issuer, the editor logs in, unless the command has a tok
   assert.match(stderr, /codex mcp login notes/)
   assert.match((await connect(`codex --registry ${node.url}`)).stdout, /bearer_token_env_var/)
 })
+
+test('whoami shows that the token of an editor is set, without printing it', async () => {
+  const { stdout } = await cluster.command('whoami', { ROLLCALL_TOKEN: token })
+  assert.match(stdout, /^token +is set, but not checked/)
+  assert.ok(!stdout.includes(token))
+})
+
+test('a context with the address for editors is saved with a warning', async () => {
+  for (const address of [mcp, `${mcp}/`, `${mcp}/payments/notes`]) {
+    const { code, stderr } = await cluster.command(`context add work ${address}`)
+    assert.equal(code, 0)
+    assert.match(stderr, /warning: .* without \/mcp/)
+  }
+  assert.doesNotMatch((await cluster.command(`context add work ${a.url}`)).stderr, /warning/)
+})

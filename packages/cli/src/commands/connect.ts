@@ -89,13 +89,16 @@ const checkNode = async (context: Context, node: string): Promise<void> => {
 const tokenNotes = (context: Context, { by, token }: Access): readonly string[] => {
   if (by === 'login')
     return ['To use a token instead of the login, run this command again with a team token in ROLLCALL_TOKEN.']
-  const create = 'An operator can create such a token with `rollcall team token TEAM --scope search,call`.'
+  const create = 'An operator can create such a token with `rollcall team token TEAM --data DIR --scope search,call`.'
   if (context.team !== undefined)
     return [`Your token has the key of its team, so give the editor a token with fewer rights. ${create}`]
   const hint = devTokenHint(context.client().registry)
   return token !== undefined
     ? []
-    : [hint === '' ? create : '`rollcall dev` has saved such a token in .data/cluster/editor.token.']
+    : [
+        create,
+        ...(hint === '' ? [] : ['If `rollcall dev` runs this node, it has saved one in .data/cluster/editor.token.']),
+      ]
 }
 
 interface Offered {

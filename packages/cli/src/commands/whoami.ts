@@ -7,6 +7,7 @@ import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
 const ENDED = ', has expired or was revoked; run `rollcall login`'
+const TOKEN_IS_SET = 'is set, but not checked, because this command does not contact a node'
 
 /** `rollcall whoami`: prints the current login, team, key and registry. Sends no request. */
 export const whoami = (command: Command) => {
@@ -26,7 +27,9 @@ export const whoami = (command: Command) => {
       quiet: [view?.agent_id ?? token?.team ?? login?.name ?? ''],
       human: [
         ...facts([['login       ', login && `${login.name} at ${login.issuer}${login.has_ended ? ENDED : ''}`]]),
+        ...facts([['subject     ', login?.subject]]),
         ...facts([['team        ', token && `${token.team}, with the token ${token.token_id}`]]),
+        ...facts([['token       ', team === undefined ? context.token && TOKEN_IS_SET : undefined]]),
         ...(view === undefined ? [] : keyFacts(view)),
         ...facts([['registry    ', `${urls.join(', ')} (${source})`]]),
       ],
