@@ -112,7 +112,7 @@ export class MockIssuer extends IssuerState {
     this.refreshTokens.add(refresh_token)
     return {
       ...{ token_type: 'Bearer', refresh_token, expires_in: this.isOpaque ? 86_400 : this.tokenSeconds },
-      access_token: this.isOpaque ? 'opaque' : signed({ aud: AUDIENCE }),
+      access_token: this.isOpaque ? 'opaque' : signed({ aud: AUDIENCE, preferred_username: 'ada' }),
       id_token: signed({ aud: client_id, nonce, preferred_username: 'ada' }),
     }
   }

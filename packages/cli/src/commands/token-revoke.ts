@@ -1,17 +1,16 @@
 import { pause, RollcallError, systemClock } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX, parseEntityId } from '@rollcall/protocol'
 import { type Command, Option } from 'commander'
-import { adminClient, adminToken } from '../credentials/admin-token.ts'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { clusterTokenId, isClusterTokenId, revokeClusterToken } from '../credentials/cluster-tokens.ts'
 import { decideAll } from '../credentials/decide.ts'
+import { endLogins } from '../login/end-logins.ts'
 import { isAffirmed } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, LocalError, UsageError } from '../program/failure.ts'
 import { type ChangePage, fullName, readChanges, warnOfUnanswered } from '../remote/changes.ts'
-import { warnOfUnconfirmed } from '../remote/rules.ts'
 
 interface Options extends TokenFileOptions {
   readonly removeInstances?: true
@@ -53,18 +52,6 @@ export const tokenRevoke = (command: Command) => {
     context.result({ json: { id, revoked: true, file }, quiet: [id], human: [`revoked ${id}`] })
     return undefined
   }
-}
-
-const endLogins = async (context: Context, subject: string): Promise<undefined> => {
-  const token = await adminToken(context, 'Ending logins')
-  const answer = await context.progress('revoking', adminClient(context, token).endLogins(subject, token))
-  context.result({
-    json: { subject, revoked: true, ...answer },
-    quiet: [subject],
-    human: [`the existing logins of ${subject} are refused`],
-    notes: ['a new login works; to prevent that, disable the account at the issuer'],
-  })
-  warnOfUnconfirmed(context, answer)
 }
 
 const SHOWN_MAX = 20

@@ -35,7 +35,9 @@ export const clusterKeyIfAny = async (context: Context, options: DataOptions): P
   const isNamed = (options.data ?? options.config) !== undefined
   const isHere = context.registries.urls.every((url) => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')))
   if (!isNamed && (!isHere || context.token !== undefined)) return
-  await clusterKey(context, options).catch((error: unknown) => {
+  const key = await clusterKey(context, options).catch((error: unknown) => {
     if (isNamed || !(error instanceof UsageError)) throw error
   })
+  if (key !== undefined && !isNamed && context.login !== undefined)
+    context.note('using the cluster key on this machine, so this can show more than your login allows')
 }

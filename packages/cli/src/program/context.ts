@@ -81,10 +81,15 @@ export class Context {
   clientOf(
     registries: readonly string[],
     signer?: Signer,
-    { timeoutMs }: { readonly timeoutMs?: number } = {},
+    { timeoutMs, token }: { readonly timeoutMs?: number; readonly token?: string | undefined } = {},
   ): RollcallClient {
     const timeouts = timeoutMs === undefined ? {} : { attemptTimeoutMs: timeoutMs, deadlineMs: timeoutMs }
-    return new RollcallClient({ ...this.clientOptions(registries), ...timeouts, ...(signer && { signer }) })
+    return new RollcallClient({
+      ...this.clientOptions(registries),
+      ...timeouts,
+      ...(signer && { signer }),
+      ...(token && { token }),
+    })
   }
 
   /** The token goes only to registries that the user has chosen. Each node chooses the URL that the cluster lists for it. */

@@ -49,14 +49,15 @@ export const readChanges = async (context: Context, query: Query): Promise<Chang
   return { changes: objectsIn<LoggedChange>(answer.changes), ...gapsIn(answer) }
 }
 
-export const readCalls = async (context: Context, query: Query): Promise<CallPage> => {
-  const answer = await ask(context, 'calls', query)
+/** @param token is sent instead of the command's usual token or login. */
+export const readCalls = async (context: Context, query: Query, token?: string): Promise<CallPage> => {
+  const answer = await ask(context, 'calls', query, token)
   return { calls: objectsIn<LoggedCall>(answer.calls), gaps: objectsIn<LoggedNode>(answer.gaps), ...gapsIn(answer) }
 }
 
-const ask = (context: Context, log: string, query: Query): Promise<JsonObject> =>
+const ask = (context: Context, log: string, query: Query, token?: string): Promise<JsonObject> =>
   context
-    .clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS })
+    .clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS, token })
     .read(`/v1/audit/${log}?${new URLSearchParams(query)}`)
 
 const gapsIn = (answer: JsonObject): Omit<ChangePage, 'changes'> => ({
