@@ -46,7 +46,9 @@ export const changeRules = async (context: Context, change: RuleChange, done: st
 
 const warnOfUnoffered = async (context: Context, client: RollcallClient, rules: ServiceRulesJson): Promise<void> => {
   // The rule is already stored, so the command succeeds even if the service does not exist yet or cannot be read.
-  const service = await client.service(rules.service).catch(() => undefined)
+  const service = await client.service(rules.service).catch((error: unknown): undefined => {
+    if (!(error instanceof RollcallError)) throw error
+  })
   const warning = service && unofferedWarning(service, rules)
   if (warning !== undefined) context.warn(warning)
 }
