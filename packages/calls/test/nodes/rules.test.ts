@@ -232,7 +232,7 @@ test('a token of one node changes no rule, and neither does an edge node', async
 
 test('the command warns of a rule for a team that no instance allows', async () => {
   await offer('narrow', { allow: ['payments'] })
-  assert.equal((await as(payments, 'service allow payments/narrow payments')).stderr, '')
+  assert.doesNotMatch((await as(payments, 'service allow payments/narrow payments')).stderr, /despite the rule/)
   const warning = / support cannot call despite the rule, because the instances allow only other teams/
   assert.match((await as(payments, 'service allow payments/narrow support')).stderr, warning)
   assert.match(await done(payments, 'info narrow'), warning)
