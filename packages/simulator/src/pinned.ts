@@ -17,6 +17,7 @@ export const PINNED: readonly Pinned[] = [
   },
   { seed: '38', found: 'a node that started with a wrong clock kept operations that its peers rejected (C7)' },
   { seed: '42', found: 'the same bug with the fast profile' },
+  { seed: '62', found: 'the checker missed a restart that took less than a second (L5a)' },
   {
     seed: '542',
     found: 'the checker expected a word in a copied filter 0.2 s after the entity had moved (F2)',

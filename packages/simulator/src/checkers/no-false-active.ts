@@ -24,6 +24,11 @@ class NoFalseActive implements Checker {
     this.#maxMs = leaseMs(settings) + 2 * settings.skewMs + LATE_MAX_MS
   }
 
+  /** A node ends no lease just after a start (L5a). `second` would miss a restart that takes less than a second. */
+  started(node: SimNode): void {
+    this.#impairedMs.set(node, this.#world.nowMs())
+  }
+
   second(): void {
     for (const node of this.#world.nodes) {
       if (node.mayDetectLate) this.#impairedMs.set(node, this.#world.nowMs())
