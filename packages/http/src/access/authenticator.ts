@@ -15,6 +15,13 @@ export interface TokenSource {
 /** Failure of a token that no source recognizes. */
 export const UNKNOWN_TOKEN = fail('unauthenticated', 'invalid token: it is mistyped, revoked or of another cluster')
 
+/** Claude Code sends the placeholder of its entry as it is, if the variable is not set. */
+const PLACEHOLDER = /^\$\{[\w:-]+\}$/
+const UNSET_VARIABLE = fail(
+  'unauthenticated',
+  'invalid token: the client sent the name of an environment variable instead of its value. Set the variable, and restart the client',
+)
+
 const RECHECK_MS = 1_000
 
 /** Returns the token that a request has for the node. Zynd's clients send signatures in the same header. */
@@ -52,7 +59,7 @@ export class Authenticator {
       if (checked instanceof Promise) return checked.then((result) => this.#principal(token, result))
       if (checked !== undefined) return this.#principal(token, checked)
     }
-    return this.#principal(token, UNKNOWN_TOKEN)
+    return this.#principal(token, PLACEHOLDER.test(token) ? UNSET_VARIABLE : UNKNOWN_TOKEN)
   }
 
   /**
