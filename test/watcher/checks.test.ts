@@ -97,9 +97,9 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
     assert.deepEqual([url, tools], [bare.url, 1])
     assert.equal((await shown('api', isActive)).entity_url, api.url)
     await shown('nothing', hasFailed)
-    await watcher.printed(/bare: .* registered with the path \/mcp; url sets the path/)
-    await watcher.printed(/api: .* \/health is checked; check sets what is checked/)
-    await watcher.printed(/nothing: .* answered 404; url sets the path/)
+    await watcher.printed(/bare: .* registered with the path \/mcp; for another path, set url/)
+    await watcher.printed(/api: .* \/health is checked; to check something else, set check/)
+    await watcher.printed(/nothing: .* answered 404; for another path, set url/)
   })
 
   test('a server that takes 5.5 s for each answer stays up', async () => {

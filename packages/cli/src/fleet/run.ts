@@ -78,8 +78,9 @@ export const runFleet = async (context: Context, words: readonly string[], optio
     refreshMs: options.refresh,
     timeoutMs: options.timeout,
     onEvent: (event) => print(context, event),
+    onRecovered: (url) => context.note(`connected to ${url}`),
     onCount: (own, source, count) =>
-      context.note(`${own} watches ${count} instance${count === 1 ? '' : 's'} of ${source}`),
+      context.note(`the watcher ${own} watches ${count} instance${count === 1 ? '' : 's'} of ${source}`),
   })
   const release = onStopSignal(() => void watcher.stop())
   await watcher.ended.finally(release)

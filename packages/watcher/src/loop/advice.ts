@@ -16,13 +16,15 @@ export const adviceOnReading = (detection: Detection, target: Target): string | 
   const { outcome, cause, status, guessedPath, warning } = detection
   const { path, check, headers } = target.optionNames
   if (guessedPath === '/mcp')
-    return `its root answers 404, so it is registered with the path /mcp; ${path} sets the path`
-  if (guessedPath === '/health') return `its root answers 404, so /health is checked; ${check} sets what is checked`
+    return `its root answers 404, so it is registered with the path /mcp; for another path, set ${path}`
+  if (guessedPath === '/health')
+    return `its root answers 404, so /health is checked; to check something else, set ${check}`
   if (outcome === 'needs_login' && target.callable?.login !== undefined) return warning ?? detection.problem
   if (outcome === 'needs_login' && hasLogin(target)) return adviceOnCheck(detection, target)
   if (outcome === 'needs_login' && target.protocol !== 'http') return `${cause}; to have its tools read, set ${headers}`
   const isJudged = target.check === undefined && target.self?.isChecked !== false
-  if (status === 404 && isJudged) return `${cause}; ${path} sets the path, and ${check} sets what is checked`
+  if (status === 404 && isJudged)
+    return `${cause}; for another path, set ${path}, or to check something else, set ${check}`
   return warning
 }
 

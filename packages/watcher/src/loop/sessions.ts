@@ -25,6 +25,8 @@ export interface SessionsInit {
   readonly warn: (problem: string) => void
   /** A session is connected again, perhaps to a registry that has lost what it was told. */
   readonly onReconnect: () => void
+  /** The last of the connections that `warn` has reported as lost works again. */
+  readonly onRecovered: (url: string) => void
 }
 
 interface Open {
@@ -39,10 +41,12 @@ interface Open {
 const GATHER_MS = 100
 /** One session of a fleet stands for many clients, so it may come back sooner than one of them would. */
 const RECONNECT_MS_MAX = 10_000
+const MOVED = 'the node asked its clients to reconnect, for example because it is stopping'
 
 export class Sessions {
   readonly #init: SessionsInit
   readonly #all = new Set<Open>()
+  readonly #lost = new Set<Open>()
   readonly #changes = new Map<Member, GoodbyeReason | undefined>()
   /** Members that report on themselves. */
   readonly #own = new Set<Member>()
@@ -137,16 +141,18 @@ export class Sessions {
     first.self?.listener.onSession(session)
     let reconnect: NodeJS.Timeout | undefined
     let wasConnected = false
-    session.on('connected', () => {
+    session.on('connected', ({ url }) => {
       open.isWaiting = false
       clearTimeout(reconnect)
       if (wasConnected) this.#init.onReconnect()
       wasConnected = true
+      if (this.#lost.delete(open) && this.#lost.size === 0) this.#init.onRecovered(url)
     })
     session.on('served', ({ entityId, updatedAtMs, url }) => seats.get(entityId)?.onServed(updatedAtMs, url))
     session.on('closed', ({ url, reason, retryInMs }) => {
       open.isWaiting = true
-      warn(`lost the connection to ${url}: ${reason || 'closed'}`)
+      this.#lost.add(open)
+      warn(`lost the connection to ${url}: ${reason === 'moved' ? MOVED : reason || 'closed'}`)
       clearTimeout(reconnect)
       if (seats.size > 1 && retryInMs > RECONNECT_MS_MAX)
         reconnect = setTimeout(() => session.beatNow(), RECONNECT_MS_MAX)
@@ -158,6 +164,7 @@ export class Sessions {
     })
     session.on('stopped', ({ error }) => {
       this.#all.delete(open)
+      this.#lost.delete(open)
       clearTimeout(reconnect)
       if (error === undefined) return
       for (const id of session.entityIds) seats.get(id)?.onRefused({ code: ERROR_OF_CLOSE[error.code] ?? error.code })

@@ -38,6 +38,8 @@ export interface WatcherInit extends TeamsInit {
   readonly onEvent: (event: WatcherEvent) => void
   /** Called when the number of targets of a source changes. */
   readonly onCount?: (source: string, count: number) => void
+  /** The watcher has reached a node, after it had lost its connection. */
+  readonly onRecovered?: (url: string) => void
   readonly clock?: Clock
 }
 
@@ -81,6 +83,7 @@ export class Watcher {
         registries: registry.urls,
         warn: this.#warn,
         onReconnect: () => this.#fleets.map((fleet) => fleet.onReconnect()),
+        onRecovered: (url) => init.onRecovered?.(url),
       }),
       tunnels: new CallTunnels({
         registries: registry.urls,
