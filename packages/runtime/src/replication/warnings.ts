@@ -78,6 +78,9 @@ const otherClocks = (node: Node): ClusterWarning[] => {
   })
 }
 
+const OPEN_READING = { action: 'read', setting: 'access.read' } as const
+const OPEN_REGISTRATION = { action: 'register', setting: 'registration.policy' } as const
+
 /** Every node has all entities or passes requests to one that has, so the weakest one decides who can read (P5). */
 const weakerAccess = (node: Node): ClusterWarning[] => {
   const { state, settings } = node
@@ -90,10 +93,12 @@ const weakerAccess = (node: Node): ClusterWarning[] => {
   if (strict === undefined) return []
   const closed = policies.find(({ isPrivate, isOpenToAll }) => isPrivate && !isOpenToAll)
   return policies.flatMap(({ id, isPrivate, isOpenToAll }): ClusterWarning[] => {
-    const gap = isPrivate
-      ? isOpenToAll && closed && `register, unlike ${named(node, closed.id)}; set registration.policy there`
-      : `read, unlike ${named(node, strict.id)}; set access.read = "token" there`
-    return gap ? [{ kind: 'weaker_access', nodes: [id], text: `${named(node, id)} lets anyone ${gap}` }] : []
+    const gaps = [...(isPrivate ? [] : [OPEN_READING]), ...(isOpenToAll && closed ? [OPEN_REGISTRATION] : [])]
+    if (gaps.length === 0) return []
+    const actions = gaps.map(({ action }) => action).join(' and ')
+    const remedy = gaps.map(({ setting }) => `${setting} = "token"`).join(' and ')
+    const text = `${named(node, id)} lets anyone ${actions}, unlike ${named(node, (closed ?? strict).id)}; set ${remedy} there`
+    return [{ kind: 'weaker_access', nodes: [id], text }]
   })
 }
 
