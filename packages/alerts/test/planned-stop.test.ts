@@ -25,7 +25,7 @@ const STOPPED = {
   state: 'stopped',
   alert: 'service.stopped',
   falls: false,
-  text: 'Service shop/pay is stopped: its last instance ended as planned',
+  text: 'Service shop/pay is stopped: its last instance was shut down or removed',
 }
 const DOWN = {
   state: 'down',

@@ -18,7 +18,7 @@ export type Rendered = Pick<PostRequest, 'headers' | 'body'>
 export const iso = (ms: number): string => new Date(ms).toISOString()
 
 const EMPTY: Readonly<Record<string, string>> = {
-  stopped: 'its last instance ended as planned',
+  stopped: 'its last instance was shut down or removed',
   revoked: 'the secret of its last instance was revoked',
 }
 
