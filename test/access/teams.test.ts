@@ -248,7 +248,10 @@ test('a watcher is listed despite the revoked token of one team, and a team mute
   })
   running.push(watcher)
   await until(30_000, 'the watcher', async () => registry.catalog.watchers()[0]?.services === 1)
-  assert.match(await refused('alerts mute south --for 1h', await payments()), /not one of the team/)
+  assert.match(
+    await refused('alerts mute south --for 1h', await payments()),
+    /not one of the team.* or one that may register for that team/,
+  )
   await say('alerts mute south --for 1h', live)
   await say('alerts unmute south', live)
   await watcher.stop()

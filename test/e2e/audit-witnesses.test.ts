@@ -53,9 +53,14 @@ test('A1: without a witness, the command names each node that it could not ask, 
   const { code, stdout } = await verify(`--registry ${a.url}`)
   assert.equal(code, 1)
   assert.match(stdout, /^a +tail_unwitnessed/m)
-  assert.ok(stdout.includes(`b needs a token, which goes only to URLs that you name: add --registry ${b.url}`), stdout)
+  assert.ok(
+    stdout.includes(
+      `b needs a token, which goes only to URLs that you name: pass --registry ${a.url} --registry ${b.url}`,
+    ),
+    stdout,
+  )
   assert.ok(stdout.includes(`c does not answer at ${innerUrl}`), stdout)
-  assert.match(stdout, /add --registry with a URL at which it answers/)
+  assert.match(stdout, /pass --registry for each node, with a URL at which it answers/)
   const { nodes } = JSON.parse((await verify(`--registry ${a.url} --json`)).stdout)
   assert.equal(nodes[0].advice.length, 2)
 })
@@ -77,5 +82,5 @@ test('A1: a node that --node names gets the token', async () => {
 test('with --all-nodes, a node that cannot be asked has a remedy', async () => {
   const { stdout } = await verify(`--registry ${a.url} --registry ${b.url} --all-nodes`)
   assert.match(stdout, /^a +ok/m)
-  assert.match(stdout, /^ {2}c does not answer at .*: add --registry with a URL at which it answers/m)
+  assert.match(stdout, /^ {2}c does not answer at .*: pass --registry for each node, with a URL at which it answers/m)
 })

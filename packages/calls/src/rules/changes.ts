@@ -74,7 +74,7 @@ const teamNamed = ({ cluster }: Registry, { action, target }: Asked, given: stri
   if (action === 'allow' && team !== ALL_CALLERS && !cluster.teams.list().some(({ name }) => name === team))
     return fail(
       'not_found',
-      `no team has the name ${quoteText(given)}; expected one of \`rollcall team list\`, or callers`,
+      `no team has the name ${quoteText(given)}; expected a name from \`rollcall team list\`, or the word "callers" for everybody who may call`,
     )
   return ok([{ item: allowItem(team, target.tools || ALL_TOOLS) }])
 }

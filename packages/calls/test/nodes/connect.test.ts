@@ -101,3 +101,10 @@ test('a context with the address for editors is saved with a warning', async () 
   }
   assert.doesNotMatch((await cluster.command(`context add work ${a.url}`)).stderr, /warning/)
 })
+
+test('a command that fails at the address for editors says which URL it needs', async () => {
+  for (const address of [mcp, `${mcp}/payments/notes`])
+    for (const variables of [{}, { ROLLCALL_TOKEN: token }])
+      assert.match((await cluster.command(`ls --registry ${address}`, variables)).stderr, /without \/mcp/)
+  assert.doesNotMatch((await cluster.command('ls')).stderr, /without \/mcp/)
+})

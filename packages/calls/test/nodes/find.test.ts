@@ -52,7 +52,7 @@ test('the command shows what find_tools returns, and refuses the filters of enti
     assert.deepEqual(JSON.parse((await run('--service', 'closed', '--json')).stdout), await find({ service: 'closed' }))
     assert.match(
       (await run('closed', 'echo')).stderr,
-      /closed:echo .*has not made it callable. Its own address is http/,
+      /closed:echo .*has not made it callable\n`rollcall info payments\/closed` shows who owns/,
     )
     assert.match((await run('sharpen cheap ice skates')).stderr, /No tool/)
     assert.match((await run('--tag', 'eu')).stderr, /cannot be used with/)

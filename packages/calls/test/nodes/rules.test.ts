@@ -180,7 +180,7 @@ test('a disabled service stays so when it is removed and comes back, and a team 
 test('Q6: only its team and an admin of the cluster change the rules of a service, and the team widens none of an admin', async () => {
   await offer('payroll')
   const line = 'service allow payments/payroll support'
-  await refused(support, line, /is not one of the team payments/)
+  await refused(support, line, /is not one of the team payments.* or one that may register for that team/)
   await refused(await cluster.mint('--scope search,call --handle payments'), line, /lacks the scope admin/)
   await done(payments, 'service allow payments/payroll payments')
   await done(admin, 'service allow payments/payroll:get_* support')

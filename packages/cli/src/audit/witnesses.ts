@@ -3,7 +3,7 @@ import { type ClusterNode, type RollcallClient, RollcallError } from '@rollcall/
 import { GENESIS } from '@rollcall/core'
 import { NativeVerifier } from '@rollcall/identity/node'
 import { auditHeadCheck, parseNodeId } from '@rollcall/protocol'
-import type { ClusterView } from '../remote/cluster-views.ts'
+import { type ClusterView, registryOptions } from '../remote/cluster-views.ts'
 import { readHead, readSignedHead } from './read-link.ts'
 import type { Witness } from './walk.ts'
 
@@ -46,9 +46,10 @@ export const collectWitnesses = async (clientOf: ClientOf, urls: readonly string
   // A URL that the user has named replaces an announced one.
   const byId = new Map([...answered, ...found].map((view) => [view.self.node_id, view]))
   const views = await Promise.all([...byId.values()].map(withProvenHeads))
+  const toName = [...urls, ...others.filter(({ answer }) => needsToken(answer)).map(({ node }) => node.url)]
   const absent = others
     .filter(({ node }) => !byId.has(node.node_id))
-    .map(({ node, answer }) => ({ ...node, obstacle: obstacleOf(node, answer) }))
+    .map(({ node, answer }) => ({ ...node, obstacle: obstacleOf(node, answer, toName) }))
   const unanswered = absent.filter(({ url }) => url !== '').map(({ name, url }) => ({ node: name, url }))
   return {
     places: [
@@ -68,16 +69,19 @@ export const collectWitnesses = async (clientOf: ClientOf, urls: readonly string
 }
 
 const ALONE = 'the cluster has no other node: add one with `rollcall cluster invite`'
-const NAME_IT = 'add --registry with a URL at which it answers'
+const NAME_IT = 'pass --registry for each node, with a URL at which it answers'
 
 const withoutHead = ({ name }: ClusterNode): string =>
   `${name} remembers no signed head among the stored links: check in \`rollcall node status\` that both are connected, and repeat in a minute`
 
-const obstacleOf = ({ name, url }: ClusterNode, answer: Answer): string => {
+const needsToken = (answer: Answer): boolean => answer instanceof RollcallError && answer.details?.scope !== undefined
+
+/** @param toName all URLs that should get the token. */
+const obstacleOf = ({ name, url }: ClusterNode, answer: Answer, toName: readonly string[]): string => {
   if (url === '') return `${name} has announced no URL: start it, or ${NAME_IT}`
   if (isView(answer)) return `${name} announces ${url}, where ${answer.self.name} answers: ${NAME_IT}`
-  if (answer?.details?.scope !== undefined)
-    return `${name} needs a token, which goes only to URLs that you name: add --registry ${url}`
+  if (needsToken(answer))
+    return `${name} needs a token, which goes only to URLs that you name: pass ${registryOptions(toName)}`
   return `${name} does not answer at ${url}: ${NAME_IT}, or run the command in the network of the nodes`
 }
 

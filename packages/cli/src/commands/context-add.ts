@@ -1,10 +1,8 @@
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
+import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 import { readContexts, savedName, writeContexts } from '../remote/named-contexts.ts'
 import { checkRegistries } from '../remote/registry.ts'
-
-/** `/mcp` or `/mcp/TEAM/NAME` */
-const EDITOR_PATH = /\/mcp(?:\/[^/]+\/[^/]+)?$/
 
 /** `rollcall context add`: saves the registries of a cluster under a name, and replaces earlier ones. */
 export const contextAdd = (command: Command) => {
@@ -18,9 +16,7 @@ export const contextAdd = (command: Command) => {
     const name = savedName(saved, text)
     writeContexts(context.environment, { ...saved, registries: new Map([...saved.registries, [name, urls]]) })
     context.result({ json: { name, registries: urls }, quiet: [name], human: [`saved ${name}: ${urls.join(', ')}`] })
-    // Other paths can be right, because a reverse proxy may serve a node below one.
-    for (const url of urls.filter((one) => EDITOR_PATH.test(new URL(one).pathname)))
-      context.warn(`${url} looks like the address for editors; commands need the URL of the node, without /mcp`)
+    for (const url of urls.filter(isEditorUrl)) context.warn(`${url} ${NOT_FOR_COMMANDS}`)
     if (saved.current !== name) context.note(`use it with: rollcall context use ${name}`)
   }
 }

@@ -55,12 +55,12 @@ const refusalAmong = async (
   const refused = tools.find(({ callable }) => callable === false)
   if (refused === undefined) return []
   try {
-    const { reason, remedy, url } = await describeTool(context, String(refused.id), signal)
+    const { reason, remedy, service } = await describeTool(context, String(refused.id), signal)
     if (typeof reason !== 'string') return []
     if (typeof remedy === 'string') return [`${refused.id} is not callable: ${reason}. ${remedy}`]
     if (reason.includes('missing token'))
       return [reason, `set ROLLCALL_TOKEN or pass --token.${devTokenHint(context.client().registry)}`]
-    return [typeof url === 'string' ? `${reason}. Its own address is ${url}` : reason]
+    return [reason, `\`rollcall info ${service}\` shows who owns the service, and who may call it`]
   } catch (error) {
     // The service may have gone since the search, whose results still hold.
     if (error instanceof RollcallError) return []

@@ -79,6 +79,7 @@ const listViews = (context: Context, answer: ToolsAnswer & JsonObject): Views =>
     notes: [
       `${countText(answer.tools.length, 'tool')}, version ${shortHash(answer.hash)}`,
       ...(changed ? [changed] : []),
+      ...(answer.tools.length > 0 ? ['--json also shows the arguments of each tool'] : []),
     ],
   }
 }

@@ -183,7 +183,7 @@ export class Doctor {
     if (nodes instanceof RollcallError) return unlessPrivate(nodes)
     const others = nodes.filter(({ self }) => self !== true)
     if (others.length === 0 && this.#context.hasTokenOrLogin)
-      return skipped('the token goes only to registries that you name: add a second node with --registry')
+      return skipped('the token goes only to registries that you name: pass --registry for each of two nodes')
     return checkSecondNode(this.#known().entity_id as EntityId, others, (url) => this.#context.clientOf([url]))
   }
 

@@ -3,6 +3,7 @@ import { errorSpec, RollcallError } from '@rollcall/client'
 import { ERRORS, type ErrorCode, type Failure, type JsonObject } from '@rollcall/protocol'
 import { UsageError } from '@rollcall/watcher/input'
 import { CommanderError } from 'commander'
+import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 
 export const EXIT = { ok: 0, failed: 1, usage: 2, notFound: 3, rejected: 4, unreachable: 5 } as const
 
@@ -78,12 +79,17 @@ const UPGRADE = 'If the node is of an earlier release than this command, upgrade
 const isUnknownRoute = ({ code, message }: RollcallError): boolean =>
   code === 'not_found' && message.startsWith('no such path: /v1/')
 
+/** What a node answers to a request of the command below `/mcp`. */
+const OF_WRONG_PATH: ReadonlySet<number | undefined> = new Set([401, 404, 405])
+
 /** Returns advice where that of the error code would mislead. */
 const ownRemedy = (error: RollcallError, loginRemedy: string | undefined): string | undefined => {
+  if (isEditorUrl(error.registry ?? '') && OF_WRONG_PATH.has(error.http)) return `The URL ${NOT_FOR_COMMANDS}.`
   if (isUnknownRoute(error)) return UPGRADE
   if (error.code === 'unauthenticated') return loginRemedy
   if (error.details?.mode === 'edge') return 'Name one with --registry.'
-  return error.details?.scope === 'admin' ? 'Use the token or login of an admin.' : undefined
+  if (error.details?.scope !== 'admin') return undefined
+  return `Use the token or login of an admin${error.details.team === undefined ? '' : ', or one that may register for that team'}.`
 }
 
 /**

@@ -28,7 +28,12 @@ export const viewFrom = async (context: Context, url: string): Promise<ClusterVi
   }
 }
 
+/** Advice must repeat the URLs in use, because the first `--registry` replaces those of the environment or the context. */
+export const registryOptions = (urls: readonly string[]): string => urls.map((url) => `--registry ${url}`).join(' ')
+
 export const warnOfWithheldToken = (context: Context, url: string, { details }: RollcallError): void => {
   if (details?.scope !== undefined && context.hasTokenOrLogin && !context.registries.urls.includes(url))
-    context.warn(`the token goes only to registries that you name: add --registry ${url}`)
+    context.warn(
+      `the token goes only to registries that you name: pass ${registryOptions([...context.registries.urls, url])}`,
+    )
 }
