@@ -1,9 +1,12 @@
 /** In an open cluster, an editor connects even if it did not get its token. Its model must learn why tools are missing. */
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
+import { RollcallClient } from '@rollcall/client'
+import { nativeSigner } from '@rollcall/identity/node'
 import { company, eventually } from './support/company.ts'
 
-const { cluster, payments, listed, server, editor, watch } = await company([])
+const { cluster, a, payments, listed, server, editor, watch } = await company(['registration.policy=token'])
 await watch([{ name: 'ledger', url: (await server()).url, callable: true }])
 await listed('ledger')
 const find = async (model, query) => JSON.parse((await model.use('find_tools', { query })).content[0].text)
@@ -19,10 +22,19 @@ test('a token that is the placeholder of a variable is named as such in searches
 
 test('a search without a token mentions the token only if nothing fits', async () => {
   assert.equal((await find(nobody, 'echo')).note, undefined)
-  await eventually('the rule', async () => {
-    await cluster.command('service allow payments/ledger payments', { ROLLCALL_TOKEN: payments })
-    return (await find(nobody, 'echo')).tools.length === 0
-  })
+  const { code, stderr } = await cluster.command('service allow payments/ledger payments', { ROLLCALL_TOKEN: payments })
+  assert.equal(code, 0, stderr)
+  await eventually('the rule', async () => (await find(nobody, 'echo')).tools.length === 0)
   assert.match((await find(nobody, 'echo')).note, /Tools may be missing, because you sent no token/)
   assert.doesNotMatch((await find(owner, 'sharpen ice skates')).note, /token/)
+})
+
+test('a placeholder gets the same status as any other wrong token', async () => {
+  for (const token of ['mistyped', `\${ROLLCALL_TOKEN}`]) {
+    assert.equal((await fetch(`${a.url}/metrics`, { headers: { authorization: `Bearer ${token}` } })).status, 403)
+    const client = new RollcallClient({ registries: [a.url], token, signer: nativeSigner(randomBytes(32)) })
+    await assert.rejects(client.register({ name: 'mine', entity_url: a.url }), {
+      http: 403,
+    })
+  }
 })

@@ -1,5 +1,5 @@
 import { allows, asRegistrant, type Principal } from '@rollcall/core'
-import { scopeDenial, UNKNOWN_TOKEN } from '@rollcall/http'
+import { isUnknownToken, scopeDenial } from '@rollcall/http'
 import {
   type DeveloperId,
   developerIdOf,
@@ -73,5 +73,5 @@ const admit = (
   if (policy !== 'token' || allows(principal, 'register')) return ok(undefined)
   const { code, message } = scopeDenial(principal, 'register', 'this node requires one for registrations')
   // Clients of earlier releases expect 403 for a wrong token.
-  return fail(principal.rejection === UNKNOWN_TOKEN ? 'forbidden' : code, message, SETTING)
+  return fail(isUnknownToken(principal.rejection) ? 'forbidden' : code, message, SETTING)
 }

@@ -30,7 +30,6 @@ import {
   type Verifier,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import { UNKNOWN_TOKEN } from './authenticator.ts'
 import type { Caller } from './caller.ts'
 
 export const CALLER_HEADER = 'x-rollcall-caller'
@@ -132,7 +131,6 @@ const readPerson = (reader: Reader): { readonly note?: string; readonly memberOf
 const readRejection = (reader: Reader): Failure => {
   const [code, message] = [reader.text('code', 64), reader.text('message', 4 * REJECTION_CHARS_MAX)]
   reader.skipRest()
-  if (message === UNKNOWN_TOKEN.message) return UNKNOWN_TOKEN
   return fail(Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : 'unauthenticated', message)
 }
 
