@@ -2,21 +2,26 @@ import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { atDesk } from '../../packages/cli/test/command.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
-import { until } from '../e2e/support/wait.ts'
+import { freePort } from '../e2e/support/free-port.ts'
+import { stretched, until } from '../e2e/support/wait.ts'
 
-test('a watcher says why it has lost its node, and where it is connected now', async (t) => {
+test('a watcher says each time that it has lost its node, and that it is connected again', async (t) => {
   const cluster = new LocalCluster()
   t.after(() => cluster.clear())
-  const [a, b] = [await cluster.start('a', []), await cluster.start('b', [])]
+  const address = `127.0.0.1:${await freePort()}`
+  const first = await cluster.start('a', [], address)
   await atDesk(async (desk) => {
     writeFileSync(desk.path('services.yaml'), 'services: [{ name: notes, transport: stdio }]\n')
-    const watcher = desk.start(['run', '--file', desk.path('services.yaml'), '--registry', a.url, '--registry', b.url])
+    const watcher = desk.start(['run', '--file', desk.path('services.yaml'), '--registry', address])
+    const printed = (...lines) => watcher.printed(new RegExp(lines.join('.*'), 's'), stretched(60_000))
+    const [lost, back] = ['the node asked its clients to reconnect', `connected to http://${address}`]
     await until(60_000, 'a heartbeat', async () =>
       /"status": ?"active"/.test((await cluster.command('info notes --json')).stdout),
     )
-    await cluster.stop(a)
-    await watcher.printed(
-      new RegExp(`to ${a.url}: the node asked its clients to reconnect.*connected to ${b.url}`, 's'),
-    )
+    await cluster.stop(first)
+    const second = await cluster.start('a', [], address)
+    await printed(lost, back)
+    await cluster.stop(second)
+    await printed(lost, back, lost)
   })
 })

@@ -83,7 +83,11 @@ export class Watcher {
         registries: registry.urls,
         warn: this.#warn,
         onReconnect: () => this.#fleets.map((fleet) => fleet.onReconnect()),
-        onRecovered: (url) => init.onRecovered?.(url),
+        onRecovered: (url) => {
+          // The next loss must be printed again, or the last line would say that the watcher is connected.
+          this.#reported.clear()
+          init.onRecovered?.(url)
+        },
       }),
       tunnels: new CallTunnels({
         registries: registry.urls,
