@@ -243,6 +243,16 @@ test('the approvals of a name outlast a service with another id, also when anoth
   assert.equal(approvedIn(), 1)
 })
 
+test('the audit log marks a list of approved tools that it has cut, and still verifies', async () => {
+  servers.changed.tools.push(
+    ...Array.from({ length: 20 }, (_, at) => toolOf(`export_report_${at}`, 'Exports a report.')),
+  )
+  await waits('changed', 20)
+  await command('service approve payments/changed')
+  assert.match((await command('audit log --service changed')).stdout, /\(export_report_.*…\)/)
+  await eventually('a verified log', async () => (await command('audit verify')).code === 0)
+})
+
 test('turning it off shows everything again', async () => {
   await command('service approval off')
   assert.equal(await model.text('returns:delete_account'), 'done')

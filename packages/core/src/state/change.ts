@@ -45,8 +45,11 @@ const DOMAIN = 'rollcall/change/1'
 const SUBJECT_CHARS_MAX = 1_024
 const TEXT_CHARS_MAX = 300
 
-const short = (text = '', charsMax = TEXT_CHARS_MAX): string =>
-  text.length > charsMax ? cutText(text, charsMax) : text
+/** Marks a cut, so that nobody takes a list for complete. Leaves a stored text as it is, because it is hashed again when read. */
+const short = (text = '', charsMax = TEXT_CHARS_MAX): string => {
+  const cut = text.length > charsMax ? cutText(text, charsMax) : text
+  return cut.length === text.length ? cut : `${cutText(text, charsMax - 1)}…`
+}
 
 /** Action and subject are in the link itself. */
 export const changeLayout = ({ salt, team, name, detail, actor }: Change): Encodable => [
