@@ -17,7 +17,7 @@ export const changerDenial = ({ cluster }: Registry, caller: Principal, team?: s
     return undefined
   return fail('forbidden', `the token lacks the scope admin${team ? `, and is not one of the team ${team}` : ''}`, {
     scope: 'admin',
-    team,
+    or_team: Boolean(team),
   })
 }
 

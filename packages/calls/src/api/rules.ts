@@ -131,9 +131,13 @@ const warningsOn = (registry: Registry, { action, target }: Asked): readonly str
   }
   if (!['disable', 'allow', 'add_watchers'].includes(action) || service === '') return []
   if (found === undefined)
-    return [`no service has the name ${titleOfTarget({ ...target, tools: '' })} now; the rule holds once one has`]
+    return [
+      `no service has the name ${titleOfTarget({ ...target, tools: '' })} now; the rule applies once it is registered`,
+    ]
   const names = registry.catalog.entities(found.id).flatMap((entity) => [...fingerprintsOf(entity).keys()])
   if (tools === '' || names.some((name) => matchesPattern(tools, name))) return []
+  if (tools.includes(','))
+    return [`no tool matches ${quoteText(tools)} now; a rule takes one name or pattern, so set one rule for each tool`]
   const meant = nearestName(tools, names)
   return [`no tool matches ${quoteText(tools)} now${meant ? `; did you mean ${quoteText(meant)}?` : ''}`]
 }

@@ -90,7 +90,10 @@ export const unapproved = (registry: Registry, entity: EntityView): Obstacle | u
 
 const refusal = (message: string, rule: string): Failure => fail('forbidden', message, { rule })
 
-const NOT_ALLOWED = refusal('no rule of the service allows it to a team of this caller', 'not_allowed')
+const NOT_ALLOWED = refusal(
+  'no rule of the service allows it to a team of yours; ask the owner of the service for access',
+  'not_allowed',
+)
 const NOT_APPROVED = refusal(
   'its definition is new or has changed, and waits for an admin to approve it with `rollcall service approve`',
   'not_approved',

@@ -105,6 +105,7 @@ test('a context with the address for editors is saved with a warning', async () 
 test('a command that fails at the address for editors says which URL it needs', async () => {
   for (const address of [mcp, `${mcp}/payments/notes`])
     for (const variables of [{}, { ROLLCALL_TOKEN: token }])
-      assert.match((await cluster.command(`ls --registry ${address}`, variables)).stderr, /without \/mcp/)
+      for (const line of ['ls', 'connect codex'])
+        assert.match((await cluster.command(`${line} --registry ${address}`, variables)).stderr, /without \/mcp/)
   assert.doesNotMatch((await cluster.command('ls')).stderr, /without \/mcp/)
 })

@@ -7,7 +7,7 @@ import { company, eventually } from './support/company.ts'
 
 const issuer = await MockIssuer.start()
 after(issuer.close)
-const { cluster, listed, server, watch } = await company([
+const { cluster, a, b, listed, server, watch } = await company([
   'access.read=token',
   'access.dashboard_client_id=rollcall',
   `access.issuers=${JSON.stringify([{ issuer: issuer.url, audiences: [AUDIENCE] }])}`,
@@ -24,6 +24,18 @@ test('a command says so if it uses the cluster key instead of the saved login', 
   const withLogin = await cluster.command('audit log')
   assert.equal(withLogin.code, 0)
   assert.doesNotMatch(withLogin.stderr, /using the cluster key/)
+})
+
+test('a command that asks all nodes names each URL once, and says that a login must cover them', async () => {
+  const c = await cluster.start('c', ['access.read=token'])
+  for (const line of ['search ledger --all-nodes', 'audit verify --all-nodes']) {
+    await eventually(`the advice of ${line}`, async () => {
+      const { stdout, stderr } = await cluster.command(line)
+      const [, options] = /pass (.*), first to `rollcall login`/.exec(stdout + stderr) ?? assert.fail(stdout + stderr)
+      assert.deepEqual(options.match(/http\S+/g).sort(), [a.url, b.url, c.url].sort())
+      return true
+    })
+  }
 })
 
 test('a user name in place of the subject gets a warning, and the subject that whoami shows ends the login', async () => {

@@ -265,6 +265,10 @@ test('a mistyped name is an error where nothing can come of it, and otherwise a 
     (await as(admin, 'service disable payments/typoz')).stderr,
     /no service has the name payments\/typoz now/,
   )
+  assert.match(
+    (await as(admin, 'service disable payments/typos:get_balance,delete_account')).stderr,
+    /one rule for each tool/,
+  )
   assert.match(await done(admin, 'service enable payments/typos:get_balance'), /^nothing was changed/)
 })
 

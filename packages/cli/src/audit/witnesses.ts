@@ -3,7 +3,7 @@ import { type ClusterNode, type RollcallClient, RollcallError } from '@rollcall/
 import { GENESIS } from '@rollcall/core'
 import { NativeVerifier } from '@rollcall/identity/node'
 import { auditHeadCheck, parseNodeId } from '@rollcall/protocol'
-import { type ClusterView, registryOptions } from '../remote/cluster-views.ts'
+import type { ClusterView } from '../remote/cluster-views.ts'
 import { readHead, readSignedHead } from './read-link.ts'
 import type { Witness } from './walk.ts'
 
@@ -30,7 +30,11 @@ export interface Witnesses {
  * Fetches the cluster view of the given URLs and of every node in those views. Skips nodes that do not answer. @throws
  * RollcallError if none of the given URLs answers.
  */
-export const collectWitnesses = async (clientOf: ClientOf, urls: readonly string[]): Promise<Witnesses> => {
+export const collectWitnesses = async (
+  clientOf: ClientOf,
+  urls: readonly string[],
+  howToName: (urls: readonly string[]) => string,
+): Promise<Witnesses> => {
   const answered = (await Promise.all(urls.map((url) => viewAt(clientOf, url)))).filter(isView)
   if (answered.length === 0) await clientOf(urls).cluster()
   // A restarted node knows no URL of a member that is away, but another node may.
@@ -49,7 +53,7 @@ export const collectWitnesses = async (clientOf: ClientOf, urls: readonly string
   const toName = [...urls, ...others.filter(({ answer }) => needsToken(answer)).map(({ node }) => node.url)]
   const absent = others
     .filter(({ node }) => !byId.has(node.node_id))
-    .map(({ node, answer }) => ({ ...node, obstacle: obstacleOf(node, answer, toName) }))
+    .map(({ node, answer }) => ({ ...node, obstacle: obstacleOf(node, answer, howToName(toName)) }))
   const unanswered = absent.filter(({ url }) => url !== '').map(({ name, url }) => ({ node: name, url }))
   return {
     places: [
@@ -76,12 +80,10 @@ const withoutHead = ({ name }: ClusterNode): string =>
 
 const needsToken = (answer: Answer): boolean => answer instanceof RollcallError && answer.details?.scope !== undefined
 
-/** @param toName all URLs that should get the token. */
-const obstacleOf = ({ name, url }: ClusterNode, answer: Answer, toName: readonly string[]): string => {
+const obstacleOf = ({ name, url }: ClusterNode, answer: Answer, howToSendToken: string): string => {
   if (url === '') return `${name} has announced no URL: start it, or ${NAME_IT}`
   if (isView(answer)) return `${name} announces ${url}, where ${answer.self.name} answers: ${NAME_IT}`
-  if (needsToken(answer))
-    return `${name} needs a token, which goes only to URLs that you name: pass ${registryOptions(toName)}`
+  if (needsToken(answer)) return `${name} needs a token, which goes only to URLs that you name: ${howToSendToken}`
   return `${name} does not answer at ${url}: ${NAME_IT}, or run the command in the network of the nodes`
 }
 

@@ -6,6 +6,7 @@ import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
+import { howToName } from '../remote/cluster-views.ts'
 import { checkRegistries } from '../remote/registry.ts'
 
 interface Options {
@@ -48,7 +49,10 @@ export const auditVerify = (command: Command) => {
       const options = context.clientOptions(isNamed ? urls : some)
       return new RollcallClient({ ...options, ...limits, registries: some })
     }
-    const cluster = await context.progress('collecting remembered heads', collectWitnesses(clientOf, trimmed))
+    const cluster = await context.progress(
+      'collecting remembered heads',
+      collectWitnesses(clientOf, trimmed, (all) => howToName(context, all)),
+    )
     const chosen =
       options.allNodes === true ? cluster.places : placesOf(trimmed.slice(0, named.length || 1), cluster.places)
     const outcomes: Outcome[] = []

@@ -33,6 +33,9 @@ export const clusterInvite = (command: Command) => {
       human: [invited.invitation],
     })
     context.note('start the new node with: ROLLCALL_JOIN=INVITATION rollcall node start')
+    context.note(
+      'give it the settings of the other nodes with --config; by default, a node lets anyone read and register',
+    )
     context.note(`it connects to ${invited.addresses.join(' or ')}; pass --address if that is unreachable from there`)
     if (id === undefined) context.note('the invitation contains the private key of the new node: keep it secret')
   }

@@ -17,6 +17,7 @@ import { devTokenHint } from '../dev/files.ts'
 import { fullNameOf, SERVICE_ARGUMENT } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 
 const OTHER_NAMES: Readonly<Record<string, EditorName>> = {
   code: 'vscode',
@@ -82,7 +83,8 @@ const checkNode = async (context: Context, node: string): Promise<void> => {
   const [info] = await Promise.allSettled([context.client().read('/v1/info')])
   if ('value' in info) {
     if (info.value.mcp === false) context.warn(`${node} has http.mcp = false, so no editor can use it`)
-  } else if (info.reason instanceof RollcallError && info.reason.http === 404)
+  } else if (isEditorUrl(node)) context.warn(`the entry may not work: ${node} ${NOT_FOR_COMMANDS}`)
+  else if (info.reason instanceof RollcallError && info.reason.http === 404)
     context.warn(`${node} is not the URL of a node, so the entry will not work; leave out a path such as /mcp`)
 }
 

@@ -46,7 +46,7 @@ export const tokenRevoke = (command: Command) => {
       throw new LocalError({
         ok: false,
         code: 'not_found',
-        message: `no token ${id} in ${file}; \`rollcall token list --cluster\` shows the ids of the tokens of teams`,
+        message: `no token ${id} in ${file}; \`rollcall token list --cluster\` shows the ids of the tokens of teams. To end a person's logins, pass ISSUER#SUB`,
       })
     }
     context.result({ json: { id, revoked: true, file }, quiet: [id], human: [`revoked ${id}`] })

@@ -52,4 +52,5 @@ export const secretViews = (context: Context, { secret, service }: NewSecret, he
   }
 }
 
-const shellWord = (text: string): string => (/^[\w:/.,%-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`)
+export const shellWord = (text: string): string =>
+  /^[\w:/.,%-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`

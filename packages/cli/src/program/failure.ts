@@ -79,17 +79,19 @@ const UPGRADE = 'If the node is of an earlier release than this command, upgrade
 const isUnknownRoute = ({ code, message }: RollcallError): boolean =>
   code === 'not_found' && message.startsWith('no such path: /v1/')
 
-/** What a node answers to a request of the command below `/mcp`. */
-const OF_WRONG_PATH: ReadonlySet<number | undefined> = new Set([401, 404, 405])
+/** A reverse proxy may really serve a node at `/mcp`, so this is only a guess, and does not replace the usual advice. */
+const hintOnUrl = ({ code, http, registry = '' }: RollcallError): string =>
+  isEditorUrl(registry) && (code === 'not_found' || http === 401 || http === 405)
+    ? `The URL ${NOT_FOR_COMMANDS}. If the URL is right: `
+    : ''
 
 /** Returns advice where that of the error code would mislead. */
 const ownRemedy = (error: RollcallError, loginRemedy: string | undefined): string | undefined => {
-  if (isEditorUrl(error.registry ?? '') && OF_WRONG_PATH.has(error.http)) return `The URL ${NOT_FOR_COMMANDS}.`
   if (isUnknownRoute(error)) return UPGRADE
   if (error.code === 'unauthenticated') return loginRemedy
   if (error.details?.mode === 'edge') return 'Name one with --registry.'
   if (error.details?.scope !== 'admin') return undefined
-  return `Use the token or login of an admin${error.details.team === undefined ? '' : ', or one that may register for that team'}.`
+  return `Use the token or login of an admin${error.details.or_team === true ? ', or one that may register for that team' : ''}.`
 }
 
 /**
@@ -116,7 +118,7 @@ export const reportOf = (
       exit,
       error: error.code,
       message: error.message,
-      remedy: ownRemedy(error, loginRemedy) ?? remedy,
+      remedy: hintOnUrl(error) + (ownRemedy(error, loginRemedy) ?? remedy),
       ...(error.requestId === undefined ? {} : { request_id: error.requestId }),
       ...(error.registry === undefined ? {} : { registry: error.registry }),
     }

@@ -1,7 +1,7 @@
 /** Sends the same request to every node of the cluster and compares the answers. */
 import { type ClusterNode, type RollcallClient, RollcallError } from '@rollcall/client'
 import type { Context } from '../program/context.ts'
-import { clusterViews, warnOfWithheldToken } from './cluster-views.ts'
+import { clusterViews, howToName } from './cluster-views.ts'
 
 export interface NodeAnswer<T> {
   readonly node: string
@@ -24,7 +24,18 @@ export const askAll = async <T>(
   const nodes = views[0]?.nodes ?? []
   const urlOf = ({ node_id: id, url }: ClusterNode): string => views.find(({ self }) => self.node_id === id)?.url ?? url
   const asked = Promise.all(nodes.map((node) => askOne(context, { node: node.name, url: urlOf(node) }, ask)))
-  return context.progress(`querying ${nodes.length} nodes`, asked)
+  const answers = await context.progress(`querying ${nodes.length} nodes`, asked)
+  warnOfWithheldToken(context, answers)
+  return answers
+}
+
+const warnOfWithheldToken = (context: Context, answers: readonly NodeAnswer<unknown>[]): void => {
+  const named = context.registries.urls
+  const others = answers
+    .filter(({ url, error }) => error?.details?.scope !== undefined && !named.includes(url))
+    .map(({ url }) => url)
+  if (others.length > 0 && context.hasTokenOrLogin)
+    context.warn(`the token goes only to registries that you name: ${howToName(context, [...named, ...others])}`)
 }
 
 const askOne = async <T>(
@@ -41,7 +52,6 @@ const askOne = async <T>(
     return { ...found, answer: await ask(context.clientOf([url])), error: undefined }
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
-    warnOfWithheldToken(context, url, error)
     return { ...found, answer: undefined, error }
   }
 }

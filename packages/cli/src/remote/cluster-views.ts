@@ -23,17 +23,15 @@ export const viewFrom = async (context: Context, url: string): Promise<ClusterVi
     return self === undefined ? undefined : { url, self, nodes }
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
-    warnOfWithheldToken(context, url, error)
     return undefined
   }
 }
 
-/** Advice must repeat the URLs in use, because the first `--registry` replaces those of the environment or the context. */
-export const registryOptions = (urls: readonly string[]): string => urls.map((url) => `--registry ${url}`).join(' ')
-
-export const warnOfWithheldToken = (context: Context, url: string, { details }: RollcallError): void => {
-  if (details?.scope !== undefined && context.hasTokenOrLogin && !context.registries.urls.includes(url))
-    context.warn(
-      `the token goes only to registries that you name: pass ${registryOptions([...context.registries.urls, url])}`,
-    )
+/**
+ * Says how to send the token or login to all of these URLs. They must include those in use, because the first `--registry`
+ * replaces the URLs of the environment or the context.
+ */
+export const howToName = ({ login }: Pick<Context, 'login'>, urls: readonly string[]): string => {
+  const options = [...new Set(urls)].map((url) => `--registry ${url}`).join(' ')
+  return `pass ${options}${login === undefined ? '' : ', first to `rollcall login` and then to this command'}`
 }

@@ -78,8 +78,8 @@ const otherClocks = (node: Node): ClusterWarning[] => {
   })
 }
 
-const OPEN_READING = { action: 'read', setting: 'access.read' } as const
-const OPEN_REGISTRATION = { action: 'register', setting: 'registration.policy' } as const
+const OPEN_READING = { action: 'read', setting: 'access.read = "token"' } as const
+const OPEN_REGISTRATION = { action: 'register', setting: 'the same registration.policy' } as const
 
 /** Every node has all entities or passes requests to one that has, so the weakest one decides who can read (P5). */
 const weakerAccess = (node: Node): ClusterWarning[] => {
@@ -96,7 +96,7 @@ const weakerAccess = (node: Node): ClusterWarning[] => {
     const gaps = [...(isPrivate ? [] : [OPEN_READING]), ...(isOpenToAll && closed ? [OPEN_REGISTRATION] : [])]
     if (gaps.length === 0) return []
     const actions = gaps.map(({ action }) => action).join(' and ')
-    const remedy = gaps.map(({ setting }) => `${setting} = "token"`).join(' and ')
+    const remedy = gaps.map(({ setting }) => setting).join(' and ')
     const text = `${named(node, id)} lets anyone ${actions}, unlike ${named(node, (closed ?? strict).id)}; set ${remedy} there`
     return [{ kind: 'weaker_access', nodes: [id], text }]
   })
