@@ -42,7 +42,7 @@ store it securely. With \`--online\`, a running node sends a backup without its 
 
 An old backup does not revive deregistered instances: the first sync applies all changes since the backup. If the backup has no
 key, the node keeps the key in its data directory. The audit chain ends at the time of the backup. \`rollcall audit verify\` then
-reports a missing tail, because the other nodes remember newer links.`,
+reports a missing tail, because the other nodes remember newer links. That lasts until the chain has grown beyond its old length.`,
   run: `With a command after \`--\`, it sends heartbeats while the command runs, forwards signals to it, and returns its exit code.
 The command finds the id and the name of its instance in \`ROLLCALL_ENTITY_ID\` and \`ROLLCALL_NAME\`.`,
   token: '[Credentials](credentials.md) says which token is for whom.',
