@@ -55,6 +55,9 @@ export const tokenRevoke = (command: Command) => {
 }
 
 const SHOWN_MAX = 20
+/** A watcher that gets a new token does not register its instances again, so the audit log names only the first token. */
+const TAKEN_OVER =
+  'if a watcher has switched to this token, the instances that it already had stay registered; find their ids with `rollcall info SERVICE`, and pass them to `rollcall remove`'
 
 /** Returns the exit code. A revocation succeeds by itself, and a removal only if all nodes have told all entries. */
 const revokeOfCluster = async (context: Context, id: string, options: Options): Promise<number> => {
@@ -79,6 +82,7 @@ const revokeOfCluster = async (context: Context, id: string, options: Options): 
     human: removes ? [`removed ${counted(removed, 'instance')}`] : [],
     notes: removes || entries.length === 0 ? [] : [`they stay registered; to remove them: ${again}`],
   })
+  if (removes || options.removeInstances) context.note(TAKEN_OVER)
   warnOfUnanswered(context, last.unanswered)
   if (!complete)
     context.warn(

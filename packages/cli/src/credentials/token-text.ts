@@ -10,7 +10,7 @@ export const tokenIn = (text: string | undefined, source: string): string | unde
   if (!/^[\w.-]+$/.test(token)) {
     const isList = token.split(SEPARATOR).every((word) => word.startsWith(CLUSTER_TOKEN_PREFIX))
     const expected = isList
-      ? 'one token; only a watcher takes several'
+      ? 'one token, or several with the key of the same team; only a watcher takes other lists'
       : 'letters, digits, dots, _ and - without quotes'
     throw new UsageError(`invalid ${source}: expected ${expected}.`)
   }
@@ -31,6 +31,13 @@ export const tokensIn = (text: string | undefined, source: string): readonly str
   return (isList ? words.filter((word) => !/^Bearer$/i.test(word)) : [text]).flatMap(
     (word) => tokenIn(word, source) ?? [],
   )
+}
+
+/** Like `tokenIn`. People replace a team's token by appending the new one to its file, so the last one counts, as in a watcher. */
+export const latestTokenIn = (text: string | undefined, source: string): string | undefined => {
+  const tokens = tokensIn(text, source)
+  const teams = new Set(tokens.map(parseTeamToken).map((parsed) => (parsed.ok ? parsed.value?.team : undefined)))
+  return teams.size === 1 && !teams.has(undefined) ? tokens.at(-1) : tokenIn(text, source)
 }
 
 /** Returns the variables with tokens, without the keys of teams. A wrapped program may read and call, but has no use for those. */

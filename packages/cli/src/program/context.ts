@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type ClientOptions, proxiedFetch, RollcallClient, Team } from '@rollcall/client'
 import { type KeyPair, nativeSigner, parsePath, readKeyFile, readTextFile } from '@rollcall/identity/node'
 import { OPERATOR_PROOF_HEADER, type Signer, signOperatorProof } from '@rollcall/protocol'
-import { tokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
+import { latestTokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { Login } from '../login/login.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
@@ -126,7 +126,7 @@ export class Context {
    * @throws UsageError if it is invalid.
    */
   get token(): string | undefined {
-    return tokenIn(...this.#tokenText())
+    return latestTokenIn(...this.#tokenText())
   }
 
   /** Like `token`, for a watcher, which can have one of each team. */
