@@ -82,5 +82,8 @@ test('A1: a node that --node names gets the token', async () => {
 test('with --all-nodes, a node that cannot be asked has a remedy', async () => {
   const { stdout } = await verify(`--registry ${a.url} --registry ${b.url} --all-nodes`)
   assert.match(stdout, /^a +ok/m)
-  assert.match(stdout, /^ {2}c does not answer at .*: pass --registry for each node, with a URL at which it answers/m)
+  assert.match(
+    stdout,
+    /^ {2}c does not answer at .*: start it, pass --registry for each node, with a URL at which it answers/m,
+  )
 })

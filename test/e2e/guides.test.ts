@@ -108,7 +108,7 @@ test('a developer connects an editor, and can call only what the team has allowe
   const entry = await developer.shell(`${command.slice('$ '.length)} 2>&1`)
   assert.equal(entry, shown.join('\n'))
   assert.ok((await developer.shell('rollcall whoami')).includes(url))
-  assert.match(await developer.shell(`rollcall connect codex --registry ${url}/mcp 2>&1`), /leave out a path/)
+  assert.match(await developer.shell(`rollcall connect codex --registry ${url}/tools 2>&1`), /leave out a path/)
   assert.match(await follow(developer, blocksOf('mcp', '4. Check')[0]), /payments\/ledger:list_invoices.*callable/s)
   assert.match(
     await follow(developer, blocksOf('mcp', '5. Make')[0]),

@@ -24,8 +24,9 @@ after(() => Promise.all([desk.clear(), cluster.stop()]))
 const [page, programs] = ['credentials', 'run'].map((name) => readFileSync(join(repoRoot, `docs/${name}.md`), 'utf8'))
 const program = (language: string): string =>
   new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm').exec(programs)?.[1] ?? ''
+const secrets = page.split(/^## /m).find((section) => section.startsWith('Secrets of services')) ?? ''
 const unused = new Set(
-  Array.from(page.matchAll(/^(?:ROLLCALL_SERVICE=SECRET )?rollcall (.*)$/gm), ([, line = '']) => line),
+  Array.from(secrets.matchAll(/^(?:ROLLCALL_SERVICE=SECRET )?rollcall (.*)$/gm), ([, line = '']) => line),
 )
 /** Returns the arguments of the command of the page that starts with these words. */
 const documented = (start: string): string[] => {

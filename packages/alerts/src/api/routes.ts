@@ -35,7 +35,7 @@ const onBehalf = async <T>(
   if (!allows(principal, 'admin') && !writesFor(principal, team))
     return fail('forbidden', `the token lacks the scope admin, and is not one of the team of ${name}`, {
       scope: 'admin',
-      or_team: team !== undefined,
+      or_team: registry.cluster.teams.get(team) !== undefined,
     })
   const result = await work()
   log.info(`alerts ${action}d`, { ...loggedCaller(request), id, detail })

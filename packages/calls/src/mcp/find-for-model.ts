@@ -22,9 +22,9 @@ export const findForModel = async (tools: Tools, asked: Asked, viewer: Viewer): 
  * An open cluster answers without a valid token, but hides the tools that rules restrict. Searching without any token is a normal
  * use, so it is mentioned only if nothing fits.
  */
-const tokenProblem = ({ id, rejection }: Principal, { weak }: FoundTools): string | undefined => {
+const tokenProblem = ({ id, rejection }: Principal, { tools, weak }: FoundTools): string | undefined => {
   if (rejection !== undefined) return `the node did not accept your token (${rejection.message})`
-  return id === ANONYMOUS.id && weak ? 'you sent no token' : undefined
+  return id === ANONYMOUS.id && (weak || tools.length === 0) ? 'you sent no token' : undefined
 }
 
 const findWithOverview = async (tools: Tools, asked: Asked, viewer: Viewer): Promise<Result<FoundTools>> => {

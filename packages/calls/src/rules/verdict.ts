@@ -91,7 +91,7 @@ export const unapproved = (registry: Registry, entity: EntityView): Obstacle | u
 const refusal = (message: string, rule: string): Failure => fail('forbidden', message, { rule })
 
 const NOT_ALLOWED = refusal(
-  'no rule of the service allows it to a team of yours; ask the owner of the service for access',
+  'no rule of the service allows it to a team of yours; ask the owner of the service or an admin for access',
   'not_allowed',
 )
 const NOT_APPROVED = refusal(

@@ -25,7 +25,8 @@ test('a search without a token mentions the token only if nothing fits', async (
   const { code, stderr } = await cluster.command('service allow payments/ledger payments', { ROLLCALL_TOKEN: payments })
   assert.equal(code, 0, stderr)
   await eventually('the rule', async () => (await find(nobody, 'echo')).tools.length === 0)
-  assert.match((await find(nobody, 'echo')).note, /Tools may be missing, because you sent no token/)
+  for (const query of ['echo', ''])
+    assert.match((await find(nobody, query)).note, /Tools may be missing, because you sent no token/)
   assert.doesNotMatch((await find(owner, 'sharpen ice skates')).note, /token/)
 })
 

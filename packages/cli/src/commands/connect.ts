@@ -85,7 +85,7 @@ const checkNode = async (context: Context, node: string): Promise<void> => {
     if (info.value.mcp === false) context.warn(`${node} has http.mcp = false, so no editor can use it`)
   } else if (isEditorUrl(node)) context.warn(`the entry may not work: ${node} ${NOT_FOR_COMMANDS}`)
   else if (info.reason instanceof RollcallError && info.reason.http === 404)
-    context.warn(`${node} is not the URL of a node, so the entry will not work; leave out a path such as /mcp`)
+    context.warn(`${node} is not the URL of a node, so the entry will not work; leave out a path such as /tools`)
 }
 
 const tokenNotes = (context: Context, { by, token }: Access): readonly string[] => {

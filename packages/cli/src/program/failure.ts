@@ -81,7 +81,7 @@ const isUnknownRoute = ({ code, message }: RollcallError): boolean =>
 
 /** A reverse proxy may really serve a node at `/mcp`, so this is only a guess, and does not replace the usual advice. */
 const hintOnUrl = ({ code, http, registry = '' }: RollcallError): string =>
-  isEditorUrl(registry) && (code === 'not_found' || http === 401 || http === 405)
+  isEditorUrl(registry) && ((http === 404 && !code.endsWith('_not_found')) || http === 401 || http === 405)
     ? `The URL ${NOT_FOR_COMMANDS}. If the URL is right: `
     : ''
 

@@ -79,7 +79,7 @@ const otherClocks = (node: Node): ClusterWarning[] => {
 }
 
 const OPEN_READING = { action: 'read', setting: 'access.read = "token"' } as const
-const OPEN_REGISTRATION = { action: 'register', setting: 'the same registration.policy' } as const
+const OPEN_REGISTRATION = { action: 'register', setting: 'the registration.policy of the other nodes' } as const
 
 /** Every node has all entities or passes requests to one that has, so the weakest one decides who can read (P5). */
 const weakerAccess = (node: Node): ClusterWarning[] => {

@@ -53,7 +53,7 @@ const CHECKS_MAX = 32
 const PATIENCE_MS = 500
 /** Each costs a connection, a session at the server, and memory. Further servers are read at each refresh. */
 const STREAMS_MAX = 64
-/** A problem of the whole watcher that lasts is reported once in this time. */
+/** A problem of the whole watcher that lasts is reported once in this time, and again after a lost connection. */
 const REPEAT_MS = 300_000
 
 export class Watcher {
