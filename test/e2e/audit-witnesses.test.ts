@@ -84,6 +84,6 @@ test('with --all-nodes, a node that cannot be asked has a remedy', async () => {
   assert.match(stdout, /^a +ok/m)
   assert.match(
     stdout,
-    /^ {2}c does not answer at .*: start it, pass --registry for each node, with a URL at which it answers/m,
+    /^ {2}c does not answer at .*: start it. If it is running, pass --registry for each node, with a URL at which it answers/m,
   )
 })

@@ -84,7 +84,7 @@ const obstacleOf = ({ name, url }: ClusterNode, answer: Answer, howToSendToken: 
   if (url === '') return `${name} has announced no URL: start it, or ${NAME_IT}`
   if (isView(answer)) return `${name} announces ${url}, where ${answer.self.name} answers: ${NAME_IT}`
   if (needsToken(answer)) return `${name} needs a token, which goes only to URLs that you name: ${howToSendToken}`
-  return `${name} does not answer at ${url}: start it, ${NAME_IT}, or run the command in the network of the nodes`
+  return `${name} does not answer at ${url}: start it. If it is running, ${NAME_IT}, or run the command in the network of the nodes`
 }
 
 type Answer = ClusterView | RollcallError | undefined
