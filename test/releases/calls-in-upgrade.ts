@@ -11,6 +11,8 @@ import { ManyServers } from '../e2e/support/many-servers.ts'
 import { killWithThisProcess, type NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { get } from './fixture.ts'
+import type { Release } from './releases.ts'
+import { GUARDED_SERVICES, startRules } from './rules-in-upgrade.ts'
 
 const TEAM = 'billing'
 
@@ -19,12 +21,15 @@ export interface CallingTeam {
   readonly ids: readonly string[]
   /** Expects that the team can write and call, and that its key alone cannot write. `upgraded` has just restarted. */
   assertWorks(upgraded: NodeProcess): Promise<void>
+  /** Restarts the watcher that holds logins on this checkout. Releases before 0.4.0 have none. */
+  readonly upgradeWatcher: (() => Promise<void>) | undefined
 }
 
 /** Expects that the first node has the cluster key. */
 export const startCallingTeam = async (
   t: TestContext,
   nodes: readonly NodeProcess[],
+  { storeFormat }: Release,
   oldProgram: string,
   folder: string,
 ): Promise<CallingTeam> => {
@@ -82,11 +87,16 @@ export const startCallingTeam = async (
     servers.stop()
   })
   await assertCalls()
+  const plainUrl = `${servers.url}/mcp/unreviewed`
+  const rules =
+    storeFormat < 5
+      ? undefined
+      : await startRules(t, { nodes, oldProgram, folder, team: TEAM, token, start, run, plainUrl })
 
   const assertWorks = async (upgraded: NodeProcess): Promise<void> => {
     await assertCalls()
     const begin = (service: string) => plainClient(`${upgraded.url}/mcp/${TEAM}/${service}`, token).begin()
-    assert.match((await begin('ledger')).text, /feature_unavailable/)
+    assert.match((await begin('ledger')).text, rules ? /serverInfo/ : /feature_unavailable/)
     await until(30_000, 'the own address', async () => (await begin('journal')).text.includes('serverInfo'))
     // The next node is one of the release, until the last one is upgraded.
     const next = nodes[nodes.indexOf(upgraded) + 1] ?? founder
@@ -102,7 +112,7 @@ export const startCallingTeam = async (
         return true
       })
     }
-    await assertFirstRule(upgraded)
+    await (rules ? rules.assertHold(upgraded, next) : assertFirstRule(upgraded))
     assert.equal(watcher.hasEnded, false, watcher.stderr)
   }
   /** The rule is for the service of the old watcher, which knows no rules. */
@@ -123,10 +133,14 @@ export const startCallingTeam = async (
   }
   const { value: watchers } = await until(30_000, 'the watcher', async () => {
     const { body } = await get(founder.url, '/v1/watchers')
-    return body.total === 2 && body.watchers
+    return body.total === (rules ? 3 : 2) && body.watchers
   })
   const instances = []
-  for (const service of ['ledger', 'journal'])
+  for (const service of ['ledger', 'journal', ...(rules ? GUARDED_SERVICES : [])])
     instances.push(...(await get(founder.url, `/v1/services/${TEAM}/${service}`)).body.instances)
-  return { ids: [...watchers, ...instances].map(({ entity_id: id }) => id), assertWorks }
+  return {
+    ids: [...watchers, ...instances].map(({ entity_id: id }) => id),
+    assertWorks,
+    upgradeWatcher: rules?.upgradeWatcher,
+  }
 }

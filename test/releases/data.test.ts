@@ -8,10 +8,12 @@ import { fileURLToPath } from 'node:url'
 import { DeveloperClient, Team } from '@rollcall/client'
 import { restoreBackup } from '@rollcall/data'
 import type { JsonObject } from '@rollcall/protocol'
+import { accountAt, startGuarded } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { NodeProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { assertAnswers, contentOf, get, unpack } from './fixture.ts'
 import { TEAM } from './fixture-data.ts'
+import { markLoginsAsUsed, startWatcher } from './fixture-watcher.ts'
 import { accepted, Owner } from './owners.ts'
 
 const ROLLCALL =
@@ -58,13 +60,31 @@ test('P6: a backup of 0.3.0 keeps its team protected, its token valid, and its l
   assert.deepEqual(node.faults, [])
 })
 
-test('Q1: a backup of 0.4.0 keeps its rules, and that approval is required', async (t) => {
-  const { folder, answers } = unpack(t, '0.4.0')
+test('Q1: a backup of 0.4.0 keeps its rules and approvals, and its watcher keeps its logins', async (t) => {
+  const { folder, answers, teamToken } = unpack(t, '0.4.0')
   await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })
   const node = await start(t, join(folder, 'restored'), [])
   await assertAnswers(node.url, answers)
   const { services, approval_required: isRequired } = (await get(node.url, '/v1/rules')).body
-  assert.deepEqual([services[0].rules.map(({ tools }) => tools), isRequired], [['delete', 'get_*'], true])
+  assert.deepEqual([services[0].rules.map(({ kind }) => kind), isRequired], [['disable', 'allow', 'watcher'], true])
+
+  markLoginsAsUsed(folder)
+  const boards = await startGuarded()
+  const watcher = startWatcher({ program: ROLLCALL, folder, url: node.url, teamToken }, `${boards.url}/moved`)
+  const account = accountAt(node.url, teamToken)
+  try {
+    await until(60_000, 'the services of the watcher', async () => {
+      assert.match(await account.call('keyed:whoami'), /key-of-the-fixture/)
+      assert.match(await account.call('unreviewed:whoami'), /^forbidden: .*approv/)
+      // The provider of this login is gone, so it can only be read. The rolling upgrade also renews one.
+      assert.equal((await account.show('boards')).state, 'outdated')
+      return true
+    })
+  } finally {
+    watcher.kill('SIGTERM')
+    await watcher.ended
+    boards.close()
+  }
   assert.deepEqual(node.faults, [])
 })
 

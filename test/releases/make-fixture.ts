@@ -19,6 +19,7 @@ import {
   writeFormat3,
   writePurged,
 } from './fixture-data.ts'
+import { writeLogins } from './fixture-watcher.ts'
 import { accepted } from './owners.ts'
 
 const [release = '', program = '', laterProgram] = process.argv.slice(2)
@@ -108,18 +109,20 @@ const writeFormat4 = ({ url, dataDir }: Started): string => {
   return teamToken
 }
 
-/** Writes the table that format 5 added. Returns the paths that show its rows. */
-const writeFormat5 = ({ url, dataDir }: Started, teamToken: string): readonly string[] => {
+/** Writes the rules and approvals that format 5 added, and the folder of a watcher. Returns the paths that show the rules. */
+const writeFormat5 = async ({ url, dataDir }: Started, teamToken: string): Promise<readonly string[]> => {
   const mint = ['token', 'mint', '--cluster', '--scope', 'admin', '--quiet', '--registry', url, '--data', dataDir]
   const [admin, service] = [run(...mint).trim(), `${TEAM.name}/${TEAM.service}`]
-  for (const [by, line] of [
-    [teamToken, `allow ${service}:get_* ${TEAM.name}`],
-    [teamToken, `disable ${service}:send`],
-    [teamToken, `enable ${service}:send`],
-    [admin, `disable ${service}:delete --reason incident`],
-    [admin, 'approval on'],
-  ] as const)
-    run('service', ...line.split(' '), '--registry', url, '--token', by)
+  const change = (by: string, line: string) => run('service', ...line.split(' '), '--registry', url, '--token', by)
+  change(teamToken, `allow ${service}:get_* ${TEAM.name}`)
+  change(teamToken, `disable ${service}:send`)
+  change(teamToken, `enable ${service}:send`)
+  change(admin, `disable ${service}:delete --reason incident`)
+  change(admin, 'approval on')
+  await writeLogins({ program, folder, url, teamToken }, () => {
+    change(admin, `approve ${TEAM.name}/keyed`)
+    change(teamToken, `watchers ${service} east`)
+  })
   return ['/v1/rules']
 }
 
@@ -146,7 +149,7 @@ for (const label of release.startsWith('0.') ? [...LIVE, 'with-tools'] : LIVE) {
   socket.close()
 }
 const teamToken = ['6e4ca93', 'b0feae96', '0.2.0'].includes(release) ? undefined : writeFormat4(n1)
-const ofRules = teamToken === undefined || release === '0.3.0' ? [] : writeFormat5(n1, teamToken)
+const ofRules = teamToken === undefined || release === '0.3.0' ? [] : await writeFormat5(n1, teamToken)
 const paths = [...questions(), ...(teamToken === undefined ? [] : TEAM.questions), ...ofRules]
 const changes = teamToken && run('audit', 'log', '--quiet', '--registry', n1.url, '--data', n1.dataDir)
 const recorded = { nodeId: n1.nodeId, token, teamToken, changes, answers: await answersOf(n1.url, paths) }

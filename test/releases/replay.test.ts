@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { ROLLCALL } from '../e2e/support/node-process.ts'
 import { RELEASES } from './releases.ts'
-import { CORRECTIONS, KNOWN_BREAKS } from './replay/corrections.ts'
+import { CORRECTED_CONTENTS, CORRECTIONS, KNOWN_BREAKS } from './replay/corrections.ts'
 import { play } from './replay/play.ts'
 import { isAccepted, isRefusal, readCases, readRecording } from './replay/table.ts'
 
@@ -13,7 +13,7 @@ const recording = readRecording()
 const listed = [...CORRECTIONS, ...KNOWN_BREAKS].flatMap((difference) => difference.cases)
 
 const acceptedBy = (line: string): string[] =>
-  RELEASES.filter((_, at) => isAccepted(recording.get(line)?.[at] ?? '')).map(({ name }) => name)
+  RELEASES.filter((_, at) => isAccepted(recording.get(line)?.[at]?.result ?? '')).map(({ name }) => name)
 
 const assertNone = (what: string, lines: readonly string[]): void =>
   assert.ok(lines.length === 0, `${what}:\n${lines.join('\n')}`)
@@ -46,6 +46,32 @@ test('what a release accepted is still accepted, or is listed with its reason', 
         ),
     ),
   )
+
+  await t.test('the result of a tool has the content that each release gave, or the correction is listed', () => {
+    const changed = new Map(
+      [...played].flatMap(([line, { content }]) =>
+        RELEASES.flatMap(({ name }, at) => {
+          const before = recording.get(line)?.[at]?.content
+          const isChanged = before !== undefined && before !== content && !refused.has(line)
+          return isChanged ? [[`${name}: ${line}`, { name, before, content }]] : []
+        }),
+      ),
+    )
+    const explains = ({ release, wrong }, { name, before, content }) =>
+      name === release && before.replace(wrong, '') === content
+    assertNone(
+      'another content',
+      [...changed]
+        .filter(([, change]) => !CORRECTED_CONTENTS.some((correction) => explains(correction, change)))
+        .map(([title, { before, content }]) => `${title}\n  was ${before}\n  now ${content}`),
+    )
+    assertNone(
+      'corrects no case; remove from corrections.ts',
+      CORRECTED_CONTENTS.filter((one) => ![...changed.values()].some((change) => explains(one, change))).map(
+        ({ reason }) => reason,
+      ),
+    )
+  })
 
   await t.test('every listed difference is a refusal', () =>
     assertNone(

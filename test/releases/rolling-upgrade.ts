@@ -163,7 +163,7 @@ const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
   const { folder, nodes, activeSinceMs, watched } = upgrade
   const program = await builtRelease(release.commit)
   await startCluster(upgrade, program)
-  const team = release.storeFormat < 4 ? undefined : await startCallingTeam(t, nodes, program, folder)
+  const team = release.storeFormat < 4 ? undefined : await startCallingTeam(t, nodes, release, program, folder)
   watched.push(...(team?.ids ?? []))
   const urls = nodes.map(({ url }) => url)
   const witness = new Witness(nodes)
@@ -206,6 +206,7 @@ const upgradeFrom = async (t: TestContext, release: Release): Promise<void> => {
     witness.of(activeSinceMs.keys(), 'active').map(({ node, entityId }) => `${node} ${entityId}`),
   )
   assert.equal(witnessed.size, nodes.length * activeSinceMs.size, 'the events of every node show every agent')
+  await team?.upgradeWatcher?.()
 }
 
 /** An upgrade mostly waits for leases, so all run at once. */

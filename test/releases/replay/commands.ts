@@ -28,15 +28,16 @@ export const runCommandLine = async (
   const variables = Object.fromEntries(words.slice(0, words.indexOf('rollcall')).map((word) => word.split(/=(.*)/)))
   const awaited = one.part('until') ?? one.part('stays')
   // `run` handles the signals of its process, and hands its streams to the wrapped command.
-  if (program.isCurrent && awaited === undefined && args[0] !== 'run') {
+  if (program.isCurrent && awaited === undefined && args[0] !== 'run' && one.body === undefined) {
     const { code, stdout, stderr } = await within(60_000, one.action, desk.call(args, variables))
-    return { code: String(code), output: stdout + stderr }
+    return { code: String(code), output: stdout + stderr, stdout }
   }
   const child = spawn(process.execPath, [program.path, ...args], {
     cwd: desk.home,
     env: { ...desk.environment, ...variables },
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: [one.body === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   })
+  child.stdin?.end(one.body)
   killWithThisProcess(child, 'SIGTERM')
   const running = new Running(child)
   const output = (): string => running.stdout + running.stderr
@@ -50,7 +51,7 @@ export const runCommandLine = async (
       running.kill('SIGTERM')
     }
     const { code } = await within(60_000, 'exit', running.ended)
-    return { code: code ?? String(child.signalCode), output: output() }
+    return { code: code ?? String(child.signalCode), output: output(), stdout: running.stdout }
   } catch (error) {
     running.kill('SIGTERM')
     return { code: 'timeout', output: `${error}\n${output()}` }

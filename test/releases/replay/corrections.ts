@@ -1,4 +1,4 @@
-/** Cases that a release accepted and that are refused now. docs/compatibility.md tells users of each group. */
+/** Cases that a release accepted and that are refused or answered differently now. docs/compatibility.md tells users of each group. */
 interface Difference {
   readonly reason: string
   readonly cases: readonly string[]
@@ -38,6 +38,19 @@ export const CORRECTIONS: readonly Difference[] = [
       'PUT /v1/entities/<id:native-first> | bearer native-first | {"summary":"other form"}',
       'DELETE /v1/entities/<id:native-first> | bearer native-first <id:native-first>',
     ],
+  },
+]
+
+/** Parts of the recorded results of tools that were wrong. The rest of such a result must stay as it was. */
+export const CORRECTED_CONTENTS: readonly {
+  readonly reason: string
+  readonly release: string
+  readonly wrong: RegExp
+}[] = [
+  {
+    reason: 'Notes of rollcall stood behind the content of the server, so a script could not parse its texts.',
+    release: '0.4.0',
+    wrong: /,\{"text":"(?:rollcall|The schema of the arguments): (?:[^"\\]|\\.)*","type":"text"\}/g,
   },
 ]
 

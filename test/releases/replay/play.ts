@@ -4,6 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { RollcallClient } from '@rollcall/client'
+import { startAgent } from '../../../packages/calls/test/nodes/support/agent.ts'
+import { startGuarded } from '../../../packages/calls/test/nodes/support/guarded.ts'
 import { atDesk, type Desk, type Running } from '../../../packages/cli/test/command.ts'
 import { freePort } from '../../e2e/support/free-port.ts'
 import { ManyServers } from '../../e2e/support/many-servers.ts'
@@ -12,8 +14,9 @@ import { until } from '../../e2e/support/wait.ts'
 import { mockEngine } from '../../watcher/support/mock-engine.ts'
 import { Owner } from '../owners.ts'
 import { type Program, runCommandLine } from './commands.ts'
+import { contentOf } from './content.ts'
 import { Requests } from './requests.ts'
-import { Case, isAccepted, type Outcome } from './table.ts'
+import { Case, isAccepted, type Outcome, type Recorded } from './table.ts'
 
 export interface Subject extends Program {
   readonly Client: typeof RollcallClient
@@ -21,14 +24,15 @@ export interface Subject extends Program {
   readonly stored: 'read' | 'write' | 'none'
 }
 
-export interface Played {
-  /** The code, with a question mark if the output is not as the case expects. */
-  readonly result: string
+export interface Played extends Recorded {
   readonly output: string
 }
 
 export const STORED: string = fileURLToPath(new URL('stored.tar.gz', import.meta.url))
-const NOTES_SERVER = fileURLToPath(new URL('notes-server.mjs', import.meta.url))
+const LOCAL_SERVERS = {
+  notes: fileURLToPath(new URL('notes-server.mjs', import.meta.url)),
+  stock: fileURLToPath(new URL('stock-server.mjs', import.meta.url)),
+}
 
 /** Variables, because a release ignores those of later ones. No lease ends and no limit is reached during a run. */
 const settingsOf = (server: string): Record<string, string> => ({
@@ -68,10 +72,18 @@ const ensure = (one: Case, { Client }: Subject, url: string): Promise<Outcome> =
       (error) => ({ code: 1, output: String(error) }),
     )
 
-const judge = (one: Case, { code, output }: Outcome): Played => {
+/** A release without personal accounts has given no address. */
+const agree = (provider, address: string): Outcome => ({
+  code: '-',
+  output: JSON.stringify(URL.canParse(address) ? provider.agree(address, 'first-account') : {}),
+})
+
+const judge = (one: Case, outcome: Outcome): Played => {
+  const { code, output } = outcome
   const [shown, lacking] = [one.part('shows'), one.part('lacks')]
   const isExpected = output.includes(shown ?? '') && (lacking === undefined || !output.includes(lacking))
-  return { result: `${code}${isExpected ? '' : '?'}`, output }
+  const result = `${code}${isExpected ? '' : '?'}`
+  return { result, output, content: isAccepted(result) ? contentOf(one, outcome) : undefined }
 }
 
 /** Returns the first outcome that is accepted, or the last one. */
@@ -102,16 +114,18 @@ const startNode = async (subject: Subject, desk: Desk, server: string): Promise<
   return [await node.start(), output.trim()]
 }
 
-const playAt = async (desk: Desk, subject: Subject, cases: readonly string[], server: string) => {
+const playAt = async (desk: Desk, subject: Subject, cases: readonly string[], { server, agent, guarded }) => {
   const [node, token] = await startNode(subject, desk, server)
   const { url, mesh } = node
   const requests = new Requests(url, `${server}/plain`)
-  const values = new Map(Object.entries({ url, mesh, token, server, port: new URL(server).port, notes: NOTES_SERVER }))
+  const servers = { server, port: new URL(server).port, agent, guarded: guarded.url, ...LOCAL_SERVERS }
+  const values = new Map(Object.entries({ url, mesh, token, ...servers }))
   const kept: Running[] = []
   Object.assign(desk.environment, { ROLLCALL_REGISTRY_URL: url })
   const act = async (one: Case): Promise<Outcome> => {
     if (/^[A-Z]+ \//.test(one.action)) return requests.send(one)
     if (one.action.startsWith('ensure ')) return ensure(one, subject, url)
+    if (one.action.startsWith('agree ')) return agree(guarded, one.action.slice('agree '.length))
     if (!one.action.startsWith('write ')) return runCommandLine(one, subject, desk, kept)
     writeFileSync(one.action.slice('write '.length), one.body ?? '')
     return { code: '-', output: '' }
@@ -124,6 +138,7 @@ const playAt = async (desk: Desk, subject: Subject, cases: readonly string[], se
       const outcome = await (one.part('repeat') === undefined ? act(one) : repeated(one, act))
       const [name, pattern = ''] = one.part('keep')?.split(' ') ?? []
       if (name !== undefined) values.set(name, new RegExp(pattern).exec(outcome.output)?.at(-1) ?? 'missing')
+      if (one.part('begins') !== undefined) values.set('session', outcome.session ?? 'missing')
       played.set(line, judge(one, outcome))
     }
     if (subject.stored === 'write') {
@@ -142,18 +157,23 @@ const playAt = async (desk: Desk, subject: Subject, cases: readonly string[], se
 
 /** Returns what each case gave. */
 export const play = async (subject: Subject, cases: readonly string[]): Promise<ReadonlyMap<string, Played>> => {
-  const [servers, engine] = await Promise.all([new ManyServers().start(), mockEngine({})])
+  const [servers, engine, agent, guarded] = await Promise.all([
+    new ManyServers().start(),
+    mockEngine({}),
+    startAgent(),
+    startGuarded(),
+  ])
   engine.run({ one: { 'rollcall.url': `${servers.url}/container`, 'rollcall.name': 'container' } })
   let played = new Map<string, Played>()
   try {
     await atDesk(async (desk) => {
       // The defaults of both are outside of the test.
       Object.assign(desk.environment, { DOCKER_HOST: engine.host, ROLLCALL_NODE_DATA_DIR: desk.path('data') })
-      played = await playAt(desk, subject, cases, servers.url)
+      played = await playAt(desk, subject, cases, { server: servers.url, agent: agent.url, guarded })
     })
   } finally {
     servers.stop()
-    engine.close()
+    for (const one of [engine, agent, guarded]) one.close()
   }
   return played
 }

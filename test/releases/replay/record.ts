@@ -44,15 +44,16 @@ const runs = subjects.map((subject) => play(subject, cases))
 // Each run removes its files, also if another fails.
 await Promise.allSettled(runs)
 const played = await Promise.all(runs)
-const recording = new Map(cases.map((line) => [line, played.map((one) => one.get(line)?.result ?? '')]))
+const recording = new Map(cases.map((line) => [line, played.map((one) => one.get(line) ?? assert.fail(line))]))
 writeRecording(
   RELEASES.map(({ name }) => name),
   recording,
 )
 
 // Such a case guards nothing, and often has a mistake.
-for (const [line, results] of recording) {
-  if (line.startsWith('write ') || results.some(isAccepted)) continue
+for (const [line, recorded] of recording) {
+  const results = recorded.map(({ result }) => result)
+  if (results.includes('-') || results.some(isAccepted)) continue
   const output = played.at(-1)?.get(line)?.output.trim().slice(0, 200)
   console.log(`accepted by no release: ${line}\n  ${results.join(' ')}: ${output}`)
 }

@@ -46,7 +46,8 @@ export class Requests {
     const response = await fetch(this.#url + path, { method, headers, body: body ?? null, redirect: 'manual' })
     const isEndless = method === 'GET' && response.headers.get('content-type')?.includes('event-stream')
     if (isEndless) await response.body?.cancel()
-    return { code: response.status, output: isEndless ? '' : await response.text() }
+    const session = response.headers.get('mcp-session-id') ?? undefined
+    return { code: response.status, output: isEndless ? '' : await response.text(), session }
   }
 
   close(): void {

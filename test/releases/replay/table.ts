@@ -2,8 +2,15 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 
+export interface Recorded {
+  /** The code, with a question mark if the output is not as the case expects. */
+  readonly result: string
+  /** For an accepted call of a tool, what a script reads from its result. */
+  readonly content?: string | undefined
+}
+
 /** Results of each case by its line, with one result for each release. */
-export type Recording = ReadonlyMap<string, readonly string[]>
+export type Recording = ReadonlyMap<string, readonly Recorded[]>
 
 const RECORDED = new URL('recorded.txt', import.meta.url)
 
@@ -19,16 +26,23 @@ export const readCases = (): readonly string[] => {
   return cases
 }
 
+const readColumn = (column: string): Recorded => {
+  const [result = '', content] = column.split(/ (.*)/)
+  return { result, content }
+}
+
+const columnOf = ({ result, content }: Recorded): string => (content === undefined ? result : `${result} ${content}`)
+
 export const readRecording = (): Recording =>
   new Map(
     linesOf(RECORDED).map((line) => {
       const columns = line.split('\t')
-      return [columns.at(-1) ?? '', columns.slice(0, -1)]
+      return [columns.at(-1) ?? '', columns.slice(0, -1).map(readColumn)]
     }),
   )
 
 export const writeRecording = (releases: readonly string[], recording: Recording): void => {
-  const rows = [...recording].map(([line, results]) => [...results, line].join('\t'))
+  const rows = [...recording].map(([line, results]) => [...results.map(columnOf), line].join('\t'))
   const head = `# Written by \`npm run record\`. The columns are ${releases.join(', ')} and the case.`
   writeFileSync(RECORDED, `${[head, ...rows].join('\n')}\n`)
 }
@@ -65,4 +79,8 @@ export interface Outcome {
   /** The status, the exit code or the signal. */
   readonly code: number | string
   readonly output: string
+  /** Of a command that has ended. */
+  readonly stdout?: string
+  /** The header `Mcp-Session-Id` of a response. */
+  readonly session?: string | undefined
 }
