@@ -129,12 +129,10 @@ export class CallSender {
     if ((result.ok ? result.value.notes : result.details)?.needs_input !== true) return result
     const address = `${this.#host.info.url}/mcp/${titleOf(service)}`
     if (result.ok) return ok({ ...result.value, notes: { ...result.value.notes, address } })
-    return fail(result.code, `${result.message}. ${adviceOnQuestions(address)}`, { ...result.details, address })
+    const advice = `An editor that connects to ${address} gets the questions of this server`
+    return fail(result.code, `${result.message}. ${advice}`, { ...result.details, address })
   }
 }
-
-export const adviceOnQuestions = (address: string): string =>
-  `An editor that connects to ${address} gets the questions of this server`
 
 /** A watcher at which no member of the team has logged in registers no tools, and may hold the caller's login all the same. */
 const withLoginHolders = (

@@ -129,7 +129,7 @@ export const addCallTools = (
     {
       title: 'Call a tool',
       description:
-        'Calls a callable tool once and returns its own result. Wrong arguments return its schema. If an error says that the call may have run, check that before you repeat it.',
+        'Calls a callable tool once and returns its own result. After wrong arguments, use describe_tool. If an error says that the call may have run, check that before you repeat it.',
       inputSchema: CallInput,
       annotations: { readOnlyHint: false, destructiveHint: true, openWorldHint: true },
       _meta: ALWAYS_LOADED,

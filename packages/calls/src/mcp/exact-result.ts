@@ -14,26 +14,24 @@ import {
   textAt,
   withTextAt,
 } from '@rollcall/protocol'
-import { adviceOnQuestions } from '../send-call.ts'
 
-const NEW_SESSION =
-  'rollcall: for you, this is a new session of the server. What you set up in an earlier one is not in it.'
+const NOTES: readonly string[] = ['new_session', 'warning', 'input_schema', 'needs_input', 'address']
 
-/** Returns the result of a tool with our notes to the caller, in the form of the caller's revision. */
+/**
+ * Returns the result of a tool in the form of the caller's revision. Scripts parse its content, so that is the server's alone. Our
+ * notes go into `_meta`, under the names that they have in the API, as in `rollcall/new_session`.
+ */
 export const toolResultText = ({ text, value, notes }: CallResult, isStateless: boolean): string => {
   const { content, structuredContent } = value
   const structured = isJsonObject(structuredContent) ? undefined : textAt(text, 'structuredContent')
   const hasText = Array.isArray(content) && content.some((part) => objectAt(part).type === 'text')
-  const added = [
-    !hasText && structured,
-    notes.input_schema !== undefined && `The schema of the arguments: ${JSON.stringify(notes.input_schema)}`,
-    typeof notes.address === 'string' && `rollcall: ${adviceOnQuestions(notes.address)}.`,
-    typeof notes.warning === 'string' && `rollcall: ${notes.warning}.`,
-    notes.new_session === true && NEW_SESSION,
-  ].flatMap((note) => (note ? JSON.stringify({ type: 'text', text: note }) : []))
+  // As the MCP library does, for clients that read structured content only if it is an object.
+  const added = hasText || structured === undefined ? [] : [JSON.stringify({ type: 'text', text: structured })]
   let shown = text
   if (added.length > 0 || !Array.isArray(content))
     shown = withTextAt(shown, ['content'], `[${[...itemsIn(textAt(text, 'content')), ...added].join(',')}]`)
+  for (const name of NOTES)
+    if (name in notes) shown = withTextAt(shown, ['_meta', `rollcall/${name}`], JSON.stringify(notes[name]))
   // Before revision 2026-07-28, structured content is an object.
   if (structured !== undefined && !isStateless)
     shown = withTextAt(shown, ['structuredContent'], structured === 'null' ? undefined : `{"result":${structured}}`)

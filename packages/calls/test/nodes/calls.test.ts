@@ -88,8 +88,8 @@ test('a server that has restarted works at the next call, which says that its se
   await model.text('ledger:session')
   ledger.forget()
   await new Promise(setImmediate)
-  const { content } = await model.call('ledger:echo', hi)
-  assert.match(content.map(({ text }) => text).join(), /^hi,rollcall: .*new session/)
+  const { content, _meta } = await model.call('ledger:echo', hi)
+  assert.deepEqual([content, _meta['rollcall/new_session']], [[{ type: 'text', text: 'hi' }], true])
 })
 
 test('a tool that differs from its record is refused once, with its definition, and the record follows', async () => {

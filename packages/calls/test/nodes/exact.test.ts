@@ -96,10 +96,10 @@ test('the command keeps all digits, through a node and directly', async () => {
 test('the server decides about all but a missing argument, and its error gets the schema', async () => {
   const odd = { count: '5', at: '2027-03-04T19:30:00', url: 'https://example.com/ø', name: 'Søren', note: null }
   assert.equal(await model.text('remote:typed', odd), 'taken')
-  for (const values of [{}, { count: 'many' }]) {
-    const { isError, content } = await model.call('remote:typed', values)
-    assert.deepEqual([isError, JSON.parse(content[0].text.replace(/^[^{]*/, ''))], [true, TYPED])
-  }
+  const missing = await model.call('remote:typed', {})
+  assert.deepEqual([missing.isError, JSON.parse(missing.content[0].text.replace(/^[^{]*/, ''))], [true, TYPED])
+  const { isError, content, _meta } = await model.call('remote:typed', { count: 'many' })
+  assert.deepEqual([isError, content, _meta['rollcall/input_schema']], [true, [], TYPED])
   assert.match(await model.text('remote:typed', {}), /^validation_failed: .*missing "count"/)
 })
 

@@ -329,7 +329,9 @@ test('a name without a team reaches the earlier service with a warning, and the 
     /support\/notes had the name notes first.*as payments\/notes/.test(problems.join()),
   )
   const both = /notes means support\/notes.*that of your team is payments\/notes/
-  assert.match(JSON.stringify(await member.call('notes:get_balance')), both)
+  const { content, _meta } = await member.call('notes:get_balance')
+  assert.equal(content.length, 1)
+  assert.match(_meta['rollcall/warning'], both)
   assert.match((await as(payments, 'call notes:get_balance')).stderr, both)
   assert.match((await as(payments, 'call notes get_balance')).stderr, both)
   assert.doesNotMatch(JSON.stringify(await helper.call('notes:get_balance')), /means/)

@@ -37,7 +37,11 @@ await offer([
   local('edited', { DESCRIPTION_FILE: file('description') }),
 ])
 const model = await editor(support)
-const texts = async (caller, ...call) => (await caller.call(...call)).content.map(({ text }) => text).join('\n')
+/** Returns all texts of the result, and whether it says that its session is new. */
+const emptied = async (service) => {
+  const { content, _meta } = await model.call(`${service}:empty`)
+  return [...content.map(({ text }) => text), _meta?.['rollcall/new_session']]
+}
 
 test('no process runs for the checks, and two windows with one token have one each', async () => {
   assert.deepEqual(started('windows').filter(isRunning), [])
@@ -58,8 +62,8 @@ test('after its process has died, a caller is refused once, and then told that i
     return !answer.startsWith('call_interrupted') && answer
   })
   assert.match(first, /^session_ended: .*was ended by SIGKILL.*was not called/)
-  assert.match(await texts(model, 'windows:empty'), /^emptied live\nrollcall: .*new session/)
-  assert.equal(await texts(model, 'windows:empty'), 'emptied live')
+  assert.deepEqual(await emptied('windows'), ['emptied live', true])
+  assert.deepEqual(await emptied('windows'), ['emptied live', undefined])
 })
 
 test('a tool that a session has loaded can be called in that session, and in no other', async () => {
@@ -131,7 +135,7 @@ test('a 404 that answers a call does not repeat it, and a session that fails in 
   odd.intercept = (_, session) => before.includes(session) && [500, 'who are you']
   // A tool that the list lacks makes the watcher read it again, as its age would.
   await model.call('odd:unknown')
-  assert.match(await texts(model, 'odd:empty'), /^emptied live\nrollcall: .*new session/)
+  assert.deepEqual(await emptied('odd'), ['emptied live', true])
 })
 
 test('a session stays at its pod, although the Service sends each connection to another', async () => {
@@ -159,7 +163,7 @@ test('a session stays at its pod, although the Service sends each connection to 
   const next = await byHand()
   want([{ name: 'pods', url, callable: true, pods: [{ hostname: '127.0.0.1', port: next.port }] }])
   for (const pod of pods) pod.close()
-  assert.match(await texts(model, 'pods:empty'), /^emptied live\nrollcall: .*new session/)
+  assert.deepEqual(await emptied('pods'), ['emptied live', true])
   assert.equal((await own.send({ id: 1, method: 'ping' })).status, 404)
 })
 
