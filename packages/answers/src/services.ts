@@ -76,7 +76,10 @@ export const ServiceSchema = Type.Object({
         state: Type.String({ description: 'suspect, failed, stopped or unknown.' }),
         reason: Type.Optional(Type.String({ description: 'As in the periods of the history.' })),
       },
-      { description: 'How a service that is down lost its last instance. Absent if none has run yet.' },
+      {
+        description:
+          'Why a service has no healthy instance: how it lost the last one. If that one stopped as planned, but another has failed and nothing has replaced it, this describes the failure. Absent if no instance has run yet.',
+      },
     ),
   ),
   uptime_percent: UptimePercent,

@@ -158,13 +158,15 @@ test('the uptime of an implied service falls while it is down, and not while it 
       const downMs = async () => (await cluster.until(node.registry.history.summary(id))).downMs
       const before = await downMs()
       await cluster.pass(10_000)
-      return [catalog.health(id).is, (await downMs()) > before]
+      // The API shows the state of the last period as `down.state`.
+      const { last: period } = await cluster.until(node.registry.history.summary(id))
+      return [catalog.health(id).is, period.state, (await downMs()) > before]
     }
     await leave(failing, 'exited')
     await leave(last, 'stopped')
-    assert.deepEqual(await look(), ['down', true])
+    assert.deepEqual(await look(), ['down', 'failed', true])
     await leave(await run('mail'), 'stopped')
-    assert.deepEqual(await look(), ['stopped', false])
+    assert.deepEqual(await look(), ['stopped', 'stopped', false])
   }))
 
 test('the uptime of an implied service outlives its entities, and what is not checked has none', () =>
