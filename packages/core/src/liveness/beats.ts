@@ -15,10 +15,11 @@ import {
   applyRequestedBeat,
   applySilence,
   endActivity,
+  isSuspect,
   type Liveness,
   newestMs,
 } from './rules.ts'
-import { reviewSuspicion } from './suspicion.ts'
+import { repeatSuspicion, reviewSuspicion } from './suspicion.ts'
 
 export type BeatEvent = Extract<RegistryInput, { type: 'beat' }>
 type DeltasEvent = Extract<RegistryInput, { type: 'deltas' }>
@@ -58,9 +59,9 @@ export const processBeat = (context: StepContext, event: BeatEvent): BeatOutcome
 /** A client that reconnects to the same node in a loop must not cost every node a message each time. */
 const RECONNECT_PAUSE_MS = 1_000
 
-/** Returns true for a beat that ends a suspicion or prevents one: the first of a new connection (U4). */
+/** Returns true for a beat that ends a suspicion (U3, U5a), or that prevents one as the first of a new connection (U4). */
 const isReturn = ({ state }: StepContext, live: Liveness, { sessionId, beat }: BeatEvent): boolean => {
-  if (live.suspicion?.isRefuted === false) return true
+  if (isSuspect(live)) return true
   if (live.accepted === undefined) return true
   if (live.accepted.newestSessionId >= sessionId) return false
   return live.home !== state.self || beat.timeMs - (live.gossiped?.timeMs ?? 0) >= RECONNECT_PAUSE_MS
@@ -109,6 +110,7 @@ export const receiveBeat = (context: StepContext, { id, beat }: BeatDelta, { fro
   if (effect !== 'newer') return
   live.overtakenSession = live.accepted?.sessionId
   updateState(context, entity, { reason, isAcceptedHere: false })
+  repeatSuspicion(context, entity)
 }
 
 /** Processes a silence received by gossip (L6). */

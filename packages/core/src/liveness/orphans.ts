@@ -7,8 +7,9 @@ import { isUsable } from '../cluster/features.ts'
 import type { Member } from '../cluster/members.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import type { EntityState, RegistryState } from '../state/state.ts'
+import { gossipBeat } from './gossip-beat.ts'
 import type { Liveness } from './rules.ts'
-import { reportSuspect } from './suspicion.ts'
+import { isConnected, reportSuspect } from './suspicion.ts'
 
 /** A node that announced its stop may be away this many times as long as one that fails. */
 const LEAVING_PATIENCE = 4
@@ -60,6 +61,11 @@ const hasChanged = (context: StepContext): boolean => {
 const check = (context: StepContext, entity: EntityState): boolean => {
   const { state } = context
   const { live } = entity
+  // Two processes share a key, and the other nodes know only the beat that came through the lost node (U5a).
+  if (live.home !== undefined && state.orphans.unreachable.has(live.home) && isConnected(state, entity)) {
+    gossipBeat(context, entity)
+    return true
+  }
   const attendant = attendantOf(live)
   if (attendant === state.self) {
     const isLost = live.accepted === undefined ? state.orphans.hasWaited : !live.accepted.isConnected

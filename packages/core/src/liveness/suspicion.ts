@@ -13,7 +13,7 @@ import { knowsUngossipedBeat, type Liveness, type Suspicion } from './rules.ts'
 const beatMs = ({ newest }: Liveness): number => newest?.timeMs ?? -1
 
 /** Returns true if the newest beat came over a session of this node that still answers. */
-const isConnected = (state: RegistryState, { entry, live }: EntityState): boolean =>
+export const isConnected = (state: RegistryState, { entry, live }: EntityState): boolean =>
   live.accepted?.isConnected === true && state.deadlines.deadlineMs(entry.id) !== undefined
 
 /** Processes the loss or the return of the sessions that carried the beats of entities (U2). */
@@ -104,6 +104,14 @@ export const reviewSuspicion = (context: StepContext, entity: EntityState): void
   // A false report can name a time in the future.
   else refuteIfConnected(context, entity)
   context.checkSuspect(entity.entry.id)
+}
+
+/**
+ * Repeats a report that a newly gossiped beat has not ended, because it names a later time. The node that has the connection may
+ * have missed the report, and no other node can refute it (U3a).
+ */
+export const repeatSuspicion = (context: StepContext, { entry, live }: EntityState): void => {
+  if (live.active && live.suspicion?.isRefuted === false) context.gossip(deltaOf(entry.id, live.suspicion))
 }
 
 /** Returns what a node that missed gossip must learn about an entity, apart from the beats that keep it active (U6). */
