@@ -68,7 +68,7 @@ export function parseOptions(args: readonly string[], nowMs: number): SimOptions
         ...only('nodes', numberOf('--nodes', values.nodes, 1)),
         ...only('agents', numberOf('--agents', values.agents, 0)),
         ...only('profile', profile),
-        ...only('stormMs', hoursInMs(values.hours)),
+        ...only('faultPhaseMs', hoursInMs(values.hours)),
         ...only('faults', faultsIn(values.faults)),
       },
     }
@@ -77,8 +77,8 @@ export function parseOptions(args: readonly string[], nowMs: number): SimOptions
   }
 }
 
-const only = <K extends string, V>(key: K, value: V | undefined): Partial<Record<K, V>> =>
-  value === undefined ? {} : ({ [key]: value } as Record<K, V>)
+const only = <K extends keyof PlanOptions>(key: K, value: PlanOptions[K] | undefined): PlanOptions =>
+  value === undefined ? {} : { [key]: value }
 
 function faultsIn(text: string | undefined): PlanOptions['faults'] {
   if (text === undefined) return undefined
@@ -90,7 +90,8 @@ function faultsIn(text: string | undefined): PlanOptions['faults'] {
 
 function hoursInMs(text: string | undefined): number | undefined {
   const hours = numberOf('--hours', text, 0)
-  return hours === undefined ? undefined : hours * HOUR
+  // Whole milliseconds survive the way back to hours in the command that a failure prints.
+  return hours === undefined ? undefined : Math.round(hours * HOUR)
 }
 
 function numberOf(flag: string, text: string | undefined, min: number): number | undefined {

@@ -4,6 +4,7 @@ import type { Checker, CheckerKind } from './checkers/checker.ts'
 import { CHECKERS } from './checkers/index.ts'
 import { FaultInjector } from './fault-injector.ts'
 import type { Mutation } from './mutations/mutation.ts'
+import { awaitedMembers, removeLostMembers } from './operator.ts'
 import { drawPlan, type Plan, type PlanOptions } from './plan.ts'
 import type { Tally } from './tally.ts'
 import { TraceWatcher } from './trace-watcher.ts'
@@ -69,7 +70,19 @@ const run = async (world: World, checkers: readonly Checker[]): Promise<void> =>
   world.trace.line('phase', '', `recovery for ${plan.recoveryMs} ms`)
   injector.end()
   workload.faultsEnded()
-  for (const checker of checkers) checker.faultsEnded?.()
-  await world.pass(plan.recoveryMs)
+  await recover(world, checkers)
   for (const checker of checkers) if (world.failure === undefined) await checker.settled?.()
+}
+
+/** The operator looks at the cluster after some rounds of sync. The loss of an awaited member is a fault that only they can end. */
+const recover = async (world: World, checkers: readonly Checker[]): Promise<void> => {
+  const { recoveryMs, settings } = world.plan
+  const patienceMs = 4 * settings.syncIntervalMs
+  for (const checker of checkers) checker.faultsEnded?.()
+  await world.pass(patienceMs)
+  const lost = world.failure === undefined ? awaitedMembers(world) : []
+  if (lost.length === 0) return world.pass(recoveryMs - patienceMs)
+  await removeLostMembers(world, lost)
+  for (const checker of checkers) checker.faultsEnded?.()
+  await world.pass(recoveryMs)
 }

@@ -18,6 +18,8 @@ export const PINNED: readonly Pinned[] = [
   { seed: '38', found: 'a node that started with a wrong clock kept operations that its peers rejected (C7)' },
   { seed: '42', found: 'the same bug with the fast profile' },
   { seed: '62', found: 'the checker missed a restart that took less than a second (L5a)' },
+  { seed: '19', found: 'no operator removed the lost member for which nodes without data waited (S4b)' },
+  { seed: '66', found: 'a node kept the beat of a second process to itself while others suspected the entity (U5a)' },
   {
     seed: '542',
     found: 'the checker expected a word in a copied filter 0.2 s after the entity had moved (F2)',
@@ -57,4 +59,5 @@ export const PINNED: readonly Pinned[] = [
     nodes: 5,
     found: 'a node removed operations as soon as the members that contradicted its clock were gone (C7a)',
   },
+  { seed: '8621017', found: 'the node with the connection never learned of a false report (U3a)' },
 ]

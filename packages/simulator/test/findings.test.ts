@@ -1,6 +1,7 @@
 /** Regression tests for bugs found by the simulator, each as a minimal history. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { awaitedMembers, removeLostMembers } from '../src/operator.ts'
 import { MINUTE, Scene, SECOND } from './support/scene.ts'
 
 test('L7: nodes request missing beats if gossip fails after a partition', async () => {
@@ -170,4 +171,79 @@ test('T5, C7a: a registration that a slow clock has backdated does not let in th
   await scene.pass(15 * SECOND)
   await scene.settle()
   assert.equal(scene.entry(0, actor).registeredAtMs, registeredAtMs)
+})
+
+//            10 s                        30 s                 21 min
+// n1, n2     lose their disks            wait …               ready
+// x1         connected, but no source    leaves for good      is removed by the operator
+test('S4b: nodes without data wait for a member that has left, until the operator removes it', async () => {
+  const scene = await Scene.begin({ nodes: 2 })
+  const { world } = scene
+  const readiness = () => world.nodes.map(({ runtime }) => runtime.inside.state.ready)
+  const member = scene.attacker()
+  for (const node of [0, 1]) scene.crash(node)
+  for (const node of world.nodes) {
+    node.wipe()
+    node.start()
+    await scene.pass(10 * SECOND)
+  }
+  member.end()
+  await scene.pass(20 * MINUTE)
+  assert.deepEqual(readiness(), [false, false])
+  assert.deepEqual(awaitedMembers(world), [member.id])
+
+  await removeLostMembers(world, [member.id])
+  await scene.pass(MINUTE)
+  assert.deepEqual(readiness(), [true, true])
+  const actor = await scene.beating(1)
+  await scene.expectSteady(actor, 'active', MINUTE)
+  await scene.settle()
+})
+
+// n1    beat (gossiped)                      beat, before or after it notices the pause
+// n2                       beat (gossiped)   paused …
+// n3                                         knows only the beat of n2
+for (const beatForm of ['native', 'zynd']) {
+  for (const [when, pausedMs] of [
+    ['before', SECOND],
+    ['after', 17 * SECOND],
+  ]) {
+    test(`U5a: a ${beatForm} beat of a second process ${when} the loss of the other's node ends the suspicion`, async () => {
+      const scene = await Scene.begin({ nodes: 3 })
+      const actor = await scene.registered(0, { beatForm })
+      for (const node of [0, 1]) {
+        await scene.pass(2 * SECOND)
+        assert.equal(await actor.beat(node), 'accepted')
+      }
+      await scene.pass(SECOND)
+      scene.pause(1)
+      await scene.pass(pausedMs)
+      assert.equal(await actor.beat(0), 'accepted')
+      await scene.pass(18 * SECOND - pausedMs)
+      const { orphans, suspects } = scene.world.node(2).runtime.inside.state
+      assert.deepEqual([[...orphans.unreachable], [...suspects]], [[scene.world.node(1).id], []])
+      scene.resume(1)
+      await scene.settle()
+    })
+  }
+}
+
+// n1    has missed the report, as when it held a tombstone     gets the beats of the entity
+// n2    has a report that names a time in the future           must let n1 refute it
+test('U3a: a false report does not last if the entity connects to a node that has missed it', async () => {
+  const scene = await Scene.begin({ nodes: 2 })
+  const { world } = scene
+  const actor = await scene.registered(1)
+  await scene.pass(SECOND)
+  const { state } = world.node(1).runtime.inside
+  state.entities.get(actor.id).live.suspicion = {
+    timeMs: Math.floor(world.trueMs()) + MINUTE,
+    count: 1,
+    isRefuted: false,
+  }
+  actor.startBeating(0)
+  await scene.pass(SECOND)
+  scene.expectAll(actor, 'active')
+  assert.deepEqual([...state.suspects], [])
+  await scene.settle()
 })

@@ -12,7 +12,7 @@ export interface Checker extends Watcher {
   second?(): void
   /** Called once per heartbeat interval, for expensive checks. */
   interval?(): void | Promise<void>
-  /** Called when the fault phase ends. */
+  /** Called when the fault phase ends, and again after the operator has removed a lost member. */
   faultsEnded?(): void
   /** Called once, at the end of the recovery phase. */
   settled?(): void | Promise<void>

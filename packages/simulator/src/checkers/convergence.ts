@@ -27,6 +27,7 @@ class Convergence implements Checker {
 
   faultsEnded(): void {
     this.#faultsEndedMs = this.#world.nowMs()
+    this.#hasConverged = false
   }
 
   second(): void {

@@ -43,7 +43,7 @@ class HarmlessSuspicion implements Checker {
     const entity = node.runtime?.inside.state.entities.get(entityId)
     const found = node.runtime?.registry.entities.list({ idPrefix: entityId, limit: 1, offset: 0 }).entities ?? []
     if (entity !== undefined && isSuspect(entity.live) && routable(found).length < found.length)
-      this.#world.fail(this.name, `${node.name} has no route to ${this.#world.trace.of(entityId)}after a suspicion`)
+      this.#world.fail(this.name, `${node.name} has no route to ${this.#world.trace.of(entityId)} after a suspicion`)
   }
 
   second(): void {
@@ -58,7 +58,7 @@ class HarmlessSuspicion implements Checker {
         const seconds = Math.round((nowMs - sinceMs) / 1000)
         this.#world.fail(
           this.name,
-          `${node.name} has suspected the connected ${this.#world.trace.of(id)}for ${seconds} s`,
+          `${node.name} has suspected the connected ${this.#world.trace.of(id)} for ${seconds} s`,
         )
       }
     }

@@ -91,7 +91,7 @@ class NoFalseInactive implements Checker {
     const shown = entity === undefined ? 'does not know' : `shows ${state.shownNow(entity)}`
     this.#world.fail(
       this.name,
-      `${node.name} ${shown} ${this.#world.trace.of(id)}although ${acceptor.name} accepts its beats`,
+      `${node.name} ${shown} ${this.#world.trace.of(id)} although ${acceptor.name} accepts its beats`,
     )
   }
 

@@ -78,12 +78,10 @@ class TrueReadiness implements Checker {
     if ([...state.caughtUpWith].every((id) => this.#isHonest(id))) this.#check(node, waiting)
   }
 
-  /** Nodes that never become ready would pass all other checkers. New ones wait for a malicious member that left (S4b). */
+  /** Nodes that never become ready would pass all other checkers. */
   settled(): void {
     const [node] = this.#waiting.keys()
-    const members = this.#world.nodes.flatMap(({ runtime }) => [...(runtime?.inside.state.members.all() ?? [])])
-    if (node !== undefined && (this.#elders.size > 0 || members.every(({ id }) => this.#isHonest(id))))
-      this.#world.fail(this.name, `${node.name} is not ready after recovery`)
+    if (node !== undefined) this.#world.fail(this.name, `${node.name} is not ready after recovery`)
   }
 
   #isHonest(id: NodeId): boolean {
