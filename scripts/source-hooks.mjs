@@ -8,6 +8,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { threadId } from 'node:worker_threads'
+import { withResult } from './module-hooks.mjs'
 
 const OPTIONS = {
   loader: 'ts',
@@ -17,36 +18,38 @@ const OPTIONS = {
   sourcesContent: false,
   tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
 }
-const COMPILER = createRequire(import.meta.url)('esbuild/package.json').version + JSON.stringify(OPTIONS)
+const require = createRequire(import.meta.url)
+const COMPILER = require('esbuild/package.json').version + JSON.stringify(OPTIONS)
 const CACHE = fileURLToPath(new URL('../node_modules/.cache/rollcall-sources/', import.meta.url))
 const SOURCE = /^file:[^?#]*\.ts(?:$|[?#])/
 
 /** Results for packages, by importing folder. Without it, each import reads the manifests again. */
 const resolved = new Map()
 
-export async function resolve(specifier, context, nextResolve) {
-  const { parentURL } = context
-  if (parentURL === undefined || !parentURL.startsWith('file:')) return nextResolve(specifier, context)
+export function resolve(specifier, context, nextResolve) {
+  const { parentURL, conditions } = context
+  if (!parentURL?.startsWith('file:') || ![...conditions].includes('import')) return nextResolve(specifier, context)
   if (specifier.startsWith('.') && specifier.endsWith('.ts'))
     return { url: new URL(specifier, parentURL).href, format: 'module', shortCircuit: true }
   const key = `${parentURL.slice(0, parentURL.lastIndexOf('/'))} ${specifier}`
-  if (!resolved.has(key)) resolved.set(key, await nextResolve(specifier, context))
-  return { ...resolved.get(key), shortCircuit: true }
+  return withResult(resolved.get(key) ?? nextResolve(specifier, context), (result) => {
+    resolved.set(key, result)
+    return { ...result, shortCircuit: true }
+  })
 }
 
-export async function load(url, context, nextLoad) {
+export function load(url, context, nextLoad) {
   const isSource = SOURCE.test(url)
   if (!isSource && (context.format !== 'module' || !url.startsWith('file:'))) return nextLoad(url, context)
   const path = fileURLToPath(url)
-  return { format: 'module', source: isSource ? await compiled(path) : readFileSync(path), shortCircuit: true }
+  return { format: 'module', source: isSource ? compiled(path) : readFileSync(path), shortCircuit: true }
 }
 
-async function compiled(path) {
+function compiled(path) {
   const text = readFileSync(path, 'utf8')
   const cached = CACHE + createHash('sha256').update(`${COMPILER}\0${path}\0${text}`).digest('hex')
   if (existsSync(cached)) return readFileSync(cached)
-  const { transform } = await import('esbuild')
-  const { code } = await transform(text, { ...OPTIONS, sourcefile: path })
+  const { code } = require('esbuild').transformSync(text, { ...OPTIONS, sourcefile: path })
   // Other processes read the cache meanwhile.
   const draft = `${cached}.${process.pid}.${threadId}`
   mkdirSync(CACHE, { recursive: true })

@@ -10,7 +10,11 @@ const args = process.argv.slice(2)
 // Options of V8 make the cache invalid, and preloaded modules expect the usual loader.
 const isPlain = process.execArgv.length === 0 && !process.env.NODE_OPTIONS
 if (isPlain && args[0] === 'node' && args[1] === 'start') await startNode()
-else await import('./installed.js')
+else {
+  // Node 20 has no such cache.
+  process.getBuiltinModule('node:module').enableCompileCache?.(`${import.meta.dirname}/../compiled`)
+  await import('./installed.js')
+}
 
 async function startNode() {
   process.on('SIGUSR1', () => undefined)

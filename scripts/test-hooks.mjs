@@ -3,10 +3,15 @@
  * and fixtures do not depend on the files that ran before. All other modules are loaded once.
  */
 
+import { withResult } from './module-hooks.mjs'
+
 const ROOT = new URL('..', import.meta.url).href
 
-export async function resolve(specifier, context, nextResolve) {
-  const resolved = await nextResolve(specifier, context)
+export function resolve(specifier, context, nextResolve) {
+  return withResult(nextResolve(specifier, context), (resolved) => ownInstance(resolved, specifier, context))
+}
+
+function ownInstance(resolved, specifier, context) {
   const instance = /\?file=\d+$/.exec(context.parentURL ?? '')?.[0]
   if (instance === undefined || !specifier.startsWith('.') || resolved.url.includes('?')) return resolved
   return /(?:^|\/)test\//.test(resolved.url.replace(ROOT, ''))

@@ -4,10 +4,10 @@
  */
 
 import asyncHooks from 'node:async_hooks'
-import { register } from 'node:module'
 import { pathToFileURL } from 'node:url'
+import { registerHooksOf } from './module-hooks.mjs'
 
-register('./test-hooks.mjs', import.meta.url)
+await registerHooksOf('./test-hooks.mjs')
 
 /**
  * `node:test` follows every promise, to know which test throws an uncaught error. That takes a third of the time of a
