@@ -11,18 +11,19 @@ const SIMULATED_TESTS = /^packages\/(alerts|core|discovery|runtime|search|simula
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
 
-/** Files of `.ci/run --faults`, with which `.ci/run` would exceed its hour on two cores. */
+/**
+ * Files of `.ci/run --faults`, with which `.ci/run` would exceed its hour on two cores. None may be the only test of a guarantee,
+ * which test/guarantees.test.ts checks.
+ */
 const LONG_RUN = [
   // These inject faults, a crowd of agents, or bugs into the simulator, or wait for minutes.
   'packages/calls/test/nodes/relay/limits.test.ts',
   'packages/simulator/test/mutations.test.ts',
   'packages/simulator/test/pinned.test.ts',
-  'test/e2e/durability.test.ts',
   'test/e2e/late-joiner.test.ts',
   'test/e2e/lessons-crowd.test.ts',
   'test/e2e/lessons-liveness.test.ts',
   'test/e2e/lessons-zombies.test.ts',
-  'test/e2e/liveness.test.ts',
   'test/e2e/registry-trouble.test.ts',
   'test/e2e/rejoin.test.ts',
   'test/nemesis/short-run.test.ts',
@@ -32,17 +33,35 @@ const LONG_RUN = [
   'test/browser/keycloak.test.ts',
   'test/clients/a2a-python.test.ts',
   'test/clients/ard.test.ts',
-  'test/clients/same-as-direct.test.ts',
-  'test/story/own-accounts.test.ts',
   'test/watcher/kubernetes.test.ts',
   'test/watcher/traces.test.ts',
   'test/zynd/python-sdk.test.ts',
-  // These install the packages or upgrade releases, and so matter most before a release.
-  'test/e2e/git-install.test.ts',
+  // These install the tarballs or upgrade releases, and so matter most before a release.
   'test/e2e/published.test.ts',
   'test/releases/membership.test.ts',
   'test/releases/rolling-upgrade-older.test.ts',
   'test/releases/watchers.test.ts',
+]
+
+/**
+ * Files that `.ci/run` runs on Node 20, the oldest version that we support. They follow README, and cover what depends most on the
+ * version of Node: native modules, WebAssembly, streams, TLS, HTTP/2, child processes, and the runner of the tests.
+ */
+const ON_OLDEST_NODE = [
+  'packages/calls/test/nodes/address.test.ts',
+  'packages/calls/test/nodes/agents.test.ts',
+  'packages/calls/test/nodes/logins.test.ts',
+  'packages/client/test/outage.test.ts',
+  'packages/mesh-libp2p/test/restart.test.ts',
+  'packages/search/test/saved.test.ts',
+  'packages/store-level/test/crash.test.ts',
+  'packages/watcher/test/local-servers.test.ts',
+  'test/bootstrap.test.ts',
+  'test/e2e/git-install.test.ts',
+  'test/e2e/readme.test.ts',
+  'test/e2e/tls.test.ts',
+  'test/releases/data.test.ts',
+  'test/releases/replay.test.ts',
 ]
 
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
@@ -105,16 +124,19 @@ const SLOW = [
   'test/one-catalog.test.ts',
   'test/python-checks.test.ts',
   'test/service-views.test.ts',
+  'test/sim-command.test.ts',
   'test/sim-worker.test.ts',
   'test/vectors.test.ts',
 ]
 
 /** Beginnings of the paths that start first, so that no long file runs alone at the end. */
 const LONG = [
+  'test/e2e/git-install',
   'test/releases/',
   'test/nemesis/',
   'test/story/',
   'test/zynd/',
+  'test/clients/same-as-direct',
   'test/browser/dashboard',
   'test/browser/keycloak',
   'test/e2e/',
@@ -154,11 +176,13 @@ export const isQuick = (path: string): boolean =>
 export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
 
 /**
- * Divides the full suite. CI runs `seeds` beside the container test, which leaves a processor idle. `faults` belongs to
- * `.ci/run --faults`.
+ * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside the container test, which
+ * leaves a processor idle. `faults` belongs to `.ci/run --faults`.
  */
-export function partOf(path: string): 'main' | 'seeds' | 'faults' {
+export function partOf(path: string): 'quick' | 'main' | 'oldest' | 'seeds' | 'faults' {
+  if (isQuick(path)) return 'quick'
   if (LONG_RUN.includes(path)) return 'faults'
+  if (ON_OLDEST_NODE.includes(path)) return 'oldest'
   return /^packages\/(search|simulator)\//.test(path) ? 'seeds' : 'main'
 }
 
@@ -171,6 +195,8 @@ export const isPure = (path: string): boolean => PURE_TESTS.test(path)
 /** Returns true for a file that may run more cases under `ROLLCALL_TEST_DEPTH`. */
 export const hasDepth = (path: string, text: string): boolean =>
   path.startsWith('packages/simulator/') || text.includes("from 'fast-check'")
+
+export const mayBeSkipped = (path: string): boolean => ALLOWED_SKIPS.some((allowed) => allowed.path === path)
 
 export const isAllowedSkip = (path: string, reason: string): boolean =>
   ALLOWED_SKIPS.some((allowed) => allowed.path === path && allowed.reason.test(reason))

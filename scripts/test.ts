@@ -6,7 +6,7 @@
  *   npm test -- gossip e2e/      all test files whose path contains one of these words, without the checks
  *   npm run test:all             the checks and all tests, with more cases of property tests and more simulator seeds
  *   npm run test:all -- --rest   the same without what `npm test` has already shown
- *   npm run test:all -- --part seeds    only the simulator and other tests that only compute, on one core; also `main` and `faults`
+ *   npm run test:all -- --part seeds    only the simulator and other tests that only compute, on one core; `partOf` has the other parts
  *   npm run test:watch -- gossip unit tests, rerun after each change
  *
  * Every step runs even if an earlier one fails, so that one run shows all failures. The last line is

@@ -8,7 +8,7 @@ const NONE = { is: 'at most', value: 0 }
 const CALLERS = 6
 const SILENCE_MS = 30_000
 
-const outcomeOf = async (model, text) => {
+export const outcomeOf = async (model, text) => {
   try {
     const answer = await model.text('ledger:echo', { text }, { timeout: SILENCE_MS })
     if (answer === text) return 'answered'
@@ -19,7 +19,7 @@ const outcomeOf = async (model, text) => {
 }
 
 /** A client at the own address, which begins a new session after a 404. */
-const sessionAt = (url, token) => {
+export const sessionAt = (url, token) => {
   const client = plainClient(`${url}/mcp/bench/ledger`, token)
   const text = async (_, values) => {
     if (client.session === undefined && (await client.begin()).status !== 200) return 'agent_offline'
@@ -36,6 +36,13 @@ const sessionAt = (url, token) => {
   }
   const late = async () => Promise.reject(await pause(SILENCE_MS, new Error('timed out'), { ref: false }))
   return { text: (...call) => Promise.race([text(...call), late()]) }
+}
+
+/** Returns how often each call has run, from the file in which the servers note their numbers. */
+export const runsIn = (file, total) => {
+  const runs = new Array(total).fill(0)
+  for (const [number] of readFileSync(file, 'utf8').matchAll(/^\d+$/gm)) runs[number]++
+  return runs
 }
 
 export const kills =
@@ -66,8 +73,7 @@ export const kills =
         await pause(2_000)
       }
       await Promise.all(calling)
-      const runs = new Array(total).fill(0)
-      for (const [number] of readFileSync(file, 'utf8').matchAll(/^\d+$/gm)) runs[number]++
+      const runs = runsIn(file, total)
       const count = (what, is, goal) => ({
         what,
         value: outcomes.filter((one, at) => is(one, runs[at])).length,
