@@ -74,7 +74,7 @@ const run = async (world: World, checkers: readonly Checker[]): Promise<void> =>
   for (const checker of checkers) if (world.failure === undefined) await checker.settled?.()
 }
 
-/** The operator looks at the cluster after some rounds of sync. The loss of an awaited member is a fault that only they can end. */
+/** The operator looks at the cluster after some rounds of sync. If it needs help, the time for its recovery starts again. */
 const recover = async (world: World, checkers: readonly Checker[]): Promise<void> => {
   const { recoveryMs, settings } = world.plan
   const patienceMs = 4 * settings.syncIntervalMs

@@ -60,4 +60,5 @@ export const PINNED: readonly Pinned[] = [
     found: 'a node removed operations as soon as the members that contradicted its clock were gone (C7a)',
   },
   { seed: '8621017', found: 'the node with the connection never learned of a false report (U3a)' },
+  { seed: '6997227', found: 'the beat of a slow clock seemed to be from before the restart of its node (U5)' },
 ]

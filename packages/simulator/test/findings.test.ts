@@ -247,3 +247,26 @@ test('U3a: a false report does not last if the entity connects to a node that ha
   assert.deepEqual([...state.suspects], [])
   await scene.settle()
 })
+
+// n1    down …    starts, and gets a beat that is dated before its start    paused    resumes
+// n2              suspects both entities, and then only the one that has not returned
+test('U5: an entity with a slow clock is not taken for one that its node has lost in a restart', async () => {
+  const scene = await Scene.begin({ nodes: 2 })
+  const [slow, lost] = [await scene.registered(0, { offsetMs: -40 * SECOND }), await scene.registered(0)]
+  for (const actor of [slow, lost]) await actor.beat(0)
+  await scene.pass(SECOND)
+  scene.kill(0)
+  await scene.pass(20 * SECOND)
+  scene.start(0)
+  await scene.pass(SECOND)
+  assert.equal(await slow.beat(0), 'accepted')
+  await scene.pass(SECOND)
+  scene.pause(0)
+  await scene.pass(20 * SECOND)
+  const { suspects } = scene.world.node(1).runtime.inside.state
+  assert.equal(suspects.size, 2)
+  scene.resume(0)
+  await scene.pass(6 * SECOND)
+  assert.deepEqual([...suspects], [lost.id])
+  await scene.settle()
+})

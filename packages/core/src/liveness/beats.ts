@@ -104,13 +104,15 @@ export const receiveBeat = (context: StepContext, { id, beat }: BeatDelta, { fro
   const gossipedBeforeMs = live.gossiped?.timeMs
   const effect = applyGossipedBeat(live, beat, from, now)
   if (effect === 'answer') gossipBeat(context, entity)
-  if (live.gossiped?.timeMs !== gossipedBeforeMs) context.keepBeat(id)
+  if (live.gossiped?.timeMs !== gossipedBeforeMs) {
+    context.keepBeat(id)
+    repeatSuspicion(context, entity)
+  }
   // A restarted node may first be asked for a beat, and then gossip it.
   if (beat.timeMs >= newestMs(live)) reviewOrphan(context, entity, (beat.node ?? from) !== from)
   if (effect !== 'newer') return
   live.overtakenSession = live.accepted?.sessionId
   updateState(context, entity, { reason, isAcceptedHere: false })
-  repeatSuspicion(context, entity)
 }
 
 /** Processes a silence received by gossip (L6). */

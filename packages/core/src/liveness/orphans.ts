@@ -15,6 +15,8 @@ import { isConnected, reportSuspect } from './suspicion.ts'
 const LEAVING_PATIENCE = 4
 /** Changing one entity costs about as much as checking this many. */
 const CHECKS_PER_CHANGE = 64
+/** Time that we allow for a status to arrive. It is much shorter than the silence that makes a node unreachable. */
+const STATUS_DELAY_MS = 2_000
 
 /** Returns the node that accepted the newest beat. A beat in Zynd's forms does not name it. */
 const attendantOf = ({ newest, gossiped, home }: Liveness): NodeId | undefined =>
@@ -57,7 +59,7 @@ const hasChanged = (context: StepContext): boolean => {
   return isChanged || orphans.hasWaited
 }
 
-/** Returns true if the entity changed. */
+/** Returns true if it changed the entity or gossiped about it. */
 const check = (context: StepContext, entity: EntityState): boolean => {
   const { state } = context
   const { live } = entity
@@ -78,13 +80,23 @@ const check = (context: StepContext, entity: EntityState): boolean => {
 
 /** A node that is back in a new process has lost its connections. One that was forgotten will not come back. */
 const isStillOrphan = ({ orphans, members }: RegistryState, live: Liveness, attendant: NodeId): boolean =>
-  orphans.unreachable.has(attendant) ||
-  (live.isOrphan === true &&
-    (live.newest?.timeMs ?? 0) < (members.get(attendant)?.status?.run ?? Number.POSITIVE_INFINITY))
+  orphans.unreachable.has(attendant) || (live.isOrphan === true && isOfEarlierProcess(live, members.get(attendant)))
+
+/** The time in a beat is not enough, because the clock of its entity may be slow by up to one skew. */
+const isOfEarlierProcess = ({ newest, acceptedByMs }: Liveness, member: Member | undefined): boolean => {
+  if (member?.status === undefined) return true
+  const { run, clockMs } = member.status
+  const startedMs = member.heardMs - STATUS_DELAY_MS - (clockMs - run)
+  return (newest?.timeMs ?? 0) < run && (acceptedByMs === undefined || acceptedByMs < startedMs)
+}
 
 /** Decides again after a later beat. `isHearsay` is false if the node that accepted the beat has just gossiped it. */
 export const reviewOrphan = (context: StepContext, entity: EntityState, isHearsay: boolean): void => {
-  const attendant = isHearsay ? attendantOf(entity.live) : undefined
+  const { live } = entity
+  const ageMinMs = Math.max(0, context.nodeMs - (live.newest?.timeMs ?? 0) - context.state.settings.skewMs)
+  // V8 stores a whole number without an object of its own.
+  live.acceptedByMs = Math.floor(context.monotonicMs - ageMinMs)
+  const attendant = isHearsay ? attendantOf(live) : undefined
   setOrphan(context, entity, attendant !== undefined && context.state.orphans.unreachable.has(attendant))
 }
 

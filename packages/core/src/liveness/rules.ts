@@ -47,6 +47,8 @@ export interface Liveness {
   suspicion?: Suspicion | undefined
   /** The node that accepted the newest beat is unreachable from this one (U5). */
   isOrphan?: boolean
+  /** Latest monotonic time at which a node can have accepted the newest beat. Undefined for a beat from the store. */
+  acceptedByMs?: number | undefined
 }
 
 export interface Suspicion {
@@ -92,6 +94,7 @@ export const initialLiveness = (silenceMs = -1): Required<Liveness> => ({
   duplicateMs: undefined,
   suspicion: undefined,
   isOrphan: false,
+  acceptedByMs: undefined,
 })
 
 /** Creates the initial state for this kind of entry. A node can keep a million tombstones, so theirs is small. */

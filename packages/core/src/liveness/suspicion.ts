@@ -111,7 +111,9 @@ export const reviewSuspicion = (context: StepContext, entity: EntityState): void
  * have missed the report, and no other node can refute it (U3a).
  */
 export const repeatSuspicion = (context: StepContext, { entry, live }: EntityState): void => {
-  if (live.active && live.suspicion?.isRefuted === false) context.gossip(deltaOf(entry.id, live.suspicion))
+  const { active, suspicion } = live
+  if (active && suspicion?.isRefuted === false && suspicion.timeMs > beatMs(live))
+    context.gossip(deltaOf(entry.id, suspicion))
 }
 
 /** Returns what a node that missed gossip must learn about an entity, apart from the beats that keep it active (U6). */
