@@ -61,6 +61,17 @@ test('S4b: nodes that are all new form a cluster when each has reached all that 
   await cluster.stop()
 })
 
+test('S4b: a node without data names the id of a member that it cannot reach', () =>
+  withCluster(2, async (cluster) => {
+    const [lost, waiting] = cluster.nodes
+    await waiting.stop()
+    waiting.store = new MemoryStore()
+    cluster.network.partition([lost.id])
+    await cluster.until(waiting.start())
+    await cluster.pass(15_000)
+    assert.match(waiting.registry.cluster.readiness().reason, new RegExp(`not connected to .*node ${lost.id}`))
+  }))
+
 test('S4: a node whose first sync was interrupted is not ready with the part that it has', () =>
   withCluster(2, async (cluster) => {
     const [node, joining] = [cluster.node(0), cluster.node(1)]

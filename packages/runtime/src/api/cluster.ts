@@ -112,8 +112,10 @@ export class ClusterService implements Cluster {
       projection.isBuilt ? readiness.forwardProblem() : INDEX_INCOMPLETE
     const reason = problem ?? (use === 'sessions' ? undefined : requestProblem())
     if (reason === undefined) return { ready: true }
-    const problems = this.#init.state.ready ? [] : this.#init.health.addressProblems().map(({ text }) => text)
-    return { ready: false, reason: [reason, ...problems].join('; ') }
+    const problems = this.#init.state.ready ? [] : this.#init.health.addressProblems()
+    // A node without a store lists no lost member, and the operator needs its id to remove it.
+    const texts = problems.map(({ peer, text }) => (peer === undefined ? text : `${text} (node ${peer})`))
+    return { ready: false, reason: [reason, ...texts].join('; ') }
   }
 
   urls(): readonly string[] {
