@@ -72,7 +72,10 @@ export const ServiceSchema = Type.Object({
   down: Type.Optional(
     Type.Object(
       {
-        since: Time,
+        since: Type.String({
+          ...Time,
+          description: 'When the service got this state. An instance can have failed earlier.',
+        }),
         state: Type.String({ description: 'suspect, failed, stopped or unknown.' }),
         reason: Type.Optional(Type.String({ description: 'As in the periods of the history.' })),
       },
