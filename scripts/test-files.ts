@@ -47,7 +47,7 @@ const LONG_RUN = [
  * Files that `.ci/run` runs on Node 20, the oldest version that we support. They follow README, and cover what depends most on the
  * version of Node: native modules, WebAssembly, streams, TLS, HTTP/2, child processes, and the runner of the tests.
  */
-const ON_OLDEST_NODE = [
+export const ON_OLDEST_NODE: readonly string[] = [
   'packages/calls/test/nodes/address.test.ts',
   'packages/calls/test/nodes/agents.test.ts',
   'packages/calls/test/nodes/logins.test.ts',

@@ -48,7 +48,7 @@ jobs:
 
   all:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: ${{ github.event_name == 'schedule' && 90 || 60 }}
     env:
       CHROMIUM: /usr/bin/google-chrome
     steps:

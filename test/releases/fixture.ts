@@ -50,13 +50,15 @@ export const answersOf = async (url: string, paths: readonly string[]): Promise<
 
 /** Members that depend on the date, the node or the clock that ordered the writes, and two whose content was corrected. */
 const VARYING =
-  /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|suspect|state|cause|since|inactive_reason|uptime_percent|flapping|down|idle|entities|node_id|url|handle_error)$/
+  /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|suspect|state|cause|since|inactive_reason|uptime_percent|flapping|down|idle|node_id|url|handle_error)$/
 
 /** Returns the members of `value` that `shape` has too, because later releases add members. */
 const stable = (value: Json | undefined, shape: Json | undefined): Json | undefined => {
   if (Array.isArray(value) && Array.isArray(shape)) return value.map((one, i) => stable(one, shape[i]) ?? null)
   if (!isJsonObject(value) || !isJsonObject(shape)) return value
-  const names = Object.keys(shape).filter((name) => !VARYING.test(name))
+  // A team counts its instances, which expire.
+  const isCount = (name: string): boolean => name === 'entities' && typeof shape[name] === 'number'
+  const names = Object.keys(shape).filter((name) => !VARYING.test(name) && !isCount(name))
   return Object.fromEntries(names.map((name) => [name, stable(value[name], shape[name]) ?? null]))
 }
 

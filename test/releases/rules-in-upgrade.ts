@@ -10,7 +10,7 @@ import { until } from '../e2e/support/wait.ts'
 /** The services of the watcher that holds the logins. */
 export const GUARDED_SERVICES = ['boards', 'keyed', 'unreviewed']
 
-/** Takes the team of calls-in-upgrade.ts. Returns the check for the stage after the upgrade of a node. */
+/** Takes the team of calls-in-upgrade.ts. Returns the checks for the upgrade of each node, and of the watcher. */
 export const startRules = async (t: TestContext, { nodes, oldProgram, folder, team, token, start, run, plainUrl }) => {
   const [founder] = nodes
   const mint = ['token', 'mint', '--cluster', '--scope', 'admin', '--quiet', '--data', founder.dataDir]
