@@ -330,7 +330,7 @@ test('a name without a team reaches the earlier service with a warning, and the 
   )
   const both = /notes means support\/notes.*that of your team is payments\/notes/
   const { content, _meta } = await member.call('notes:get_balance')
-  assert.equal(content.length, 1)
+  assert.doesNotMatch(JSON.stringify(content), /means/)
   assert.match(_meta['rollcall/warning'], both)
   assert.match((await as(payments, 'call notes:get_balance')).stderr, both)
   assert.match((await as(payments, 'call notes get_balance')).stderr, both)

@@ -1,7 +1,6 @@
 // An MCP server without a library, which checks nothing and rounds nothing. As a program, it runs over stdio; variables give it habits.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
 const text = (value) => JSON.stringify({ content: [{ type: 'text', text: String(value) }] })
@@ -96,5 +95,11 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
     )
   const send = (line) => line && process.stdout.write(`${line}\n`)
   const answer = byHand(env, send)
-  for await (const line of createInterface({ input: process.stdin })) void answer(line).then(send)
+  // The readline of Node 24 also ends a line at U+2028, which JSON allows inside a string.
+  let rest = ''
+  for await (const piece of process.stdin.setEncoding('utf8')) {
+    const lines = (rest + piece).split('\n')
+    rest = lines.pop()
+    for (const line of lines) void answer(line).then(send)
+  }
 }
