@@ -22,7 +22,7 @@ before(async () => {
 after(() => cluster.stop())
 
 const verify = (desk: Desk, ...args: readonly string[]): Promise<Ended> =>
-  desk.run(['audit', 'verify', ...args], { ROLLCALL_REGISTRY_URL: cluster.node(0).url })
+  desk.call(['audit', 'verify', ...args], { ROLLCALL_REGISTRY_URL: cluster.node(0).url })
 
 interface Report {
   readonly ok: boolean
@@ -207,7 +207,7 @@ test('A1: without another node, the result is tail_unwitnessed, which is not ok'
     await new ZyndAgent('alone').register(alone.node(0).url)
     await atBuiltDesk(async (desk) => {
       const args = ['audit', 'verify', '--json', '--registry', alone.node(0).url]
-      const { code, stdout } = await desk.run(args)
+      const { code, stdout } = await desk.call(args)
       const { ok, result, nodes } = JSON.parse(stdout)
       assert.deepEqual([code, ok, result], [1, false, 'tail_unwitnessed'])
       assert.match(nodes[0].advice[0], /^the cluster has no other node/)

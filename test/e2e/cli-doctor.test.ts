@@ -37,7 +37,9 @@ interface DoctorReport {
 }
 
 const runDoctor = async (desk: Desk, ...args: readonly string[]): Promise<DoctorReport> => {
-  const { code, stdout, stderr } = await desk.run(['doctor', '--json', ...args])
+  const words = ['doctor', '--json', ...args]
+  // Node reads this variable only at the start of a process.
+  const { code, stdout, stderr } = await (desk.environment.NODE_EXTRA_CA_CERTS ? desk.run(words) : desk.call(words))
   assert.notEqual(stdout, '', stderr)
   const { rungs }: { rungs: readonly Rung[] } = JSON.parse(stdout)
   assert.deepEqual(
@@ -58,8 +60,8 @@ const runDoctor = async (desk: Desk, ...args: readonly string[]): Promise<Doctor
 const asAgent = (work: (desk: Desk, id: string) => Promise<void>): Promise<void> =>
   atBuiltDesk(async (desk) => {
     desk.environment.ROLLCALL_REGISTRY_URL = cluster.node(0).url
-    const { stdout } = await desk.run(['keys', 'new', '--quiet'])
-    const { code, stderr } = await desk.run(['register', '--name', 'patient', '--url', 'http://a'])
+    const { stdout } = await desk.call(['keys', 'new', '--quiet'])
+    const { code, stderr } = await desk.call(['register', '--name', 'patient', '--url', 'http://a'])
     assert.equal(code, 0, stderr)
     await work(desk, stdout.trim())
   })
@@ -82,7 +84,7 @@ test('all checks are ok for a registered entity, which is inactive afterwards', 
     const { code, results, of } = await runDoctor(desk)
     assert.deepEqual([code, results], [0, { dns: 'skipped', tls: 'skipped' }])
     assert.match(of('dns').cause ?? '', /is an IP address/)
-    const { stdout } = await desk.run(['info', id, '--quiet'])
+    const { stdout } = await desk.call(['info', id, '--quiet'])
     assert.equal(stdout, 'inactive\n')
   }))
 
@@ -131,7 +133,7 @@ test('a clock that differs from that of the node is reported with the difference
 test('a wrong key is reported', () =>
   asAgent(async (desk, id) => {
     const other = desk.path('other.json')
-    await desk.run(['keys', 'new', '--key', other])
+    await desk.call(['keys', 'new', '--key', other])
     const { code, results, of } = await runDoctor(desk, id, '--key', other)
     assert.deepEqual([code, results.hello, results.beat, results.key], [1, undefined, 'skipped', 'fail'])
     assert.match(of('beat').cause ?? '', /other\.json is not the key of this instance/)
@@ -146,10 +148,10 @@ test("somebody else's active entity is healthy", () =>
     for (const path of [desk.path('none.json'), desk.path('other.json')]) {
       const { code, results } = await runDoctor(desk, id, '--key', path)
       assert.deepEqual([code, results], [0, { dns: 'skipped', tls: 'skipped', beat: 'skipped', key: 'skipped' }])
-      const { stdout } = await desk.run(['doctor', id, '--key', path])
+      const { stdout } = await desk.call(['doctor', id, '--key', path])
       assert.match(stdout, /^the instance is healthy \(4 skipped\)$/m)
       assert.doesNotMatch(stdout, /regist(?:er|ration)\b/)
-      await desk.run(['keys', 'new', '--key', desk.path('other.json')])
+      await desk.call(['keys', 'new', '--key', desk.path('other.json')])
     }
   }))
 
@@ -184,7 +186,7 @@ for (const { fault, options, reason, remedy } of [
 
 test('T1: a deregistered entity is distinguished from an unknown one', () =>
   asAgent(async (desk, id) => {
-    await desk.run(['deregister', id])
+    await desk.call(['deregister', id])
     const gone = await runDoctor(desk)
     assert.equal(gone.code, 3)
     for (const rung of ['hello', 'record']) assert.match(gone.of(rung).cause ?? '', /^entity_deregistered/)
@@ -249,7 +251,7 @@ test('a server that is not a registry is reported, and checks of an entity are s
 test('a person reads one line a rung, and the remedy under the one that fails', () =>
   asAgent(async (desk) => {
     const port = await freePort()
-    const { stdout } = await desk.run(['doctor', '--registry', `http://127.0.0.1:${port}`])
+    const { stdout } = await desk.call(['doctor', '--registry', `http://127.0.0.1:${port}`])
     assert.match(
       stdout,
       /^ {2}fail {5}tcp +cannot connect to 127\.0\.0\.1 port \d+ \(ECONNREFUSED\)\n +→ No process listens there/m,

@@ -16,8 +16,8 @@ after(() => cluster.stop())
 /** Registers an entity with a new key in the file `key`. Returns its id. */
 const register = async (desk: Desk, name: string, key: string, ...options: readonly string[]): Promise<string> => {
   const keyed = ['--quiet', '--key', desk.path(key)]
-  await desk.run(['keys', 'new', ...keyed])
-  const { code, stdout, stderr } = await desk.run([
+  await desk.call(['keys', 'new', ...keyed])
+  const { code, stdout, stderr } = await desk.call([
     ...['register', ...keyed, '--name', name, '--url', 'http://127.0.0.1:5000'],
     ...options,
   ])
@@ -32,7 +32,7 @@ const atCluster = (work: (desk: Desk) => Promise<void>): Promise<void> =>
   })
 
 const idIn = async (desk: Desk, ...args: readonly string[]): Promise<string> => {
-  const { code, stdout, stderr } = await desk.run([...args, '--json'])
+  const { code, stdout, stderr } = await desk.call([...args, '--json'])
   assert.equal(code, 0, stderr)
   return JSON.parse(stdout).entity_id
 }
@@ -54,19 +54,19 @@ test('an entity is found by its name, its id and the start of its id', () =>
 test('where one entity is needed, an ambiguous name exits with 2 and lists the entities with their ids', () =>
   atCluster(async (desk) => {
     const ids = [await register(desk, 'twins', 'one.json'), await register(desk, 'Twins', 'two.json')]
-    assert.equal(JSON.parse((await desk.run(['info', 'twins', '--json'])).stdout).instances_total, 2)
-    const asText = await desk.run(['info', 'twins', '--all-nodes'])
+    assert.equal(JSON.parse((await desk.call(['info', 'twins', '--json'])).stdout).instances_total, 2)
+    const asText = await desk.call(['info', 'twins', '--all-nodes'])
     assert.equal(asText.code, 2)
     assert.match(asText.stderr, /^rollcall: ambiguous: 2 instances match twins: pass the id, or more of it\.$/m)
     for (const id of ids) assert.match(asText.stderr, new RegExp(`^ {2}${id} {2}inactive {2}twins {2}http:`, 'im'))
-    const { error, candidates } = JSON.parse((await desk.run(['info', 'twins', '--all-nodes', '--json'])).stderr)
+    const { error, candidates } = JSON.parse((await desk.call(['info', 'twins', '--all-nodes', '--json'])).stderr)
     assert.equal(error, 'ambiguous')
     assert.deepEqual(candidates.map(({ entity_id }: { entity_id: string }) => entity_id).sort(), ids.sort())
   }))
 
 test('an unknown name exits with 3 and suggests a search', () =>
   atCluster(async (desk) => {
-    const { code, stderr } = await desk.run(['info', 'beefcafe'])
+    const { code, stderr } = await desk.call(['info', 'beefcafe'])
     assert.equal(code, 3)
     assert.match(stderr, /^rollcall: entity_not_found: nothing has .* beefcafe; .* `rollcall search beefcafe /m)
   }))
@@ -82,14 +82,14 @@ test('a mistyped name exits with 3 and suggests the right one', () =>
       ['info', 'order-audti', 'order-audit'],
       ['tools', 'inventor', 'inventory'],
     ]) {
-      const { code, stderr } = await desk.run([command, typed])
+      const { code, stderr } = await desk.call([command, typed])
       assert.equal(code, 3)
       assert.match(
         stderr,
         new RegExp(`^rollcall: entity_not_found: .* ${typed}; did you mean "${meant}"\\? If not`, 'm'),
       )
     }
-    const { code, stderr } = await desk.run(['resolve', 'memroy'])
+    const { code, stderr } = await desk.call(['resolve', 'memroy'])
     assert.equal(code, 2)
     assert.match(stderr, /no service has the name memroy; did you mean "memory"\?/)
   }))
@@ -112,16 +112,16 @@ test('a mistyped TEAM/NAME suggests the right one, whichever part is wrong', () 
       ['info', 'kettles/checks', 'no service has the name kettles/checks.'],
       ['info', 'bottle/checkout', 'no team has the name bottle.'],
     ]) {
-      const { code, stderr } = await desk.run([command, typed])
+      const { code, stderr } = await desk.call([command, typed])
       assert.equal(code, 3)
       assert.ok(stderr.includes(`rollcall: not_found: ${message} `), stderr)
     }
-    assert.match((await desk.run(['deregister', 'checkout'])).stderr, /nothing has the name or id checkout; it may/)
+    assert.match((await desk.call(['deregister', 'checkout'])).stderr, /nothing has the name or id checkout; it may/)
   }))
 
 test('a wrong path in the URL of a node is not taken for an unknown name', () =>
   atCluster(async (desk) => {
-    const { stderr } = await desk.run(['resolve', 'shop/checkout', '--registry', `${cluster.node(0).url}/mcp`])
+    const { stderr } = await desk.call(['resolve', 'shop/checkout', '--registry', `${cluster.node(0).url}/mcp`])
     assert.match(stderr, /no such path/)
   }))
 
@@ -134,6 +134,6 @@ test('without an entity, commands use the agent or service of the current key', 
       assert.equal(await idIn(desk, 'update', '--set', 'summary=Mine', '--key', key), id)
       assert.equal(await idIn(desk, 'deregister', '--key', key), id)
     }
-    const unregistered = await desk.run(['info', '--key', desk.path('agent.json')])
+    const unregistered = await desk.call(['info', '--key', desk.path('agent.json')])
     assert.deepEqual([unregistered.code, /entity_deregistered/.test(unregistered.stderr)], [3, true])
   }))

@@ -19,24 +19,24 @@ after(() => cluster.stop())
 const asAgent = (name: string, work: (desk: Desk, id: string) => Promise<void>): Promise<void> =>
   atBuiltDesk(async (desk) => {
     desk.environment.ROLLCALL_REGISTRY_URL = cluster.node(0).url
-    await desk.run(['keys', 'new'])
-    const { code, stdout, stderr } = await desk.run(['register', '--name', name, '--url', 'http://a', '--quiet'])
+    await desk.call(['keys', 'new'])
+    const { code, stdout, stderr } = await desk.call(['register', '--name', name, '--url', 'http://a', '--quiet'])
     assert.equal(code, 0, stderr)
     await work(desk, stdout.trim())
   })
 
 test('update changes only the given fields', () =>
   asAgent('fields', async (desk) => {
-    await desk.run(['update', '--summary', 'Old', '--tags', 'a,b'])
-    const { stdout } = await desk.run(['update', '--summary', 'New', '--category', 'demo', '--json'])
+    await desk.call(['update', '--summary', 'Old', '--tags', 'a,b'])
+    const { stdout } = await desk.call(['update', '--summary', 'New', '--category', 'demo', '--json'])
     const { name, summary, category, tags } = JSON.parse(stdout)
     assert.deepEqual([name, summary, category, tags], ['fields', 'New', 'demo', ['a', 'b']])
   }))
 
 test('update changes the protocol and keeps the other capabilities', () =>
   asAgent('protocol', async (desk) => {
-    await desk.run(['update', '--set', 'capability_summary={"skills":["plan"],"protocols":["http"]}'])
-    const { stdout, stderr } = await desk.run(['update', '--protocol', 'a2a', '--json'])
+    await desk.call(['update', '--set', 'capability_summary={"skills":["plan"],"protocols":["http"]}'])
+    const { stdout, stderr } = await desk.call(['update', '--protocol', 'a2a', '--json'])
     assert.deepEqual(JSON.parse(stdout || stderr).capability_summary, { skills: ['plan'], protocols: ['a2a'] })
   }))
 
@@ -50,9 +50,9 @@ test('run reports the first heartbeat, and tells its command the id and the name
     running.kill('SIGTERM')
     assert.equal((await running.ended).stdout, `${id} named\n`)
 
-    const history = await desk.run(['history'])
+    const history = await desk.call(['history'])
     assert.match(history.stdout, /^registered .*\nactive .*\nstopped since \S+ \(\d+ s\)\n$/)
-    const { entity_id, timeline } = JSON.parse((await desk.run(['history', 'named', '--json'])).stdout)
+    const { entity_id, timeline } = JSON.parse((await desk.call(['history', 'named', '--json'])).stdout)
     assert.deepEqual([entity_id, timeline.at(-1).reason], [id, 'goodbye'])
   }))
 
@@ -62,7 +62,7 @@ test('--watch prints one block per change and exits with 0 when stopped', () =>
     const list = desk.start(['ls', 'observed', '--status', 'any', '--watch', '--json'])
     const status = desk.start(['status', '--watch', '--quiet'])
     await Promise.all([info.printed(/^name +observed$/m), list.printed(new RegExp(id)), status.printed(/^converged$/m)])
-    await desk.run(['update', '--category', 'demo'])
+    await desk.call(['update', '--category', 'demo'])
     await Promise.all([info.printed(/^category +demo$/m), list.printed(/"category":"demo"/)])
     for (const watching of [info, list, status]) watching.kill('SIGINT')
     const ended = await Promise.all([info.ended, list.ended, status.ended])

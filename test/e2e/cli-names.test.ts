@@ -17,7 +17,7 @@ before(async () => {
 after(() => cluster.stop())
 
 const ok = async (desk: Desk, ...args: readonly string[]): Promise<string> => {
-  const { code, stdout, stderr } = await desk.run(args)
+  const { code, stdout, stderr } = await desk.call(args)
   assert.equal(code, 0, stderr)
   return stdout.trim()
 }
@@ -41,17 +41,17 @@ test('N1, N3: a developer can register, claim a handle and bind a name that anot
     const fqan = await ok(desk, 'name', 'bind', id, 'weather', '--quiet')
     assert.match(fqan, /\/ada-labs\/weather$/)
     const resolved = (): Promise<{ code: number | null; stdout: string }> =>
-      desk.run(['resolve', 'ada-labs/weather', '--quiet', '--registry', there])
+      desk.call(['resolve', 'ada-labs/weather', '--quiet', '--registry', there])
     await until(10_000, 'the other node', async () => (await resolved()).stdout === `${id}\n`)
 
     const stranger = desk.path('stranger.json')
     await ok(desk, 'keys', 'new', '--key', stranger)
-    assert.equal((await desk.run(['name', 'release', fqan, '--key', stranger])).code, 4)
+    assert.equal((await desk.call(['name', 'release', fqan, '--key', stranger])).code, 4)
     await ok(desk, 'name', 'release', fqan)
-    assert.equal((await desk.run(['resolve', fqan])).code, 3)
+    assert.equal((await desk.call(['resolve', fqan])).code, 3)
     await ok(desk, 'handle', 'release', 'ada-labs')
-    assert.equal((await desk.run(['handle', 'claim', 'NO'])).code, 4)
-    assert.equal((await desk.run(['resolve', 'nonsense'])).code, 2)
+    assert.equal((await desk.call(['handle', 'claim', 'NO'])).code, 4)
+    assert.equal((await desk.call(['resolve', 'nonsense'])).code, 2)
   }))
 
 test("a developer of Zynd's login is told the command that gives it a handle", () =>

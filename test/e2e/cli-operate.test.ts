@@ -32,27 +32,27 @@ test('a token can drain the node and revert it, is not shown in the list, and is
   atBuiltDesk(async (desk) => {
     const file = desk.path('admin', 'tokens')
     const config = ['--set', `security.admin_token_file=${file}`]
-    const unset = await desk.run(['token', 'list'])
+    const unset = await desk.call(['token', 'list'])
     assert.deepEqual([unset.code, /no node has its data in/.test(unset.stderr)], [2, true])
     await withCluster(1, [...FAST, `security.admin_token_file=${file}`], async (cluster) => {
       const { url } = cluster.node(0)
-      const drain = (token: string) => desk.run(['node', 'drain', '--registry', url, '--token', token])
-      const minted = await desk.run(['token', 'mint', '--note', 'for the pager', '--quiet', ...config])
+      const drain = (token: string) => desk.call(['node', 'drain', '--registry', url, '--token', token])
+      const minted = await desk.call(['token', 'mint', '--note', 'for the pager', '--quiet', ...config])
       assert.equal(minted.code, 0, minted.stderr)
-      const spare = JSON.parse((await desk.run(['token', 'mint', '--json', '--file', file])).stdout)
+      const spare = JSON.parse((await desk.call(['token', 'mint', '--json', '--file', file])).stdout)
       const token = minted.stdout.trim()
-      const listed = await desk.run(['token', 'list', ...config])
+      const listed = await desk.call(['token', 'list', ...config])
       assert.match(listed.stdout, /^[0-9a-f]{8} +admin +\S+Z +for the pager$/m)
       assert.equal(listed.stdout.includes(token), false)
 
-      assert.equal((await desk.run(['token', 'revoke', spare.id, ...config])).code, 0)
-      assert.equal((await desk.run(['token', 'revoke', spare.id, ...config])).code, 3)
+      assert.equal((await desk.call(['token', 'revoke', spare.id, ...config])).code, 0)
+      assert.equal((await desk.call(['token', 'revoke', spare.id, ...config])).code, 3)
       assert.equal((await drain(spare.token)).code, 4)
       const drained = await drain(token)
       assert.equal(drained.code, 0, drained.stderr)
       const agent = new ZyndAgent('late')
       assert.equal((await agent.register(url)).status, 503)
-      assert.equal((await desk.run(['node', 'drain', '--undo', '--registry', url, '--token', token])).code, 0)
+      assert.equal((await desk.call(['node', 'drain', '--undo', '--registry', url, '--token', token])).code, 0)
       assert.equal((await agent.register(url)).status, 201)
     })
   }))
@@ -60,23 +60,23 @@ test('a token can drain the node and revert it, is not shown in the list, and is
 test('B4: with a token, an agent can register at a node that accepts no strangers', () =>
   atBuiltDesk(async (desk) => {
     const file = desk.path('tokens')
-    const token = (await desk.run(['token', 'mint', '--quiet', '--file', file])).stdout.trim()
+    const token = (await desk.call(['token', 'mint', '--quiet', '--file', file])).stdout.trim()
     const settings = [...FAST, `security.admin_token_file=${file}`, 'registration.policy=token']
     await withCluster(1, settings, async (cluster) => {
       const { url } = cluster.node(0)
       desk.environment.ROLLCALL_REGISTRY_URL = url
-      await desk.run(['keys', 'new'])
+      await desk.call(['keys', 'new'])
       const profile = ['--name', 'member', '--url', 'http://127.0.0.1:5000']
-      const rejected = await desk.run(['register', ...profile])
+      const rejected = await desk.call(['register', ...profile])
       assert.deepEqual(
         [rejected.code, /missing token.*scope register/.test(rejected.stderr)],
         [4, true],
         rejected.stderr,
       )
-      const registered = await desk.run(['register', ...profile, '--token', token])
+      const registered = await desk.call(['register', ...profile, '--token', token])
       assert.equal(registered.code, 0, registered.stderr)
-      assert.equal((await desk.run(['deregister'])).code, 0)
-      const developer = await desk.run(['developer', 'register', '--name', 'Ada', '--token', token])
+      assert.equal((await desk.call(['deregister'])).code, 0)
+      const developer = await desk.call(['developer', 'register', '--name', 'Ada', '--token', token])
       assert.equal(developer.code, 0, developer.stderr)
       // Ends once the agent is registered.
       const script = `const timer = setInterval(async () => {
@@ -91,13 +91,13 @@ test('B4: with a token, an agent can register at a node that accepts no stranger
 test('node forget removes a dead node from the lists of the given nodes, and sends the token to no others', () =>
   atBuiltDesk(async (desk) => {
     const file = desk.path('tokens')
-    const token = (await desk.run(['token', 'mint', '--quiet', '--file', file])).stdout.trim()
+    const token = (await desk.call(['token', 'mint', '--quiet', '--file', file])).stdout.trim()
     await withCluster(3, [...FAST, `security.admin_token_file=${file}`], async (cluster) => {
       const [first, second, third] = [cluster.node(0), cluster.node(1), cluster.node(2)]
       await until(20_000, 'converged', () => hasConverged(first.url, 3))
       const forget = (name: string, ...nodes: readonly NodeProcess[]) => {
         const registries = nodes.flatMap(({ url }) => ['--registry', url])
-        return desk.run(['node', 'forget', name, ...registries], { ROLLCALL_ADMIN_TOKEN: token })
+        return desk.call(['node', 'forget', name, ...registries], { ROLLCALL_ADMIN_TOKEN: token })
       }
       const early = await forget('node-2', first)
       assert.match(early.stderr, /node-2 is not dead; stop it first/)
@@ -123,11 +123,11 @@ test('a ban removes an agent and is listed until it is lifted', () =>
       const key = ['--set', `mesh.cluster_key_file=${join(dataDir, '..', 'cluster.key')}`]
       const agent = new ZyndAgent('banned')
       assert.equal((await agent.register(url)).status, 201)
-      assert.equal((await desk.run(['ban', 'banned', ...key])).code, 0)
-      assert.equal((await desk.run(['bans', '--quiet'])).stdout, `${agent.id}\n`)
+      assert.equal((await desk.call(['ban', 'banned', ...key])).code, 0)
+      assert.equal((await desk.call(['bans', '--quiet'])).stdout, `${agent.id}\n`)
       assert.equal((await agent.register(url)).status, 403)
-      assert.equal((await desk.run(['unban', agent.id, ...key])).code, 0)
-      assert.equal((await desk.run(['bans'])).stdout, 'nothing is banned\n')
+      assert.equal((await desk.call(['unban', agent.id, ...key])).code, 0)
+      assert.equal((await desk.call(['bans'])).stdout, 'nothing is banned\n')
     }),
   ))
 
@@ -142,11 +142,11 @@ test('info and search --all-nodes exit with 1 and name the nodes that differ', (
         const agent = new ZyndAgent('seen by some')
         await agent.register(first.url)
         await until(20_000, 'converged', () => hasConverged(first.url, 2))
-        const info = await desk.run(['info', agent.id, '--all-nodes'])
+        const info = await desk.call(['info', agent.id, '--all-nodes'])
         assert.match(info.stdout, /^node-1 +entity_not_found/m)
         assert.match(info.stdout, /^the nodes disagree: node-0 versus node-1$/m)
         assert.equal(info.code, 1)
-        const search = await desk.run(['search', 'seen', '--status', 'any', '--all-nodes', '--json'])
+        const search = await desk.call(['search', 'seen', '--status', 'any', '--all-nodes', '--json'])
         const { agree, summary } = JSON.parse(search.stdout)
         assert.deepEqual([search.code, agree, summary], [1, false, 'the nodes disagree: node-0 versus node-1'])
       }),
@@ -161,9 +161,9 @@ test('--all-nodes uses the given registry URLs for nodes whose public URL is unr
       const second = `http://${listen}`
       await cluster.add({ settings: [`http.listen=${listen}`, 'http.public_url=http://node-1.invalid:8080'] })
       await until(20_000, 'converged', async () => (await fetch(`${second}/ready`)).ok && hasConverged(first, 2))
-      const without = await desk.run(['ls', '--all-nodes'], { ROLLCALL_REGISTRY_URL: first })
+      const without = await desk.call(['ls', '--all-nodes'], { ROLLCALL_REGISTRY_URL: first })
       assert.match(without.stdout, /^one node answered; no answer from node-1$/m)
-      const all = await desk.run(['ls', '--all-nodes'], { ROLLCALL_REGISTRY_URL: `${first},${second}` })
+      const all = await desk.call(['ls', '--all-nodes'], { ROLLCALL_REGISTRY_URL: `${first},${second}` })
       assert.deepEqual([all.code, /^2 nodes agree$/m.test(all.stdout)], [0, true], all.stdout)
     }),
   ))
@@ -190,8 +190,8 @@ test('run keeps an entity active while its command runs, forwards signals and re
   atBuiltDesk((desk) =>
     withCluster(1, FAST, async (cluster) => {
       desk.environment.ROLLCALL_REGISTRY_URL = cluster.node(0).url
-      const id = (await desk.run(['keys', 'new', '--quiet'])).stdout.trim()
-      const status = async (): Promise<string> => (await desk.run(['info', id, '--quiet'])).stdout.trim()
+      const id = (await desk.call(['keys', 'new', '--quiet'])).stdout.trim()
+      const status = async (): Promise<string> => (await desk.call(['info', id, '--quiet'])).stdout.trim()
       const port = await freePort()
       const page = `http://127.0.0.1:${port}/`
       const running = desk.start(['run', '--name', 'files', '--url', page, '--', ...webServer(port)])
@@ -217,7 +217,7 @@ test('C3: rollcall remove frees the capacity of entities that were deregistered,
       desk.environment.ROLLCALL_REGISTRY_URL = first.url
       const key = `mesh.cluster_key_file=${join(dirname(first.dataDir), 'cluster.key')}`
       const remove = async (...args: readonly string[]) => {
-        const { code, stdout, stderr } = await desk.run(['remove', ...args, '--json', '--set', key])
+        const { code, stdout, stderr } = await desk.call(['remove', ...args, '--json', '--set', key])
         assert.equal(code, 0, stderr)
         return JSON.parse(stdout).removed
       }
@@ -236,6 +236,7 @@ test('C3: rollcall remove frees the capacity of entities that were deregistered,
       await session.socket.close()
       const status = async (agent: ZyndAgent) => (await fetch(`${first.url}/v1/entities/${agent.id}`)).status
       await until(30_000, 'removal after silence', async () => (await remove('--inactive', '--older-than', '1s')) === 1)
+      await until(10_000, 'a certain answer', async () => (await status(silent)) !== 503)
       assert.deepEqual([await status(silent), await status(unused)], [404, 200])
       await remove('--unused', '--older-than', '0s')
       await until(10_000, 'removal of the unused one', async () => (await status(unused)) === 404)
@@ -262,7 +263,7 @@ test('remove --deregistered keeps nodes, developers, and entities that any node 
         await until(20_000, 'converged', () => hasConverged(url, 2))
         const key = `mesh.cluster_key_file=${join(dirname(dataDir), 'cluster.key')}`
         const args = ['--deregistered', '--older-than', '0s', '--registry', url, '--set', key, '--json']
-        const { stdout, stderr } = await desk.run(['remove', ...args])
+        const { stdout, stderr } = await desk.call(['remove', ...args])
         assert.equal(JSON.parse(stdout).removed, 0, stderr)
         assert.equal((await fetch(`${url}/v1/entities/${agent.id}`)).status, 200)
       })
@@ -274,7 +275,7 @@ test('remove --deregistered keeps nodes, developers, and entities that any node 
 test('every command that needs a registry exits with 5 if it is unreachable', () =>
   atBuiltDesk(async (desk) => {
     desk.environment.ROLLCALL_REGISTRY_URL = `http://127.0.0.1:${await freePort()}`
-    const id = (await desk.run(['keys', 'new', '--quiet'])).stdout.trim()
+    const id = (await desk.call(['keys', 'new', '--quiet'])).stdout.trim()
     const calls: readonly (readonly string[])[] = [
       ['node', 'status'],
       ['node', 'peers'],
@@ -296,8 +297,10 @@ test('every command that needs a registry exits with 5 if it is unreachable', ()
       ['name', 'release', 'ada-labs/weather'],
       ['resolve', 'ada-labs/weather'],
     ]
-    for (const args of calls) {
-      const { code, stderr } = await desk.run([...args, '--json'])
+    // Each command waits between its tries, so they run at once.
+    const ended = await Promise.all(calls.map((args) => desk.call([...args, '--json'])))
+    for (const [at, args] of calls.entries()) {
+      const { code, stderr } = ended[at]
       assert.equal(code, 5, `${args.join(' ')}: ${stderr}`)
       assert.equal(JSON.parse(stderr).error, 'unreachable', args.join(' '))
     }
