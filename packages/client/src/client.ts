@@ -353,7 +353,8 @@ export class RollcallClient {
   /** Makes the node that answers send a test message to one receiver of alerts, or to all. */
   testAlerts(receiver: string | undefined, adminToken: string, options: CallOptions = {}): Promise<JsonObject> {
     const path = `/v1/alerts/test?receiver=${encodeURIComponent(receiver ?? '')}`
-    return this.#send({ method: 'POST', path, adminToken, ...options })
+    // The node waits this long for a receiver that hangs.
+    return this.#send({ method: 'POST', path, adminToken, waitMs: 4_000, ...options })
   }
 
   /** Mutes the alerts of a service on all nodes. */

@@ -101,6 +101,18 @@ describe('failover', () => {
     assert.deepEqual(asked, ['http://a', 'http://b'], 'the deadline passed before the third')
   })
 
+  test('a test of alerts has the usual time on top of the 4 s that the node waits for a receiver', async () => {
+    const clock = new ManualClock()
+    const fetch = (_, { signal }) =>
+      new Promise((resolve, reject) => {
+        clock.schedule(8_000, () => resolve(Response.json({ deliveries: [] })))
+        signal.addEventListener('abort', () => reject(signal.reason))
+      })
+    const client = new RollcallClient({ registries: ['http://a'], fetch, clock })
+    const [answer] = await Promise.all([client.testAlerts(undefined, 'token'), clock.advanceAsync(8_000)])
+    assert.deepEqual(answer, { deliveries: [] })
+  })
+
   test('a timeout is given in whole milliseconds, also if it is the rest of the deadline', async () => {
     const { failover, clock } = setUp({ 'http://a': 'silent' }, 3_820.547_4)
     const asking = failover.request(get)

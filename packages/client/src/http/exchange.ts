@@ -24,6 +24,8 @@ export interface Request {
   readonly adminToken?: string
   /** Shows that the client holds the key of what it reads. */
   readonly keyProof?: string
+  /** Time for which the node itself may wait before it answers. It is added to the timeouts. */
+  readonly waitMs?: number
   readonly signal?: AbortSignal | undefined
 }
 

@@ -62,14 +62,15 @@ export class Failover {
   /** Sends a request. Rejects only if the signal aborts or on internal errors. */
   async request(request: Request): Promise<Outcome> {
     const { clock, attemptTimeoutMs, deadlineMs } = this.#init
-    const endMs = clock.monotonicMs() + deadlineMs
+    const { waitMs = 0 } = request
+    const endMs = clock.monotonicMs() + deadlineMs + waitMs
     const failures: RollcallError[] = []
     const inDoubt = (): boolean => failures.some(({ code }) => mayHaveRun(code))
     for (const registry of inOrder(this.#roster)) {
       const leftMs = endMs - clock.monotonicMs()
       if (leftMs <= 0) break
       try {
-        const timeoutMs = Math.min(leftMs, attemptTimeoutMs)
+        const timeoutMs = Math.min(leftMs, attemptTimeoutMs + waitMs)
         if (request.hasContents && !(await this.#keepsContents(registry, request, timeoutMs))) {
           const message = `${registry} runs version 0.1, which keeps no tools or long texts; upgrade the node`
           failures.push(new RollcallError('protocol_incompatible', message, { registry }))
