@@ -87,9 +87,9 @@ test('a running node sends a backup without its key to holders of an admin token
       const file = desk.path('online')
       const online = ['backup', file, '--online', '--registry', node.url]
       assert.equal((await desk.run(online)).code, 2)
-      assert.equal((await desk.run([...online, '--token', 'rca_none'])).code, 4)
+      assert.equal((await desk.call([...online, '--token', 'rca_none'])).code, 4)
       assert.equal(
-        (await desk.run(['backup', file, '--online', '--token', 'x', '--registry', 'http://127.0.0.1:1'])).code,
+        (await desk.call(['backup', file, '--online', '--token', 'x', '--registry', 'http://127.0.0.1:1'])).code,
         5,
       )
       const made = JSON.parse(await ok(desk, ...online, '--token', token, '--json'))
@@ -123,10 +123,10 @@ test('a truncated or modified backup is rejected with an error message', () =>
       ] as const) {
         const damaged = desk.path('damaged')
         writeFileSync(damaged, bytes)
-        const { code, stderr } = await desk.run(['restore', damaged, '--data', desk.path('new')])
+        const { code, stderr } = await desk.call(['restore', damaged, '--data', desk.path('new')])
         assert.deepEqual([code, says.test(stderr)], [1, true], stderr)
       }
-      assert.equal((await desk.run(['restore', desk.path('none'), '--data', desk.path('new')])).code, 3)
-      assert.equal((await desk.run(['backup', desk.path('other'), '--data', desk.path('nothing')])).code, 3)
+      assert.equal((await desk.call(['restore', desk.path('none'), '--data', desk.path('new')])).code, 3)
+      assert.equal((await desk.call(['backup', desk.path('other'), '--data', desk.path('nothing')])).code, 3)
     }),
   ))

@@ -32,7 +32,7 @@ after(async () => {
 const asAgent = (work: (desk: Desk, id: string) => Promise<void>): Promise<void> =>
   atBuiltDesk(async (desk) => {
     desk.environment.ROLLCALL_REGISTRY_URL = cluster.nodes.map((node) => node.url).join(',')
-    const { stdout } = await desk.run(['keys', 'new', '--quiet'])
+    const { stdout } = await desk.call(['keys', 'new', '--quiet'])
     await work(desk, stdout.trim())
   })
 
@@ -55,21 +55,21 @@ test('register, info, search, update and deregister work and return documented e
     assert.equal(again.code, 4)
     assert.match(again.stderr, /^rollcall: already_registered: .* \(request \S+ at http:\S+\)$/m)
 
-    assert.equal((await desk.run(['info', id, '--quiet'])).stdout, 'inactive\n')
-    assert.equal((await desk.run(['search', 'weather', 'today', '--quiet'])).stdout, '', 'only what is online')
-    const found = await desk.run(['search', 'weather', 'today', '--status', 'any', '--tag', 'rain', '--quiet'])
+    assert.equal((await desk.call(['info', id, '--quiet'])).stdout, 'inactive\n')
+    assert.equal((await desk.call(['search', 'weather', 'today', '--quiet'])).stdout, '', 'only what is online')
+    const found = await desk.call(['search', 'weather', 'today', '--status', 'any', '--tag', 'rain', '--quiet'])
     assert.equal(found.stdout, `${id}\n`)
 
     assert.equal(
       (await json(desk, ['update', id, '--set', 'summary=Tells it', '--set', 'entity_pricing='])).summary,
       'Tells it',
     )
-    await until(5_000, 'agreement', async () => (await desk.run(['info', id, '--all-nodes'])).code === 0)
+    await until(5_000, 'agreement', async () => (await desk.call(['info', id, '--all-nodes'])).code === 0)
     const everywhere = await json(desk, ['info', id, '--all-nodes'])
     assert.deepEqual([everywhere.agree, everywhere.summary], [true, '3 nodes agree'])
 
     await json(desk, ['deregister', id])
-    const gone = await desk.run(['info', id])
+    const gone = await desk.call(['info', id])
     assert.equal(gone.code, 3)
     assert.match(gone.stderr, /^rollcall: entity_deregistered: /m)
   }))
@@ -78,12 +78,12 @@ test('changing the entity of another owner exits with 4', () =>
   asAgent(async (desk, id) => {
     await json(desk, ['register', '--name', 'mine', '--url', 'http://a'])
     const other = desk.path('other.json')
-    await desk.run(['keys', 'new', '--key', other])
+    await desk.call(['keys', 'new', '--key', other])
     for (const args of [
       ['update', id, '--set', 'name=yours'],
       ['deregister', id],
     ]) {
-      const { code, stderr } = await desk.run([...args, '--key', other])
+      const { code, stderr } = await desk.call([...args, '--key', other])
       assert.equal(code, 4, stderr)
       assert.match(stderr, /^rollcall: (forbidden|signature_invalid): /m)
     }
@@ -107,10 +107,10 @@ test('run registers the entity, keeps it active and sends a goodbye at the end',
     const running = desk.start(['run', '--name', 'runner', '--url', 'http://a', '--no-detect'])
     await running.printed(/^registered runner as zns:/m)
     await running.printed(/^\[heartbeat\] connected to \S+, sending a heartbeat every 1 s$/m)
-    await until(5_000, 'active', async () => (await desk.run(['info', id, '--quiet'])).stdout === 'active\n')
+    await until(5_000, 'active', async () => (await desk.call(['info', id, '--quiet'])).stdout === 'active\n')
     running.kill('SIGTERM')
     assert.equal((await running.ended).code, 0)
-    assert.equal((await desk.run(['info', id, '--quiet'])).stdout, 'inactive\n')
+    assert.equal((await desk.call(['info', id, '--quiet'])).stdout, 'inactive\n')
 
     const unchanged = desk.start(['run'])
     await unchanged.printed(/connected/)
@@ -143,11 +143,11 @@ test('run sends beats while its command runs, and returns its output and exit co
       script,
     ])
     await running.printed(/connected/)
-    await until(5_000, 'active', async () => (await desk.run(['info', id, '--quiet'])).stdout === 'active\n')
+    await until(5_000, 'active', async () => (await desk.call(['info', id, '--quiet'])).stdout === 'active\n')
     running.kill('SIGTERM')
     const ended = await running.ended
     assert.deepEqual([ended.code, ended.stdout], [5, 'serving\n'])
-    assert.equal((await desk.run(['info', id, '--quiet'])).stdout, 'inactive\n')
+    assert.equal((await desk.call(['info', id, '--quiet'])).stdout, 'inactive\n')
   }))
 
 test('L8a: a second run with the same key takes over, and the first stops its command and exits with 4', () =>
@@ -184,7 +184,7 @@ test('watch prints one line per event, optionally as JSON, and exits with 0', ()
     // The streams may start after the registration, so send updates until both have received one.
     await until(60_000, 'both feeds', async () => {
       if (lines.stdout.includes(id) && objects.stdout.includes(id)) return true
-      await desk.run(['update', id, '--set', `summary=${performance.now()}`])
+      await desk.call(['update', id, '--set', `summary=${performance.now()}`])
       return false
     })
     // The feeds can show the registration before the first heartbeat is sent.
@@ -214,14 +214,14 @@ test('S3: node status and node peers show the cluster as seen by the queried nod
     await until(
       10_000,
       'converged',
-      async () => (await desk.run(['node', 'status', '--quiet'])).stdout === 'converged\n',
+      async () => (await desk.call(['node', 'status', '--quiet'])).stdout === 'converged\n',
     )
     const status = await json(desk, ['node', 'status'])
     assert.equal(status.converged, true)
-    const shown = await desk.run(['node', 'status'])
+    const shown = await desk.call(['node', 'status'])
     assert.match(shown.stdout, /^node +node-0$/m)
     assert.match(shown.stdout, /^peers +2 alive$/m)
-    const peers = await desk.run(['node', 'peers', '--quiet', '--registry', cluster.node(2).url])
+    const peers = await desk.call(['node', 'peers', '--quiet', '--registry', cluster.node(2).url])
     assert.deepEqual(peers.stdout.trim().split('\n').sort(), ['node-0', 'node-1', 'node-2'])
   }))
 
@@ -268,7 +268,7 @@ test('node drain moves the sessions of a node to other nodes and requires an adm
     ])
     await running.printed(/connected/)
     const drain = ['node', 'drain', '--registry', drained]
-    const rejected = await desk.run([...drain, '--token', 'rca_none'])
+    const rejected = await desk.call([...drain, '--token', 'rca_none'])
     assert.deepEqual([rejected.code, /^rollcall: forbidden: /m.test(rejected.stderr)], [4, true])
     const { code, stdout, stderr } = await desk.run(drain, { ROLLCALL_ADMIN_TOKEN: adminToken })
     assert.deepEqual([code, stdout], [0, `${drained} is draining: its sessions move to other nodes\n`], stderr)

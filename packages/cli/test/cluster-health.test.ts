@@ -27,23 +27,23 @@ const registryWith = async (t: TestContext, cluster: JsonObject): Promise<string
 test('one side of a split is not shown as healthy, also by a node that reports only convergence', (t) =>
   atBuiltDesk(async (desk) => {
     const registry = await registryWith(t, { converged: true, nodes: nodes('dead') })
-    assert.equal((await desk.run(['node', 'status', '--quiet', ...registry])).stdout, 'incomplete\n')
-    assert.match((await desk.run(['node', 'status', ...registry])).stdout, /^instances {2}\S.*^peers {6}\S/ms)
+    assert.equal((await desk.call(['node', 'status', '--quiet', ...registry])).stdout, 'incomplete\n')
+    assert.match((await desk.call(['node', 'status', ...registry])).stdout, /^instances {2}\S.*^peers {6}\S/ms)
     for (const verb of ['status', 'peers']) {
       assert.match(
-        (await desk.run(['node', verb, ...registry])).stdout,
+        (await desk.call(['node', verb, ...registry])).stdout,
         /not healthy.*\n.*no status arrives from node-b/,
       )
     }
-    assert.match((await desk.run(['doctor', ...registry])).stdout, /fail +cluster +no status arrives from node-b/)
+    assert.match((await desk.call(['doctor', ...registry])).stdout, /fail +cluster +no status arrives from node-b/)
   }))
 
 test('the doctor blames the nodes for an inactive agent if their thresholds differ', (t) =>
   atBuiltDesk(async (desk) => {
     const warnings = [{ kind: 'settings_differ', nodes: ['b'], text: 'node-b has another threshold.' }]
     const registry = await registryWith(t, { converged: true, healthy: false, warnings, nodes: nodes('alive') })
-    const { stdout } = await desk.run(['doctor', ID, ...registry])
+    const { stdout } = await desk.call(['doctor', ID, ...registry])
     assert.match(stdout, /fail +status +inactive.*node-b has another threshold.*\n.*Repair the cluster first/)
     assert.doesNotMatch(stdout, /Send heartbeats/)
-    assert.equal((await desk.run(['node', 'status', '--quiet', ...registry])).stdout, 'unhealthy\n')
+    assert.equal((await desk.call(['node', 'status', '--quiet', ...registry])).stdout, 'unhealthy\n')
   }))

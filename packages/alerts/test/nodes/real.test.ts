@@ -22,7 +22,7 @@ test('alerts of real nodes', { skip: alertmanagerMissing }, async (t) => {
     hook.stop()
     await Promise.all([cluster?.stop(), manager.stop(), rm(desk.home, { recursive: true })])
   })
-  const token = (await desk.run(['token', 'mint', '--quiet', '--file', desk.path('tokens')])).stdout.trim()
+  const token = (await desk.call(['token', 'mint', '--quiet', '--file', desk.path('tokens')])).stdout.trim()
   const receivers = [
     { name: 'stuck', url: `${hook.url}/hangs/hidden-path`, format: 'slack' },
     { name: 'broken', url: `${hook.url}/fails?key=hidden-query` },
@@ -76,7 +76,7 @@ test('alerts of real nodes', { skip: alertmanagerMissing }, async (t) => {
 
   await t.test('alerts test reports each receiver, and fails if one does', async () => {
     const [all, one, unknown] = await Promise.all(
-      [[], ['pager'], ['pagr']].map((name) => desk.run(['alerts', 'test', ...name])),
+      [[], ['pager'], ['pagr']].map((name) => desk.call(['alerts', 'test', ...name])),
     )
     assert.deepEqual([all?.code, one?.code, unknown?.code], [1, 0, 3])
     assert.match(
@@ -88,14 +88,14 @@ test('alerts of real nodes', { skip: alertmanagerMissing }, async (t) => {
   })
 
   await t.test('an admin mutes a service, and the list and the dashboard show it with the deliveries', async (t) => {
-    const id = JSON.parse((await desk.run(['service', 'create', 'pay', '--json'])).stdout).service_id
+    const id = JSON.parse((await desk.call(['service', 'create', 'pay', '--json'])).stdout).service_id
     const mute = (seconds: number, headers = {}) =>
       fetch(`${other.url}/v1/alerts/mutes/${id}`, { method: 'PUT', body: JSON.stringify({ seconds }), headers })
     assert.equal((await mute(60)).status, 401)
     assert.match(await (await mute(31 * 86_400, { authorization: `Bearer ${token}` })).text(), /30 days/)
-    const muted = await desk.run(['alerts', 'mute', 'pay', '--for', '2h', '--reason', 'migration'])
+    const muted = await desk.call(['alerts', 'mute', 'pay', '--for', '2h', '--reason', 'migration'])
     assert.match(muted.stdout, /^pay is muted for 2 h/, muted.stderr)
-    const { stdout } = await desk.run(['alerts', 'list'])
+    const { stdout } = await desk.call(['alerts', 'list'])
     assert.match(stdout, /pay +in \d+ (min|h) +migration/)
     assert.match(stdout, /broken .* retrying: the receiver answered 500 .* is down: its connection was lost/)
     await t.test('in a browser', { skip: browserMissing }, async (t) => {
@@ -110,7 +110,7 @@ test('alerts of real nodes', { skip: alertmanagerMissing }, async (t) => {
         .first()
         .waitFor()
     })
-    assert.match((await desk.run(['alerts', 'unmute', 'pay'])).stdout, /pay is no longer muted/)
+    assert.match((await desk.call(['alerts', 'unmute', 'pay'])).stdout, /pay is no longer muted/)
     assert.deepEqual((await call(`${other.url}/v1/alerts`)).body.mutes, [])
   })
 
