@@ -10,7 +10,6 @@ import { toolRoutes } from './api/tools.ts'
 import { Callability } from './callability.ts'
 import { Calls } from './calls.ts'
 import { describeTool } from './describe.ts'
-import { Dispatcher } from './dispatch.ts'
 import { findTools } from './find.ts'
 import type { CallsHost } from './host.ts'
 import { instructionsFor } from './instructions.ts'
@@ -24,13 +23,13 @@ import { mcpRoute } from './mcp/routes.ts'
 import { serviceRoutes } from './mcp/service-routes.ts'
 import { OfferedServices } from './offered-services.ts'
 import { overviewFor } from './overview.ts'
-import { answerPeer, cancelAtPeers, linkAtPeers, passesAtPeers } from './peers.ts'
-import { callerDenial } from './refusals.ts'
+import { answerPeer, cancelAtPeers, passesAtPeers } from './peers.ts'
 import { Relay } from './relay/relay.ts'
 import { relayRoutes } from './relay/routes.ts'
-import { linkKey } from './resource-links.ts'
 import { Approvals } from './rules/approvals.ts'
 import { SameAgents } from './same-agents.ts'
+import { Dispatcher } from './sending/dispatch.ts'
+import { ToolCalls } from './tool-calls.ts'
 import type { Tools } from './tools.ts'
 
 export const createPart = async (host: CallsHost): Promise<Part> => {
@@ -41,8 +40,9 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
   const gaps = await Gaps.open(host)
   const log = await CallLog.open({ ...host, gaps: () => gaps.list() })
-  const dispatcher = new Dispatcher(host, relay)
+  const dispatcher = new Dispatcher(host.clock, relay)
   const calls = new Calls(host, dispatcher, new CallRecorder(host, log))
+  const toolCalls = new ToolCalls(host, calls)
   const offers = new OfferedServices(host.registry)
   const callability = new Callability(host.registry, relay, offers, (service) => loginLinkOf(host, service))
   const sameAgents = new SameAgents(offers, host.verifier)
@@ -53,13 +53,8 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     instructions: (caller) => instructionsFor(callability, caller),
     overview: (viewer) => overviewFor(callability, viewer),
     describe: (id, viewer) => describeTool(callability, id, viewer),
-    call: (call) => calls.run(call),
-    read: async (uri, call) => {
-      const key = linkKey(call.caller, uri)
-      return (
-        callerDenial(call.caller) ?? calls.read(call, uri, calls.links.serviceOf(key) ?? (await linkAtPeers(host, key)))
-      )
-    },
+    call: (call) => toolCalls.call(call),
+    read: (uri, call) => toolCalls.read(uri, call),
     cancel: (tag, { subject }) => calls.cancel(tag, subject) || cancelAtPeers(host, tag, subject),
   }
   return {

@@ -1,7 +1,7 @@
 /** Decides whether a caller may call a tool, and whether it is shown that tool. Every surface asks here (R8, Q4). */
 import { allows, type CatalogService, type EntityView, type Principal, type Registry, titleOf } from '@rollcall/core'
 import { isoTime, scopeDenial } from '@rollcall/http'
-import { type Failure, fail, offerDenial, Permit, type Result } from '@rollcall/protocol'
+import { type CallEnvelope, type Failure, fail, offerDenial, Permit, type Result } from '@rollcall/protocol'
 import { offerOf } from './offer.ts'
 import { hasDefinitions } from './rules/definitions.ts'
 import { permitAt, ruleDenial } from './rules/verdict.ts'
@@ -14,6 +14,15 @@ export const callerDenial = (caller: Principal): Failure | undefined =>
 /** Returns the ids of the teams of a caller, and the names of the managed ones. */
 export const teamsOf = ({ cluster }: Registry, { teams }: Principal): readonly string[] =>
   teams.flatMap((id) => [id, cluster.teams.get(id)?.name ?? []].flat())
+
+type CallerFields = Pick<CallEnvelope, 'caller' | 'callerName' | 'teams'>
+
+/** What a watcher learns about a caller. */
+export const callerFields = (registry: Registry, caller: Principal): CallerFields => ({
+  caller: caller.subject,
+  callerName: caller.note,
+  teams: teamsOf(registry, caller),
+})
 
 /** An offer counts only under a managed team. */
 export const isOffered = ({ cluster }: Registry, entity: EntityView): boolean =>

@@ -1,16 +1,19 @@
 import type { EntityView, Principal } from '@rollcall/core'
 import type { EncoderAbsence } from '@rollcall/module'
 import type {
+  CallEnvelope,
   CallProgress,
-  CallResult,
-  CarriedPiece,
-  CarriedRequest,
+  ClientSession,
   EntityId,
   JsonObject,
   Result,
+  ResultFacts,
   Trace,
+  WindowSession,
+  WrittenObject,
 } from '@rollcall/protocol'
 import type { Viewer } from './refusals.ts'
+import type { OnFrame } from './sending/frames.ts'
 
 /** Answers have the same members at the API and at `/mcp`. */
 export interface Tools {
@@ -22,9 +25,9 @@ export interface Tools {
   /** Returns the callable instances that stand for agents which also list themselves, by the ids of those. */
   standIns(): Promise<ReadonlyMap<EntityId, EntityView>>
   /** Returns the result of the tool, which can itself report an error. */
-  call(call: ToolCall): Promise<Result<CallResult>>
+  call(call: ToolCall): Promise<Result<ToolResult>>
   /** Reads a resource to which a result has linked, at whichever node that passed. */
-  read(uri: string, call: Caller): Promise<Result<CallResult>>
+  read(uri: string, call: Caller): Promise<Result<ToolResult>>
   /** Cancels the call of this caller with this tag, at whichever node it runs. */
   cancel(tag: string, caller: Principal): void
 }
@@ -94,14 +97,19 @@ export interface Caller extends Viewer {
 export interface ToolCall extends Caller {
   /** `TEAM/SERVICE:TOOL` */
   readonly id: string
-  /** The JSON text of an object, in one line. */
-  readonly arguments: string
+  readonly arguments: WrittenObject
   /** Refuses a tool that is not marked as read-only. */
   readonly onlyReads?: boolean
 }
 
-/** A request at the own address of a service. `session` is the whole id. */
-export interface CarriedCall extends Caller, Pick<CarriedRequest, 'verb' | 'session' | 'headers' | 'message'> {
-  /** Returns a promise while the client does not read. */
-  readonly onPiece: (piece: CarriedPiece) => Promise<void> | undefined
+/** The result of a tool, or the content of a resource. */
+export interface ToolResult extends ResultFacts {
+  /** A JSON object in one line, as the server wrote it. */
+  readonly body: Buffer
+}
+
+/** What every entrance makes of a request. The rest of its envelope depends on the instance. */
+export interface McpCall extends Caller, Pick<CallEnvelope, 'verb' | 'headers' | 'message'> {
+  readonly session: ClientSession | Omit<WindowSession, 'definition'>
+  readonly onFrame: OnFrame
 }

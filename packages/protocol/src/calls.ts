@@ -1,16 +1,15 @@
-/** Calls of tools through a watcher: what its owner offers, and what node and watcher tell each other (R8 to R11). */
+/** Calls of tools through a watcher: what its owner offers, and the lines in which `POST /v1/calls` answers (R8 to R11). */
 import { isJsonObject, type Json, type JsonObject, parseJsonWithin, textsIn } from './canonical-json.ts'
 import { ERRORS, type ErrorCode } from './errors.ts'
 import type { FieldType } from './field-types.ts'
 import type { DeveloperId, EntityId } from './ids.ts'
-import { asOneLine, membersIn, objectText, textAt } from './json-text.ts'
+import { textAt } from './json-text.ts'
 import { LOGIN_KINDS, LOGIN_LIMITS, type LoginKind } from './logins.ts'
 import { objectAt } from './mcp-message.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
 import { sha256 } from './sha256.ts'
 import { base16, utf8 } from './text.ts'
 import { hashOfTools, normalTool, type Tool } from './tools.ts'
-import { type Trace, traceIn } from './trace.ts'
 import { cutText } from './user-text.ts'
 
 export const CALL_LIMITS = {
@@ -40,6 +39,8 @@ export interface Callable extends JsonObject {
   readonly roots?: true
   /** The watcher serves the own address of the service. One of release 0.3 does not. */
   readonly address?: true
+  /** The watcher takes a `CallEnvelope`. One before release 0.5 does not. */
+  readonly envelope?: true
   /** It is an A2A agent, whose skills are its tools (R14). */
   readonly agent?: true
   /** The agent also lists itself, with this key, which has signed `sameAgentText`. */
@@ -54,7 +55,7 @@ export interface Callable extends JsonObject {
 
 export type CallObstacle = 'login_refused' | 'login_missing' | 'login_awaited' | 'private_tools' | 'no_answer'
 
-const FLAGS = ['resources', 'roots', 'address', 'agent']
+const FLAGS = ['resources', 'roots', 'address', 'envelope', 'agent']
 
 const sameAsIn = ({ public_key: key, signature }: JsonObject): Pick<Callable, 'same_as'> =>
   typeof key === 'string' && typeof signature === 'string' ? { same_as: { public_key: key, signature } } : {}
@@ -129,54 +130,6 @@ export const meaningOfTool = (tool: Tool): string => hashOfTools([normalTool(too
 export const callTunnelId = (watcher: EntityId, team: DeveloperId): EntityId =>
   `zns:${base16(sha256(utf8(`rollcall/call-tunnel/1 ${watcher} ${team}`))).slice(0, 32)}` as EntityId
 
-/** What a node sends into that tunnel for `call_tool` and its like. */
-export interface CallRequest {
-  readonly instance: string
-  readonly caller: string
-  /** Names and ids of the teams of the caller. */
-  readonly teams: readonly string[]
-  readonly tool: string
-  /** `meaningOfTool` of the registered definition. Empty if only the caller's session may have the tool. */
-  readonly definition: string
-  /** The JSON text of an object. */
-  readonly arguments: string
-  /** Tells the windows of one caller apart; empty if it has only one. Nodes of release 0.3 send neither it nor the following. */
-  readonly window?: string | undefined
-  /** The user name of a login, or the note of a token. */
-  readonly callerName?: string | undefined
-  /** Refuses a tool that is not marked as read-only. */
-  readonly onlyReads?: boolean | undefined
-  /** The cluster requires approval, and an admin has approved `definition`. No other one may run or be returned. */
-  readonly isApproved?: boolean | undefined
-  /** The caller is a model, which relies on its session for as long as its conversation lasts. */
-  readonly isModel?: boolean | undefined
-  /** The node would try another instance if this one has no room. */
-  readonly hasOthers?: boolean | undefined
-  /** That of the line in the log of the node. */
-  readonly callId?: string | undefined
-  readonly trace?: Trace | undefined
-  /** Reads the resource with this URI instead of calling a tool. */
-  readonly uri?: string | undefined
-}
-
-export const formatCallRequest = ({ arguments: values, ...rest }: CallRequest): string =>
-  `${JSON.stringify(rest).slice(0, -1)},"arguments":${values}}`
-
-export const parseCallRequest = (text: string): CallRequest | undefined => {
-  const given = parseCallJson(text) ?? {}
-  const hasTexts =
-    ['instance', 'caller', 'tool', 'definition'].every((member) => typeof given[member] === 'string') &&
-    ['window', 'uri', 'callId', 'callerName'].every((member) => typeof (given[member] ?? '') === 'string')
-  if (!hasTexts || !isJsonObject(given.arguments)) return undefined
-  const values = asOneLine(textAt(text, 'arguments') ?? '')
-  return {
-    ...given,
-    teams: textsIn(given.teams),
-    ...('trace' in given && { trace: traceIn(given.trace) }),
-    arguments: values,
-  } as unknown as CallRequest
-}
-
 export interface CallProgress extends JsonObject {
   readonly progress: number
   readonly total?: number
@@ -194,15 +147,12 @@ export interface CallResult {
 }
 
 /** An answer is lines of JSON: any number with progress, then one with the result of the tool or a failure. */
-export type CallLine = CallProgress | Result<CallResult>
+type CallLine = CallProgress | Result<CallResult>
 
-export const isCallEnd = (line: CallLine): line is Result<CallResult> => typeof line.ok === 'boolean'
+const isCallEnd = (line: CallLine): line is Result<CallResult> => typeof line.ok === 'boolean'
 
-export const formatCallLine = (line: CallLine): string => {
-  if (!isCallEnd(line)) return `${JSON.stringify(line)}\n`
-  if (!line.ok) return `${JSON.stringify({ error: line.code, message: line.message, details: line.details })}\n`
-  return `${objectText([['result', line.value.text], ...membersIn(JSON.stringify(line.value.notes))])}\n`
-}
+export const failureLine = ({ code, message, details }: Failure): string =>
+  `${JSON.stringify({ error: code, message, details })}\n`
 
 const MESSAGE_CHARS_MAX = 2_000
 
@@ -235,6 +185,10 @@ const parseCallLine = (text: string): CallLine | undefined => {
 /** The details of a refusal after which the node tries another instance: the caller has no session at this one. */
 export const NO_ROOM = { no_room: true } as const
 
+export const MAY_WRITE: Failure = fail(
+  'forbidden',
+  'the tool is not marked as read-only, and was not called; use call_tool',
+)
 export const CALL_BROKE: Failure = fail('call_interrupted', 'the connection broke; the call may have run')
 export const RESULT_TOO_LARGE: Failure = fail(
   'payload_too_large',

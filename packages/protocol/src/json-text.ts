@@ -82,4 +82,4 @@ export const withStrings = (text: string, change: (value: string, name: string) 
 }
 
 /** In valid JSON, a line break can only be white space. */
-export const asOneLine = (text: string): string => text.replace(/[\r\n]/g, ' ')
+export const asOneLine = (text: string): string => text.replaceAll('\r', ' ').replaceAll('\n', ' ')

@@ -8,7 +8,13 @@ import { quoteText } from './user-text.ts'
 /** The prefix of the members of `_meta` that describe the connection. */
 export const MCP_META = 'io.modelcontextprotocol/'
 
+/** The newest revision of MCP with a handshake, and the one without. */
+export const HANDSHAKE_VERSION = '2025-11-25'
+export const STATELESS_VERSION = '2026-07-28'
+
 export const RPC_CODE = {
+  badRequest: -32000,
+  parseError: -32700,
   invalidRequest: -32600,
   methodNotFound: -32601,
   invalidParams: -32602,
@@ -35,7 +41,8 @@ export const objectAt = (value: Json | undefined, ...path: readonly string[]): J
   return isJsonObject(found) ? found : {}
 }
 
-const messageOf = (text: string, value: JsonObject): McpMessage => ({
+/** @param text the value as its sender wrote it, in one line. */
+export const mcpMessageOf = (value: JsonObject, text = JSON.stringify(value)): McpMessage => ({
   text,
   value,
   method: typeof value.method === 'string' ? value.method : undefined,
@@ -46,18 +53,36 @@ const messageOf = (text: string, value: JsonObject): McpMessage => ({
 export const parseMcpMessage = (text: string): McpMessage | undefined => {
   try {
     const value: unknown = JSON.parse(text)
-    return isJsonObject(value) ? messageOf(asOneLine(text), value) : undefined
+    return isJsonObject(value) ? mcpMessageOf(value, asOneLine(text)) : undefined
   } catch {
     return undefined
   }
 }
 
 /** For a line that is known to be a JSON object. */
-export const mcpMessage = (text: string): McpMessage => messageOf(text, JSON.parse(text))
+export const mcpMessage = (text: string): McpMessage => mcpMessageOf(JSON.parse(text), text)
 
-/** Sets or removes the value at a path. */
-export const changedMessage = ({ text }: McpMessage, path: readonly string[], value: string | undefined): McpMessage =>
-  mcpMessage(withTextAt(text, path, value))
+/** An object as it was written, in one line, and what was read from it. */
+export type WrittenObject = Pick<McpMessage, 'text' | 'value'>
+
+export const mcpRequest = (method: string, params: JsonObject, text = JSON.stringify(params)): McpMessage =>
+  mcpMessageOf({ id: 0, method, params }, `{"jsonrpc":"2.0","id":0,"method":"${method}","params":${text}}`)
+
+/** Asks for progress too. @param trace goes into `_meta`. */
+export const toolRequest = (name: string, { text, value }: WrittenObject, trace?: JsonObject): McpMessage => {
+  const _meta = { progressToken: 0, ...trace }
+  const params = `{"name":${JSON.stringify(name)},"arguments":${text},"_meta":${JSON.stringify(_meta)}}`
+  return mcpRequest('tools/call', { name, arguments: value, _meta }, params)
+}
+
+const withValueAt = (outer: JsonObject, [step = '', ...rest]: readonly string[], value?: Json): JsonObject => ({
+  ...outer,
+  [step]: rest.length === 0 ? value : withValueAt(objectAt(outer, step), rest, value),
+})
+
+/** Sets or removes the value at a path, and parses only that value. */
+export const changedMessage = (message: McpMessage, path: readonly string[], text: string | undefined): McpMessage =>
+  mcpMessageOf(withValueAt(message.value, path, text && JSON.parse(text)), withTextAt(message.text, path, text))
 
 export const isRequest = ({ method, value }: McpMessage): boolean => method !== undefined && value.id !== undefined
 
@@ -118,7 +143,7 @@ export const mcpHeaderOf = (text: string): string =>
     ? text
     : `=?base64?${base64(utf8(text))}?=`
 
-const decodedHeader = (header: string): string | undefined => {
+export const decodedHeader = (header: string): string | undefined => {
   const [, encoded] = /^=\?base64\?(.*)\?=$/.exec(header) ?? []
   if (encoded === undefined) return header
   const bytes = fromBase64(encoded)

@@ -1,13 +1,13 @@
 /** For `rollcall run`, and for `deregister --watcher`. Other commands start faster without it: import this on demand. */
-export { offerOf } from './calls/offer.ts'
+
+export { dialable, likelySecrets } from '@rollcall/upstream'
 export type { WatcherEvent } from './event.ts'
 export { retire } from './identity/retire.ts'
 export { savedNames } from './identity/saved-name.ts'
 export type { RegistryOptions } from './loop/registry.ts'
 export type { TeamAccess } from './loop/teams.ts'
+export { offerOf } from './offers/offer.ts'
 export { urlsInCard } from './probes/card.ts'
-export { dialable } from './probes/fetcher.ts'
-export { likelySecrets } from './probes/secrets.ts'
 export type { Detection, Kind } from './probes/types.ts'
 export { Wrapper } from './process/wrapper.ts'
 export { DockerEngine } from './sources/docker/engine.ts'

@@ -1,11 +1,10 @@
 /** For `rollcall import`, which writes the file of a watcher. */
 
-export { logPrefixOf } from './channels/server-log.ts'
+export { isSecretName, likelySecrets, logPrefixOf, withoutSecrets } from '@rollcall/upstream'
 export { Gate } from './loop/gate.ts'
 export { serviceNameOf } from './loop/teams.ts'
 export { detectOAuth, detectRemote } from './probes/detect-remote.ts'
 export { detectedFields } from './probes/fields.ts'
-export { isSecretName, likelySecrets, withoutSecrets } from './probes/secrets.ts'
 export { detectStdio } from './probes/stdio.ts'
 export type { Detection } from './probes/types.ts'
 export { EXCESS, FILE_LIMITS, TextError } from './sources/file-limits.ts'

@@ -2,10 +2,10 @@
 import { hostname } from 'node:os'
 import { RollcallClient } from '@rollcall/client'
 import { FIELDS, type Signer } from '@rollcall/protocol'
+import { loginFolderOf } from '@rollcall/serving'
 import type { RunningWatcher } from './event.ts'
 import { holdName } from './identity/saved-name.ts'
 import { UsageError } from './input.ts'
-import { loginFolderOf } from './logins/store.ts'
 import { checkPlaces, type TeamAccess } from './loop/teams.ts'
 import { Watcher, type WatcherInit } from './loop/watcher.ts'
 

@@ -1,8 +1,8 @@
 /** What sources tell the loop. */
 import type { EntityFields, HeartbeatSession, Refusal, RegisterOptions, RollcallError } from '@rollcall/client'
 import { type Callable, foldText, type Signer, type Tool } from '@rollcall/protocol'
-import type { Pod } from './http/route.ts'
-import type { ForCallers } from './logins/caller-values.ts'
+import type { ForCallers, OAuthOptions } from '@rollcall/serving/types'
+import type { Pod } from '@rollcall/upstream/types'
 import type { CheckTarget, Detection, Kind } from './probes/types.ts'
 
 /** Tells which targets are wanted, and when that changes. */
@@ -66,12 +66,7 @@ export interface Target {
   /** The headers and variables that depend on the caller. They are not among `headers` and `env`. */
   readonly forCallers?: ForCallers | undefined
   /** For a login by OAuth. Without a client, the watcher registers as one. */
-  readonly oauth?:
-    | {
-        readonly client: { readonly client_id: string; readonly client_secret?: string } | undefined
-        readonly scope: string | undefined
-      }
-    | undefined
+  readonly oauth?: OAuthOptions | undefined
   readonly publishesPrivateTools?: boolean | undefined
   readonly intervalMs?: number | undefined
   readonly timeoutMs?: number | undefined

@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
-import { mcpMessage } from '@rollcall/protocol'
+import { mcpRequest } from '@rollcall/protocol'
 import { until } from '../../../test/e2e/support/wait.ts'
 import { BY_HAND, isRunning } from '../../calls/test/nodes/support/servers.ts'
-import { likelySecrets, namedSecrets, withoutSecrets } from '../src/probes/secrets.ts'
+import { throttle } from '../../upstream/src/process/throttle.ts'
+import { likelySecrets, namedSecrets, withoutSecrets } from '../../upstream/src/secrets.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
-import { throttle } from '../src/process/throttle.ts'
 import { targetOfKeys } from '../src/sources/keys.ts'
 import { targetOf } from '../src/sources/program.ts'
 import { parseServices } from '../src/sources/services-file.ts'
@@ -78,15 +78,6 @@ test("the windows of one caller end each other's processes, and not those of oth
   assert.deepEqual([isRunning(other), own.filter(isRunning).length], [true, 24])
 })
 
-/** Sends a request to the own address, or listens there until `signal` aborts. Returns the failure, or the id of a new session. */
-const carry = async ({ calls }, caller, { session, method, signal = new AbortController().signal }) => {
-  const pieces = []
-  const message = method && mcpMessage(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params: {} }))
-  const request = { caller, teams: [], verb: method ? 'POST' : 'GET', headers: {}, session, message }
-  const failure = await calls.carry({ request, signal, write: (piece) => void pieces.push(piece) })
-  return failure ?? { session: pieces[0]?.head.session }
-}
-
 const lockedPool = async (t) => {
   const pool = await smallPool([BY_HAND.command, ...BY_HAND.args], { ownEnv: { LOCK: randomUUID() } })
   t.after(pool.close)
@@ -107,9 +98,9 @@ test('at /mcp, a process with a lock gives way after a minute, and only to its o
 
 test('at the own address, a process with a lock gives way five seconds after its editor has stopped listening', async (t) => {
   const [pool, leaving] = [await lockedPool(t), new AbortController()]
-  const begin = () => carry(pool, 'token:one', { method: 'initialize' })
+  const begin = () => pool.carry('token:one', { method: 'initialize' })
   const { session } = await begin()
-  const listening = carry(pool, 'token:one', { session, signal: leaving.signal })
+  const listening = pool.carry('token:one', { session, signal: leaving.signal })
   pool.clock.advance(120_000)
   assert.match((await begin()).message, /`shared`/)
   leaving.abort()
@@ -118,7 +109,7 @@ test('at the own address, a process with a lock gives way five seconds after its
   assert.match((await begin()).message, /`shared`/)
   pool.clock.advance(1)
   assert.match((await begin()).session, /^\S+$/)
-  assert.equal((await carry(pool, 'token:one', { session, method: 'ping' })).code, 'session_ended')
+  assert.equal((await pool.carry('token:one', { session, method: 'ping' })).code, 'session_ended')
 })
 
 test('a failed start ends none of several idle processes, which prove that the server has no lock', async (t) => {
@@ -136,7 +127,7 @@ test('a failed start ends none of several idle processes, which prove that the s
 test("a server that does not answer an editor's greeting is ended after its time", async (t) => {
   const pool = await smallPool(['sh', '-c', 'cat > /dev/null'], { timeoutMs: 100 })
   t.after(pool.close)
-  assert.match((await carry(pool, 'token:one', { method: 'initialize' })).message, /it did not start within 0.2 s/)
+  assert.match((await pool.carry('token:one', { method: 'initialize' })).message, /it did not start within 0.2 s/)
 })
 
 const temporaryFolder = (t) => {
@@ -161,8 +152,8 @@ test('a server that ignores all but its list and its calls is up', async (t) => 
 test('a shared process that blocks in a tool passes its checks and readings', async (t) => {
   const [server, until] = [byHand(t, { callers: 'shared' }), join(temporaryFolder(t), 'go')]
   await server.read()
-  const params = JSON.stringify({ name: 'block', arguments: { until } })
-  const blocked = server.running.ask('tools/call', params, { signal: new AbortController().signal })
+  const request = mcpRequest('tools/call', { name: 'block', arguments: { until } })
+  const blocked = server.running.ask(request, { signal: new AbortController().signal })
   assert.deepEqual([(await server.check()).cause, (await server.read()).cause], ['ok', 'ok'])
   writeFileSync(until, '')
   assert.match((await blocked).text, /done/)
@@ -193,7 +184,7 @@ test('a server that exits is started again at once, and the next time after a pa
   t.mock.method(performance, 'now', () => 1)
   for (const _ of [1, 2]) {
     assert.equal((await server.read()).cause, 'ok')
-    const { value } = await server.running.ask('tools/call', '{}', { signal: new AbortController().signal })
+    const { value } = await server.running.ask(mcpRequest('tools/call', {}), { signal: new AbortController().signal })
     await new Promise((resolve) => {
       onLoss = resolve
       process.kill(value.result.structuredContent.pid)
@@ -243,10 +234,8 @@ test('the output of a server is paused when reading it takes much time', (t) => 
 })
 
 test('with callable from the defaults, no message passes before the endpoint has answered as an MCP server', async (t) => {
-  const { calls, close } = await smallPool(SMALL_SERVER, {}, { isCallableByDefault: true })
+  const { carry, close } = await smallPool(SMALL_SERVER, {}, { isCallableByDefault: true })
   t.after(close)
-  const message = mcpMessage('{"jsonrpc":"2.0","id":1,"method":"tasks/get"}')
-  const request = { caller: 'ann', teams: [], verb: 'POST', headers: {}, message }
-  const failure = await calls.carry({ request, signal: t.signal, write: () => undefined })
+  const failure = await carry('ann', { method: 'tasks/get' })
   assert.equal(failure?.message, 'it has not yet answered as an MCP server')
 })

@@ -4,13 +4,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { errorOfAnswer, systemClock } from '@rollcall/client'
+import { ManualClock } from '@rollcall/testkit'
 import { WHOAMI } from '../../calls/test/nodes/support/guarded.ts'
-import { Accounts } from '../src/calls/accounts.ts'
-import { withAllowedOffer } from '../src/calls/offer.ts'
+import { Access } from '../../serving/src/logins/access.ts'
+import { ServerLogins } from '../../serving/src/logins/server-logins.ts'
+import { LoginStore } from '../../serving/src/logins/store.ts'
+import { SessionPool } from '../../serving/src/sessions/pool.ts'
 import { cleanUpLogins, UNUSED_MS } from '../src/logins/cleanup.ts'
 import { readWithLogin } from '../src/logins/reading.ts'
-import { ServerLogins } from '../src/logins/server-logins.ts'
-import { LoginStore } from '../src/logins/store.ts'
+import { withAllowedOffer } from '../src/offers/offer.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
 import { targetOfKeys } from '../src/sources/keys.ts'
 import { parseFileService } from '../src/sources/local-server.ts'
@@ -87,17 +89,18 @@ test("labels ask for people's credentials only where the watcher allows it, and 
 
 test('the sessions of a caller end when its teams change, and those of others go on', () => {
   const target = read({ headers: { 'X-Teams': caller('teams') } })
-  const ended = []
-  const accounts = new Accounts({
-    logins: new ServerLogins({ target: () => target }),
-    seats: () => ({ endAllOf: async (who) => ended.push(who) }),
-  })
-  const visit = (who, ...teams) => accounts.accessOf({ caller: who, teams })
-  for (const who of ['ann', 'bob']) visit(who, 'sales', 'support')
-  ended.length = 0
-  visit('ann', 'support', 'sales')
-  visit('bob', 'sales')
-  assert.deepEqual(ended, ['bob'])
+  const [logins, pool] = [new ServerLogins({ target: () => target }), new SessionPool(new ManualClock())]
+  const visit = (who, window, ...teams) => {
+    const basis = { caller: who, callerValues: new Access(logins, { caller: who, teams }).callerValues }
+    return pool.find(who + window, basis) ?? pool.add(who + window, basis, false, () => new Promise(() => undefined))
+  }
+  const sessions = ['ann', 'bob', 'bob'].map((who, window) => visit(who, window, 'sales', 'support'))
+  visit('ann', 0, 'support', 'sales')
+  visit('bob', 1, 'sales')
+  assert.deepEqual(
+    sessions.map(({ isOpen }) => isOpen),
+    [true, false, false],
+  )
 })
 
 test('a credential is deleted after 30 days without use, and when its person was ended later than it was given', async (t) => {

@@ -4,9 +4,9 @@ import { createServer } from 'node:net'
 import { test } from 'node:test'
 import { systemClock } from '@rollcall/client'
 import { ManualClock } from '@rollcall/testkit'
-import { PrivateHosts } from '../src/http/private-hosts.ts'
-import { sendRequest } from '../src/http/request.ts'
-import { routeTo } from '../src/http/route.ts'
+import { PrivateHosts } from '../../upstream/src/http/private-hosts.ts'
+import { sendRequest } from '../../upstream/src/http/request.ts'
+import { routeTo } from '../../upstream/src/http/route.ts'
 import { serviceOf } from '../src/sources/kubernetes/objects.ts'
 
 const resolverOf = (known) => async (name) => known[name].map((address) => ({ address }))

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
-import { mcpMessage, meaningOfTool } from '@rollcall/protocol'
+import { mcpMessage, meaningOfTool, toolRequest } from '@rollcall/protocol'
+import { ServedInstance, ServerLogins } from '@rollcall/serving'
 import { ManualClock } from '@rollcall/testkit'
-import { EntryCalls } from '../src/calls/entry-calls.ts'
 import { Description } from '../src/loop/description.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
 
@@ -12,35 +12,44 @@ export const smallPool = async (command = SMALL_SERVER, options = {}, members = 
   const [clock, localServer] = [new ManualClock(), new StdioServer(command, { callers: 'each', ...options })]
   const [tool] = (await localServer.read()).tools ?? []
   const target = { fields: {}, headers: {}, callable: { allow: ['callers'] }, ...members }
-  const calls = new EntryCalls(
+  const calls = new ServedInstance(
     { clock, defaults: { drainMs: 0 } },
     {
       target: () => target,
       description: () => new Description(),
       observer: () => ({ localServer }),
+      logins: new ServerLogins({ target: () => target }),
+      isOffered: () => true,
+      onCall: () => undefined,
       trouble: () => undefined,
       hasPrivateTools: () => false,
     },
   )
+  /** Returns the failure, or the first frame. */
+  const serve = async (caller, session, message, signal = new AbortController().signal) => {
+    const frames = []
+    const envelope = { caller, teams: [], verb: message ? 'POST' : 'GET', headers: {}, session, message }
+    return (await calls.serve({ envelope, signal, write: (frame) => void frames.push(frame) })) ?? frames[0]
+  }
   /** Returns the id of the process, or the code of the failure. */
-  const callAs = async (caller, more = {}) => {
-    const request = { caller, teams: [], tool: tool.name, definition: meaningOfTool(tool), arguments: '{}', ...more }
-    const result = await calls.call({ request, signal: new AbortController().signal })
-    if (!result.ok) return result.code
-    const { structuredContent, content } = result.value.value
+  const callAs = async (caller, { window: name = '', isModel } = {}) => {
+    const session = { kind: 'window', name, isModel, definition: meaningOfTool(tool) }
+    const { code, body } = await serve(caller, session, toolRequest(tool.name, { text: '{}', value: {} }))
+    if (code !== undefined) return code
+    const { structuredContent, content } = JSON.parse(body)
     return structuredContent?.pid ?? Number(content[0].text)
+  }
+  /** Sends a request to the own address, or listens there until `signal` aborts. */
+  const carry = async (caller, { session: id, method, signal }) => {
+    const message =
+      method && mcpMessage(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params: { name: tool?.name } }))
+    const answer = await serve(caller, { kind: 'client', id }, message, signal)
+    return { ...answer, session: answer?.head?.session }
   }
   /** Begins a session at the own address, calls in it, and never ends it. Returns the id of the process. */
   const visitAs = async (caller) => {
-    const send = async (session, method) => {
-      const pieces = []
-      const message = mcpMessage(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params: { name: tool.name } }))
-      const request = { caller, teams: [], verb: 'POST', headers: {}, session, message }
-      await calls.carry({ request, signal: new AbortController().signal, write: (piece) => void pieces.push(piece) })
-      return pieces[0]
-    }
-    const { head } = await send(undefined, 'initialize')
-    return JSON.parse((await send(head.session, 'tools/call')).text).result.structuredContent.pid
+    const { session } = await carry(caller, { method: 'initialize' })
+    return JSON.parse((await carry(caller, { session, method: 'tools/call' })).body).result.structuredContent.pid
   }
-  return { clock, calls, callAs, visitAs, close: () => Promise.all([calls.stop(), localServer.close()]) }
+  return { clock, carry, callAs, visitAs, close: () => Promise.all([calls.stop(), localServer.close()]) }
 }

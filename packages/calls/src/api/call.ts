@@ -7,7 +7,7 @@ import {
   asOneLine,
   CALL_BROKE,
   CALL_LIMITS,
-  formatCallLine,
+  failureLine,
   isJsonObject,
   type JsonObject,
   ok,
@@ -15,12 +15,18 @@ import {
   traceIn,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Tools } from '../tools.ts'
+import { joined, resultPieces } from '../result-bytes.ts'
+import type { ToolResult, Tools } from '../tools.ts'
 import { TOOL_ID } from './tools.ts'
 
 const ARGUMENTS: Field<JsonObject> = {
   schema: Type.Optional(AnyObject),
   read: (value = {}, name) => (isJsonObject(value) ? ok(value) : invalidField(name, 'an object')),
+}
+
+const answerOf = (result: ToolResult, end = ''): Buffer => {
+  const notes = JSON.stringify(result.notes)
+  return joined(['{"result":', ...resultPieces(result), notes === '{}' ? '}' : `,${notes.slice(1)}`, end])
 }
 
 export const callRoute = (tools: Tools): Route =>
@@ -65,13 +71,13 @@ export const callRoute = (tools: Tools): Route =>
         }),
       },
     },
-    handler: async ({ context: { clock, log }, request, reply, body: { stream, id } }) => {
+    handler: async ({ context: { clock, log }, request, reply, body: { stream, id, arguments: value } }) => {
       const leaving = new AbortController()
       reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
-      const values = asOneLine(textAt(bodyText(request), 'arguments') ?? 'null').replace(/^null$/, '{}')
+      const text = asOneLine(textAt(bodyText(request), 'arguments') ?? 'null').replace(/^null$/, '{}')
       const call = {
         id,
-        arguments: values,
+        arguments: { text, value },
         caller: request.principal,
         sees: 'all' as const,
         address: request.callerAddress,
@@ -82,7 +88,7 @@ export const callRoute = (tools: Tools): Route =>
         const result = await tools.call(call)
         if (!result.ok) return result
         const notes = withWarnings(reply, result.value.notes) as JsonObject
-        return jsonAnswer(reply, formatCallLine(ok({ ...result.value, notes })).trimEnd())
+        return jsonAnswer(reply, answerOf({ ...result.value, notes }))
       }
       const lines = new PassThrough()
       const tell = (text: string): void => void (lines.writableNeedDrain || lines.write(text))
@@ -93,11 +99,11 @@ export const callRoute = (tools: Tools): Route =>
       }
       keepAlive()
       void tools
-        .call({ ...call, onProgress: (progress) => tell(formatCallLine(progress)) })
-        .then(formatCallLine)
+        .call({ ...call, onProgress: (progress) => tell(`${JSON.stringify(progress)}\n`) })
+        .then((result) => (result.ok ? answerOf(result.value, '\n') : failureLine(result)))
         .catch((error: unknown) => {
           log.error('call failed', { requestId: request.id, error })
-          return formatCallLine(CALL_BROKE)
+          return failureLine(CALL_BROKE)
         })
         .then((last) => {
           stopKeepAlive()

@@ -14,15 +14,14 @@ import {
   type ProviderAnswer,
   quoteText,
   type Result,
-  readCallAnswer,
 } from '@rollcall/protocol'
-import type { Dispatcher } from '../dispatch.ts'
 import type { CallsHost } from '../host.ts'
 import type { OfferedServices } from '../offered-services.ts'
-import { callDenial, isOfBystander, isOffered, teamsOf, type Viewer } from '../refusals.ts'
+import { callDenial, callerFields, isOfBystander, isOffered, type Viewer } from '../refusals.ts'
 import { byRankFor } from '../route-call.ts'
 import { unlessRebound } from '../rules/rebound.ts'
 import { isOfOtherWatcher, policyAt } from '../rules/verdict.ts'
+import type { Dispatcher } from '../sending/dispatch.ts'
 import { logoutMsOf } from './ended.ts'
 import { asksForLogin, loginLinkOf, redirectUriOf, watcherNameOf } from './links.ts'
 
@@ -233,31 +232,10 @@ export class Connections {
     return fail(hasBroken ? 'agent_offline' : told.code, `cannot connect ${titleOf(service)}: ${why}`)
   }
 
-  async #ask(caller: Principal, entity: EntityView, step: LoginStep, limitMs: number): Promise<Result<JsonObject>> {
-    const { registry, clock } = this.#host
-    const { subject, note } = caller
-    const text = JSON.stringify({
-      ...step,
-      instance: entity.id,
-      caller: subject,
-      callerName: note,
-      teams: teamsOf(registry, caller),
-      endedAtMs: logoutMsOf(registry, subject),
-    })
-    const late = new AbortController()
-    const cancel = clock.schedule(limitMs, () => late.abort())
-    try {
-      const answer = await this.#dispatcher.ask(entity, {
-        path: LOGIN_PATH,
-        caller: subject,
-        text,
-        signal: late.signal,
-      })
-      const result = answer.ok ? await readCallAnswer(answer.value) : answer
-      return result.ok ? ok(result.value.value) : result
-    } finally {
-      cancel()
-    }
+  #ask(caller: Principal, entity: EntityView, step: LoginStep, limitMs: number): Promise<Result<JsonObject>> {
+    const { registry } = this.#host
+    const fields = { ...step, ...callerFields(registry, caller), endedAtMs: logoutMsOf(registry, caller.subject) }
+    return this.#dispatcher.askWatcher(entity, LOGIN_PATH, fields, limitMs)
   }
 }
 

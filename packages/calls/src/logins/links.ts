@@ -1,8 +1,8 @@
 /** The addresses at which people connect their accounts, and the refusal that names one (R15). */
 import { type CatalogService, type EntityView, isRouted, type Principal, titleOf } from '@rollcall/core'
 import { cutText, type Failure, fail, quoteText, type Result } from '@rollcall/protocol'
-import type { Dispatcher } from '../dispatch.ts'
 import type { CallsHost } from '../host.ts'
+import type { Dispatcher } from '../sending/dispatch.ts'
 
 const NAME_CHARS_MAX = 60
 const WATCHERS_MAX = 3

@@ -4,9 +4,9 @@
  */
 import { type CatalogService, type Principal, type Registry, titleOf } from '@rollcall/core'
 import {
-  type CarriedPiece,
   errorTo,
   type Failure,
+  HANDSHAKE_VERSION,
   isRequest,
   isStateless,
   type JsonObject,
@@ -17,9 +17,8 @@ import {
 } from '@rollcall/protocol'
 import { callDenial } from '../refusals.ts'
 import { instancesOf } from '../route-call.ts'
+import type { NodeFrame } from '../sending/frames.ts'
 import { toolsOf } from '../tool-id.ts'
-
-const NEWEST_HANDSHAKE = '2025-11-25'
 
 interface Asked {
   readonly caller: Principal
@@ -28,9 +27,9 @@ interface Asked {
 }
 
 /** Returns undefined for a request that only the server can answer. @param refusal that of the watcher, with the link. */
-export const standIn = (registry: Registry, asked: Asked, refusal: Failure): CarriedPiece | undefined => {
+export const standIn = (registry: Registry, asked: Asked, refusal: Failure): NodeFrame | undefined => {
   const { message } = asked
-  if (!isRequest(message)) return { head: { statusCode: 202, headers: {} }, text: '', outcome: 'ok' }
+  if (!isRequest(message)) return { head: { statusCode: 202, headers: {} }, outcome: 'ok' }
   const result = isStateless(message) ? undefined : resultFor(registry, asked, refusal)
   // Nobody knows yet whether the server speaks the revision without a handshake, so the client is to try the other.
   const text =
@@ -38,7 +37,7 @@ export const standIn = (registry: Registry, asked: Asked, refusal: Failure): Car
       ? errorTo(message, RPC_CODE.methodNotFound, `Method not found: ${refusal.message}`)
       : result && responseTo(message, 'result', JSON.stringify(result))
   const head = { statusCode: 200, headers: { 'content-type': 'application/json' } }
-  return text === undefined ? undefined : { head, text, outcome: 'ok' }
+  return text === undefined ? undefined : { head, body: Buffer.from(text), outcome: 'ok' }
 }
 
 const resultFor = (registry: Registry, asked: Asked, refusal: Failure): JsonObject | undefined => {
@@ -48,7 +47,7 @@ const resultFor = (registry: Registry, asked: Asked, refusal: Failure): JsonObje
   if (method !== 'initialize') return undefined
   const wanted = params.protocolVersion
   return {
-    protocolVersion: typeof wanted === 'string' && wanted < NEWEST_HANDSHAKE ? wanted : NEWEST_HANDSHAKE,
+    protocolVersion: typeof wanted === 'string' && wanted < HANDSHAKE_VERSION ? wanted : HANDSHAKE_VERSION,
     capabilities: { tools: { listChanged: true } },
     serverInfo: { name: titleOf(asked.service), version: '' },
     // Without a tool to call, the model would never see the link.

@@ -5,10 +5,9 @@
  * limited length, never in descriptions of tools.
  */
 
-import type { McpServer } from '@modelcontextprotocol/server'
 import { type EntityView, healthIn, routable, routableOrAll, type ServiceHealth, titleOf } from '@rollcall/core'
 import { isoTime, mapResult, safeUrl, statusJson, unknownNames, withoutEmpty } from '@rollcall/http'
-import type { Call, CallState, FoundRoutes, RouteContext } from '@rollcall/module'
+import type { CallState, FoundRoutes, RouteContext } from '@rollcall/module'
 import { type Located, protocolOf, protocolsSpokenBy, unansweredIn } from '@rollcall/module'
 import type { SearchRequest } from '@rollcall/protocol'
 import {
@@ -30,13 +29,12 @@ import {
   type Selector,
 } from '@rollcall/protocol'
 import { z } from 'zod'
-import { isShown, isTextShown, type Viewer } from '../refusals.ts'
+import { isShown, isTextShown } from '../refusals.ts'
 import { hasDefinitions, textsOf } from '../rules/definitions.ts'
 import { isFree, permitAt } from '../rules/verdict.ts'
 import { onceEach } from '../same-agents.ts'
 import { toolsOf } from '../tool-id.ts'
-import type { Tools } from '../tools.ts'
-import { resultOf } from './result.ts'
+import { type Asker, type OwnTool, ownTool, resultOf } from './own-tool.ts'
 
 const SUMMARY_CHARS_MAX = 500
 const TAGS_MAX = 20
@@ -100,37 +98,35 @@ const SearchInput = z.looseObject({ ...FirstInput.shape, ...UNCHECKED }).transfo
 })
 const GetInput = z.object({ id: z.string().max(200).describe('An id from search_agents, a name, or team/name.') })
 
-export type McpAsker = Pick<Call, 'context' | 'request'> & Viewer
-
-const shows = (asker: McpAsker, entity: EntityView, tool?: string): boolean =>
+const shows = (asker: Asker, entity: EntityView, tool?: string): boolean =>
   isShown(asker.context.registry, asker, entity, tool)
 
-export const addAgentTools = (server: McpServer, asker: McpAsker, tools: Tools): void => {
-  server.registerTool(
-    'search_agents',
+export const AGENT_TOOLS: readonly OwnTool[] = [
+  ownTool(
     {
+      name: 'search_agents',
       title: 'Find agents',
       description:
         'Finds AI agents and services that can do a task. Returns those that are running now, best first, and a service once with its healthy instances. matched_tools names the tools of an agent that fit. weak: true means that no agent fits well.',
-      inputSchema: SearchInput,
       annotations: { readOnlyHint: true },
     },
-    async (input) => resultOf(await search(asker, input, await tools.standIns())),
-  )
-  server.registerTool(
-    'get_agent',
+    SearchInput,
+    async (input, asker) => resultOf(await search(asker, input, await asker.tools.standIns())),
+  ),
+  ownTool(
     {
+      name: 'get_agent',
       title: 'Get an agent',
       description: 'Returns the address, status, tools and agent card of one agent or service.',
-      inputSchema: GetInput,
       annotations: { readOnlyHint: true },
     },
-    async ({ id }) => resultOf(await get(asker, id)),
-  )
-}
+    GetInput,
+    async ({ id }, asker) => resultOf(await get(asker, id)),
+  ),
+]
 
 const search = async (
-  asker: McpAsker,
+  asker: Asker,
   input: z.infer<typeof SearchInput>,
   standIns: ReadonlyMap<EntityId, EntityView>,
 ): Promise<Result<object>> => {
@@ -184,7 +180,7 @@ const search = async (
 type Found = FoundRoutes & { readonly report?: object }
 
 const findWithLinks = async (
-  asker: McpAsker,
+  asker: Asker,
   request: Omit<SearchRequest, 'offset'>,
   accepts: (entity: EntityView) => boolean,
   readMax: number,
@@ -238,7 +234,7 @@ const serviceOf = (
   return { title: titleOf(service), health: catalog.health(service.id), routes, calls }
 }
 
-const get = async (asker: McpAsker, text: string): Promise<Result<object>> => {
+const get = async (asker: Asker, text: string): Promise<Result<object>> => {
   const { context, request } = asker
   const found = await entityNamed(asker, text.trim())
   if (!found.ok) return found
@@ -261,7 +257,7 @@ const get = async (asker: McpAsker, text: string): Promise<Result<object>> => {
   })
 }
 
-const entityNamed = async (asker: McpAsker, text: string): Promise<Result<Located>> => {
+const entityNamed = async (asker: Asker, text: string): Promise<Result<Located>> => {
   const { registry, finder } = asker.context
   const id = parseEntityId(text)
   if (id !== undefined) return finder.entity(asker, id, { consistency: 'fresh', federated: true })
@@ -283,7 +279,7 @@ const entityNamed = async (asker: McpAsker, text: string): Promise<Result<Locate
   return entity === undefined ? fail('entity_not_found', 'the service has no such instance') : ok({ entity })
 }
 
-const toolsJson = (asker: McpAsker, entity: EntityView) => {
+const toolsJson = (asker: Asker, entity: EntityView) => {
   const all = [...toolsOf(entity).values()].filter(({ name }) => shows(asker, entity, name))
   const tools = all.slice(0, TOOLS_MAX).map(({ name, description }) => ({
     name: cutText(name, LIMITS.toolNameCharsMax),
@@ -308,7 +304,7 @@ const serviceJson = (service: Shown | undefined) => {
   }
 }
 
-const agentJson = (asker: McpAsker, entity: EntityView) => {
+const agentJson = (asker: Asker, entity: EntityView) => {
   const { registry, ports } = asker.context
   const isApproved = (text: string): boolean => isTextShown(registry, asker, entity, text)
   const { name, summary, url, serviceEndpoint, tags } = entity.record.profile

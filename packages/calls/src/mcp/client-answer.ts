@@ -1,7 +1,8 @@
 /** Writes the answer of a server to the client at the own address of its service. */
 import type { ServerResponse } from 'node:http'
 import type { Call } from '@rollcall/module'
-import { type CarriedHead, type CarriedPiece, isEventStream } from '@rollcall/protocol'
+import { type AnswerHead, isEventStream } from '@rollcall/protocol'
+import type { NodeFrame } from '../sending/frames.ts'
 
 /** 401, 403 and 407 would be about the caller's login at this node, and 502 and above about the node itself. */
 const passable = (code: number): number =>
@@ -30,17 +31,17 @@ export class ClientAnswer {
   }
 
   /** Returns a promise while the client does not read. */
-  write({ head, text, outcome }: CarriedPiece): Promise<void> | undefined {
+  write({ head, body, outcome }: NodeFrame): Promise<void> | undefined {
     const raw = this.#raw
     if (head !== undefined && this.#state === 'new') this.#begin(head, outcome === undefined)
     if (this.#state !== 'streaming') return undefined
     if (outcome !== undefined) {
       this.#state = 'over'
-      return void raw.end(text)
+      return void raw.end(body)
     }
-    if (head !== undefined && text === undefined) return undefined
+    if (head !== undefined && body === undefined) return undefined
     // The watcher's empty line becomes a comment, which keeps proxies from closing the stream.
-    if (raw.write(text ?? ': keep-alive\n\n') || raw.destroyed) return undefined
+    if (raw.write(body ?? ': keep-alive\n\n') || raw.destroyed) return undefined
     return new Promise((resolve) => {
       const done = (): void => {
         raw.off('drain', done).off('close', done)
@@ -57,7 +58,7 @@ export class ClientAnswer {
     this.#raw.end(error && `event: message\ndata: ${error}\n\n`)
   }
 
-  #begin(head: CarriedHead, isOpen: boolean): void {
+  #begin(head: AnswerHead, isOpen: boolean): void {
     const { 'content-type': type, ...others } = head.headers
     const isStream = isEventStream(head.headers)
     const headers = {

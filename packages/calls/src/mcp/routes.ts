@@ -1,16 +1,18 @@
 /** `POST /mcp`: tools with which language models find agents and call tools (Model Context Protocol over HTTP). */
 
 import { randomUUID } from 'node:crypto'
-import { Readable } from 'node:stream'
 import { ANONYMOUS, allows } from '@rollcall/core'
-import { bodyText, type Input, readDenial, scopeDenial } from '@rollcall/http'
+import { bodyText, type Input, jsonAnswer, readDenial, scopeDenial } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
+  asOneLine,
+  carriedRequestHeaders,
   fail,
   isJsonObject,
+  isRequest,
   type Json,
   type JsonObject,
-  MCP_META,
+  mcpMessageOf,
   objectAt,
   ok,
   parseCallJson,
@@ -19,18 +21,15 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Viewer } from '../refusals.ts'
-import type { Caller, Tools } from '../tools.ts'
-import { ExactResult } from './exact-result.ts'
-import type { Mcp } from './server.ts'
+import type { Tools } from '../tools.ts'
+import { writeAnswer } from './write-answer.ts'
 
-type McpCall = Call<undefined, undefined, string>
+type RouteCall = Call<undefined, undefined, string>
+type Mcp = typeof import('./server.ts')
 
 const SESSION = 'mcp-session-id'
 const TAG_CHARS_MAX = 500
 const WINDOW_CHARS_MAX = 100
-
-/** The library needs an absolute URL and does not use its host. */
-const ENDPOINT = 'http://localhost/mcp'
 
 /** What `/mcp` and the own addresses of services have in common. */
 export const MCP_ROUTE = {
@@ -58,7 +57,7 @@ const oneMessage: Input<string> = {
   schema: () => JsonRpcMessage,
   read: (request) => {
     const body = bodyText(request)
-    // The library never completes some batches. Current clients do not send them.
+    // MCP has dropped batches, and current clients do not send them.
     return body.trimStart().startsWith('[')
       ? fail('malformed', 'invalid body: expected one JSON-RPC message')
       : ok(body)
@@ -83,7 +82,7 @@ export const mcpRoute = (tools: Tools): Route => {
     },
     handler: async (call) => {
       // Most nodes never get such a request, and the library needs several MB.
-      mcp ??= (await import('./server.ts')).createMcp(call.context, tools)
+      mcp ??= await import('./server.ts')
       return answer(call, mcp, tools)
     },
   })
@@ -93,63 +92,35 @@ const isCall = (message: JsonObject | undefined): boolean =>
   message?.method === 'resources/read' ||
   (message?.method === 'tools/call' && ['call_tool', 'read_tool'].includes(String(objectAt(message, 'params').name)))
 
-const answer = async (call: McpCall, mcp: Mcp, tools: Tools): Promise<Result<unknown>> => {
+const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<unknown>> => {
   const { context, request, reply, body } = call
   const { principal: caller, callerAddress: address } = request
-  const message = parseCallJson(body)
+  const value = parseCallJson(body)
   // Only this status makes a client log in, or renew its token.
-  if (isCall(message) && caller.id === ANONYMOUS.id && context.login !== undefined)
+  if (isCall(value) && caller.id === ANONYMOUS.id && context.login !== undefined)
     return scopeDenial(caller, 'call', 'every call of a tool needs one')
-  const tag = message && allows(caller, 'call') ? followCancellation(call, message, tools) : undefined
-  const greeting = mcp.greet(message, request.headers, caller)
-  if (greeting !== undefined) {
-    reply.type('text/event-stream')
-    return ok(greeting)
-  }
+  const tag = value && allows(caller, 'call') ? followCancellation(call, value, tools) : undefined
+  const message = value && mcpMessageOf(value, asOneLine(body))
+  const rejection = mcp.rejectionOf(message, carriedRequestHeaders(request.headers))
+  if (rejection !== undefined) return jsonAnswer(reply.code(rejection.status), rejection.body)
+  if (message === undefined || !isRequest(message)) return jsonAnswer(reply.code(202), '', 'text/plain; charset=utf-8')
   const leaving = new AbortController()
   // The first request waits for the library to load, and its client can leave meanwhile.
   if (request.raw.socket.destroyed) leaving.abort()
   reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
   const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
-  const trace = traceIn(objectAt(message, 'params', '_meta')) ?? traceIn(request.headers)
+  const trace = traceIn(message.params._meta) ?? traceIn(request.headers)
   const asker = { caller, sees: modelOf(call).sees, trace, address, tag, window, isModel: true, signal: leaving.signal }
-  const plain = message && (await mcp.call(message, request.headers, body, asker))
-  if (plain === undefined) return answerWithLibrary(call, mcp, message, asker)
-  reply.type(plain.type).header('x-accel-buffering', 'no')
-  return ok(plain.body)
-}
-
-const answerWithLibrary = async (
-  { context, request, reply, body }: McpCall,
-  { serve }: Mcp,
-  message: JsonObject | undefined,
-  caller: Caller,
-): Promise<Result<unknown>> => {
-  const headers = new Headers({ 'content-type': 'application/json' })
-  for (const [name, value] of Object.entries(request.headers))
-    if (typeof value === 'string' && (name === 'accept' || name.startsWith('mcp-'))) headers.set(name, value)
-  const exact = new ExactResult(objectAt(message, 'params', '_meta')[`${MCP_META}protocolVersion`] !== undefined)
-  const asker = { context, request, body, exact, ...caller }
-  const response = await serve(new Request(ENDPOINT, { method: 'POST', headers }), message, asker)
-  const type = response.headers.get('content-type')
-  if (type !== null) reply.type(type)
-  reply.code(response.status)
-  if (!isCall(message) || response.body === null || !type?.startsWith('text/event-stream'))
-    return ok(exact.restore(await response.text()))
-  reply.header('x-accel-buffering', 'no')
-  return ok(Readable.from(restored(response.body, exact), { objectMode: false }))
-}
-
-/** The library writes each event as one chunk. */
-async function* restored(events: AsyncIterable<Uint8Array>, exact: ExactResult): AsyncGenerator<string> {
-  for await (const event of events) yield exact.restore(Buffer.from(event).toString())
+  return writeAnswer(call, message, (onProgress) =>
+    mcp.respond({ context, request, message, tools, onProgress, ...asker }),
+  )
 }
 
 /**
  * Before revision 2026-07-28, a client cancels with a request of its own, which has only the number of the call. The id of a
  * session tells two clients with one token apart. No node stores it. Returns the tag for this request.
  */
-const followCancellation = ({ request, reply }: McpCall, message: JsonObject, tools: Tools): string | undefined => {
+const followCancellation = ({ request, reply }: RouteCall, message: JsonObject, tools: Tools): string | undefined => {
   const { method, params, id } = message
   if (method === 'initialize') reply.header(SESSION, randomUUID())
   const session = request.headers[SESSION]

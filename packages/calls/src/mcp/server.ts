@@ -1,85 +1,131 @@
-/** The MCP server of a node. Requests are independent of each other, so any node can answer. */
-
-import type { IncomingHttpHeaders } from 'node:http'
+/**
+ * The MCP server of a node. Requests are independent of each other, so any node can answer. The official library validates messages,
+ * but its server would round the numbers in results, and take more time than the rest of a call. A test compares the answers of both.
+ */
+import { type StandardSchemaV1Sync, SUPPORTED_PROTOCOL_VERSIONS, specTypeSchemas } from '@modelcontextprotocol/server'
 import {
-  createMcpHandler,
-  isInitializeRequest,
-  isJSONRPCRequest,
-  type McpRequestContext,
-  McpServer,
-  SUPPORTED_PROTOCOL_VERSIONS,
-} from '@modelcontextprotocol/server'
-import type { Principal } from '@rollcall/core'
-import type { RouteContext } from '@rollcall/module'
-import { CALL_LIMITS, type JsonObject, objectAt } from '@rollcall/protocol'
-import type { Caller, Tools } from '../tools.ts'
-import { addAgentTools, type McpAsker } from './agent-tools.ts'
-import { addCallTools, addLinkedResources, type ToolCaller } from './call-tools.ts'
-import { eventOf, type McpAnswer, PlainCalls, plainCallIn, takesBothTypes } from './plain-call.ts'
+  fail,
+  HANDSHAKE_VERSION,
+  isStateless,
+  type JsonObject,
+  MCP_META,
+  objectAt,
+  RPC_CODE,
+  responseTo,
+  STATELESS_VERSION,
+} from '@rollcall/protocol'
+import { type Pieces, resultPieces } from '../result-bytes.ts'
+import { AGENT_TOOLS } from './agent-tools.ts'
+import { CALL_TOOLS } from './call-tools.ts'
+import { type Asker, type McpResult, type OwnTool, resultOf } from './own-tool.ts'
 
-export type Asker = ToolCaller & McpAsker
+export { rejectionOf } from './rejections.ts'
 
-/** The two revisions of MCP begin with these. No other answer has the instructions. */
-const GREETINGS: readonly unknown[] = ['initialize', 'server/discover']
-
-export type ServeMcp = (request: Request, message: JsonObject | undefined, asker: Asker) => Promise<Response>
-
-export interface Mcp {
-  readonly serve: ServeMcp
-  /**
-   * Returns the event that answers an ordinary `initialize`, or undefined for any other request. The streams with which the library
-   * answers outlive a collection of young objects, which then takes several times as long as the request.
-   */
-  greet(message: JsonObject | undefined, headers: IncomingHttpHeaders, caller: Principal): string | undefined
-  /** Answers an ordinary call of a tool. Returns undefined for any other request. */
-  call(message: JsonObject, headers: IncomingHttpHeaders, body: string, caller: Caller): Promise<McpAnswer> | undefined
+export interface RpcError {
+  readonly code: number
+  readonly message: string
 }
 
-const CAPABILITIES = { tools: { listChanged: true }, resources: {} }
-
-export const createMcp = (context: RouteContext, tools: Tools): Mcp => {
-  const serverInfo = { name: 'rollcall', version: context.info.version }
-  const serverFor = ({ authInfo }: McpRequestContext): McpServer => {
-    const asker = authInfo?.extra?.asker as Asker
-    const options = authInfo?.extra?.isGreeting === true ? { instructions: tools.instructions(asker.caller) } : {}
-    const server = new McpServer(serverInfo, options)
-    // These tools show every service, so they are only for a caller who may read.
-    if (asker.sees !== 'usable') addAgentTools(server, asker, tools)
-    addCallTools(server, tools, asker, context.log)
-    addLinkedResources(server, tools, asker)
-    return server
-  }
-  const handler = createMcpHandler(serverFor, {
-    // The list of tools never changes.
-    maxSubscriptions: 0,
-    keepAliveMs: CALL_LIMITS.keepAliveMs,
-    logger: {},
-    onerror: (error) => context.log.debug('MCP request failed', { error }),
-  })
-  const serve: ServeMcp = (request, message, asker) => {
-    const extra = { asker, isGreeting: GREETINGS.includes(message?.method) }
-    const authInfo = { token: '', clientId: '', scopes: [], extra }
-    return handler.fetch(request, { parsedBody: message && withoutHostArguments(message), authInfo })
-  }
-  const greet: Mcp['greet'] = (message, headers, caller) => {
-    if (message?.method !== 'initialize' || !isJSONRPCRequest(message) || !isInitializeRequest(message))
-      return undefined
-    const { protocolVersion, _meta: meta } = message.params
-    const isPlain = meta === undefined && !Object.keys(headers).some((name) => name.startsWith('mcp-'))
-    if (!isPlain || !takesBothTypes(headers) || !SUPPORTED_PROTOCOL_VERSIONS.includes(protocolVersion)) return undefined
-    const result = { protocolVersion, capabilities: CAPABILITIES, serverInfo, instructions: tools.instructions(caller) }
-    return eventOf(JSON.stringify({ result, jsonrpc: '2.0', id: message.id }))
-  }
-  const plainCalls = new PlainCalls(tools, context, serverInfo)
-  const call: Mcp['call'] = (message, headers, body, caller) => {
-    const plain = plainCallIn(withoutHostArguments(message), headers, body)
-    return plain && plainCalls.answer(plain, caller)
-  }
-  return { serve, greet, call }
+export interface McpResponse {
+  readonly pieces: Pieces
+  readonly error?: RpcError
 }
 
-/** Gemini CLI adds an argument to the schema of every tool, for its own use, and then sends it on. */
-const withoutHostArguments = (message: JsonObject): JsonObject => {
-  const { wait_for_previous: added, ...rest } = objectAt(message, 'params', 'arguments')
-  return added === undefined ? message : { ...message, params: { ...objectAt(message, 'params'), arguments: rest } }
+type Outcome = McpResult | { readonly error: RpcError }
+
+interface Method {
+  /** Absent if both generations of MCP have it. */
+  readonly isStateless?: boolean
+  readonly schema?: StandardSchemaV1Sync
+  answer(params: JsonObject, asker: Asker): Promise<Outcome> | Outcome
+}
+
+const NOTES = ['new_session', 'warning', 'input_schema', 'needs_input', 'address']
+const UNCACHED = { ttlMs: 0, cacheScope: 'private' }
+const MAY_HAVE_RUN = fail('internal_error', 'the call may have run; see the log of the node')
+
+const rpcError = (code: number, message: string): Outcome => ({ error: { code, message } })
+const infoOf = ({ context }: Asker): JsonObject => ({ name: 'rollcall', version: context.info.version })
+
+const greetingFor = ({ tools, caller }: Asker): JsonObject => ({
+  capabilities: { tools: { listChanged: true }, resources: {} },
+  instructions: tools.instructions(caller),
+})
+
+/** The tools for agents show every service, so they are only for a caller who may read. */
+const toolsFor = ({ sees }: Asker): readonly OwnTool[] =>
+  sees === 'usable' ? CALL_TOOLS : [...AGENT_TOOLS, ...CALL_TOOLS]
+
+const METHODS: Readonly<Record<string, Method>> = {
+  initialize: {
+    isStateless: false,
+    schema: specTypeSchemas.InitializeRequest,
+    answer: ({ protocolVersion: asked }, asker) => {
+      const protocolVersion = SUPPORTED_PROTOCOL_VERSIONS.find((one) => one === asked) ?? HANDSHAKE_VERSION
+      return { own: { protocolVersion, serverInfo: infoOf(asker), ...greetingFor(asker) } }
+    },
+  },
+  ping: { isStateless: false, answer: () => ({ own: {} }) },
+  'server/discover': {
+    isStateless: true,
+    answer: (_, asker) => ({ own: { supportedVersions: [STATELESS_VERSION], ...greetingFor(asker) } }),
+  },
+  // The list of tools never changes.
+  'subscriptions/listen': {
+    isStateless: true,
+    answer: () => rpcError(RPC_CODE.internal, 'Subscription limit reached'),
+  },
+  'tools/list': { answer: (_, asker) => ({ own: { tools: toolsFor(asker).map(({ definition }) => definition) } }) },
+  'tools/call': {
+    schema: specTypeSchemas.CallToolRequest,
+    answer: (params, asker) => {
+      const tool = toolsFor(asker).find(({ definition }) => definition.name === params.name)
+      if (tool === undefined) return rpcError(RPC_CODE.invalidParams, `Tool ${params.name} not found`)
+      return tool.run(objectAt(params, 'arguments'), asker)
+    },
+  },
+  // An editor reads a link in a result from the server that has answered, which is this one.
+  'resources/list': { answer: () => ({ own: { resources: [] } }) },
+  'resources/templates/list': { answer: () => ({ own: { resourceTemplates: [] } }) },
+  'resources/read': {
+    schema: specTypeSchemas.ReadResourceRequest,
+    answer: async ({ uri }, { tools, message: _, ...caller }) => {
+      const result = await tools.read(String(uri), caller)
+      if (result.ok) return { passed: result.value }
+      const code = result.code === 'not_found' ? RPC_CODE.invalidParams : RPC_CODE.internal
+      return rpcError(code, `${result.code}: ${result.message}`)
+    },
+  },
+}
+
+const outcomeOf = async (asker: Asker): Promise<Outcome> => {
+  const { method: name = '', params, value } = asker.message
+  const method = Object.hasOwn(METHODS, name) ? METHODS[name] : undefined
+  if (method === undefined || method.isStateless === !isStateless(asker.message))
+    return rpcError(RPC_CODE.methodNotFound, 'Method not found')
+  const issues = method.schema?.['~standard'].validate(value).issues
+  if (issues !== undefined)
+    return rpcError(RPC_CODE.invalidParams, `Invalid ${name} request: ${JSON.stringify(issues)}`)
+  try {
+    return await method.answer(params, asker)
+  } catch (error) {
+    asker.context.log.error('call failed', { error })
+    return name === 'tools/call' ? resultOf(MAY_HAVE_RUN) : rpcError(RPC_CODE.internal, MAY_HAVE_RUN.message)
+  }
+}
+
+/** Returns the response to a request. Never rejects, because a client may repeat a call after an error of HTTP. */
+export const respond = async (asker: Asker): Promise<McpResponse> => {
+  const [{ message }, outcome] = [asker, await outcomeOf(asker)]
+  if ('error' in outcome) return { ...outcome, pieces: [responseTo(message, 'error', JSON.stringify(outcome.error))] }
+  const members = isStateless(message)
+    ? { resultType: 'complete', ...(message.method !== 'tools/call' && UNCACHED) }
+    : {}
+  const meta = isStateless(message) ? { [`${MCP_META}serverInfo`]: infoOf(asker) } : undefined
+  const end = `,"jsonrpc":"2.0","id":${JSON.stringify(message.value.id)}}`
+  if ('own' in outcome)
+    return { pieces: ['{"result":', JSON.stringify({ ...outcome.own, ...members, _meta: meta }), end] }
+  // Scripts parse the content, so that is the server's alone. Our notes go into `_meta`, under the names that they have in the API.
+  const notes = Object.fromEntries(NOTES.map((name) => [`rollcall/${name}`, outcome.passed.notes[name]]))
+  return { pieces: ['{"result":', ...resultPieces(outcome.passed, members, { ...notes, ...meta }), end] }
 }

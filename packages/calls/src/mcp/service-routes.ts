@@ -22,9 +22,9 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Calls } from '../calls.ts'
-import { callerDenial, mayKnow } from '../refusals.ts'
+import { callerDenial, concealed, mayKnow } from '../refusals.ts'
 import { unlessRebound } from '../rules/rebound.ts'
-import type { CarriedCall } from '../tools.ts'
+import type { McpCall } from '../tools.ts'
 import { ClientAnswer } from './client-answer.ts'
 import { JsonRpcError, JsonRpcMessage, MCP_ROUTE, modelOf } from './routes.ts'
 
@@ -67,7 +67,7 @@ export const serviceRoutes = (calls: Calls): readonly Route[] =>
     }),
   )
 
-const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall): Promise<Result<unknown>> => {
+const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): Promise<Result<unknown>> => {
   const { context, request, reply, params, body } = call
   const { principal: caller, callerAddress: address } = request
   // Only its status and its challenge make a client log in, or renew its token.
@@ -82,10 +82,9 @@ const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall
   const viewer = modelOf(call)
   const trace = traceIn(message?.params._meta) ?? traceIn(request.headers)
   const client = new ClientAnswer(reply)
+  const [name, asker] = [calledTool(message), { ...viewer, trace, address, signal: client.left }]
   if (service === undefined || !mayKnow(context.registry, viewer, service)) {
-    const name = calledTool(message)
-    if (service && name !== undefined)
-      calls.logRefusal({ ...viewer, trace, address, signal: client.left }, { service, name })
+    if (service && name !== undefined) calls.logRefusal(asker, { service, name })
     const words =
       viewer.sees === 'usable'
         ? `no service that you may use now has the name ${quoteText(title)}`
@@ -94,21 +93,12 @@ const answer = async (calls: Calls, verb: CarriedCall['verb'], call: ServiceCall
   }
   const reached = unlessRebound(context.registry, params.name, service)
   if (!reached.ok) return refuse(call, message, reached)
-  const session = request.headers['mcp-session-id']?.toString()
-  const result = await calls.carry(
-    {
-      ...viewer,
-      trace,
-      address,
-      verb,
-      session,
-      headers,
-      message,
-      signal: client.left,
-      onPiece: (piece) => client.write(piece),
-    },
+  const session = { kind: 'client', id: request.headers['mcp-session-id']?.toString() } as const
+  const sent = await calls.send(
+    { session, verb, headers, message, onFrame: (one) => client.write(one), ...asker },
     service,
   )
+  const result = sent.ok || name === undefined ? sent : concealed(context.registry, viewer, ok({ service, name }), sent)
   if (!client.hasBegun)
     return refuse(call, message, result.ok ? fail('call_interrupted', 'the answer is empty') : result)
   const isAwaited = message !== undefined && isRequest(message) && message.method !== 'subscriptions/listen'

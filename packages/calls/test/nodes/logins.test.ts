@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFi
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { isRouted } from '@rollcall/core'
-import { loginFolderOf } from '../../../watcher/src/logins/store.ts'
+import { loginFolderOf } from '../../../serving/src/logins/store.ts'
 import { startAgent } from './support/agent.ts'
 import { company, eventually } from './support/company.ts'
 import { accountAt, startGuarded, WHOAMI } from './support/guarded.ts'

@@ -1,8 +1,8 @@
 /** Deletes the credentials of people whose tokens have ended, and those that nobody has used for a month. */
 import { pause, RollcallError } from '@rollcall/client'
 import { type JsonObject, LOGIN_LIMITS } from '@rollcall/protocol'
+import type { LoginStore } from '@rollcall/serving'
 import type { Shared } from '../loop/shared.ts'
-import type { LoginStore } from './store.ts'
 
 const UNUSED_DAYS = 30
 export const UNUSED_MS = UNUSED_DAYS * 86_400_000

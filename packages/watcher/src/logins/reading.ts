@@ -1,9 +1,9 @@
 /** Reads a server that wants to know who asks. Nobody's missing or expired login may make it count as down. */
+import type { ServerLogins } from '@rollcall/serving'
+import { WatcherAccess } from '@rollcall/serving'
+import { withoutSecrets } from '@rollcall/upstream'
 import { ANSWERS } from '../probes/requests.ts'
-import { withoutSecrets } from '../probes/secrets.ts'
 import { type Detection, isAlive, type Probe } from '../probes/types.ts'
-import { WatcherAccess } from './access.ts'
-import type { ServerLogins } from './server-logins.ts'
 
 const WAITS: Detection = { ...ANSWERS, outcome: 'needs_login', kind: 'mcp', transport: 'stdio' }
 

@@ -2,10 +2,10 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import type { EntityFields } from '@rollcall/client'
 import { isJsonObject } from '@rollcall/protocol'
-import type { Agent } from '../agents/agent.ts'
+import type { Agent } from '@rollcall/serving'
+import { below } from '@rollcall/upstream'
 import { detectedFields } from '../probes/fields.ts'
 import type { Detection } from '../probes/types.ts'
-import { below } from '../probes/url-probe.ts'
 
 export interface Described {
   readonly fields: EntityFields

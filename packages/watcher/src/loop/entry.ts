@@ -1,14 +1,14 @@
 /** Joins the two halves of the loop for one target: what the observer sees is what the publisher tells the registry. */
 import type { Entity } from '@rollcall/client'
-import { type CallObstacle, entityIdOf, type JsonObject } from '@rollcall/protocol'
-import { adviceOnOffer, adviceOnService } from '../calls/advice.ts'
-import { EntryCalls } from '../calls/entry-calls.ts'
-import { Obstacles } from '../calls/obstacles.ts'
+import { type CallObstacle, entityIdOf, type JsonObject, parseDeveloperId } from '@rollcall/protocol'
+import { ServedInstance, ServerLogins, withoutAddress } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
-import { ServerLogins } from '../logins/server-logins.ts'
+import { adviceOnOffer, adviceOnService } from '../offers/advice.ts'
+import { Obstacles } from '../offers/obstacles.ts'
+import { obstacleOfAgent } from '../offers/offer.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 import type { Target } from '../target.ts'
-import { adviceOnCheck, adviceOnReading, gapOf, hasLogin, withoutAddress } from './advice.ts'
+import { adviceOnCheck, adviceOnReading, gapOf, hasLogin } from './advice.ts'
 import { Description } from './description.ts'
 import { Observer, observedPart } from './observer.ts'
 import { Publisher } from './publisher.ts'
@@ -40,7 +40,8 @@ export class Entry {
   readonly #rules: RecordRules
   readonly #logins: ServerLogins
   /** Present once the registry has it as callable. */
-  #calls: EntryCalls | undefined
+  #withdraw: (() => void) | undefined
+  #calls: ServedInstance | undefined
   #hasPrivateTools: boolean | undefined
   /** The record has tools. */
   #hasTools = false
@@ -79,7 +80,7 @@ export class Entry {
       clock: shared.clock,
       target: () => this.#target,
       path: () => this.#description.path,
-      onReaderChange: () => this.#observer.readWithNewLogin(),
+      onReaderChange: () => this.#observer.readAgain(),
     })
     this.publisher = new Publisher(
       rules,
@@ -137,6 +138,7 @@ export class Entry {
   /** Resolves when no request is under way. */
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.#withdraw?.()
     await Promise.all([this.#observer.stop(this.#calls?.stop()), this.publisher.stop()])
   }
 
@@ -237,7 +239,7 @@ export class Entry {
     this.#isOnlyVerdict &&= this.publisher.isDue
     this.#note('registry', problem)
     if (lacksDeveloper && this.team === undefined) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
-    if (this.#target.callable !== undefined && this.#calls === undefined && !this.#isStopped)
+    if (this.#target.callable !== undefined && this.#withdraw === undefined && !this.#isStopped)
       this.#offer(entity, outcome === 'registered')
     this.#hasTools = (entity.tools_count ?? 0) > 0
     if (this.#obstacle === 'login_awaited' && this.#hasTools && !this.#isStopped) this.#publish()
@@ -247,9 +249,13 @@ export class Entry {
     const { watcher, signer, token } = this.#rules
     const { id } = this.publisher
     if (!isNew && this.#logins.kind !== undefined && entity.tools_count) this.#shared.logins?.warnIfMissing()
-    this.#calls = new EntryCalls(this.#shared, {
+    // Only the record tells the team of an instance that has a secret.
+    const team = parseDeveloperId(String(entity.developer_id))
+    this.#withdraw = () => undefined
+    if (team === undefined) return this.#emit('problem', 'callable has no effect: it needs the token of a team')
+    this.#calls = new ServedInstance(this.#shared, {
       id,
-      owner: { id: watcher ? entityIdOf('agent', watcher.publicKey) : id, signer: watcher ?? signer, token },
+      team,
       logins: this.#logins,
       target: () => this.#target,
       description: () => this.#description,
@@ -260,10 +266,12 @@ export class Entry {
           `${call.caller} called ${call.tool}: ${call.outcome} after ${call.duration_ms} ms, id ${call.id ?? 'unknown'}`,
           call,
         ),
+      isOffered: () => !(this.#description.agent && obstacleOfAgent(this.#target, this.#description.agent)),
       trouble: () => (this.#isUp === false ? this.#cause : undefined),
       hasPrivateTools: () => hasLogin(this.#target) && !this.#target.publishesPrivateTools && this.#hasPrivateTools,
     })
-    if (!this.#calls.offer(entity)) return this.#emit('problem', 'callable has no effect: it needs the token of a team')
+    const owner = { id: watcher ? entityIdOf('agent', watcher.publicKey) : id, signer: watcher ?? signer, token }
+    this.#withdraw = this.#shared.tunnels.offer(team, id, owner, this.#calls)
     const isLocal = this.#target.command !== undefined
     if (!isLocal && !isNew) return
     // A token that may not read gets no advice.

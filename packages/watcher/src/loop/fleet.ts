@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { RollcallError, type Token } from '@rollcall/client'
 import { entityIdOf } from '@rollcall/protocol'
-import { withAllowedOffer } from '../calls/offer.ts'
+import { withAllowedOffer } from '../offers/offer.ts'
 import { keyOf, type Target } from '../target.ts'
 import { Entry } from './entry.ts'
 import type { FleetKeys, Listed } from './fleet-keys.ts'

@@ -1,8 +1,8 @@
 /** Visits one target again and again: checks it, and reads its description when that is due. It knows no registry. */
 import { backoffCeilingMs, type McpDialect, pause } from '@rollcall/client'
-import { dependsOnCaller, WatcherAccess } from '../logins/access.ts'
+import type { ServerLogins } from '@rollcall/serving'
+import { dependsOnCaller, WatcherAccess } from '@rollcall/serving'
 import { readWithLogin } from '../logins/reading.ts'
-import type { ServerLogins } from '../logins/server-logins.ts'
 import { check } from '../probes/check.ts'
 import { ANSWERS } from '../probes/requests.ts'
 import { type StdioOptions, StdioServer } from '../probes/stdio.ts'
@@ -108,7 +108,7 @@ export class Observer {
   }
 
   /** Unlike `readSoon`, it also counts for a server that is read only once: that reading may have had no login. */
-  readWithNewLogin(): void {
+  readAgain(): void {
     this.#times.onChange()
     this.#wake.abort()
   }

@@ -8,8 +8,8 @@ import {
   RollcallError,
 } from '@rollcall/client'
 import { cutText, type Json, type Signer } from '@rollcall/protocol'
-import { toolsOfAgent } from '../agents/agent.ts'
-import { offeredFields } from '../calls/offer.ts'
+import { toolsOfAgent } from '@rollcall/serving'
+import { offeredFields } from '../offers/offer.ts'
 import type { Target } from '../target.ts'
 import type { Described } from './description.ts'
 import type { Registration, Registry } from './registry.ts'

@@ -1,15 +1,14 @@
 /** What the entries of one watcher share. */
 import type { Clock } from '@rollcall/client'
-import type { CallTunnels } from '../calls/tunnels.ts'
+import type { CallTunnels, LoginStore } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
-import type { LoginStore } from '../logins/store.ts'
 import type { Gate } from './gate.ts'
 import type { Registry } from './registry.ts'
 import type { Sessions } from './sessions.ts'
 import type { Teams } from './teams.ts'
 
 export interface Shared {
-  /** Times visits and retries. Requests and heartbeats use the clock of the system. */
+  /** Times visits, retries and calls. Checks and heartbeats use the clock of the system. */
   readonly clock: Clock
   readonly registry: Registry
   readonly teams: Teams

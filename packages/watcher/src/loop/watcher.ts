@@ -6,10 +6,9 @@
  */
 import { type Clock, systemClock, watchToken } from '@rollcall/client'
 import type { GoodbyeReason } from '@rollcall/protocol'
-import { CallTunnels } from '../calls/tunnels.ts'
+import { CallTunnels, LoginStore } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
 import { cleanUpLogins } from '../logins/cleanup.ts'
-import { LoginStore } from '../logins/store.ts'
 import type { Source } from '../target.ts'
 import { Fleet } from './fleet.ts'
 import { type FleetIdentity, FleetKeys } from './fleet-keys.ts'

@@ -1,9 +1,9 @@
 /** Finds and reads the card of an A2A agent. */
 import { asksForLogin, boundedText, type EndpointRequest } from '@rollcall/client'
 import { cardPlaces, describesAgentAt, isJsonObject, type JsonObject, parseJsonObject } from '@rollcall/protocol'
-import { agentOf } from '../agents/agent.ts'
+import { agentOf } from '@rollcall/serving'
+import { fittingTools, pick, textIn } from '@rollcall/upstream'
 import { ANSWERS, failed, resultOfStatus } from './requests.ts'
-import { fittingTools, pick, textIn } from './tools.ts'
 import type { CheckResult, Detection } from './types.ts'
 
 interface Search {

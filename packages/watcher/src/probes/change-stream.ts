@@ -1,89 +1,77 @@
-/** The stream in which one connection to an MCP server hears of changed tools. */
-import { untilAborted } from '../channels/channel.ts'
-import { reportsChanges, subscribe } from './mcp-client.ts'
-import type { Connection, StreamListener } from './mcp-http.ts'
+/** The stream in which the session of a check hears of changed tools. */
+import { EndpointFault, pause, systemClock } from '@rollcall/client'
+import { isToolsChange, type McpClient, type StreamEnd, type StreamListener } from '@rollcall/upstream'
 import type { Streams } from './types.ts'
 
 /** The client opens an ended stream again after a second, and each opening costs a listing. */
 const SHORT_LIFE_MS = 5_000
 const SHORT_LIVES_MAX = 3
+const SUBSCRIBE_MS = 2_000
 
 export class ChangeStream implements StreamListener {
+  readonly client: McpClient
   readonly #streams: Streams | undefined
-  readonly #connection: () => Connection
-  #release: (() => void) | undefined
-  #isAsked = false
-  #wasOpen = false
-  #isRefused = false
+  /** Aborts when the listing may begin. */
+  readonly #subscribing = new AbortController()
+  #isWanted = false
+  #wasOpen: boolean
   #wasEndedByServer = false
-  #isListing = false
   #isKept = false
   #openedAtMs = 0
   #shortLives = 0
 
-  constructor(streams: Streams | undefined, connection: () => Connection) {
+  constructor(client: McpClient, streams: Streams | undefined) {
+    this.client = client
     this.#streams = streams
-    this.#connection = connection
-  }
-
-  get #isWanted(): boolean {
-    return this.#release !== undefined && !this.#isRefused
-  }
-
-  wantsStream(): boolean {
-    if (!this.#isAsked && !this.#connection().signal.aborted && reportsChanges(this.#connection().client))
-      this.#release = this.#streams?.take()
-    this.#isAsked = true
-    return this.#isWanted
+    this.#wasOpen = client.channel.isPipe
   }
 
   /** Call it before the first listing. Without the subscription, the refresh still finds changes. */
   async subscribe(): Promise<void> {
-    const { client, signal, end } = this.#connection()
-    if (this.wantsStream()) {
-      const onChange = (): void => this.#streams?.onChange()
-      const [subscribed] = await Promise.allSettled([untilAborted(signal, subscribe(client, onChange, end))])
-      if (subscribed.status === 'rejected') this.#isRefused = true
-      else if (client.getProtocolEra() === 'modern') this.#wasOpen = true
-    }
-    this.#isListing = true
+    const { client } = this
+    const { ended, isPipe, isStateful } = client.channel
+    const release = client.announces('tools') && !ended.aborted ? this.#streams?.take() : undefined
+    if (release === undefined) return
+    this.#isWanted = true
+    ended.addEventListener('abort', () => {
+      release()
+      // A running server that ends a session may have given it to a user, whom a new handshake would throw out.
+      const mayHarm = isPipe ? ended.reason instanceof EndpointFault : isStateful && this.#wasEndedByServer
+      if (this.#isKept && this.#wasOpen) this.#streams?.onLoss(!mayHarm)
+    })
+    client.listeners.add((message) => isToolsChange(message) && this.#streams?.onChange())
+    client.listen(this)
+    if (client.greeting.isStateless) await pause(systemClock, SUBSCRIBE_MS, this.#subscribing.signal)
+    this.#subscribing.abort()
   }
 
   onOpen(): void {
     this.#wasOpen = true
     this.#openedAtMs = performance.now()
     // Reports from before are lost.
-    if (this.#isListing) this.#streams?.onChange()
+    if (this.#subscribing.signal.aborted) this.#streams?.onChange()
+    this.#subscribing.abort()
   }
 
-  onClose(isClean: boolean): void {
-    this.#wasEndedByServer = isClean
-    // The end of the stream is often the first sign that the server has ended.
-    if (this.#isWanted) this.#streams?.onLoss(false)
-    this.#shortLives = performance.now() - this.#openedAtMs < SHORT_LIFE_MS ? this.#shortLives + 1 : 0
-    if (this.#shortLives < SHORT_LIVES_MAX) return
-    // Such a server has no stream to lose. The refresh finds its changes.
-    this.#wasOpen = false
-    this.onRefusal(undefined)
+  onEnd(end: StreamEnd): boolean {
+    if (end !== 'refused') this.#wasEndedByServer = end === 'closed'
+    if ((end === 'closed' || end === 'broken') && !this.client.greeting.isStateless) {
+      // The end of the stream is often the first sign that the server has ended.
+      this.#streams?.onLoss(false)
+      this.#shortLives = performance.now() - this.#openedAtMs < SHORT_LIFE_MS ? this.#shortLives + 1 : 0
+      if (this.#shortLives < SHORT_LIVES_MAX) return true
+      // Such a server has no stream to lose. The refresh finds its changes.
+      this.#wasOpen = false
+    }
+    this.#isWanted = false
+    this.#subscribing.abort()
+    if (this.#isKept) void this.client.channel.close()
+    return false
   }
 
-  onRefusal(status: number | undefined): void {
-    this.#isRefused = true
-    if (status === undefined || status >= 500) this.#wasEndedByServer = false
-    if (this.#isKept) this.#connection().end()
-  }
-
-  /** Says whether the connection now waits for reports, between two readings. Returns false if it has nothing to wait for. */
+  /** Says whether the session now waits for reports, between two readings. Returns false if it has nothing to wait for. */
   keep(isKept: boolean): boolean {
-    this.#isKept = isKept && this.#isWanted && !this.#connection().signal.aborted
+    this.#isKept = isKept && this.#isWanted && !this.client.channel.ended.aborted
     return this.#isKept
-  }
-
-  onEnd(): void {
-    this.#release?.()
-    this.#release = undefined
-    // A running server that ends a session may have given it to a user, whom a new handshake would throw out.
-    const mayHarm = this.#connection().hasSession && this.#wasEndedByServer
-    if (this.#isKept && this.#wasOpen) this.#streams?.onLoss(!mayHarm)
   }
 }

@@ -28,7 +28,7 @@ const OAUTH_MS = 5_000
 export const detectOAuth = async (entry: JsonObject, environment: Environment): Promise<boolean> => {
   try {
     const { address, headers } = parseService(entry, environment)
-    const { wantsOAuth } = await import('../logins/oauth.ts')
+    const { wantsOAuth } = await import('@rollcall/serving/oauth')
     return address !== undefined && (await wantsOAuth({ address, headers, timeoutMs: OAUTH_MS }))
   } catch (error) {
     if (error instanceof ServiceError) return false

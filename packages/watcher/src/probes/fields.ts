@@ -1,5 +1,6 @@
 import type { EntityFields } from '@rollcall/client'
 import { cutText, FIELDS, firstSentence, LIMITS } from '@rollcall/protocol'
+import { textIn } from '@rollcall/upstream'
 import type { Detection } from './types.ts'
 
 const SENTENCE_CHARS_MAX = 200
@@ -25,3 +26,11 @@ export const detectedFields = (detection: Detection): EntityFields => {
     }),
   }
 }
+
+export const describeServer = (
+  info: Readonly<Record<string, unknown>>,
+): Pick<Detection, 'name' | 'description' | 'version'> => ({
+  name: textIn(info.name) ?? textIn(info.title),
+  description: textIn(info.description),
+  version: textIn(info.version),
+})

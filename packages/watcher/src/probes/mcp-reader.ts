@@ -1,99 +1,87 @@
-/**
- * Reads an MCP server over HTTP. If the server reports changes, the connection stays open, and later readings use it.
- * Loading the official client is slow: import this on demand.
- */
-import { EndpointFault, type EndpointRequest, type McpOpening, reasonOf } from '@rollcall/client'
+/** Reads an MCP server over HTTP. If the server reports changes, the session stays open, and later readings use it. */
+import { EndpointFault, type EndpointRequest, type Fetch, type McpOpening, reasonOf } from '@rollcall/client'
+import { clientAfter, LoginRefused, listTools, type McpClient, MESSAGE_BYTES_MAX, tooMuch } from '@rollcall/upstream'
 import { ChangeStream } from './change-stream.ts'
-import { listTools } from './mcp-client.ts'
-import { Connection } from './mcp-http.ts'
+import { describeServer } from './fields.ts'
 import { ANSWERS, resultOfStatus } from './requests.ts'
-import { describeServer } from './tool-list.ts'
 import type { Detection, DetectOptions, Streams } from './types.ts'
 
-interface Kept {
-  readonly connection: Connection
-  readonly stream: ChangeStream
-}
+type ReaderOptions = DetectOptions & { readonly streams?: Streams | undefined }
 
 export class McpReader {
-  readonly #options: DetectOptions & { readonly streams?: Streams | undefined }
-  #kept: Kept | undefined
-  /** Sessions that are being ended. */
-  #closing: Promise<unknown> = Promise.resolve()
+  readonly #options: ReaderOptions
+  #kept: ChangeStream | undefined
+  /** That of the latest reading. Each request that it sends gives the reading more time. */
+  #fetch: Fetch | undefined
+  /** Received since the last listing. */
+  #chars = 0
 
-  constructor(options: DetectOptions & { readonly streams?: Streams | undefined }) {
+  constructor(options: ReaderOptions) {
     this.#options = options
   }
 
-  /** @param learn gets what is known before the tools are read. @throws EndpointFault */
-  async read(
-    request: EndpointRequest,
-    opening: McpOpening,
-    learn: (part: Partial<Detection>) => void,
-  ): Promise<Detection> {
-    const stream = new ChangeStream(this.#options.streams, () => connection)
-    const connection: Connection = new Connection(request, opening, stream)
-    connection.signal.addEventListener('abort', () => {
-      stream.onEnd()
-      if (this.#kept?.connection === connection) void this.close()
-    })
+  /** @param known gets what is learned before the tools are read. @throws EndpointFault */
+  async read(request: EndpointRequest, opening: McpOpening, known: Partial<Detection>): Promise<Detection> {
+    Object.assign(known, { kind: 'mcp', transport: opening.stream ? 'sse' : 'streamable-http' })
+    this.#fetch = undefined
+    this.#chars = 0
+    const fetch: Fetch = (url, init) => (this.#fetch ?? request.fetch)(url, init)
     try {
-      learn(descriptionOf(connection))
-      await connection.open()
-      learn(descriptionOf(connection))
+      const client = await clientAfter(opening, { ...request, fetch, onChars: (count) => this.#count(count) })
+      Object.assign(known, descriptionOf(client))
+      const stream = new ChangeStream(client, this.#options.streams)
       await stream.subscribe()
-      const found = await this.#list(connection)
-      if (stream.keep(true)) this.#kept = { connection, stream }
-      return found
+      return await this.#list(stream, request)
     } catch (error) {
-      if (connection.loginStatus !== undefined) return resultOfStatus(request.url, connection.loginStatus)
-      if (connection.signal.aborted) throw connection.signal.reason
+      if (error instanceof LoginRefused) return resultOfStatus(request.url, error.status)
       throw error instanceof EndpointFault ? error : new EndpointFault(`cannot be read: ${reasonOf(error)}`)
-    } finally {
-      if (this.#kept?.connection !== connection) await connection.close()
     }
   }
 
-  /** Reads over the open connection. Returns undefined if there is none, or if it no longer works. */
+  /** Reads in the open session. Returns undefined if there is none, or if it no longer works. */
   async readAgain(request: EndpointRequest): Promise<Detection | undefined> {
-    await this.#closing
     const kept = this.#take()
-    if (kept === undefined) return undefined
-    const { connection, stream } = kept
-    connection.use(request)
-    const [listed] = await Promise.allSettled([this.#list(connection)])
-    if (listed.status === 'fulfilled' && stream.keep(true)) this.#kept = kept
-    else await connection.close()
-    return listed.status === 'rejected' ? undefined : { ...descriptionOf(connection), ...listed.value }
+    const [listed] = await Promise.allSettled([kept && this.#list(kept, request)])
+    return listed.status === 'fulfilled' ? listed.value : undefined
   }
 
   async close(): Promise<void> {
-    this.#closing = Promise.all([this.#closing, this.#take()?.connection.close()]).then(() => undefined)
-    await this.#closing
+    await this.#take()?.client.channel.close()
   }
 
-  /** From now on, the end of the connection is not reported as a loss. */
-  #take(): Kept | undefined {
+  /** From now on, the end of the session is not reported as a loss. */
+  #take(): ChangeStream | undefined {
     const kept = this.#kept
     this.#kept = undefined
-    kept?.stream.keep(false)
+    kept?.keep(false)
     return kept
   }
 
-  async #list(connection: Connection): Promise<Detection> {
+  #count(chars: number): void {
+    this.#chars += chars
+    if (this.#chars > MESSAGE_BYTES_MAX) throw tooMuch()
+  }
+
+  /** Ends the session, unless it has a stream to wait on. */
+  async #list(stream: ChangeStream, { fetch, signal }: EndpointRequest): Promise<Detection> {
+    const { client } = stream
     const { isSecretUrl, headers = {}, identity, publishesPrivateTools } = this.#options
-    const { isPrivate, ...listed } = await listTools(connection.client, connection.signal, () => {
-      connection.bytes = 0
-    })
-    // Libraries mark every list as private by default. Without a login, it is the list that anyone gets.
-    const hasLogin = isSecretUrl === true || identity !== undefined || Object.keys(headers).length > 0
-    const isHidden = isPrivate && hasLogin && !publishesPrivateTools
-    return isHidden ? { ...ANSWERS, tools: [], hasPrivateTools: true } : { ...ANSWERS, ...listed }
+    this.#fetch = fetch
+    try {
+      const { isPrivate, ...listed } = await listTools(client, signal, () => (this.#chars = 0))
+      if (stream.keep(true)) this.#kept = stream
+      // Libraries mark every list as private by default. Without a login, it is the list that anyone gets.
+      const hasLogin = isSecretUrl === true || identity !== undefined || Object.keys(headers).length > 0
+      const isHidden = isPrivate && hasLogin && !publishesPrivateTools
+      return { ...ANSWERS, ...descriptionOf(client), ...(isHidden ? { tools: [], hasPrivateTools: true } : listed) }
+    } finally {
+      if (this.#kept !== stream) await client.channel.close()
+    }
   }
 }
 
-const descriptionOf = ({ client, transport }: Connection): Partial<Detection> => ({
+const descriptionOf = ({ channel, greeting }: McpClient): Partial<Detection> => ({
   kind: 'mcp',
-  transport,
-  ...describeServer(client.getServerVersion() ?? {}),
+  transport: channel.isPipe ? 'sse' : 'streamable-http',
+  ...describeServer(greeting.info),
 })

@@ -1,20 +1,14 @@
 /** What all probes share: the owner's headers, a time limit, and causes that may be published. */
 import { asksForLogin, EndpointFault, type EndpointRequest } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
-import { failureOf } from '../http/request.ts'
-import type { Route } from '../http/route.ts'
-import { Fetcher } from './fetcher.ts'
-import { headerSecrets, hideSecrets } from './secrets.ts'
+import type { Route } from '@rollcall/upstream'
+import { Fetcher, networkReason, publishable, TIMEOUT_MS } from '@rollcall/upstream'
 import type { CheckResult, Outcome, ProbeOptions } from './types.ts'
 
 export const ANSWERS: CheckResult = { outcome: 'answers', cause: 'ok' }
-export const TIMEOUT_MS = 20_000
 
 /** A probe with many requests ends after this many timeouts, even if each answer came in time. */
 const TIMEOUTS_MAX = 10
-/** Two such texts fit into the health data of a heartbeat in any script. */
-const CAUSE_BYTES_MAX = 400
-
 export interface ProbeRequest extends EndpointRequest {
   /** Like `fetch`, but returns a redirect that leads to another site. */
   readonly fetchWithinSite: EndpointRequest['fetch']
@@ -36,16 +30,8 @@ export const resultOfStatus = (url: string, status: number): CheckResult => {
   return status < 300 || status === 405 ? ANSWERS : { ...failed('unreachable', url, `answered ${status}`), status }
 }
 
-/** Errors may quote what a server sent, and a server may repeat a header. */
-export const publishable = (text: string, { headers = {}, identity }: ProbeOptions): string => {
-  const hidden = hideSecrets(text, [...headerSecrets(headers), ...(identity?.secrets ?? [])])
-  let line = cutText(hidden.replace(/(?<=\/\/)[^\s/]*@|\?\S+/g, '').replace(/[\s\p{Cc}]+/gu, ' '), CAUSE_BYTES_MAX)
-  while (Buffer.byteLength(JSON.stringify(line)) > CAUSE_BYTES_MAX) line = cutText(line, [...line].length - 20)
-  return line
-}
-
 const faultOf = (error: unknown): string =>
-  error instanceof EndpointFault ? error.message : `is unreachable: ${failureOf(error)}`
+  error instanceof EndpointFault ? error.message : `is unreachable: ${networkReason(error)}`
 
 /** Runs a probe, with a time limit for each of its answers, and turns its errors into a result. */
 export const probe = async <T extends CheckResult>(

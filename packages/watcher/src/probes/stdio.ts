@@ -9,20 +9,28 @@ import { createHash } from 'node:crypto'
 import { EventEmitter, once } from 'node:events'
 import { basename } from 'node:path'
 import { backoffCeilingMs, EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
-import { CALL_LIMITS, type Json } from '@rollcall/protocol'
+import { CALL_LIMITS, type Json, mcpRequest } from '@rollcall/protocol'
+import type { LocalServer, Opening } from '@rollcall/serving'
+import {
+  type Channel,
+  following,
+  GreetedTwice,
+  type GreetingOptions,
+  type Identity,
+  isToolsChange,
+  listTools,
+  McpClient,
+  PipeChannel,
+  type ProcessOptions,
+  ProcessPipe,
+  withoutSecrets,
+} from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
-import { type Channel, following } from '../channels/channel.ts'
-import { GreetedTwice, type GreetingOptions } from '../channels/greeting.ts'
-import { OwnSession } from '../channels/own-session.ts'
-import { PipeChannel } from '../channels/pipe-channel.ts'
-import { type ProcessOptions, ProcessPipe } from '../channels/process-pipe.ts'
+import { describeServer } from './fields.ts'
 import { ANSWERS, failed, probe } from './requests.ts'
-import { withoutSecrets } from './secrets.ts'
-import { describeServer, toolsOfSession } from './tool-list.ts'
 import {
   type CheckResult,
   type Detection,
-  type Identity,
   isAlive,
   type Probe,
   type ProbeListener,
@@ -33,13 +41,6 @@ export interface StdioOptions extends ProcessOptions, Pick<ProbeOptions, 'timeou
   /** `shared`: callers use the process that is checked. `each`: every session has its own. */
   readonly callers?: 'shared' | 'each' | undefined
   readonly listener?: ProbeListener | undefined
-}
-
-interface Opening {
-  readonly prefersStateless: boolean
-  readonly roots?: readonly string[] | undefined
-  readonly identity?: Identity | undefined
-  readonly signal: AbortSignal
 }
 
 /** `npx` and `uvx` may have to download the server first. The time doubles whenever it was too short. */
@@ -56,7 +57,7 @@ const LISTS_MAX = 64
 /** Some servers compute a default at each start, so that every process has another list. Within this time, the refresh finds it. */
 const OTHER_LIST_MS = 300_000
 
-export class StdioServer implements Probe {
+export class StdioServer implements Probe, LocalServer {
   readonly #command: readonly string[]
   readonly #options: StdioOptions
   /** Arguments may be secrets, so only this is published. */
@@ -66,7 +67,7 @@ export class StdioServer implements Probe {
   /** Hashes of the first lists that processes have given. Another one means that the server may have changed on disk. */
   readonly #lists = new LruMap<string, true>(LISTS_MAX)
   readonly #events = new EventEmitter<{ read: [] }>().setMaxListeners(0)
-  #checked: OwnSession | undefined
+  #checked: McpClient | undefined
   #reading: Promise<unknown> | undefined
   /** The latest reading, while it stands in for a running process. */
   #found: { readonly detection: Detection; readonly atMs: number } | undefined
@@ -86,7 +87,7 @@ export class StdioServer implements Probe {
   }
 
   /** The session of the process that is checked, while that runs. */
-  get running(): OwnSession | undefined {
+  get running(): McpClient | undefined {
     return this.#checked?.channel.ended.aborted === false ? this.#checked : undefined
   }
 
@@ -127,11 +128,7 @@ export class StdioServer implements Probe {
     await checked?.channel.close()
   }
 
-  /**
-   * Returns the session that callers share. If its process has exited, waits for the reading that starts the next.
-   * @throws Error, also during the pause of a server that keeps exiting, so that the caller can try another instance.
-   */
-  async shared(signal: AbortSignal): Promise<OwnSession> {
+  async shared(signal: AbortSignal): Promise<McpClient> {
     if (this.running === undefined) {
       this.#options.listener?.onChange()
       await following([signal, AbortSignal.timeout(this.#startMs)], (ending) =>
@@ -142,7 +139,6 @@ export class StdioServer implements Probe {
     return this.running
   }
 
-  /** Starts a process for a client that greets it itself. @throws EndpointFault */
   async connect(identity?: Identity): Promise<Channel> {
     this.#callers++
     try {
@@ -156,28 +152,24 @@ export class StdioServer implements Probe {
     }
   }
 
-  /** Starts a process for one caller, and greets it. @throws Error */
-  open({ identity, ...opening }: Opening): Promise<OwnSession> {
+  open({ identity, ...opening }: Opening): Promise<McpClient> {
     return this.#greeted(() => this.connect(identity), opening)
   }
 
-  /** Aborts a start that takes too long, and gives the next one more time. Clear the timer when it has answered. */
-  limitStart(ending: AbortController): NodeJS.Timeout {
+  limitStart(ending: AbortController): () => void {
     const limitMs = this.#startMs
-    return setTimeout(() => {
+    return systemClock.schedule(limitMs, () => {
       this.#lateStarts++
       ending.abort(new EndpointFault(`did not start within ${limitMs / 1_000} s`))
-    }, limitMs)
+    })
   }
 
-  /** A caller's process has failed at its start, so the last reading proves nothing. */
   onFailedStart(): void {
     if (this.#callers > 0) return
     this.#found = undefined
     this.#options.listener?.onLoss(false)
   }
 
-  /** Takes the first list of tools that a caller's process has given. */
   onFirstList(tools: Json | undefined): void {
     if (!this.#isNewList(tools)) return
     this.#hasOtherList = true
@@ -213,7 +205,7 @@ export class StdioServer implements Probe {
     const result = await this.#ask(running ? this.#options.timeoutMs : this.#startMs, stop, async (signal) => {
       if (running !== undefined && known !== undefined && isBusy(running)) return known
       const session = running ?? (await this.#start(signal, identity))
-      const { isPrivate: _, ...listed } = await toolsOfSession(session, signal, (tools) => this.#isNewList(tools))
+      const { isPrivate: _, ...listed } = await listTools(session, signal, (tools) => this.#isNewList(tools))
       return { ...ANSWERS, ...describeServer(session.greeting.info), ...listed }
     })
     if (known !== undefined && running !== undefined && !isAlive(result) && isBusy(running)) return known
@@ -238,7 +230,7 @@ export class StdioServer implements Probe {
     )
   }
 
-  async #start(signal: AbortSignal, identity: Identity | undefined): Promise<OwnSession> {
+  async #start(signal: AbortSignal, identity: Identity | undefined): Promise<McpClient> {
     await this.close()
     await Promise.all(this.#ending)
     if (performance.now() < this.#notBeforeMs) throw new EndpointFault('keeps exiting soon after its start')
@@ -260,13 +252,13 @@ export class StdioServer implements Probe {
       if (this.#earlyExits > 1) this.#notBeforeMs = performance.now() + backoffCeilingMs(this.#earlyExits - 2, RESTART)
       listener.onLoss(false)
     })
-    session.listeners.add(({ method }) => method === 'notifications/tools/list_changed' && listener.onChange())
+    session.listeners.add((message) => isToolsChange(message) && listener.onChange())
     return session
   }
 
-  async #greeted(connect: () => Promise<Channel>, { prefersStateless, ...options }: Opening): Promise<OwnSession> {
-    const open = async (first: GreetingOptions['first']): Promise<OwnSession> =>
-      OwnSession.open(await connect(), { ...options, first })
+  async #greeted(connect: () => Promise<Channel>, { prefersStateless, ...options }: Opening): Promise<McpClient> {
+    const open = async (first: GreetingOptions['first']): Promise<McpClient> =>
+      McpClient.open(await connect(), { ...options, first })
     const first = this.#firstGreeting(prefersStateless)
     try {
       const session = await open(first).catch((error: unknown) => {
@@ -304,13 +296,13 @@ export class StdioServer implements Probe {
 }
 
 /** Many servers answer nothing else while a tool runs. One that says nothing for longer than a call may take is not excused. */
-const isBusy = ({ working, heardMs }: OwnSession): boolean =>
+const isBusy = ({ working, heardMs }: McpClient): boolean =>
   working > 0 && performance.now() - heardMs < CALL_LIMITS.durationMsMax
 
 /** Any answer counts, also an error. A hand-written server may ignore all that an editor does not need. */
-const provesLife = (session: OwnSession, stop: AbortSignal): Promise<CheckResult> =>
+const provesLife = (session: McpClient, stop: AbortSignal): Promise<CheckResult> =>
   following([stop], async (ending) => {
-    const ask = (method: string): Promise<unknown> => session.ask(method, '{}', { signal: ending.signal })
+    const ask = (method: string): Promise<unknown> => session.ask(mcpRequest(method, {}), { signal: ending.signal })
     const pinged = ask(session.greeting.isStateless ? 'server/discover' : 'ping')
     try {
       if (await Promise.race([pinged, pause(systemClock, PING_MS, ending.signal)])) return ANSWERS

@@ -1,6 +1,7 @@
 /** What probes learn about an endpoint. None rejects because of anything that the endpoint does. */
 import type { Tool } from '@rollcall/protocol'
-import type { Agent } from '../agents/agent.ts'
+import type { Agent } from '@rollcall/serving/types'
+import type { Identity, RequestOptions } from '@rollcall/upstream/types'
 
 /** `not_mcp` and `not_a2a`: a server answers, but speaks something else. `unreachable` includes errors and hangs. */
 export type Outcome = 'answers' | 'needs_login' | 'not_mcp' | 'not_a2a' | 'unreachable'
@@ -20,24 +21,7 @@ export const isAlive = ({ outcome }: CheckResult): boolean => outcome === 'answe
 export type Kind = 'mcp' | 'a2a' | 'http'
 export type Transport = 'streamable-http' | 'sse' | 'stdio'
 
-export type ResponseHead = Pick<Response, 'status' | 'ok' | 'headers'>
-
-/** What a server gets beside the owner's fixed headers and variables. It depends on who asks, and tokens change with time. */
-export interface Identity {
-  readonly env: Readonly<Record<string, string>>
-  /** Texts that no log, error or record may show. */
-  readonly secrets: readonly string[]
-  headers(): Promise<Readonly<Record<string, string>>>
-  /** Learns how the server has taken those headers. Returns true if it has refused the request unread, and new ones may help. */
-  onAnswer(response: ResponseHead, sent: Readonly<Record<string, string>>, isRepeat: boolean): Promise<boolean>
-}
-
-export interface ProbeOptions {
-  readonly identity?: Identity | undefined
-  /** Sent to the origin of the URL only. */
-  readonly headers?: Readonly<Record<string, string>> | undefined
-  /** Is reached without a proxy. */
-  readonly internalHost?: string | undefined
+export interface ProbeOptions extends RequestOptions {
   readonly signal?: AbortSignal | undefined
   /** For each answer. Default: 20 s. */
   readonly timeoutMs?: number | undefined

@@ -1,9 +1,10 @@
 /** Finds out what answers at a URL and what it says about itself, and from then on checks it in the cheapest way. */
 import { asksForLogin, McpCheck, type McpOpening, openMcp } from '@rollcall/client'
+import { below, publishable } from '@rollcall/upstream'
 import { describeCard, findCard, looksLikeCard } from './card.ts'
 import { check, checkHttp, resultOfOther } from './check.ts'
-import type { McpReader } from './mcp-reader.ts'
-import { ANSWERS, type ProbeRequest, probe, publishable } from './requests.ts'
+import { McpReader } from './mcp-reader.ts'
+import { ANSWERS, type ProbeRequest, probe } from './requests.ts'
 import {
   type CheckResult,
   type CheckTarget,
@@ -34,12 +35,13 @@ export class UrlProbe implements Probe {
   #check: CheckTarget | McpCheck
   /** Tried first, so that a reading sends no request that the server is known to refuse. */
   #dialect: McpOpening['dialect']
-  #reader: McpReader | undefined
+  readonly #reader: McpReader
 
   constructor(url: string, options: UrlProbeOptions = {}) {
     this.#url = url
     this.#options = options
     this.#kind = options.kind
+    this.#reader = new McpReader(options)
     this.#check = { kind: 'http', url }
   }
 
@@ -57,7 +59,7 @@ export class UrlProbe implements Probe {
     // What was learned before a failure still counts.
     const known: Partial<Detection> = {}
     const result = await probe(this.#endpoint, options, async (request) => {
-      const found = (await this.#reader?.readAgain(request)) ?? (await this.#detect(request, this.#kind, known))
+      const found = (await this.#reader.readAgain(request)) ?? (await this.#detect(request, this.#kind, known))
       return found.status === 404 ? ((await this.#guess(request, known)) ?? found) : found
     })
     const detection: Detection = { ...known, ...result, guessedPath: this.#guessedPath }
@@ -76,7 +78,7 @@ export class UrlProbe implements Probe {
   }
 
   async close(): Promise<void> {
-    await this.#reader?.close()
+    await this.#reader.close()
   }
 
   async #detect(request: ProbeRequest, wanted: Kind | undefined, known: Partial<Detection>): Promise<Detection> {
@@ -115,10 +117,7 @@ export class UrlProbe implements Probe {
   /** Reads in the session of the greeting. */
   async #readMcp(request: ProbeRequest, opening: McpOpening, known: Partial<Detection>): Promise<Detection> {
     this.#dialect = opening.dialect
-    // Loading the official client is slow.
-    const { McpReader } = await import('./mcp-reader.ts')
-    this.#reader ??= new McpReader(this.#options)
-    const found = await this.#reader.read(request, opening, (part) => Object.assign(known, part))
+    const found = await this.#reader.read(request, opening, known)
     const onlyPosts = opening.session !== undefined || found.outcome === 'needs_login'
     return this.#checkedBy(new McpCheck({ dialect: opening.dialect, onlyPosts }), request, found)
   }
@@ -155,9 +154,6 @@ export class UrlProbe implements Probe {
     return result.outcome === 'answers' ? { ...result, kind: 'http' } : result
   }
 }
-
-/** Returns the URL with a path appended to its own. */
-export const below = (url: string, path: string): string => url.replace(/\/?(?=[?#]|$)/, path)
 
 /** Returns why an MCP server refused the handshake. Other JSON-RPC servers, such as A2A agents, refuse it too. */
 const refusalOf = ({ refusal, status }: McpOpening, kind: Kind | undefined): string | undefined => {

@@ -8,8 +8,8 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 import { pause, systemClock } from '@rollcall/client'
+import { Descendants, RUN_VARIABLE, sendSignal } from '@rollcall/upstream'
 import type { Environment } from '../input.ts'
-import { Descendants, RUN_VARIABLE } from './descendants.ts'
 import { hasTerminal } from './signals.ts'
 
 export interface ChildInit {
@@ -80,8 +80,8 @@ export class Child {
       if (!isFromTerminal) this.#process.kill(signal)
     } else if (signal === 'SIGTSTP') {
       // The system ignores SIGTSTP for a group whose parent is in another session.
-      send(-this.#pid, 'SIGSTOP')
-    } else if (isFromTerminal || signal === 'SIGINT' || signal === 'SIGCONT') send(-this.#pid, signal)
+      sendSignal(-this.#pid, 'SIGSTOP')
+    } else if (isFromTerminal || signal === 'SIGINT' || signal === 'SIGCONT') sendSignal(-this.#pid, signal)
     else this.#process.kill(signal)
     if (signal === 'SIGTSTP') process.kill(process.pid, 'SIGSTOP')
   }
@@ -96,7 +96,7 @@ export class Child {
       if (waitedMs > KILL_AFTER_MS) this.#killAll()
       // Later processes may belong to the cleanup of an earlier one, so they get their signal when that has ended.
       if (!left.some((pid) => asked.has(pid))) {
-        for (const pid of left) if (asked.add(pid) && send(pid, 'SIGTERM')) send(pid, 'SIGCONT')
+        for (const pid of left) if (asked.add(pid) && sendSignal(pid, 'SIGTERM')) sendSignal(pid, 'SIGCONT')
       }
       await pause(systemClock, POLL_MS)
     }
@@ -105,7 +105,7 @@ export class Child {
   }
 
   readonly #killAll = (): void => {
-    for (const pid of this.#running()) send(pid, 'SIGKILL')
+    for (const pid of this.#running()) sendSignal(pid, 'SIGKILL')
   }
 
   /** Returns ids of processes, or the negative id of the group where processes cannot be listed. */
@@ -114,16 +114,7 @@ export class Child {
     if (this.#descendants === undefined) return own
     const found = this.#descendants.find()
     if (found !== undefined) return [...new Set([...own, ...found])]
-    return this.#hasGroup && send(-this.#pid, 0) ? [-this.#pid] : own
-  }
-}
-
-/** Returns false if the process has ended or belongs to another user. */
-export const send = (pid: number, signal: NodeJS.Signals | 0): boolean => {
-  try {
-    return process.kill(pid, signal)
-  } catch {
-    return false
+    return this.#hasGroup && sendSignal(-this.#pid, 0) ? [-this.#pid] : own
   }
 }
 

@@ -1,6 +1,6 @@
 /** Reads what a service says about its callers: the values in `headers` and `env`, and `login`. */
 import { cutText, type JsonObject, LOGIN_LIMITS, type LoginKind } from '@rollcall/protocol'
-import { hasCallerSecret, hasCallerValue, isCallerValue, splitOff, unknownValuesIn } from '../logins/caller-values.ts'
+import { hasCallerSecret, hasCallerValue, isCallerValue, splitOff, unknownValuesIn } from '@rollcall/serving'
 import type { Target } from '../target.ts'
 import { type Members, ServiceError } from './members.ts'
 

@@ -1,8 +1,8 @@
 /** Reads a service that the watcher runs itself. Only its own file can name a program: no label, record or caller. */
 import { resolve } from 'node:path'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
+import { likelySecrets } from '@rollcall/upstream'
 import type { Environment } from '../input.ts'
-import { likelySecrets } from '../probes/secrets.ts'
 import type { Target } from '../target.ts'
 import { IN_FILE, parseService, ServiceError } from './service.ts'
 

@@ -13,8 +13,8 @@ import {
   SERVER_NAME_LABEL,
   type Tool,
 } from '@rollcall/protocol'
-import { offerOf } from '../calls/offer.ts'
 import type { Environment } from '../input.ts'
+import { offerOf } from '../offers/offer.ts'
 import { type OptionNames, type Target, WATCH_LABEL } from '../target.ts'
 import { LOGIN_MEMBERS, withCallerValues, withLogin } from './for-callers.ts'
 import { idleMembers } from './idle-members.ts'

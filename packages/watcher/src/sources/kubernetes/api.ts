@@ -1,8 +1,7 @@
 /** The two requests to the API server of Kubernetes that a watcher needs. Both only read. */
 import type { IncomingMessage } from 'node:http'
 import { cutText, type JsonObject, parseJsonObject } from '@rollcall/protocol'
-import { sendRequest } from '../../http/request.ts'
-import { DIRECT, routeTo } from '../../http/route.ts'
+import { DIRECT, routeTo, sendRequest } from '@rollcall/upstream'
 import { type Environment, UsageError } from '../../input.ts'
 import { objectIn, objectsIn } from '../keys.ts'
 import { contentOf, findKubeconfig, type Kubeconfig } from './kubeconfig.ts'

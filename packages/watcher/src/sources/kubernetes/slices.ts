@@ -1,7 +1,7 @@
 /** Reads EndpointSlices. */
 import { isIP } from 'node:net'
 import { type JsonObject, textsIn } from '@rollcall/protocol'
-import type { Pod } from '../../http/route.ts'
+import type { Pod } from '@rollcall/upstream'
 import { objectIn, objectsIn } from '../keys.ts'
 
 export interface Slice {

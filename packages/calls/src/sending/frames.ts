@@ -1,0 +1,113 @@
+/** Reads the answer of a watcher. The node parses the line of each frame, and leaves the body as it is. */
+import {
+  asOneLine,
+  CALL_BROKE,
+  CALL_LIMITS,
+  CALL_OUTCOMES,
+  type CallOutcome,
+  carriedAnswerHeaders,
+  type Frame,
+  failureInLine,
+  objectAt,
+  ok,
+  parseCallJson,
+  progressIn,
+  RESULT_LINKS_MAX,
+  RESULT_TOO_LARGE,
+  type Result,
+  textsIn,
+  type WrittenObject,
+} from '@rollcall/protocol'
+
+export type NodeFrame = Frame<Buffer>
+/** Returns a promise while the caller does not read. */
+export type OnFrame = (frame: NodeFrame) => Promise<void> | undefined
+export type FrameFormat = (line: WrittenObject, body: Buffer | undefined) => NodeFrame
+
+/** The watcher limits the characters of a message, each of which can take three bytes. */
+const PART_BYTES_MAX = 3 * CALL_LIMITS.resultBytesMax + 64 * 1024
+/** Of all frames that are arriving. */
+const HELD_BYTES_MAX = 256 * 1024 * 1024
+const LINE_FEED = 10
+
+export const frameIn: FrameFormat = ({ value }, body) => {
+  const { statusCode, headers, session } = objectAt(value, 'head')
+  const { meta, links, isUsual, notes } = objectAt(value, 'facts')
+  const head = typeof statusCode === 'number' && {
+    statusCode,
+    headers: carriedAnswerHeaders(objectAt(headers)),
+    session: typeof session === 'string' ? session : undefined,
+  }
+  const facts = value.facts !== undefined && {
+    meta: typeof meta === 'string' ? asOneLine(meta) : undefined,
+    links: textsIn(links).slice(0, RESULT_LINKS_MAX),
+    isUsual: isUsual === true,
+    notes: objectAt(notes),
+  }
+  const outcome = CALL_OUTCOMES.find((known) => known === value.outcome)
+  return {
+    head: head || undefined,
+    progress: progressIn(objectAt(value, 'progress')),
+    body,
+    facts: facts || undefined,
+    outcome,
+  }
+}
+
+export class FrameReader {
+  #heldBytes = 0
+
+  /** Reads an answer to its end. Never rejects. */
+  async read(chunks: AsyncIterable<Buffer>, frameOf: FrameFormat, onFrame: OnFrame): Promise<Result<CallOutcome>> {
+    const splitter = new FrameSplitter()
+    let [end, held]: [Result<CallOutcome> | undefined, number] = [undefined, 0]
+    try {
+      for await (const chunk of chunks) {
+        for (const [line, body] of splitter.push(chunk)) {
+          end ??= failureInLine(line.value)
+          if (end !== undefined) break
+          const frame = frameOf(line, body)
+          end = frame.outcome && ok(frame.outcome)
+          await onFrame(frame)
+        }
+        this.#heldBytes += splitter.heldBytes - held
+        held = splitter.heldBytes
+        if (held > PART_BYTES_MAX) return RESULT_TOO_LARGE
+        // Small results still pass, so that large ones break only each other.
+        if (this.#heldBytes > HELD_BYTES_MAX && held > chunk.length) break
+      }
+      return end ?? CALL_BROKE
+    } catch {
+      return end ?? CALL_BROKE
+    } finally {
+      this.#heldBytes -= held
+    }
+  }
+}
+
+class FrameSplitter {
+  heldBytes = 0
+  #held: Buffer[] = []
+  /** Present while its body is arriving. */
+  #line: WrittenObject | undefined;
+
+  /** Yields the frames that this chunk completes. */
+  *push(chunk: Buffer): Generator<Parameters<FrameFormat>> {
+    for (let rest = chunk; rest.length > 0; ) {
+      const before = this.#line
+      const wanted = before ? Number(before.value.length) - this.heldBytes : rest.indexOf(LINE_FEED) + 1 || Infinity
+      this.#held.push(rest.subarray(0, wanted))
+      this.heldBytes += rest.length
+      if (wanted > rest.length) return
+      const part = Buffer.concat(this.#held.splice(0))
+      const line = before ?? lineOf(part.toString().trimEnd())
+      const hasBody = Number.isInteger(line.value.length) && Number(line.value.length) > 0
+      rest = rest.subarray(wanted)
+      this.heldBytes = 0
+      this.#line = hasBody && !before ? line : undefined
+      if (this.#line === undefined) yield [line, before && part]
+    }
+  }
+}
+
+const lineOf = (text: string): WrittenObject => ({ text, value: (text !== '' && parseCallJson(text)) || {} })

@@ -1,0 +1,111 @@
+/** Puts one MCP message into an envelope, sends that to an instance, and passes the frames of the answer on (R9). */
+import type { CatalogService } from '@rollcall/core'
+import {
+  type CallEnvelope,
+  type CallOutcome,
+  ENVELOPE_PATH,
+  type Failure,
+  fail,
+  formatEnvelope,
+  isListening,
+  isReadOnly,
+  MAY_WRITE,
+  ok,
+  Permit,
+  type Result,
+} from '@rollcall/protocol'
+import type { CallsHost } from '../host.ts'
+import { withLoginLink } from '../logins/links.ts'
+import { standIn } from '../logins/stand-in.ts'
+import { callerFields } from '../refusals.ts'
+import { isFree, permitAt } from '../rules/verdict.ts'
+import { cachedFingerprint } from '../tool-id.ts'
+import type { McpCall } from '../tools.ts'
+import { type Choice, choicesFor } from './choices.ts'
+import type { Dispatcher } from './dispatch.ts'
+import { FrameReader, frameIn } from './frames.ts'
+import { forOlderWatcher } from './older-watchers.ts'
+import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
+
+/** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
+const SESSION = /^([0-9a-f]{32})\.([\w-]{1,64})$/
+const GONE = fail('session_ended', 'the instance that held this session is gone; begin a new one')
+
+export class CallSender {
+  readonly #host: CallsHost
+  readonly #dispatcher: Dispatcher
+  readonly #frames = new FrameReader()
+
+  constructor(host: CallsHost, dispatcher: Dispatcher) {
+    this.#host = host
+    this.#dispatcher = dispatcher
+  }
+
+  /** The reason of `call.signal` must be a failure. */
+  async send(call: McpCall, service: CatalogService): Promise<Result<CallOutcome>> {
+    const { registry } = this.#host
+    const { caller, session, message, signal } = call
+    const id = session.kind === 'client' ? session.id : undefined
+    const digits = id && SESSION.exec(id)?.[1]
+    if (id !== undefined && !digits) return GONE
+    const pin: Pin | undefined = digits ? { digits, gone: GONE } : pinOfTask(registry, service, message)
+    const result = await this.#dispatcher.dispatch({
+      service,
+      signal,
+      tunnelWaitMs: pin?.tunnelWaitMs,
+      choices: () => {
+        const holder = pin && holderOf(registry, service, pin)
+        return pin !== undefined && holder === undefined ? pin.gone : choicesFor(registry, call, service, holder)
+      },
+      send: (choice, hasOthers) => this.#sendTo(choice, call, hasOthers),
+    })
+    if (result.ok || result.code !== 'login_required')
+      return unlessGone(registry, this.#dispatcher, { service, pin }, result)
+    const refusal = withLoginLink(this.#host, this.#dispatcher, { caller, service }, result)
+    const answer = message && standIn(registry, { caller, service, message }, refusal)
+    if (!answer) return refusal
+    await call.onFrame(answer)
+    return ok('ok')
+  }
+
+  async #sendTo(choice: Choice, call: McpCall, hasOthers: boolean): Promise<Result<CallOutcome>> {
+    const [{ entity }, { verb, headers, message, callId, signal }] = [choice, call]
+    const terms = this.#termsAt(choice, call)
+    if ('code' in terms) return terms
+    const who = callerFields(this.#host.registry, call.caller)
+    const envelope = { instance: entity.id, hasOthers, callId, verb, headers, message, ...who, ...terms }
+    const { path, text, frameOf } = entity.record.profile.callable?.envelope
+      ? { path: ENVELOPE_PATH, text: formatEnvelope(envelope), frameOf: frameIn }
+      : forOlderWatcher(envelope)
+    const request = { path, caller: who.caller, text, signal, isEndless: isListening(call) }
+    const answer = await this.#dispatcher.ask(entity, request)
+    if (!answer.ok) return answer
+    let hasBegun = false
+    const result = await this.#frames.read(answer.value, frameOf, (frame) => {
+      const { head } = frame
+      hasBegun ||= head !== undefined
+      if (!head?.session) return call.onFrame(frame)
+      return call.onFrame({ ...frame, head: { ...head, session: `${entity.id.slice(-32)}.${head.session}` } })
+    })
+    // An answer that has begun cannot be replaced by that of another instance.
+    return !result.ok && hasBegun && result.code === 'agent_offline' ? fail('call_interrupted', result.message) : result
+  }
+
+  /** Returns what the caller may use at this instance, and in which session. */
+  #termsAt({ entity, tool }: Choice, { caller, session }: McpCall): Pick<CallEnvelope, 'permit' | 'session'> | Failure {
+    const permit = permitAt(this.#host.registry, caller, entity)
+    if (!(permit instanceof Permit)) return permit
+    if (session.kind === 'client')
+      return {
+        permit: isFree(permit) ? undefined : permit.json,
+        session: { ...session, id: session.id?.split('.')[1] },
+      }
+    if (session.onlyReads && tool !== undefined && !isReadOnly(tool)) return MAY_WRITE
+    const definition = tool === undefined ? '' : cachedFingerprint(tool)
+    // A window gets no list, so only the called definition matters, which the choice of the instance has checked.
+    return {
+      permit: permit.needsApproval ? { approved: [definition] } : undefined,
+      session: { ...session, definition },
+    }
+  }
+}

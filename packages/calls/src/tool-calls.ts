@@ -1,0 +1,102 @@
+/** The entrance for `call_tool` and the API: makes an MCP request of the id of a tool, and adds advice to its answer. */
+import { type CatalogService, titleOf } from '@rollcall/core'
+import { namesakeWarning } from '@rollcall/module'
+import {
+  CALL_BROKE,
+  type Failure,
+  fail,
+  type McpMessage,
+  mcpRequest,
+  ok,
+  type Result,
+  toolRequest,
+} from '@rollcall/protocol'
+import type { Calls } from './calls.ts'
+import type { CallsHost } from './host.ts'
+import { linkAtPeers } from './peers.ts'
+import { callerDenial, concealed, type Viewer } from './refusals.ts'
+import { linkKey } from './resource-links.ts'
+import { inOrderFor } from './route-call.ts'
+import type { OnFrame } from './sending/frames.ts'
+import { type NamedTool, parseToolId, providersOf } from './tool-id.ts'
+import type { Caller, ToolCall, ToolResult } from './tools.ts'
+
+const NO_LINK = fail('not_found', 'no result of your calls has linked to this resource; call the tool again')
+
+export class ToolCalls {
+  readonly #host: CallsHost
+  readonly #calls: Calls
+
+  constructor(host: CallsHost, calls: Calls) {
+    this.#host = host
+    this.#calls = calls
+  }
+
+  async call(call: ToolCall): Promise<Result<ToolResult>> {
+    const { registry } = this.#host
+    const named = parseToolId(registry, call.id)
+    if (!named.ok) return concealed(registry, call, named, this.#refuse(call, named))
+    const { service, name } = named.value
+    const result = await this.#send(call, service, toolRequest(name, call.arguments, call.trace), call.onlyReads)
+    const warning = namesakeWarning(registry, call.caller, call.id.slice(0, -name.length - 1), service)
+    if (!result.ok) {
+      const failure = this.#withAdvice(result, named.value, call)
+      return concealed(
+        registry,
+        call,
+        named,
+        warning ? { ...failure, message: `${failure.message}; ${warning}` } : failure,
+      )
+    }
+    const { notes, links } = result.value
+    if (call.isModel === true) this.#calls.links.add(call.caller, service.id, links)
+    const address = notes.needs_input === true ? this.#addressOf(service) : undefined
+    return ok({ ...result.value, notes: { ...notes, address, warning } })
+  }
+
+  async read(uri: string, call: Caller): Promise<Result<ToolResult>> {
+    const [key, denial] = [linkKey(call.caller, uri), callerDenial(call.caller)]
+    if (denial !== undefined) return denial
+    const id = this.#calls.links.serviceOf(key) ?? (await linkAtPeers(this.#host, key))
+    const service = id && this.#host.registry.catalog.get(id)
+    return service ? this.#send(call, service, mcpRequest('resources/read', { uri })) : this.#refuse(call, NO_LINK)
+  }
+
+  async #send(call: Caller, to: CatalogService, message: McpMessage, onlyReads = false): Promise<Result<ToolResult>> {
+    const { window: name = '', isModel = false, trace: headers = {}, onProgress } = call
+    let result: Result<ToolResult> = CALL_BROKE
+    const onFrame: OnFrame = ({ progress, body, facts }): undefined => {
+      if (progress !== undefined) onProgress?.(progress)
+      // With a line break, a watcher could write further events into an answer of the node.
+      if (body && facts && !body.includes('\n') && !body.includes('\r')) result = ok({ ...facts, body })
+    }
+    const session = { kind: 'window', name, isModel, onlyReads } as const
+    const outcome = await this.#calls.send({ session, verb: 'POST', headers, message, onFrame, ...call }, to)
+    return outcome.ok ? result : outcome
+  }
+
+  #refuse(call: Caller, failure: Failure): Failure {
+    const refusal = callerDenial(call.caller) ?? failure
+    this.#calls.logRefusal(call, undefined, refusal.code)
+    return refusal
+  }
+
+  #withAdvice(failure: Failure, named: NamedTool, viewer: Viewer): Failure {
+    const { code, message, details } = failure
+    if (details?.needs_input === true) {
+      const address = this.#addressOf(named.service)
+      const advice = `An editor that connects to ${address} gets the questions of this server`
+      return fail(code, `${message}. ${advice}`, { ...details, address })
+    }
+    const providers = providersOf(this.#host.registry, named, viewer)
+    const isUnlisted = !providers.ok && providers.code === 'tool_not_found'
+    if (isUnlisted && (code === 'tool_not_found' || code === 'agent_offline')) return providers
+    if (code !== 'validation_failed' && code !== 'agent_error') return failure
+    const shown = providers.ok ? inOrderFor(this.#host.registry, viewer.caller, named, providers.value) : providers
+    return fail(code, message, { input_schema: (shown.ok && shown.value[0]?.tool.inputSchema) || {}, ...details })
+  }
+
+  #addressOf(service: CatalogService): string {
+    return `${this.#host.info.url}/mcp/${titleOf(service)}`
+  }
+}

@@ -1,0 +1,75 @@
+/** Joins what the watcher knows about an agent with the tasks of its callers. */
+import { randomInt } from 'node:crypto'
+import type { JsonObject, Tool, Trace } from '@rollcall/protocol'
+import type { Identity } from '@rollcall/upstream'
+import { Fetcher, NotSent, textIn } from '@rollcall/upstream'
+import type { ServedTarget, ServerDescription } from '../types.ts'
+import { endpointOf, toolsOfAgent } from './agent.ts'
+import type { TaskInit, Wait } from './task.ts'
+import type { AgentTasks } from './tasks.ts'
+
+/** Both are as of now. */
+interface Observed {
+  description(): ServerDescription
+  target(): ServedTarget
+}
+
+export class CalledAgent {
+  readonly #entry: Observed
+  readonly #tasks: AgentTasks
+  readonly #identity: Identity | undefined
+
+  constructor(entry: Observed, tasks: AgentTasks, identity?: Identity) {
+    this.#entry = entry
+    this.#tasks = tasks
+    this.#identity = identity
+  }
+
+  /** Returns the agent as one caller reaches it. */
+  as(identity: Identity | undefined): CalledAgent {
+    return new CalledAgent(this.#entry, this.#tasks, identity)
+  }
+
+  about(): { readonly name: string; readonly version: string; readonly summary: string | undefined } {
+    const { name = this.#entry.target().name, version, summary } = this.#entry.description().value.fields
+    return { name, version: textIn(version) ?? '', summary: textIn(summary) }
+  }
+
+  /** As in its record. */
+  tools(): readonly Tool[] {
+    return toolsOfAgent(this.#entry.description().value)
+  }
+
+  /** Returns the result of the tool. @throws Error, or `NotSent` if nothing has run. */
+  async call(caller: string, values: JsonObject, wait: Wait, trace: Trace | undefined): Promise<JsonObject> {
+    return this.#tasks.call(caller, values, wait, () => this.#newTask(trace))
+  }
+
+  /** All requests about a task belong to the trace of the call that began it. */
+  #newTask(trace: Trace | undefined): TaskInit {
+    const entry = this.#entry
+    const [{ agent }, { pods = [] }] = [entry.description(), entry.target()]
+    const via = agent?.via
+    if (agent === undefined || via === undefined) throw new NotSent('has changed, and its card has not been read yet')
+    // A Service of Kubernetes sends each connection to another pod, and only one of them knows the task.
+    const pod = pods[randomInt(Math.max(1, pods.length))]
+    return {
+      agent,
+      connect: async () => {
+        const { address = '', fields, place, headers, internalHost } = entry.target()
+        const url = endpointOf(via, { address, listed: fields.entity_url, isTrusted: place === undefined })
+        const isOwn = new URL(url).origin === new URL(address).origin
+        const { AgentClient } = await import('./agent-client.ts')
+        return AgentClient.of(
+          new Fetcher(
+            url,
+            isOwn
+              ? { headers: { ...trace, ...headers }, identity: this.#identity, internalHost, pod }
+              : { headers: { ...trace } },
+          ),
+          via,
+        )
+      },
+    }
+  }
+}

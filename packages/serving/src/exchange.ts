@@ -1,0 +1,40 @@
+/** What the pipeline is given, and the steps in which the two kinds of sessions differ. */
+import type { CallEnvelope, Failure, Frame } from '@rollcall/protocol'
+import type { Access } from './logins/access.ts'
+import type { Offer } from './own-address/offered.ts'
+import type { CalledServer, Link } from './sessions/called-server.ts'
+import type { Session } from './sessions/session.ts'
+
+export interface Incoming {
+  readonly envelope: CallEnvelope
+  /** Aborts when the caller has left. */
+  readonly signal: AbortSignal
+  /** Returns a promise while the caller does not read. */
+  readonly write: (frame: Frame) => Promise<void> | undefined
+}
+
+/** A request that the owner allows. */
+export interface Admitted extends Incoming {
+  readonly server: CalledServer
+  /** Present if the server gets anything that depends on the caller. */
+  readonly access: Access | undefined
+  /** As of now, because a stream can outlive the offer with which it began. */
+  offer(): Offer
+}
+
+/** `answered`: the last frame is written. */
+export type Served = 'answered' | Failure
+
+export interface Exchange {
+  /** Tells the sessions of a caller apart. */
+  readonly sessionName: string
+  /** Answers a request whose method is not offered. */
+  refuse(why: string): Served
+  /** Returns undefined if the request needs the server. */
+  shortcut(session: Session | undefined): Served | undefined
+  open(signal: AbortSignal): Promise<Link>
+  /** Returns the fingerprint of the called tool in this session, if that is known. Nothing has run if it throws. */
+  fingerprintIn(session: Session, link: Link, signal: AbortSignal): Promise<string | undefined>
+  /** @throws Error, or `NotSent` if nothing has run. */
+  send(session: Session, link: Link, ending: AbortController): Promise<Served>
+}

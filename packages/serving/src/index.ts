@@ -1,0 +1,11 @@
+/** Serves the calls that nodes send to a watcher. */
+export * from './agents/agent.ts'
+export * from './instance.ts'
+export * from './logins/access.ts'
+export * from './logins/caller-values.ts'
+export * from './logins/server-logins.ts'
+export * from './logins/store.ts'
+export * from './owners-secrets.ts'
+export * from './sessions/local-server.ts'
+export * from './tunnel/tunnels.ts'
+export * from './types.ts'

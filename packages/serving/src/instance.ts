@@ -1,0 +1,218 @@
+/** Takes the calls of one instance, for as long as its owner offers it. */
+import type { Clock, McpDialect } from '@rollcall/client'
+import {
+  calledTool,
+  cutText,
+  type DeveloperId,
+  type EntityId,
+  type Failure,
+  type Frame,
+  fail,
+  isListening,
+  type JsonObject,
+  type LoginRequest,
+  offerDenial,
+  Permit,
+  type Result,
+  traceIn,
+  unclearRequest,
+} from '@rollcall/protocol'
+import { below, type FetcherOptions } from '@rollcall/upstream'
+import { CalledAgent } from './agents/called-agent.ts'
+import { AgentTasks } from './agents/tasks.ts'
+import { ConcurrencyLimit } from './concurrency-limit.ts'
+import type { Admitted, Incoming } from './exchange.ts'
+import { NO_SESSION } from './failures.ts'
+import { Accounts } from './logins/accounts.ts'
+import type { ServerLogins } from './logins/server-logins.ts'
+import type { LoginStore } from './logins/store.ts'
+import type { Offer } from './own-address/offered.ts'
+import { permitOfAgent } from './own-address/permitted.ts'
+import { published } from './owners-secrets.ts'
+import { Pipeline, pinnedId } from './pipeline.ts'
+import { CalledServer } from './sessions/called-server.ts'
+import type { LocalServer } from './sessions/local-server.ts'
+import { releasedWithin, SessionPool } from './sessions/pool.ts'
+import type { ServedTarget, ServerDescription, WatcherCall } from './types.ts'
+
+/** What all instances of a watcher share. */
+export interface ServingHost extends Pick<FetcherOptions, 'transport'> {
+  readonly clock: Clock
+  readonly logins: LoginStore | undefined
+  readonly defaults: { readonly drainMs: number; readonly timeoutMs: number | undefined }
+}
+
+/** The part of the watcher that checks and reads the server. */
+export interface ServerObserver {
+  readonly localServer: LocalServer | undefined
+  readonly dialect: McpDialect | undefined
+  readSoon(): void
+  /** Also reads a server that is to be read only once. */
+  readAgain(): void
+}
+
+/** The entry of the watcher, as of now. */
+export interface ServedEntry {
+  readonly id: EntityId
+  readonly team: DeveloperId
+  readonly logins: ServerLogins
+  target(): ServedTarget
+  description(): ServerDescription
+  observer(): ServerObserver
+  /** False for an agent for which `callable` does not count. */
+  isOffered(): boolean
+  /** Returns why it takes no calls. */
+  trouble(): string | undefined
+  /** The server shows its tools only to the login of its owner, who has not published them. Undefined until that is known. */
+  hasPrivateTools(): boolean | undefined
+  /** So that its team has a log which no node can lose. */
+  onCall(call: WatcherCall): void
+}
+
+const NAME_CHARS_MAX = 200
+const NOT_CALLABLE = fail('forbidden', 'its owner has not made it callable')
+const PRIVATE_TOOLS = fail('forbidden', 'the server marks its tools as private, and its owner has not published them')
+
+export class ServedInstance {
+  readonly #host: ServingHost
+  readonly #entry: ServedEntry
+  readonly #sessions: SessionPool
+  readonly #pipeline: Pipeline
+  readonly #accounts: Accounts
+  readonly #loginSteps = new ConcurrencyLimit('steps of logins', 128, 256)
+  /** They outlive the sessions, because a change of a header or a timeout does not end them at the agent. */
+  readonly #tasks: AgentTasks
+  #current: { readonly path: string | undefined; readonly server: CalledServer } | undefined
+  #isStopped = false
+
+  constructor(host: ServingHost, entry: ServedEntry) {
+    const [{ clock, logins: store }, { id: instance, team, logins }] = [host, entry]
+    const [sessions, onReaderChange] = [new SessionPool(clock), (): void => entry.observer().readAgain()]
+    this.#host = host
+    this.#entry = entry
+    this.#sessions = sessions
+    this.#pipeline = new Pipeline(sessions, (incoming) => this.#admit(incoming))
+    this.#accounts = new Accounts({ instance, team, logins, store, clock, sessions, onReaderChange })
+    this.#tasks = new AgentTasks(instance, clock)
+  }
+
+  /** Gives running calls the time of a drain, and ends all sessions. Later calls open new ones. */
+  async retire(): Promise<void> {
+    const [current, sessions] = [this.#current, this.#sessions.tell({ kind: 'server_changed' })]
+    this.#current = undefined
+    await releasedWithin(sessions, this.#host.clock, this.#host.defaults.drainMs)
+    current?.server.stop()
+    await Promise.all(sessions.map((session) => session.close('has stopped')))
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true
+    this.#accounts.stop()
+    return this.retire().then(() => this.#tasks.stop())
+  }
+
+  /** Writes the answer, or returns the failure that ends it. Never rejects. */
+  async serve({ envelope, signal, write }: Incoming): Promise<Failure | undefined> {
+    const { clock } = this.#host
+    const [atMs, startedMs] = [clock.wallMs(), clock.monotonicMs()]
+    let last: Frame | undefined
+    const noting: Incoming['write'] = (frame) => {
+      last = frame
+      return write(frame)
+    }
+    const served = await this.#pipeline.serve({ envelope, signal, write: noting }, () => last === undefined)
+    const failure = served === 'answered' ? undefined : served
+    const { callId: id, caller, session, message, headers } = envelope
+    if (id === undefined && session.kind === 'client') return failure
+    this.#entry.onCall({
+      id,
+      caller,
+      tool: cutText(calledTool(message) ?? message?.method ?? '', NAME_CHARS_MAX),
+      traceparent: (traceIn(message?.params._meta) ?? traceIn(headers))?.traceparent,
+      at: new Date(atMs).toISOString(),
+      outcome: last?.outcome ?? (signal.aborted ? 'canceled' : (failure?.code ?? 'call_interrupted')),
+      duration_ms: Math.round(clock.monotonicMs() - startedMs),
+    })
+    return failure
+  }
+
+  async logIn(request: LoginRequest): Promise<Result<JsonObject>> {
+    const [offer, accounts] = [this.#offered(), this.#accounts]
+    if ('code' in offer) return offer
+    // Whoever is no longer allowed can still end a login, and the team connects so that the tools can be read.
+    const isFree = request.step === 'show' || request.step === 'end' || accounts.isMember(request)
+    const denial = isFree ? undefined : offerDenial(offer.callable, undefined, request.teams)
+    const result = denial ?? (await this.#loginSteps.run(request.caller, () => accounts.logIn(request)))
+    return result.ok ? result : published(result, offer)
+  }
+
+  #admit({ envelope, signal, write }: Incoming): Admitted | Failure {
+    const { message, teams, permit: given } = envelope
+    const first = this.#offered()
+    if ('code' in first) return first
+    const isAgent = this.#entry.description().agent !== undefined
+    const [access, tool] = [this.#accounts.accessOf(envelope, isAgent), calledTool(message)]
+    const denial =
+      unclearRequest(envelope) ??
+      offerDenial(first.callable, tool, teams) ??
+      // The watcher answers all other requests for an agent by itself.
+      (isAgent && tool === undefined ? undefined : access?.refusal)
+    if (denial !== undefined) return denial
+    const trouble = this.#trouble(first)
+    if (trouble !== undefined) return pinnedId(envelope) ? NO_SESSION : fail('agent_offline', trouble)
+    const server = this.#server(isAgent)
+    const { agent } = server
+    const permit = agent && given?.approved ? permitOfAgent(given.approved, agent.tools()) : given && new Permit(given)
+    const offer = (): Offer => ({
+      ...first,
+      permit,
+      // An error of the server may quote the caller's credential, as it may the owner's.
+      secrets: access ? [...(first.secrets ?? []), ...access.secrets] : first.secrets,
+      callable: this.#entry.target().callable ?? first.callable,
+    })
+    const whileAllowed: Incoming['write'] = (frame) =>
+      offerDenial(offer().callable, tool, teams) ? undefined : write(frame)
+    return { envelope, signal, write: isListening(envelope) ? whileAllowed : write, server, access, offer }
+  }
+
+  /** The node has checked the record, but that may be older than what the owner says now. */
+  #offered(): Offer | Failure {
+    const target = this.#entry.target()
+    if (target.callable === undefined || !this.#entry.isOffered()) return NOT_CALLABLE
+    return this.#entry.hasPrivateTools() ? PRIVATE_TOOLS : (target as Offer)
+  }
+
+  #trouble({ isCallableByDefault }: Offer): string | undefined {
+    const trouble = this.#isStopped ? 'the instance is stopping' : this.#entry.trouble()
+    if (trouble !== undefined) return trouble
+    if (this.#entry.hasPrivateTools() === undefined) return 'its tools have not been read yet'
+    // It could turn out to be an agent, for which defaults do not count.
+    const isUnknown = isCallableByDefault === true && !this.#entry.description().isMcp
+    return isUnknown ? 'it has not yet answered as an MCP server' : undefined
+  }
+
+  #server(isAgent: boolean): CalledServer {
+    const [{ path }, known] = [this.#entry.description(), this.#current]
+    if (known !== undefined && path === known.path && isAgent === (known.server.agent !== undefined))
+      return known.server
+    if (known !== undefined) void this.retire()
+    const { clock, defaults, transport } = this.#host
+    const [first, observer] = [this.#entry.target(), this.#entry.observer()]
+    const address = path === undefined || first.address === undefined ? first.address : below(first.address, path)
+    // In a shared session, all callers of an agent would be one.
+    const isShared = first.isShared === true && !isAgent
+    const server = new CalledServer({
+      clock,
+      transport,
+      target: { ...first, address, isShared, timeoutMs: first.timeoutMs ?? defaults.timeoutMs },
+      pods: () => this.#entry.target().pods ?? [],
+      local: observer.localServer,
+      common: () => this.#accounts.common,
+      agent: isAgent ? new CalledAgent(this.#entry, this.#tasks) : undefined,
+      dialect: () => observer.dialect,
+      onToolsChanged: () => observer.readSoon(),
+    })
+    this.#current = { path, server }
+    return server
+  }
+}

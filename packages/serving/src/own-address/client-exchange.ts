@@ -1,0 +1,163 @@
+/** The own address of a service: a request of a client that speaks with the server itself (R12). */
+import { randomBytes } from 'node:crypto'
+import {
+  CALL_LIMITS,
+  type CallEnvelope,
+  type ClientSession,
+  calledTool,
+  errorIn,
+  errorTo,
+  isListening,
+  isRequest,
+  isStateless,
+  isTool,
+  LIMITS,
+  type McpMessage,
+  objectAt,
+  RPC_CODE,
+} from '@rollcall/protocol'
+import { cancellationOf, IGNORE, LOST_ANSWER, NotSent } from '@rollcall/upstream'
+import type { Admitted, Exchange, Served } from '../exchange.ts'
+import type { Link } from '../sessions/called-server.ts'
+import type { Session } from '../sessions/session.ts'
+import { serveGuest } from './guest.ts'
+import { toServer } from './offered.ts'
+import { fingerprintOf } from './permitted.ts'
+import { Reply } from './reply.ts'
+
+const CANCELED = new Error('the client has canceled')
+const NEEDS_HANDSHAKE = 'the server needs the handshake of an earlier revision of MCP'
+
+export class ClientExchange implements Exchange {
+  readonly sessionName: string
+  readonly #request: Admitted
+  readonly #message: McpMessage | undefined
+  readonly #reply: Reply
+  readonly #isPinned: boolean
+  /** Present if the request begins a session. */
+  readonly #newId: string | undefined
+  /** The watcher greets the server in place of the client. */
+  readonly #isGuest: boolean
+
+  constructor(request: Admitted, { id }: ClientSession) {
+    const { envelope, server, offer, write } = request
+    const message = envelope.message && toServer(envelope.message, offer())
+    const lacksGreeting = message !== undefined && !isStateless(message)
+    this.#request = request
+    this.#message = message
+    this.#reply = new Reply(message, offer, write)
+    this.#isPinned = id !== undefined
+    this.#newId = !id && message?.method === 'initialize' ? randomBytes(16).toString('base64url') : undefined
+    // Without a session of the client, only a server over Streamable HTTP can take its requests as they are. Not even that holds
+    // for a client that a node has greeted in place of the server, before its person had logged in.
+    const needsGreeting = server.isPipe || (lacksGreeting && server.target.callable?.login !== undefined)
+    this.#isGuest = server.target.isShared === true || (this.#newId === undefined && needsGreeting)
+    const named = id ?? this.#newId
+    this.sessionName = named ? `session ${named}` : this.#isGuest && lacksGreeting ? 'window ' : 'no session'
+  }
+
+  /** Answers as a server does that lacks the method. */
+  refuse(why: string, status?: number): Served {
+    const message = this.#message as McpMessage
+    if (!isRequest(message)) return this.#reply.answer(202)
+    const error = errorTo(message, RPC_CODE.methodNotFound, `Method not found: ${why}`)
+    return this.#reply.answer(status ?? (isStateless(message) ? 404 : 200), error, 'forbidden')
+  }
+
+  shortcut(session: Session | undefined): Served | undefined {
+    const [message, { local, isPipe }] = [this.#message, this.#request.server]
+    if (message === undefined) return this.#isPinned ? undefined : this.#reply.answer(405)
+    if (session !== undefined || this.#newId !== undefined || !this.#isGuest) return undefined
+    if (!isRequest(message)) return this.#reply.answer(202)
+    return isStateless(message) && (local?.needsHandshake ?? isPipe) ? this.refuse(NEEDS_HANDSHAKE, 200) : undefined
+  }
+
+  open(signal: AbortSignal): Promise<Link> {
+    const { server, envelope, access } = this.#request
+    const visitor = { caller: envelope.caller, identity: access }
+    return this.#isGuest
+      ? server.open(visitor, isStateless(this.#message as McpMessage), signal)
+      : server.connect(visitor)
+  }
+
+  async fingerprintIn({ shown }: Session): Promise<string | undefined> {
+    return shown?.get(calledTool(this.#message) ?? '')
+  }
+
+  async send(session: Session, link: Link, ending: AbortController): Promise<Served> {
+    const [message, reply, { envelope }] = [this.#message, this.#reply, this.#request]
+    if (envelope.verb === 'DELETE') return session.close('was ended by its client').then(() => reply.answer(200))
+    // The client now begins a session, whose process must be the only one.
+    if (message !== undefined && isStateless(message) && link.client?.greeting.isStateless === false)
+      return session.close('is not needed').then(() => this.refuse(NEEDS_HANDSHAKE, 200))
+    // A server that keeps nothing gives no id, and its client then does not notice a restart of the watcher.
+    reply.newSession = () => (this.#isGuest || link.channel.isStateful ? this.#newId : undefined)
+    if (message?.method === 'tools/call' && !this.#isPinned) session.on({ kind: 'call_sent' })
+    const isAsking = message !== undefined && isRequest(message)
+    try {
+      await this.#pass(session, link, ending)
+    } catch (error) {
+      if (ending.signal.reason === CANCELED) return reply.end('canceled')
+      // The end of a stream that only listens loses nothing. The client's next request gets 404.
+      if (message === undefined && !(error instanceof NotSent)) return reply.end('ok')
+      if (ending.signal.aborted && isAsking && !reply.isResumable) cancel(link, envelope, message)
+      throw error
+    }
+    // A server does not answer a canceled request, which would stay open.
+    if (message?.method === 'notifications/cancelled')
+      session.requests.get(JSON.stringify(message.params.requestId))?.abort(CANCELED)
+    if (message?.method === 'tools/list') this.#onList(session, message.params.cursor === undefined)
+    if (isAsking && !reply.isOver && !reply.isResumable && !isListening(envelope)) throw new Error(LOST_ANSWER)
+    const isRefused = reply.response !== undefined && errorIn(reply.response) !== undefined
+    if (this.#newId !== undefined && (isRefused || !reply.newSession())) void session.close('did not begin')
+    return reply.end(isAsking && reply.isResumable ? 'resumable' : 'ok')
+  }
+
+  async #pass({ requests }: Session, { channel, client }: Link, ending: AbortController): Promise<void> {
+    const [message, reply, { envelope, server, access }] = [this.#message, this.#reply, this.#request]
+    const outgoing = { message, headers: envelope.headers, signal: ending.signal }
+    // Without a session, two windows of a caller use the same ids.
+    const id = message && isRequest(message) && this.#isPinned ? JSON.stringify(message.value.id) : undefined
+    if (id !== undefined) requests.set(id, ending)
+    if (message === undefined && (channel.isPipe || client !== undefined)) reply.stream()
+    const cancelTimer = message?.method === 'initialize' ? server.local?.limitStart(ending) : this.#streamSoon()
+    try {
+      if (client === undefined) return await channel.send(outgoing, reply)
+      const isShared = server.target.isShared === true
+      const callerHeaders = isShared ? access?.callerHeaders : undefined
+      await serveGuest(client, { ...outgoing, callerHeaders }, reply, isShared)
+    } finally {
+      cancelTimer?.()
+      if (id !== undefined && requests.get(id) === ending) requests.delete(id)
+    }
+  }
+
+  /** Proxies close a request whose answer does not begin. Until it does, the node can still try another instance. */
+  #streamSoon(): (() => void) | undefined {
+    const [message, { envelope, server }] = [this.#message, this.#request]
+    if (!message || !isRequest(message) || !envelope.headers.accept?.includes('text/event-stream')) return undefined
+    return server.clock.schedule(CALL_LIMITS.keepAliveMs / 2, () => this.#reply.stream())
+  }
+
+  #onList(session: Session, isFirstPage: boolean): void {
+    const { server, envelope } = this.#request
+    const { tools } = objectAt(this.#reply.response?.value, 'result')
+    if (isFirstPage && !session.shown && server.target.isShared !== true) server.local?.onFirstList(tools)
+    session.shown ??= new Map()
+    if (envelope.permit?.approved === undefined || server.agent !== undefined || !Array.isArray(tools)) return
+    if (isFirstPage) session.shown.clear()
+    for (const tool of tools.filter(isTool).slice(0, LIMITS.toolsMax - session.shown.size))
+      session.shown.set(tool.name, fingerprintOf(tool, server.target.secrets))
+    // An admin can only approve what the registry has.
+    const approved = new Set(envelope.permit.approved)
+    if ([...session.shown.values()].some((one) => !approved.has(one))) server.onToolsChanged()
+  }
+}
+
+/** The caller has left, its token was revoked or its time is over, so nobody can get the result. Our own client says so itself. */
+const cancel = ({ channel, client }: Link, envelope: CallEnvelope, request: McpMessage): void => {
+  if (client !== undefined || !channel.isStateful || request.method === 'initialize') return
+  const { 'mcp-method': _method, 'mcp-name': _name, ...headers } = envelope.headers
+  const signal = AbortSignal.timeout(CALL_LIMITS.keepAliveMs)
+  void Promise.allSettled([channel.send({ message: cancellationOf(request), headers, signal }, IGNORE)])
+}

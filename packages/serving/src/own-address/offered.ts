@@ -1,0 +1,122 @@
+/** Holds the messages at the own address of a service to what its owner offers (R12). All else passes as it was written. */
+import {
+  type Callable,
+  changedMessage,
+  errorIn,
+  errorTo,
+  itemsIn,
+  looseName,
+  MCP_META,
+  type McpMessage,
+  mcpMessage,
+  membersIn,
+  objectAt,
+  objectText,
+  type Permit,
+  RPC_CODE,
+  textAt,
+  withStrings,
+  withTextAt,
+} from '@rollcall/protocol'
+import { headerSecrets, hideSecrets } from '@rollcall/upstream'
+import { withoutOwnersSecrets } from '../owners-secrets.ts'
+import type { ServedTarget } from '../types.ts'
+import { permittedResult, tellsOfServer } from './permitted.ts'
+
+/** What a client needs to call tools. `tasks/list` is missing, because it can show the tasks of other callers. */
+const FOR_TOOLS: ReadonlySet<string> = new Set([
+  ...['initialize', 'server/discover', 'ping', 'logging/setLevel', 'subscriptions/listen', 'tools/list', 'tools/call'],
+  ...['get', 'result', 'update', 'cancel'].map((step) => `tasks/${step}`),
+  ...['initialized', 'cancelled', 'progress', 'tasks/status'].map((what) => `notifications/${what}`),
+])
+const BEYOND_TOOLS = [['prompts'], ['resources'], ['completions'], ['tasks', 'list']]
+/** Shorter values of headers, such as `1` or `true`, would hide ordinary words. */
+const SECRET_CHARS_MIN = 8
+
+/** `permit` is that of the caller, if a rule concerns the service. */
+export type Offer = ServedTarget & { readonly callable: Callable; readonly permit?: Permit | undefined }
+
+const takesRoots = ({ callable, isShared }: Offer): boolean => callable.roots === true && isShared !== true
+
+/** Returns why a method is not offered. */
+export const methodRefusal = (message: McpMessage, hasSession: boolean, offer: Offer): string | undefined => {
+  const { method, params, text } = message
+  if (method === undefined) return undefined
+  if (method === 'tasks/list' && (!hasSession || offer.isShared === true))
+    return 'the list would have the tasks of other callers'
+  const answers = params.inputResponses === undefined ? [] : membersIn(textAt(text, 'params', 'inputResponses'))
+  if (method === 'notifications/roots/list_changed' || answers.some(([, answer]) => hasRoots(answer)))
+    if (!takesRoots(offer)) return 'the owner of this service does not take roots'
+  if (FOR_TOOLS.has(method) || method === 'notifications/roots/list_changed') return undefined
+  // A lenient server could run a tool that nobody has checked.
+  if (looseName(method).replace(/[^A-Z]/g, '') === 'TOOLSCALL') return 'expected tools/call'
+  if (offer.permit?.isWhole === false) return 'only callers who may use the whole service get more than its tools'
+  return offer.callable.resources === true ? undefined : 'the owner of this service offers only its tools'
+}
+
+const hasResources = ({ callable, permit }: Offer): boolean => callable.resources === true && permit?.isWhole !== false
+
+const hasRoots = (answer: string | undefined): boolean =>
+  membersIn(answer).some(([name]) => looseName(name) === 'ROOTS')
+
+/** The official filesystem server would open whatever folders a caller names as its roots. */
+export const toServer = (message: McpMessage, offer: Offer): McpMessage => {
+  const { method, params, text } = message
+  if (method === undefined)
+    return !takesRoots(offer) && hasRoots(textAt(text, 'result'))
+      ? mcpMessage(errorTo(message, RPC_CODE.methodNotFound, 'the client has no roots'))
+      : message
+  const path = method === 'initialize' ? ['capabilities'] : ['_meta', `${MCP_META}clientCapabilities`]
+  // A question of a shared server could reach the wrong person.
+  const withheld = offer.isShared === true ? ['roots', 'sampling', 'elicitation'] : takesRoots(offer) ? [] : ['roots']
+  const passed = withheld
+    .filter((name) => objectAt(params, ...path)[name] !== undefined)
+    .reduce((rest, name) => changedMessage(rest, ['params', ...path, name], undefined), message)
+  if (method !== 'subscriptions/listen' || hasResources(offer)) return passed
+  const kinds = membersIn(textAt(text, 'params', 'notifications')).filter(([name]) => /^(?:tools|task)/.test(name))
+  return changedMessage(passed, ['params', 'notifications'], objectText(kinds))
+}
+
+/**
+ * Returns undefined for a message that the caller must not get. It goes by the form of a result, and not by the request: a caller who
+ * uses one id twice can get a list of tools as the answer to a call.
+ */
+export const toClient = (message: McpMessage, offer: Offer): McpMessage | undefined => {
+  const { method, value, text } = message
+  const [resources, { tools }, { permit }] = [hasResources(offer), offer.callable, offer]
+  if (method !== undefined)
+    return !resources && /^notifications\/(?:prompts|resources)\//.test(method) ? undefined : message
+  if (errorIn(message) !== undefined)
+    return changed(message, 'error', (error) => withStrings(error, (one) => cleanText(one, offer)))
+  const result = objectAt(value, 'result')
+  const isPlain = result.content !== undefined || (result.tools ?? result.capabilities) === undefined
+  if (permit === undefined ? isPlain : !tellsOfServer(result)) return message
+  let shown = textAt(text, 'result') ?? ''
+  if (permit !== undefined) shown = permittedResult({ text: shown, value: result }, permit, offer.secrets)
+  if (!resources && result.capabilities !== undefined)
+    for (const path of BEYOND_TOOLS) shown = withTextAt(shown, ['capabilities', ...path], undefined)
+  if (tools !== undefined && Array.isArray(result.tools)) {
+    const offered = itemsIn(textAt(shown, 'tools')).filter((tool) =>
+      tools.includes(JSON.parse(textAt(tool, 'name') ?? '0')),
+    )
+    shown = withTextAt(shown, ['tools'], `[${offered.join(',')}]`)
+    if (result.cacheScope !== undefined) shown = withTextAt(shown, ['cacheScope'], '"private"')
+  }
+  // As in the registry: a local server may repeat its arguments in a description.
+  const { secrets = [] } = offer
+  if (secrets.length > 0) shown = withStrings(shown, (one, name) => (name === 'name' ? one : hideSecrets(one, secrets)))
+  return changed(message, 'result', () => shown)
+}
+
+const changed = (message: McpMessage, member: string, change: (text: string) => string): McpMessage => {
+  const before = textAt(message.text, member) ?? ''
+  const after = change(before)
+  return after === before ? message : changedMessage(message, [member], after)
+}
+
+/** An error may quote the request of the watcher, with the owner's login. */
+export const cleanText = (text: string, offer: Offer): string =>
+  hideSecrets(
+    withoutOwnersSecrets(text, offer),
+    headerSecrets(offer.headers).filter(({ length }) => length >= SECRET_CHARS_MIN),
+  )

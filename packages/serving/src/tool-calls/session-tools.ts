@@ -1,0 +1,99 @@
+/** The tools of one session. They can differ from those in the registry, and reading them before each call would cost the server more than the call. */
+import { EndpointFault } from '@rollcall/client'
+import { meaningOfTool, type Tool } from '@rollcall/protocol'
+import type { McpClient } from '@rollcall/upstream'
+import { following, isToolsChange, listTools, untilAborted, withoutSecrets } from '@rollcall/upstream'
+import type { Admitted } from '../exchange.ts'
+import type { CalledServer } from '../sessions/called-server.ts'
+
+/** Not every server announces a change. */
+const FRESH_MS = 10_000
+
+export interface SessionTool {
+  /** As the server has defined it. */
+  readonly live: Tool
+  /** As a record would show it. */
+  readonly shown: Tool
+  readonly fingerprint: string
+}
+
+interface List {
+  readonly reading: Promise<readonly Tool[]>
+  readonly known: Map<string, SessionTool>
+  /** Undefined while it is being read. */
+  read?: { readonly tools: readonly Tool[]; readonly atMs: number }
+}
+
+export class Silent extends EndpointFault {}
+
+const ofClient = new WeakMap<McpClient, SessionTools>()
+
+export class SessionTools {
+  readonly #client: McpClient
+  readonly #server: CalledServer
+  readonly #secrets: readonly string[] | undefined
+  #list: List | undefined
+  #wasRead = false
+
+  static of(client: McpClient, request: Admitted): SessionTools {
+    return ofClient.get(client) ?? new SessionTools(client, request)
+  }
+
+  private constructor(client: McpClient, { server, offer }: Admitted) {
+    this.#client = client
+    this.#server = server
+    this.#secrets = offer().secrets
+    ofClient.set(client, this)
+    client.listeners.add((message) => {
+      if (isToolsChange(message)) this.#list = undefined
+    })
+  }
+
+  /** Reads the list again before it reports a tool as missing, or with none of the expected fingerprints. @throws Error */
+  async find(name: string, expected: readonly unknown[], signal: AbortSignal): Promise<SessionTool | undefined> {
+    const kept = this.#list
+    if (kept?.read !== undefined) {
+      const isFresh = this.#server.clock.monotonicMs() - kept.read.atMs < FRESH_MS
+      const tool = isFresh ? this.#findIn(kept, name) : undefined
+      if (tool !== undefined && expected.includes(tool.fingerprint)) return tool
+    }
+    const list = kept === undefined || kept.read !== undefined ? this.#newList() : kept
+    await untilAborted(signal, list.reading)
+    return this.#findIn(list, name)
+  }
+
+  #findIn({ read, known }: List, name: string): SessionTool | undefined {
+    const live = known.has(name) ? undefined : read?.tools.find((tool) => tool.name === name)
+    if (live !== undefined) {
+      const shown = withoutSecrets(live, this.#secrets)
+      known.set(name, { live, shown, fingerprint: meaningOfTool(shown) })
+    }
+    return known.get(name)
+  }
+
+  #newList(): List {
+    const list: List = { reading: this.#read(), known: new Map() }
+    list.reading.then(
+      (tools) => (list.read = { tools, atMs: this.#server.clock.monotonicMs() }),
+      () => (this.#list = this.#list === list ? undefined : this.#list),
+    )
+    this.#list = list
+    return list
+  }
+
+  async #read(): Promise<readonly Tool[]> {
+    const [client, { clock, timeoutMs, local, agent }] = [this.#client, this.#server]
+    if (agent !== undefined) return agent.tools()
+    const onTools = this.#wasRead ? undefined : local?.onFirstList.bind(local)
+    this.#wasRead = true
+    client.listen()
+    return following([client.channel.ended], async (ending) => {
+      const onLate = (): void => {
+        if (client.working > 0) cancel = clock.schedule(timeoutMs, onLate)
+        else ending.abort(new Silent(`no answer within ${timeoutMs / 1_000} s`))
+      }
+      let cancel = clock.schedule(timeoutMs, onLate)
+      return (await listTools(client, ending.signal, onTools).finally(() => cancel())).tools ?? []
+    })
+  }
+}

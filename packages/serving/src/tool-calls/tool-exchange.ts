@@ -1,0 +1,162 @@
+/** `call_tool`, `rollcall call` and the dashboard: a request in a session in which the watcher is the server's client. */
+import {
+  calledTool,
+  errorIn,
+  type Failure,
+  fail,
+  isReadOnly,
+  type JsonObject,
+  MAY_WRITE,
+  type McpMessage,
+  objectAt,
+  progressIn,
+  quoteText,
+  RESULT_TOO_LARGE,
+  RPC_CODE,
+  resultFrame,
+  type Tool,
+  textAt,
+  textsIn,
+  type WindowSession,
+} from '@rollcall/protocol'
+import { type McpClient, MESSAGE_BYTES_MAX } from '@rollcall/upstream'
+import type { Admitted, Exchange, Served } from '../exchange.ts'
+import type { Link } from '../sessions/called-server.ts'
+import type { Session } from '../sessions/session.ts'
+import { type SessionTool, SessionTools } from './session-tools.ts'
+
+const NO_TOOL = fail('tool_not_found', 'the server does not list this tool')
+const ASKS_FOR_INPUT: readonly unknown[] = [RPC_CODE.missingCapability, RPC_CODE.urlElicitation]
+/** Libraries refuse to send a question to a client that has not offered to answer, so that only their error tells of it. */
+const CANNOT_ASK = /(?:elicitation|sampling)\b.{0,40}\bnot supported|not support\b.{0,40}\b(?:elicitation|sampling)/i
+
+/** The callers that have been told that a session is new. A shared one has many. */
+const told = new WeakMap<McpClient, Set<string>>()
+
+export class ToolExchange implements Exchange {
+  readonly sessionName: string
+  readonly #request: Admitted
+  readonly #window: WindowSession
+  readonly #message: McpMessage
+  /** As the session defines it. */
+  #tool: SessionTool | undefined
+
+  constructor(request: Admitted, window: WindowSession) {
+    this.sessionName = `window ${window.name}`
+    this.#request = request
+    this.#window = window
+    this.#message = request.envelope.message as McpMessage
+  }
+
+  refuse(why: string): Served {
+    return fail('forbidden', why)
+  }
+
+  shortcut(session: Session | undefined): Served | undefined {
+    const isUnregistered = this.#window.definition === '' && calledTool(this.#message) !== undefined
+    // A watcher at which no member of the team has logged in registers no tools, but serves those who have.
+    return isUnregistered && !session && !this.#request.server.target.callable?.login ? NO_TOOL : undefined
+  }
+
+  open(signal: AbortSignal): Promise<Link> {
+    const { server, envelope, access } = this.#request
+    return server.open({ caller: envelope.caller, identity: access }, false, signal)
+  }
+
+  async fingerprintIn(session: Session, { client }: Link, signal: AbortSignal): Promise<string | undefined> {
+    const { server, envelope } = this.#request
+    const [name = '', { definition }] = [calledTool(this.#message), this.#window]
+    const expected = envelope.permit?.approved ?? [definition, session.shown?.get(name)]
+    this.#tool = await SessionTools.of(client as McpClient, this.#request).find(name, expected, signal)
+    if (definition !== '' && !expected.includes(this.#tool?.fingerprint ?? '')) server.onToolsChanged()
+    return this.#tool?.fingerprint
+  }
+
+  async send(session: Session, link: Link, { signal }: AbortController): Promise<Served> {
+    const { envelope, server, access, write } = this.#request
+    const [client, name] = [link.client as McpClient, calledTool(this.#message)]
+    const refusal = name === undefined ? undefined : this.#refusalOf(session, name)
+    if (refusal !== undefined) return refusal
+    const { refusals } = client
+    session.on({ kind: 'call_sent' })
+    const response = await client.ask(this.#message, {
+      signal,
+      headers: envelope.headers,
+      inputSchema: this.#tool?.live.inputSchema,
+      callerHeaders: server.target.isShared === true ? access?.callerHeaders : undefined,
+      onNotification: ({ method, params }) =>
+        method === 'notifications/progress' ? write({ progress: progressIn(params) ?? { progress: 0 } }) : undefined,
+    })
+    return this.#answer(client, response, client.refusals > refusals)
+  }
+
+  /** A call runs if its caller knows the session's definition of the tool, and has given what that requires. */
+  #refusalOf(session: Session, name: string): Failure | undefined {
+    const [tool, { definition, onlyReads }] = [this.#tool, this.#window]
+    if (tool === undefined)
+      return definition ? fail('tool_changed', 'the server no longer lists this tool, so it was not called') : NO_TOOL
+    session.shown ??= new Map()
+    const shown = session.shown.get(name)
+    const mayDiffer = onlyReads !== undefined || isReadOnly(tool.live)
+    if (mayDiffer) session.shown.set(name, tool.fingerprint)
+    if ((definition || shown) && ![definition, shown].includes(tool.fingerprint)) return changed(tool.shown, mayDiffer)
+    if (onlyReads === true && !isReadOnly(tool.live)) return MAY_WRITE
+    const [schema, given] = [objectAt(tool.live, 'inputSchema'), objectAt(this.#message.params, 'arguments')]
+    const missing = textsIn(schema.required).filter((member) => !Object.hasOwn(given, member))
+    if (missing.length === 0) return undefined
+    const message = `invalid arguments, so the tool was not called: missing ${missing.map((one) => quoteText(one)).join(', ')}`
+    return fail('validation_failed', message, { input_schema: tool.shown.inputSchema })
+  }
+
+  /** @param wasAsked the server has meanwhile asked something that nobody could answer. */
+  async #answer(client: McpClient, response: McpMessage, wasAsked: boolean): Promise<Served> {
+    const { envelope, server, write } = this.#request
+    const [tool, value, error] = [this.#tool, objectAt(response.value, 'result'), errorIn(response)]
+    const hasFailed = error !== undefined || value.isError === true
+    // The node then names the address at which questions pass. They never do for a shared server.
+    const asking = server.target.isShared === true ? {} : { needs_input: true }
+    if ((hasFailed && wasAsked) || value.resultType === 'input_required' || ASKS_FOR_INPUT.includes(error?.code))
+      return fail('agent_error', WANTS_INPUT, asking)
+    const [schema, needsInput] = [
+      { input_schema: tool?.shown.inputSchema },
+      hasFailed && CANNOT_ASK.test(response.text),
+    ]
+    // Even the code for invalid arguments can come from a tool that has begun its work.
+    if (error !== undefined) {
+      const message = `the call may have run, and its server answered with the error ${error.code}: ${error.message}`
+      return fail('agent_error', message, { ...schema, ...(needsInput && asking) })
+    }
+    const notes = {
+      ...(tool !== undefined && isFirstResult(client, envelope.caller) && { new_session: true }),
+      ...(hasFailed && (await breaksSchema(tool?.live, objectAt(this.#message.params, 'arguments'))) && schema),
+      ...(needsInput && asking),
+    }
+    const text = textAt(response.text, 'result') ?? '{}'
+    // A character takes at most three bytes.
+    if (3 * text.length > MESSAGE_BYTES_MAX && Buffer.byteLength(text) > MESSAGE_BYTES_MAX) return RESULT_TOO_LARGE
+    void write(resultFrame({ text, value, notes }))
+    return 'answered'
+  }
+}
+
+const WANTS_INPUT =
+  'the server asked for more input, which this way of calling cannot pass on; the call may have run in part'
+
+const isFirstResult = (client: McpClient, caller: string): boolean => {
+  const callers = told.get(client) ?? new Set<string>()
+  told.set(client, callers)
+  return client.channel.isStateful && callers.size < callers.add(caller).size
+}
+
+const changed = (tool: Tool, mayRepeat: boolean): Failure =>
+  mayRepeat
+    ? fail(
+        'tool_changed',
+        'the definition of this tool differs from the one that you were shown, so it was not called; call it again if you still want it',
+        { tool },
+      )
+    : fail('tool_changed', 'the server has just changed this tool, so it was not called; describe it again')
+
+/** Loading the validator is slow, and most calls succeed. */
+const breaksSchema = async (tool: Tool | undefined, values: JsonObject): Promise<boolean> =>
+  tool?.inputSchema !== undefined && !(await import('./arguments.ts')).fitsSchema(tool.inputSchema, values)

@@ -1,0 +1,65 @@
+/** Reads one request of a node, gives it to its instance, and writes the answer. */
+import type { ServerHttp2Stream } from 'node:http2'
+import type { Clock } from '@rollcall/client'
+import {
+  type CallEnvelope,
+  ENVELOPE_PATH,
+  envelopeOf,
+  type Frame,
+  fail,
+  failureLine,
+  isListening,
+  LOGIN_PATH,
+  parseLoginRequest,
+  splitEnvelope,
+} from '@rollcall/protocol'
+import type { Incoming } from '../exchange.ts'
+import { NO_SESSION } from '../failures.ts'
+import type { ServedInstance } from '../instance.ts'
+import { pinnedId } from '../pipeline.ts'
+import { Answer } from './answer.ts'
+import { formatOfOlderNode } from './older-nodes.ts'
+
+export interface TunnelRequest {
+  readonly path: string | undefined
+  readonly text: string
+  readonly stream: ServerHttp2Stream
+}
+
+export interface WireFormat {
+  /** Returns undefined for an invalid request. */
+  read(text: string): CallEnvelope | undefined
+  write(frame: Frame): string
+}
+
+const CURRENT: WireFormat = {
+  read: (text) => envelopeOf(...splitEnvelope(text)),
+  write: ({ body, ...fields }) =>
+    `${JSON.stringify({ ...fields, length: Buffer.byteLength(body ?? '') })}\n${body ?? ''}`,
+}
+
+const NOT_OFFERED = fail('agent_offline', 'its watcher no longer offers the instance')
+
+/** @throws Error for an invalid request. */
+export const serveRequest = async (
+  { path, text, stream }: TunnelRequest,
+  instanceOf: (id: string) => ServedInstance | undefined,
+  clock: Clock,
+): Promise<void> => {
+  if (path === LOGIN_PATH) {
+    const request = parseLoginRequest(text)
+    if (request === undefined) throw new Error('invalid step of a login')
+    const answer = new Answer(stream, clock)
+    const result = (await instanceOf(request.instance)?.logIn(request)) ?? NOT_OFFERED
+    return answer.end(result.ok ? `${JSON.stringify({ result: result.value })}\n` : failureLine(result))
+  }
+  const format = path === ENVELOPE_PATH ? CURRENT : formatOfOlderNode(path)
+  const envelope = format.read(text)
+  if (envelope === undefined) throw new Error('invalid request')
+  const [answer, instance] = [new Answer(stream, clock, isListening(envelope)), instanceOf(envelope.instance)]
+  if (instance === undefined) return answer.end(failureLine(pinnedId(envelope) ? NO_SESSION : NOT_OFFERED))
+  const write: Incoming['write'] = (frame) =>
+    frame.progress ? answer.writeUnlessBehind(format.write(frame)) : answer.write(format.write(frame))
+  const failure = await instance.serve({ envelope, signal: answer.signal, write })
+  answer.end(failure && failureLine(failure))
+}

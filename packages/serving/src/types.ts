@@ -1,0 +1,77 @@
+/** The published declarations of the watcher refer to these, so they need no types of Node.js. */
+import type { EntityFields } from '@rollcall/client'
+import type { Callable } from '@rollcall/protocol'
+import type { Environment, HeaderMap, Pod } from '@rollcall/upstream/types'
+
+/** The part of a watcher's `Target` that concerns calls. Its fields are explained there. */
+export interface ServedTarget {
+  readonly name: string
+  readonly id: string
+  readonly team?: string | undefined
+  readonly place?: string | undefined
+  readonly fields: EntityFields
+  readonly address?: string | undefined
+  readonly internalHost?: string | undefined
+  readonly pods?: readonly Pod[] | undefined
+  readonly command?: readonly string[] | undefined
+  readonly env?: Environment | undefined
+  readonly cwd?: string | undefined
+  readonly secrets?: readonly string[] | undefined
+  readonly callable?: Callable | undefined
+  readonly isCallableByDefault?: boolean | undefined
+  readonly isShared?: boolean | undefined
+  readonly check?: { readonly url: string } | 'none' | undefined
+  readonly headers: HeaderMap
+  readonly forCallers?: ForCallers | undefined
+  readonly oauth?: OAuthOptions | undefined
+  readonly timeoutMs?: number | undefined
+  readonly self?: object | undefined
+}
+
+export interface OAuthOptions {
+  readonly client: { readonly client_id: string; readonly client_secret?: string } | undefined
+  readonly scope: string | undefined
+}
+
+/** The headers and variables that have values such as `${caller.id}`, as they were written. */
+export interface ForCallers {
+  readonly headers: HeaderMap
+  readonly env: HeaderMap
+}
+
+export interface AgentInterface {
+  /** As the card gives it. */
+  readonly url: string | undefined
+  readonly binding: string
+  readonly version: '1.0' | '0.3'
+  readonly tenant: string
+}
+
+export interface Agent {
+  /** Undefined if it takes only a binding that we do not speak, such as gRPC. */
+  readonly via: AgentInterface | undefined
+  readonly streams: boolean
+  /** The key with which one of Zynd's agents lists itself. */
+  readonly zyndKey: string | undefined
+}
+
+/** What the server has said about itself. */
+export interface ServerDescription {
+  /** The path that the address of the target lacks. */
+  readonly path: string | undefined
+  readonly agent: Agent | undefined
+  readonly isMcp: boolean
+  readonly value: { readonly fields: EntityFields }
+}
+
+/** A call that has ended. It has neither arguments nor the result. */
+export interface WatcherCall {
+  /** As in the log of the nodes. Those of release 0.3 send none. */
+  readonly id: string | undefined
+  readonly at: string
+  readonly caller: string
+  readonly tool: string
+  readonly outcome: string
+  readonly duration_ms: number
+  readonly traceparent: string | undefined
+}

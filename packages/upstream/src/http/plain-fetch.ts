@@ -1,0 +1,119 @@
+/**
+ * A `fetch` that sends what it is given. That of the platform drops the header `Host`, adds those of a browser, refuses
+ * ports such as 6000 and 10080, and fails on 16 KiB of response headers.
+ */
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { pipeline, type Readable, type Transform } from 'node:stream'
+import { createBrotliDecompress, createUnzip } from 'node:zlib'
+import { CLIENT_VERSION, EndpointFault } from '@rollcall/client'
+import { type HttpRequest, sendRequest } from '../http/request.ts'
+import type { Route } from '../http/route.ts'
+
+const DECODERS = new Map<string | undefined, () => Transform>([
+  ['gzip', createUnzip],
+  ['deflate', createUnzip],
+  ['br', createBrotliDecompress],
+])
+const WITHOUT_BODY: readonly number[] = [204, 205, 304]
+const USER_AGENT = `rollcall/${CLIENT_VERSION}`
+
+/** An answer as Node gives it. Calls read this one, because a `Response` would take a fifth of the watcher's time. */
+export class PlainResponse {
+  readonly status: number
+  readonly ok: boolean
+  readonly #message: IncomingMessage
+  readonly #body: Readable
+
+  constructor(message: IncomingMessage) {
+    this.status = message.statusCode ?? 0
+    this.ok = this.status < 300
+    this.#message = message
+    const encoding = WITHOUT_BODY.includes(this.status) ? undefined : this.fields['content-encoding']
+    const decoder = DECODERS.get(encoding?.toLowerCase())?.()
+    // The reader of the body gets any error. zlib reports a truncated body after `pipeline` has stopped listening.
+    decoder?.on('error', () => undefined)
+    this.#body = decoder === undefined ? message : pipeline(message, decoder, () => undefined)
+  }
+
+  /** The headers, by their names in lowercase. */
+  get fields(): IncomingHttpHeaders {
+    return this.#message.headers
+  }
+
+  /** The same, as `fetch` gives them. */
+  get headers(): Headers {
+    // Cookies cannot be joined, because their dates have commas.
+    return new Headers(
+      Object.entries(this.#message.headersDistinct).flatMap(([name, values = []]) =>
+        (name === 'set-cookie' ? values : [String(values)]).map((value): [string, string] => [name, value]),
+      ),
+    )
+  }
+
+  /** Yields the body without a byte order mark. */
+  async *text(): AsyncGenerator<string> {
+    let isFirst = true
+    for await (const piece of this.#body.setEncoding('utf8') as AsyncIterable<string>) {
+      yield isFirst ? piece.replace(/^\uFEFF/, '') : piece
+      isFirst = false
+    }
+  }
+
+  /** A connection whose answer has arrived whole can be used again. */
+  discard(): void {
+    if (this.#message.complete && this.#body === this.#message) this.#body.resume()
+    else this.#body.destroy()
+  }
+
+  toResponse(): Response {
+    try {
+      const { status, headers } = this
+      if (!WITHOUT_BODY.includes(status)) return new Response(webStreamOf(this.#body), { status, headers })
+      this.#message.resume()
+      return new Response(null, { status, headers })
+    } catch (error) {
+      this.discard()
+      throw error
+    }
+  }
+}
+
+export type PlainRequest = Pick<HttpRequest, 'method' | 'headers' | 'body' | 'signal'>
+
+/** A body must be a text. */
+export const plainRequestOf = ({ method = 'GET', headers, body, signal }: RequestInit): PlainRequest => ({
+  method,
+  headers: Object.fromEntries(new Headers(headers)),
+  body: typeof body === 'string' ? body : undefined,
+  signal: signal ?? undefined,
+})
+
+/** Follows no redirect. */
+export const plainFetch = async (
+  url: URL,
+  { method = 'GET', headers, body, signal }: PlainRequest,
+  route: Route,
+  onConnect?: () => void,
+): Promise<PlainResponse> => {
+  if (!/^https?:$/.test(url.protocol))
+    throw new EndpointFault('redirects to something that is not an http or https URL')
+  const sent = { accept: '*/*', 'user-agent': USER_AGENT, ...headers }
+  const response = new PlainResponse(await sendRequest(url, { route, onConnect, method, headers: sent, body, signal }))
+  if (response.status >= 200 && response.status <= 599) return response
+  response.discard()
+  throw new EndpointFault(`answered ${response.status}`)
+}
+
+/** `Readable.toWeb` of Node 20 throws an uncaught error if data follows a cancellation. */
+export const webStreamOf = (body: Readable): ReadableStream<Uint8Array> => {
+  const chunks = body[Symbol.asyncIterator]()
+  return new ReadableStream({
+    pull: async (stream) => {
+      const { done, value } = await chunks.next()
+      if (done) stream.close()
+      else stream.enqueue(value)
+    },
+    // undici reports the end of an unread body as an error.
+    cancel: () => void body.on('error', () => undefined).destroy(),
+  })
+}

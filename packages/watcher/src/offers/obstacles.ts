@@ -1,0 +1,37 @@
+/** Notices that no call would pass to a server that counts as healthy. The record tells the nodes (R13). */
+import type { CallObstacle } from '@rollcall/protocol'
+import type { ServerLogins } from '@rollcall/serving'
+import { hasLogin } from '../loop/advice.ts'
+import { type CheckResult, isAlive } from '../probes/types.ts'
+
+/** One reading can fail during a restart of the server. */
+const FAILURES_MAX = 2
+
+export class Obstacles {
+  #needsLogin = false
+  #failedReadings = 0
+
+  onReading(result: CheckResult): void {
+    this.#failedReadings = isAlive(result) ? 0 : this.#failedReadings + 1
+    this.onCheck(result)
+  }
+
+  /** Takes a check of the MCP endpoint itself. */
+  onCheck(result: CheckResult): void {
+    if (isAlive(result)) this.#needsLogin = result.outcome === 'needs_login'
+  }
+
+  /** @param hasTools the registry has tools of this server, perhaps from an earlier run. */
+  of(logins: ServerLogins, hasPrivateTools: boolean | undefined, hasTools: boolean): CallObstacle | undefined {
+    const { target, kind } = logins
+    if (target.callable === undefined) return undefined
+    // Without a check of the owner, such a server is down.
+    if (target.check !== undefined && this.#failedReadings >= FAILURES_MAX) return 'no_answer'
+    if (kind === 'shared' && logins.reader() === undefined) return 'login_awaited'
+    // Once the tools are known, each caller needs only their own login, whatever becomes of that with which they were read.
+    if (kind === 'each' || kind === 'key') return this.#needsLogin && !hasTools ? 'login_awaited' : undefined
+    if (this.#needsLogin && kind === 'shared') return 'login_refused'
+    if (this.#needsLogin) return hasLogin(target) ? 'login_refused' : 'login_missing'
+    return hasPrivateTools ? 'private_tools' : undefined
+  }
+}

@@ -1,0 +1,85 @@
+/** Reads what an owner says about calls, in options, files and labels alike. */
+import type { EntityFields } from '@rollcall/client'
+import { type Callable, foldHandle, parseDeveloperId, quoteText } from '@rollcall/protocol'
+import type { Agent } from '@rollcall/serving'
+import type { Described } from '../loop/description.ts'
+import type { Target } from '../target.ts'
+
+/** The field is part of the signed text of a record, which has 16 KiB. */
+const BYTES_MAX = 8 * 1024
+
+/** Returns the field `callable`, or what is wrong. @param tools undefined offers all. */
+export const offerOf = (
+  tools: readonly string[] | undefined,
+  allowed: readonly string[] | undefined,
+  { resources, roots }: { readonly resources?: boolean | undefined; readonly roots?: boolean | undefined } = {},
+): Callable | string => {
+  const allow = [...new Set(allowed?.map((entry) => foldHandle(entry.replace(/^@/, ''))) ?? ['callers'])]
+  const odd = allow.find((entry) => !/^[a-z0-9][a-z0-9-]*$/.test(entry) && parseDeveloperId(entry) === undefined)
+  if (allow.includes('anyone'))
+    return 'cannot allow anyone: every call of a tool needs a token; allow callers, or teams'
+  if (odd !== undefined || allow.length === 0)
+    return `cannot allow ${quoteText(odd ?? '')}: expected callers, or names of teams`
+  if (tools?.length === 0) return 'the list of callable tools is empty'
+  const offer = { allow, ...(tools && { tools }) }
+  if (Buffer.byteLength(JSON.stringify(offer)) > BYTES_MAX) return 'the names of tools and teams take more than 8 KiB'
+  return { ...offer, ...(resources && { resources }), ...(roots && { roots }), address: true }
+}
+
+/**
+ * Takes the offer from a target of a fleet that may not make it. Whoever writes labels could otherwise send callers to any
+ * address that the watcher reaches.
+ * @param places compose projects and namespaces whose labels count. `*` stands for all.
+ * @param loginPlaces those whose labels may also ask for people's logins and keys. Elsewhere such a service takes no call at all,
+ * because its calls would run without the account that its server expects.
+ */
+export const withAllowedOffer = (
+  target: Target,
+  places: readonly string[],
+  loginPlaces: readonly string[] = [],
+): Target => {
+  const { callable, self } = target
+  if (callable === undefined || self !== undefined) return target
+  const why = obstacleOf(target, places) ?? (callable.login && missingOption(target, loginPlaces, '--logins-in'))
+  if (why === undefined) return target
+  return { ...target, callable: undefined, warnings: [...target.warnings, `callable has no effect: ${why}`] }
+}
+
+export const NOT_CALLED = 'it is neither an MCP server nor an A2A agent'
+
+/** Returns why the offer of a target does not count, given that it is an agent. @param agent undefined before its card is read. */
+export const obstacleOfAgent = ({ callable, isCallableByDefault }: Target, agent?: Agent): string | undefined => {
+  // Releases before 0.4 ignored it for agents, so a file may have it for its MCP servers alone.
+  if (isCallableByDefault === true)
+    return 'it is an A2A agent, for which defaults do not count; set it for this service'
+  if (callable?.tools !== undefined)
+    return 'A2A cannot restrict a message to one skill, so a list of skills offers nothing; offer the whole agent'
+  return agent !== undefined && agent.via === undefined ? 'its card offers neither JSON-RPC nor HTTP+JSON' : undefined
+}
+
+/** Returns the fields of the record that depend on the offer. A server that has not answered yet counts as an MCP server. */
+export const offeredFields = (target: Target, described: Described): EntityFields => {
+  const { fields, isWhole, agent } = described
+  if (target.callable === undefined) return {}
+  const { same_as: proof, ...callable }: Callable = { ...target.callable, envelope: true }
+  if (agent === undefined) return { callable: !isWhole || typeof fields.transport === 'string' ? callable : null }
+  const { resources: _resources, roots: _roots, ...offer } = callable
+  if (obstacleOfAgent(target, agent) !== undefined) return { callable: null }
+  const isSame = proof !== undefined && proof.public_key === agent.zyndKey
+  return { callable: { ...offer, agent: true, ...(isSame && { same_as: proof }) } }
+}
+
+const obstacleOf = (target: Target, places: readonly string[]): string | undefined => {
+  const { team, address, command, protocol, down } = target
+  if (protocol === 'http') return NOT_CALLED
+  const ofAgent = protocol === 'a2a' ? obstacleOfAgent(target) : undefined
+  if (ofAgent !== undefined) return ofAgent
+  if ((address ?? command ?? down) === undefined) return 'the watcher has no address of it, and does not run it'
+  if (team === undefined) return 'it needs the token of a team'
+  return missingOption(target, places, '--callable-in')
+}
+
+const missingOption = ({ place }: Target, places: readonly string[], option: string): string | undefined => {
+  const isAllowed = place === undefined || places.includes('*') || places.includes(place)
+  return isAllowed ? undefined : `start the watcher with ${option} ${place || "'*'"}`
+}
