@@ -1,6 +1,6 @@
-/** The official clients run one script against public servers: directly over stdio, and at the own address of each service. */
+/** The official clients run one script against public servers: directly, at the own address of each service, and with `call_tool`. */
 import assert from 'node:assert/strict'
-import { execFile, execFileSync } from 'node:child_process'
+import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -31,7 +31,7 @@ const installed = await Promise.all([
 const skip = installed.find(({ missing }) => missing)?.missing
 const [everything, filesystem, memory, git, playwright, python] = installed.map(({ program }) => program)
 
-const { cluster, b, support, listed, watch, editorOf, plainOf, atEnd } = await company()
+const { cluster, b, support, listed, callable, watch, editor, editorOf, plainOf, atEnd } = await company()
 const [project, heard, graph] = ['project', 'heard', 'graph.jsonl'].map((name) => join(cluster.folder, name))
 for (const folder of [project, heard]) mkdirSync(folder)
 writeFileSync(join(project, 'note'), 'high water')
@@ -228,6 +228,79 @@ for (const [language, run] of Object.entries({ TypeScript: withTypeScript, Pytho
       }
       assert.deepEqual(seen[1], seen[0])
     })
+
+/** rollcall adds its notes to `_meta`, and the schema as a further text if the arguments break it. */
+const comparable = ({ _meta, content, ...result }) =>
+  JSON.stringify({ content: result.isError ? content.slice(0, 1) : content, ...result }).replace(
+    /\d{4}-\d\d-\d\dT[\d-]+Z/g,
+    'TIME',
+  )
+
+const directClient = async (t, transport) => {
+  const client = new Client({ name: 'direct', version: '1' })
+  t.after(() => client.close())
+  await client.connect(transport)
+  return client
+}
+
+for (const name of ['everything', 'fenced', 'memory', 'git'])
+  test(`call_tool gets from ${name} what the official client gets`, { skip }, async (t) => {
+    const { words, script } = SERVERS[name] ?? { ...SERVERS.filesystem, words: [filesystem, project] }
+    const direct = await directClient(t, new StdioClientTransport({ ...programOf(words), stderr: 'ignore' }))
+    const [model, { tools }] = [await editor(support), await direct.listTools()]
+    // For a missing argument, rollcall answers by itself.
+    const isComplete = (params) =>
+      tools.some(
+        (tool) =>
+          tool.name === params.name && (tool.inputSchema.required ?? []).every((one) => one in params.arguments),
+      )
+    const calls = script.flatMap(([method, params]) => (method === 'tools/call' && isComplete(params) ? params : []))
+    const resultsOf = async (send) => {
+      const results = []
+      rmSync(graph, { force: true })
+      for (const params of calls) results.push(JSON.parse(comparable(await send(params))))
+      return results
+    }
+    assert.ok(calls.length >= 2)
+    assert.deepEqual(
+      await resultsOf((params) => model.call(`${name}:${params.name}`, params.arguments)),
+      await resultsOf((params) => direct.callTool(params)),
+    )
+  })
+
+test('call_tool keeps the page of Playwright over HTTP through a pause, as the official client does', {
+  skip,
+}, async (t) => {
+  const {
+    words,
+    script: [navigate, ...later],
+  } = SERVERS.playwright
+  const server = spawn(playwright, [...words.slice(1), '--host=127.0.0.1', '--port=0', '--allowed-hosts=*'], {
+    cwd: cluster.folder,
+  })
+  atEnd(() => server.kill() && once(server, 'exit'))
+  let [output, pings] = ['', 0]
+  server.stderr.on('data', (piece) => (output += piece))
+  const url = `http://127.0.0.1:${await eventually('the port', () => /Listening on \S+:(\d+)/.exec(output)?.[1])}/mcp`
+  await watch([{ name: 'browser', url, callable: true }])
+  await callable('browser:browser_navigate')
+  const [direct, model] = [
+    await directClient(t, new StreamableHTTPClientTransport(new URL(url))),
+    await editor(support),
+  ]
+  direct.setRequestHandler('ping', () => ++pings && {})
+  const both = async ([, params]) => {
+    const ours = comparable(await model.call(`browser:${params.name}`, params.arguments))
+    assert.equal(ours, comparable(await direct.callTool(params)))
+    return ours
+  }
+  await both(navigate)
+  // Playwright pings every 3 s, and ends a session that has not answered within 5 s.
+  await eventually('three pings', () => pings >= 3)
+  assert.match(await both(later[0]), /Tides/)
+  assert.match(await both(call('browser_take_screenshot')), /image\/png/)
+  await both(later[1])
+})
 
 test('without the option for roots, a caller who offers the whole disk reads nothing outside', { skip }, async () => {
   writeFileSync(graph, 'secret')

@@ -1,6 +1,7 @@
 /** Checks docker-compose.yml as released. */
 
 import { type Compose, IMAGE } from './compose.ts'
+import { checkContainedServer } from './contained-server.ts'
 import { checkIncidents } from './incidents.ts'
 import { checkLabels } from './labels.ts'
 import { NODES, type NodeName } from './nodes.ts'
@@ -132,6 +133,10 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
         project: compose.project,
         registry: compose.url('node-a'),
       }),
+  },
+  {
+    name: 'a local server in a container reads no saved login, and is removed with its session or its watcher',
+    run: () => checkContainedServer((args) => compose.docker(args), compose.project),
   },
   {
     name: 'a watcher keeps compose projects apart, finds /mcp, and warns of the network of the host',

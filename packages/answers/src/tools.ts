@@ -1,5 +1,5 @@
 /** The tools of an entity or a service, and their changes. */
-import { Type } from '@sinclair/typebox'
+import { type Static, Type } from '@sinclair/typebox'
 import { AnyObject, OneOf } from './parts.ts'
 
 const CHANGE = Type.Union([Type.Literal('added'), Type.Literal('removed'), Type.Literal('changed')])
@@ -55,6 +55,16 @@ export const FoundToolsSchema = Type.Object({
     }),
     { description: 'Best first.' },
   ),
+  instructions: Type.Optional(
+    Type.Object(
+      {},
+      {
+        additionalProperties: Type.String(),
+        description:
+          'Those of the servers of the callable tools, by service. A long text is replaced by a note that it exists.',
+      },
+    ),
+  ),
   weak: Type.Optional(Type.Boolean({ description: 'True if no tool fits well.' })),
   down: Type.Optional(
     Type.Array(Type.Object({ service: Type.String(), cause: Type.String() }), {
@@ -71,3 +81,20 @@ export const FoundToolsSchema = Type.Object({
     }),
   ),
 })
+
+export const RestartSchema = Type.Object({
+  service: Type.String(),
+  instances: Type.Array(
+    Type.Object({
+      entity_id: Type.String(),
+      watcher: Type.String(),
+      state: Type.String({
+        description: 'restarted, failed, or restarting while calls still run or the server starts.',
+      }),
+      cause: Type.Optional(Type.String({ description: 'Why it has failed.' })),
+      sessions: Type.Integer({ description: 'Sessions that have ended, or will after their calls.' }),
+      running_calls: Type.Integer({ description: 'Calls for which the restart still waits.' }),
+    }),
+  ),
+})
+export type RestartJson = Static<typeof RestartSchema>

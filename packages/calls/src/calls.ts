@@ -11,6 +11,7 @@ import {
   isRequest,
   type Result,
 } from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
 import type { CallsHost } from './host.ts'
 import type { CallRecorder, Recording } from './log/recorder.ts'
 import { onToolsOf } from './logins/stand-in.ts'
@@ -27,6 +28,7 @@ const { argumentsBytesMax, durationMsMax } = CALL_LIMITS
 const HELD_BYTES_MAX = 128 * 1024 * 1024
 /** Of what a message has beside its arguments. */
 const AROUND_BYTES_MAX = 4 * 1024
+const HOLDERS_MAX = 100_000
 const LISTEN_CHARS_MAX = 64 * 1024
 
 const CANCELED = fail('call_interrupted', 'the call was canceled, and may have run')
@@ -47,6 +49,8 @@ const UNLOGGED =
 
 export class Calls {
   readonly links = new ResourceLinks()
+  /** The holder of the session that a connection to `/mcp` has at a service. A watcher that has restarted cannot know of it. */
+  readonly holders = new LruMap<string, string>(HOLDERS_MAX)
   readonly #host: CallsHost
   readonly #sender: CallSender
   readonly #recorder: CallRecorder

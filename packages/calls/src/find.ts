@@ -5,13 +5,15 @@ import { fail, firstSentence, isReadOnly, ok, type Result } from '@rollcall/prot
 import type { Callability } from './callability.ts'
 import { CANDIDATES_MAX, type Candidate, candidatesOf } from './candidates.ts'
 import { findDown, findToolless } from './find-down.ts'
-import { mayKnow, type Viewer } from './refusals.ts'
+import { isTextShown, mayKnow, type Viewer } from './refusals.ts'
 import { inOrderFor } from './route-call.ts'
 import { signatureOf } from './signature.ts'
 import { idOfTool, toolsOf } from './tool-id.ts'
 import type { FoundTool, FoundTools, ToolQuery } from './tools.ts'
 
 const SUMMARY_CHARS_MAX = 100
+/** Of all services in one answer. */
+const INSTRUCTIONS_CHARS_MAX = 600
 /** Scores within this factor count as equal: a word more in a description changes them as much. */
 const CALLABLE_LEAD = 1.03
 const NO_SERVICE = fail(
@@ -51,9 +53,10 @@ export const findTools = async (
   if (!found.ok) return found
   const { matches, isWeak, isPartial, unencoded } = found.value
   const best = bestOf(callability, caller, candidatesOf(registry, viewer, matches), asked)
-  const tools = best
+  const page = best
     .slice(offset, offset + limit)
-    .flatMap((candidate) => toolJson(callability, caller, candidate) ?? [])
+    .flatMap((candidate) => shownTool(callability, viewer, candidate) ?? [])
+  const [tools, instructions] = [page.map(({ json }) => json), instructionsOf(page)]
   const isPoor = isWeak || best.length === 0
   const mayBeDown = !isList && service === undefined && offset === 0 && (isPoor || callability.hasDown())
   const down = [
@@ -79,6 +82,7 @@ export const findTools = async (
   ]
   return ok({
     tools,
+    ...(instructions && { instructions }),
     ...(!isList && isPoor && { weak: true }),
     ...(down.length > 0 && { down }),
     ...(notes.length > 0 && { note: notes.join(' ') }),
@@ -109,18 +113,39 @@ const bestOf = (
   return read.sort((one, other) => other.rank - one.rank).map(({ candidate }) => candidate)
 }
 
+interface ShownTool {
+  readonly json: FoundTool
+  readonly service: string
+  /** Those of its server. Empty if there are none, or if they wait for approval. */
+  readonly instructions: string
+}
+
+/** An editor would give them to its model, and they can change what an argument means, as in "Amounts are in cents". */
+const instructionsOf = (page: readonly ShownTool[]): FoundTools['instructions'] => {
+  const texts = new Map<string, string>()
+  let room = INSTRUCTIONS_CHARS_MAX
+  for (const { service, instructions } of page) {
+    if (instructions === '' || texts.has(service)) continue
+    const fits = instructions.length <= room
+    if (fits) room -= instructions.length
+    texts.set(service, fits ? instructions : 'Too long for this list. Read them with describe_tool before a call.')
+  }
+  return texts.size === 0 ? undefined : Object.fromEntries(texts)
+}
+
 /** Shows the definition at the instance that this caller would reach. */
-const toolJson = (callability: Callability, caller: Principal, candidate: Candidate): FoundTool | undefined => {
-  const { registry } = callability
+const shownTool = (callability: Callability, viewer: Viewer, candidate: Candidate): ShownTool | undefined => {
+  const [{ registry }, { caller }] = [callability, viewer]
   const providers = candidate.routed.flatMap((entity) => {
     const tool = toolsOf(entity).get(candidate.name)
     return tool === undefined ? [] : [{ entity, tool }]
   })
   const allowed = inOrderFor(registry, caller, candidate, providers)
-  const tool = (allowed.ok ? allowed.value : providers)[0]?.tool
-  if (tool === undefined) return undefined
+  const [chosen] = allowed.ok ? allowed.value : providers
+  if (chosen === undefined) return undefined
+  const { tool, entity } = chosen
   const fault = allowed.ok ? callability.faultAmong(allowed.value.map(({ entity }) => entity)) : undefined
-  return {
+  const json: FoundTool = {
     id: idOfTool(registry, candidate),
     signature: signatureOf(tool),
     summary: firstSentence(tool.description || (typeof tool.title === 'string' ? tool.title : ''), SUMMARY_CHARS_MAX),
@@ -128,4 +153,7 @@ const toolJson = (callability: Callability, caller: Principal, candidate: Candid
     ...(fault && { reason: fault.obstacle.cause }),
     ...(isReadOnly(tool) && { read_only: true }),
   }
+  const { instructions: text = '' } = entity.record.profile
+  const isShown = json.callable && text !== '' && isTextShown(registry, viewer, entity, text)
+  return { json, service: titleOf(candidate.service), instructions: isShown ? text : '' }
 }

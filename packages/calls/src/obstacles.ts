@@ -50,6 +50,10 @@ const REPORTED: Readonly<Record<OfOwner, readonly [cause: string, remedy: (watch
     'its server marks its tools as private to the login of its watcher',
     (watcher) => `To let every caller use that login, give ${watcher} \`private_tools\` or --publish-private-tools.`,
   ],
+  no_start: [
+    'its server fails to start, so only sessions that are already open work',
+    (watcher) => `Read the output of the server in the log of ${watcher}.`,
+  ],
   no_answer: [
     'its check passes, but its server does not answer as an MCP server',
     (watcher) => `Read the log of ${watcher}, and that of the server.`,

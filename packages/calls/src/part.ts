@@ -5,6 +5,7 @@ import { approvalRoutes } from './api/approvals.ts'
 import { callRoute } from './api/call.ts'
 import { connectionRoutes } from './api/connections.ts'
 import { logRoutes } from './api/log.ts'
+import { ownerRoutes } from './api/owners.ts'
 import { ruleRoutes } from './api/rules.ts'
 import { toolRoutes } from './api/tools.ts'
 import { Callability } from './callability.ts'
@@ -62,6 +63,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       ...relayRoutes(relay, address),
       ...toolRoutes(tools),
       callRoute(tools),
+      ...ownerRoutes(dispatcher),
       ...ruleRoutes(approvals),
       ...approvalRoutes(approvals),
       ...connectionRoutes(new Connections(host, dispatcher, offers)),

@@ -1,4 +1,7 @@
-/** What nodes ask each other: for lines of their logs, to cancel a call, for the service behind a link, and whether a service is callable. */
+/**
+ * What nodes ask each other: for lines of their logs, to cancel a call, for the service behind a link, and whether a service is callable.
+ * They also tell each other who holds a session.
+ */
 import { type NodeId, parseServiceId, type ServiceId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Callability } from './callability.ts'
@@ -10,6 +13,7 @@ import { Filter, fromBytes, Page, toBytes } from './log/line.ts'
 const Question = Type.Object({
   find: Type.Optional(Filter),
   cancel: Type.Optional(Type.Object({ tag: Type.String(), subject: Type.String() })),
+  session: Type.Optional(Type.Object({ key: Type.String({ maxLength: 64 }), holder: Type.String({ maxLength: 64 }) })),
   link: Type.Optional(Type.String()),
   callable: Type.Optional(Type.String()),
 })
@@ -24,11 +28,12 @@ export const answerPeer = async (
   calls: Calls,
   callability: Callability,
 ): Promise<Uint8Array> => {
-  const { find, cancel, link, callable = '' } = fromBytes(Question, body) ?? {}
+  const { find, cancel, session, link, callable = '' } = fromBytes(Question, body) ?? {}
   const service = parseServiceId(callable)
   if (service !== undefined)
     return toBytes({ passes: callability.stateOf(callability.registry.catalog.entities(service))?.callable })
   if (cancel !== undefined) calls.cancel(cancel.tag, cancel.subject)
+  if (session !== undefined) calls.holders.set(session.key, session.holder)
   if (link !== undefined) return toBytes({ service: calls.links.serviceOf(link) })
   return toBytes(find === undefined ? {} : await log.find(find))
 }
@@ -48,11 +53,17 @@ export const linkAtPeers = async ({ peers }: CallsHost, link: string): Promise<S
   return 'value' in first ? first.value : undefined
 }
 
-/** A peer that hangs must not delay an alert for long. */
-const PASSES_LIMITS = { timeoutMs: 2_000, maxResponseBytes: 1_024 }
+/** A peer that hangs must not delay an alert or a refusal for long. */
+const SHORT_LIMITS = { timeoutMs: 2_000, maxResponseBytes: 1_024 }
+
+/** The next call of a connection can arrive at another node. @param holder empty once the caller knows that the session is lost. */
+export const tellHolder = ({ peers }: CallsHost, key: string, holder: string): Promise<unknown> =>
+  Promise.allSettled(
+    peers.connected().map((peer) => peers.request(peer, toBytes({ session: { key, holder } }), SHORT_LIMITS)),
+  )
 
 export const passesAtPeers = async ({ peers }: CallsHost, callable: ServiceId): Promise<boolean> => {
-  const asked = peers.connected().map((peer) => peers.request(peer, toBytes({ callable }), PASSES_LIMITS))
+  const asked = peers.connected().map((peer) => peers.request(peer, toBytes({ callable }), SHORT_LIMITS))
   return (await Promise.allSettled(asked)).some(
     (answer) => 'value' in answer && fromBytes(Passes, answer.value) !== undefined,
   )

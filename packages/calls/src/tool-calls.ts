@@ -13,7 +13,7 @@ import {
 } from '@rollcall/protocol'
 import type { Calls } from './calls.ts'
 import type { CallsHost } from './host.ts'
-import { linkAtPeers } from './peers.ts'
+import { linkAtPeers, tellHolder } from './peers.ts'
 import { callerDenial, concealed, type Viewer } from './refusals.ts'
 import { linkKey } from './resource-links.ts'
 import { inOrderFor } from './route-call.ts'
@@ -64,15 +64,26 @@ export class ToolCalls {
 
   async #send(call: Caller, to: CatalogService, message: McpMessage, onlyReads = false): Promise<Result<ToolResult>> {
     const { window: name = '', isModel = false, trace: headers = {}, onProgress } = call
-    let result: Result<ToolResult> = CALL_BROKE
+    let result = CALL_BROKE as Result<ToolResult>
     const onFrame: OnFrame = ({ progress, body, facts }): undefined => {
       if (progress !== undefined) onProgress?.(progress)
       // With a line break, a watcher could write further events into an answer of the node.
       if (body && facts && !body.includes('\n') && !body.includes('\r')) result = ok({ ...facts, body })
     }
-    const session = { kind: 'window', name, isModel, onlyReads } as const
+    // Without the name of a window, a new connection looks like one that has lost its session.
+    const key = name && linkKey(call.caller, `${to.id} ${name}`)
+    const holder = this.#calls.holders.get(key) || undefined
+    const session = { kind: 'window', name, isModel, onlyReads, holder } as const
     const outcome = await this.#calls.send({ session, verb: 'POST', headers, message, onFrame, ...call }, to)
+    const latest = (result.ok && result.value.holder) || holder
+    if (key && latest && latest !== holder) void this.#setHolder(key, latest)
+    if (holder && !outcome.ok && outcome.code === 'session_ended') await this.#setHolder(key, '')
     return outcome.ok ? result : outcome
+  }
+
+  #setHolder(key: string, holder: string): Promise<unknown> {
+    this.#calls.holders.set(key, holder)
+    return tellHolder(this.#host, key, holder)
   }
 
   #refuse(call: Caller, failure: Failure): Failure {
@@ -90,6 +101,14 @@ export class ToolCalls {
     }
     const providers = providersOf(this.#host.registry, named, viewer)
     const isUnlisted = !providers.ok && providers.code === 'tool_not_found'
+    if (details?.is_process === true) {
+      const restart = `its team can run \`rollcall service restart ${titleOf(named.service)}\``
+      const lack = (isUnlisted ? providers.message : message).replace(/[^?]$/, '$&.')
+      return fail(
+        code,
+        `${lack} If the tool is new, the process of the server is older than that change, and ${restart}`,
+      )
+    }
     if (isUnlisted && (code === 'tool_not_found' || code === 'agent_offline')) return providers
     if (code !== 'validation_failed' && code !== 'agent_error') return failure
     const shown = providers.ok ? inOrderFor(this.#host.registry, viewer.caller, named, providers.value) : providers

@@ -47,6 +47,8 @@ export interface ToolQuery {
 
 export interface FoundTools {
   readonly tools: FoundTool[]
+  /** Those of the servers of the callable tools, by service. */
+  readonly instructions?: Readonly<Record<string, string>> | undefined
   readonly weak?: true
   readonly down?: readonly DownService[]
   readonly note?: string

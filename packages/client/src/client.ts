@@ -12,6 +12,7 @@ import type {
   ConnectingJson,
   ConnectionJson,
   ConnectionListJson,
+  RestartJson,
   RuleOutcomeJson,
   ServiceRulesJson,
 } from '@rollcall/answers'
@@ -383,6 +384,13 @@ export class RollcallClient {
   /** Takes the token of the service's team or of an admin. Returns the rules that the service has afterwards. */
   changeRules(change: RuleChange, token: string): Promise<RuleOutcomeJson & ServiceRulesJson> {
     return this.#change('POST', '/v1/rules', change, token)
+  }
+
+  /** Ends the sessions and processes of a callable service after their running calls. Needs a token of its team or an admin. */
+  async restartService(service: string, token: string): Promise<RestartJson> {
+    // The node waits this long for the watchers.
+    const request = { body: JSON.stringify({ service }), adminToken: token, waitMs: 13_000 }
+    return (await this.#send({ method: 'POST', path: '/v1/calls/restart', ...request })) as unknown as RestartJson
   }
 
   /** Approves exactly these definitions, as `/v1/approvals` has shown them. */

@@ -8,6 +8,8 @@ import { type PermitJson, permitIn } from './permit.ts'
 import { type Failure, fail } from './result.ts'
 
 export const ENVELOPE_PATH = '/envelope'
+/** For what the team of an instance asks its watcher (R16). */
+export const OWNER_PATHS = { restart: '/restart', exposures: '/exposures' } as const
 
 type Headers = Readonly<Record<string, string>>
 
@@ -29,6 +31,8 @@ export interface WindowSession {
   readonly definition: string
   /** Refuses a tool that is not marked as read-only. Undefined if the node does not say, as in release 0.3. */
   readonly onlyReads: boolean | undefined
+  /** As beside the last result of this window. Another watcher, or this one after a restart, answers `session_ended`. */
+  readonly holder?: string | undefined
 }
 
 export interface CallEnvelope {
@@ -95,7 +99,7 @@ const sessionIn = (fields: JsonObject): CallEnvelope['session'] | undefined => {
   if (kind === 'client') return { kind, id: optionalText(id) }
   if (kind !== 'window' || typeof name !== 'string' || typeof definition !== 'string') return undefined
   const onlyReads = typeof fields.onlyReads === 'boolean' ? fields.onlyReads : undefined
-  return { kind, name, isModel: isModel === true, definition, onlyReads }
+  return { kind, name, isModel: isModel === true, definition, onlyReads, holder: optionalText(fields.holder) }
 }
 
 /** Returns undefined if it is invalid. */

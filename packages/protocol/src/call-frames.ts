@@ -28,6 +28,8 @@ export interface ResultFacts {
   readonly isUsual: boolean
   /** `new_session`, and for an error of the tool also `input_schema` or `needs_input`. */
   readonly notes: JsonObject
+  /** Names the run of the watcher that holds the session. Undefined if the server keeps nothing for it. */
+  readonly holder: string | undefined
 }
 
 /** A client gets a head and then bodies; a window gets progress and then a result. An empty frame keeps the connection alive. */
@@ -45,7 +47,7 @@ export interface Frame<Body = string> {
 export const RESULT_LINKS_MAX = 1_000
 
 /** Leaves out what describes the connection to the server, because the caller has another one. */
-export const resultFrame = ({ text, value, notes }: CallResult): Frame & { readonly body: string } => {
+export const resultFrame = ({ text, value, notes }: CallResult, holder?: string): Frame & { readonly body: string } => {
   const { content, structuredContent = {}, resultType, _meta, isError } = value
   const members = resultType === undefined && _meta === undefined && text[0] === '{' ? undefined : membersIn(text)
   const meta = membersIn(new Map(members).get('_meta')).filter(([name]) => !name.startsWith(MCP_META))
@@ -57,6 +59,7 @@ export const resultFrame = ({ text, value, notes }: CallResult): Frame & { reado
       links: links.filter((uri) => typeof uri === 'string').slice(0, RESULT_LINKS_MAX),
       isUsual: Array.isArray(content) && isJsonObject(structuredContent),
       notes,
+      holder,
     },
     outcome: isError === true ? 'tool_error' : 'ok',
   }

@@ -53,7 +53,13 @@ export interface Callable extends JsonObject {
   readonly obstacle?: string
 }
 
-export type CallObstacle = 'login_refused' | 'login_missing' | 'login_awaited' | 'private_tools' | 'no_answer'
+export type CallObstacle =
+  | 'login_refused'
+  | 'login_missing'
+  | 'login_awaited'
+  | 'private_tools'
+  | 'no_answer'
+  | 'no_start'
 
 const FLAGS = ['resources', 'roots', 'address', 'envelope', 'agent']
 

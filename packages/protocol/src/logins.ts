@@ -1,5 +1,5 @@
 /** What node and watcher tell each other about the login of one caller at one server (R15). */
-import { parseJsonObject, textsIn } from './canonical-json.ts'
+import { type JsonObject, textsIn } from './canonical-json.ts'
 
 export const LOGIN_PATH = '/login'
 
@@ -51,8 +51,7 @@ const TEXTS_OF_STEP: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['finish', ['state', 'code', 'iss', 'error']],
 ])
 
-export const parseLoginRequest = (text: string): LoginRequest | undefined => {
-  const given = parseJsonObject(text) ?? {}
+export const loginRequestIn = (given: JsonObject): LoginRequest | undefined => {
   const isValid =
     TEXTS_OF_STEP.get(given.step)
       ?.concat('instance', 'caller')

@@ -1,9 +1,8 @@
 /** Says why a request has no response, and whether it may have run. */
 import { reasonOf } from '@rollcall/client'
 import { type Failure, fail, RESULT_TOO_LARGE } from '@rollcall/protocol'
-import { Exited, NotSent, Refused, TooMuch } from '@rollcall/upstream'
+import { BrokenSource, Exited, NotSent, Refused, TooMuch } from '@rollcall/upstream'
 import type { CalledServer } from './sessions/called-server.ts'
-import type { SessionEnd } from './sessions/state.ts'
 
 export const NOT_APPROVED: Failure = fail(
   'tool_changed',
@@ -13,7 +12,7 @@ export const NOT_APPROVED: Failure = fail(
 export const NO_SESSION: Failure = fail('session_ended', 'this session has ended, or is not yours; begin a new one')
 
 const RUNS_ALREADY =
-  ', while another session has a process of it. If it can run only once, as with a lock or a port, its owner must set `shared`. A session of your own gives way within a minute after its editor has closed'
+  'Another session has a process of it. If it can run only once, as with a lock or a port, its owner must set `shared`. A session of your own gives way within a minute after its editor has closed'
 
 /** The causes of checks and channels, such as "was ended by SIGKILL", are written to follow the name of a server. */
 const sentenceOf = (error: unknown): string =>
@@ -36,20 +35,23 @@ export const failedStart = ({ local, target }: CalledServer, hasOthers: boolean,
   const failure = unusable(error)
   if (local === undefined || target.isShared === true) return failure
   local.onFailedStart()
-  if (error instanceof Exited && target.callable?.login === 'key')
+  if (!(error instanceof Exited)) return failure
+  const message = `its server fails to start: ${sentenceOf(error)}, and its output is in the log of its watcher`
+  if (error instanceof BrokenSource) return fail(failure.code, message)
+  if (target.callable?.login === 'key')
     return fail(
       'login_required',
       `${sentenceOf(error)} at its start, perhaps because your key is wrong or has expired. If it is right, its team can find the cause in the log of its watcher`,
     )
-  return error instanceof Exited && hasOthers
-    ? fail(failure.code, failure.message + RUNS_ALREADY, { runs_already: true })
-    : failure
+  return hasOthers
+    ? fail(failure.code, `${message}. ${RUNS_ALREADY}`, { runs_already: true })
+    : fail(failure.code, message)
 }
 
 export const isHeldByOther = ({ details }: Failure): boolean => details?.runs_already === true
 
 /** The one refusal with which a caller learns that its session is gone. */
-export const lostSession = ({ local }: CalledServer, { cause }: SessionEnd): Failure => {
+export const lostSession = ({ local }: CalledServer, cause: string): Failure => {
   const next = 'The tool was not called; the next call starts a new session'
   return fail('session_ended', `${local ? 'the process of ' : ''}your session ${cause}, so its state is lost. ${next}`)
 }

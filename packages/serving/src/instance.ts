@@ -1,4 +1,5 @@
 /** Takes the calls of one instance, for as long as its owner offers it. */
+import { randomUUID } from 'node:crypto'
 import type { Clock, McpDialect } from '@rollcall/client'
 import {
   calledTool,
@@ -32,12 +33,14 @@ import { published } from './owners-secrets.ts'
 import { Pipeline, pinnedId } from './pipeline.ts'
 import { CalledServer } from './sessions/called-server.ts'
 import type { LocalServer } from './sessions/local-server.ts'
-import { releasedWithin, SessionPool } from './sessions/pool.ts'
+import { allReleased, atMost, SessionPool } from './sessions/pool.ts'
 import type { ServedTarget, ServerDescription, WatcherCall } from './types.ts'
 
 /** What all instances of a watcher share. */
 export interface ServingHost extends Pick<FetcherOptions, 'transport'> {
   readonly clock: Clock
+  /** Differs at each start. */
+  readonly runId: string
   readonly logins: LoginStore | undefined
   readonly defaults: { readonly drainMs: number; readonly timeoutMs: number | undefined }
 }
@@ -65,18 +68,23 @@ export interface ServedEntry {
   trouble(): string | undefined
   /** The server shows its tools only to the login of its owner, who has not published them. Undefined until that is known. */
   hasPrivateTools(): boolean | undefined
+  /** Names the secrets that its server can read, or that others can read of it. Only its team may learn that. */
+  exposures(): readonly string[]
   /** So that its team has a log which no node can lose. */
   onCall(call: WatcherCall): void
 }
 
 const NAME_CHARS_MAX = 200
+/** A restart that takes longer goes on after its answer. */
+const RESTART_ANSWER_MS = 10_000
 const NOT_CALLABLE = fail('forbidden', 'its owner has not made it callable')
 const PRIVATE_TOOLS = fail('forbidden', 'the server marks its tools as private, and its owner has not published them')
 
 export class ServedInstance {
+  readonly sessions: SessionPool
+  readonly #runId = randomUUID()
   readonly #host: ServingHost
   readonly #entry: ServedEntry
-  readonly #sessions: SessionPool
   readonly #pipeline: Pipeline
   readonly #accounts: Accounts
   readonly #loginSteps = new ConcurrencyLimit('steps of logins', 128, 256)
@@ -90,7 +98,7 @@ export class ServedInstance {
     const [sessions, onReaderChange] = [new SessionPool(clock), (): void => entry.observer().readAgain()]
     this.#host = host
     this.#entry = entry
-    this.#sessions = sessions
+    this.sessions = sessions
     this.#pipeline = new Pipeline(sessions, (incoming) => this.#admit(incoming))
     this.#accounts = new Accounts({ instance, team, logins, store, clock, sessions, onReaderChange })
     this.#tasks = new AgentTasks(instance, clock)
@@ -98,11 +106,34 @@ export class ServedInstance {
 
   /** Gives running calls the time of a drain, and ends all sessions. Later calls open new ones. */
   async retire(): Promise<void> {
-    const [current, sessions] = [this.#current, this.#sessions.tell({ kind: 'server_changed' })]
+    const [current, sessions] = [this.#current, this.sessions.tell({ kind: 'server_changed' })]
     this.#current = undefined
-    await releasedWithin(sessions, this.#host.clock, this.#host.defaults.drainMs)
+    await atMost(this.#host.clock, this.#host.defaults.drainMs, allReleased(sessions))
     current?.server.stop()
     await Promise.all(sessions.map((session) => session.close('has stopped')))
+  }
+
+  /** Ends each session after its running calls, however long they take, and has the tools read again. */
+  async restart(): Promise<JsonObject> {
+    const [observer, sessions] = [this.#entry.observer(), this.sessions.tell({ kind: 'restarted' })]
+    const [current, drained, readAgain] = [this.#current, allReleased(sessions), (): void => observer.readAgain()]
+    this.#current = undefined
+    void drained.then(() => current?.server.stop())
+    // A server that waits for a key is not started for a reading.
+    const mayStart = this.#entry.logins.kind === undefined || this.#entry.logins.reader() !== undefined
+    const started = observer.localServer && mayStart ? observer.localServer.restart(drained, readAgain) : readAgain()
+    const done = await atMost(this.#host.clock, RESTART_ANSWER_MS, Promise.all([started, drained]))
+    const cause = done?.[0] || undefined
+    return {
+      state: done === undefined ? 'restarting' : cause === undefined ? 'restarted' : 'failed',
+      cause: cause && `its server fails to start: ${cause}. Its output is in the log of its watcher`,
+      sessions: sessions.length,
+      running_calls: sessions.reduce((sum, { state }) => sum + (state.phase === 'ended' ? 0 : state.calls), 0),
+    }
+  }
+
+  get exposures(): readonly string[] {
+    return this.#entry.exposures()
   }
 
   stop(): Promise<void> {
@@ -204,6 +235,8 @@ export class ServedInstance {
     const server = new CalledServer({
       clock,
       transport,
+      // A replica over HTTP takes the callers of another as it takes them after its own restart.
+      holder: observer.localServer ? this.#runId : this.#host.runId,
       target: { ...first, address, isShared, timeoutMs: first.timeoutMs ?? defaults.timeoutMs },
       pods: () => this.#entry.target().pods ?? [],
       local: observer.localServer,

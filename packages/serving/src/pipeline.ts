@@ -1,4 +1,5 @@
 /** The path of every request through a watcher: admission, session, limits, approval, the exchange with the server, and recovery. */
+import { reasonOf } from '@rollcall/client'
 import { type CallEnvelope, calledTool, type Failure, fail, isListening, isRequest, NO_ROOM } from '@rollcall/protocol'
 import { following, NotSent, Refused, Unreachable, untilAborted } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
@@ -82,7 +83,9 @@ export class Pipeline {
     if (refusal !== undefined) return exchange.refuse(refusal)
     const end = session.kind === 'window' || message?.method === 'tools/call' ? this.#sessions.takeEnd(key) : undefined
     if (end && (end.refuses === 'everybody' || session.kind === 'client' || session.isModel))
-      return lostSession(request.server, end)
+      return lostSession(request.server, end.cause)
+    if (session.kind === 'window' && (session.holder ?? request.server.holder) !== request.server.holder)
+      return lostSession(request.server, 'was at a watcher that has restarted or cannot be reached')
     return exchange.shortcut(found)
   }
 
@@ -125,10 +128,17 @@ export class Pipeline {
       if (isGreeting) void session.close('did not begin')
       if (left.aborted) return isSent ? failureOf(cause) : unusable(error)
       if (isGreeting || !session.link) return failedStart(server, this.#sessions.hasOthers(session), cause)
-      if (error instanceof Refused) return error.failure
+      // A server that has restarted may refuse its old sessions like a wrong login. A new session shows which of the two it is.
+      const mayBeSession =
+        !isSent &&
+        !session.link.channel.isPipe &&
+        session.state.hasRun &&
+        error instanceof Refused &&
+        error.failure.details?.was_sent
+      if (error instanceof Refused && !mayBeSession) return error.failure
       if (isSent && !(error instanceof NotSent)) return failureOf(cause)
       giveUp(session, session.link, error)
-      return unusable(error)
+      return unusable(new NotSent(reasonOf(error)))
     }
   }
 }

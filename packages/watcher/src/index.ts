@@ -34,6 +34,8 @@ export interface WatchOptions {
   readonly sources?: readonly Source[]
   /** Path of the key file, which is created if it is missing. Default: ROLLCALL_KEY, or ~/.rollcall/key.json. */
   readonly key?: string
+  /** Path of a file with at least 32 random characters, with which the saved logins of callers are encrypted. */
+  readonly loginsKey?: string
   /** Default: the host name at the first start, which is saved beside the key. */
   readonly name?: string
   /** Default: the variable ROLLCALL_TOKEN, or the file that ROLLCALL_TOKEN_FILE names. */
@@ -49,7 +51,7 @@ export interface WatchOptions {
  * @throws UsageError for an invalid service, name or key file; RangeError for an invalid registry or token.
  */
 export const watch = async (options: WatchOptions): Promise<RunningWatcher> => {
-  const { services, sources: own = [], token, onEvent = warnOfProblems } = options
+  const { services, sources: own = [], token, loginsKey, onEvent = warnOfProblems } = options
   const registries = registryUrls(options.registries)
   // Programs that share the default key must not remove each other's entries.
   const program = `services of ${process.argv[1] ?? process.cwd()}`
@@ -64,7 +66,7 @@ export const watch = async (options: WatchOptions): Promise<RunningWatcher> => {
   const plain = held.find(({ team }) => team === undefined)
   const registry = { registries, ...(plain && { token: plain.token }) }
   const teams = held.flatMap(({ token, team }) => (team === undefined ? [] : { token, team }))
-  return startFleet({ registry, teams, sources, name, onEvent, key: { path, seed: await seedOf(path) } })
+  return startFleet({ registry, teams, sources, name, onEvent, loginsKey, key: { path, seed: await seedOf(path) } })
 }
 
 /** Programs without types may pass what `services` takes. */

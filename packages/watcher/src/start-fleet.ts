@@ -1,15 +1,17 @@
 /** Starts a watcher of many targets under a name that outlives the host name. */
 import { hostname } from 'node:os'
 import { RollcallClient } from '@rollcall/client'
+import { readTextFile } from '@rollcall/identity/node'
 import { FIELDS, type Signer } from '@rollcall/protocol'
-import { loginFolderOf } from '@rollcall/serving'
+import { LoginFiles, loginFolderOf } from '@rollcall/serving'
 import type { RunningWatcher } from './event.ts'
 import { holdName } from './identity/saved-name.ts'
 import { UsageError } from './input.ts'
+import { messageOf } from './loop/shared.ts'
 import { checkPlaces, type TeamAccess } from './loop/teams.ts'
 import { Watcher, type WatcherInit } from './loop/watcher.ts'
 
-export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount' | 'loginFolder'> {
+export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount' | 'loginFiles'> {
   readonly key: { readonly path: string; readonly seed: Uint8Array }
   /** The name that the owner has chosen. */
   readonly name: string | undefined
@@ -39,9 +41,25 @@ const checkedTeams = async ({ registry, teams = [] }: FleetInit): Promise<readon
   return teams.map((access, at) => ({ ...access, isRejected: rejected[at] === true }))
 }
 
+const KEY_CHARS_MIN = 32
+
+/** White space and the encoding do not count, so that an editor or a secret store cannot change the key. @throws UsageError */
+const readLoginsKey = (path: string): string => {
+  const advice = `expected at least ${KEY_CHARS_MIN} random characters, as \`openssl rand -base64 32\` prints them`
+  let secret: string
+  try {
+    secret = readTextFile(path).replace(/\s/g, '')
+  } catch (error) {
+    throw new UsageError(`cannot read the key of the logins: ${messageOf(error)}; ${advice}`)
+  }
+  if (secret.length < KEY_CHARS_MIN) throw new UsageError(`the key of the logins in ${path} is too short; ${advice}`)
+  return secret
+}
+
 export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
   const { key, sources, developer, onEvent, onCount } = init
   checkPlaces(init)
+  const secret = init.loginsKey === undefined ? undefined : readLoginsKey(init.loginsKey)
   const { name, release } =
     init.name === undefined
       ? await holdName({
@@ -52,11 +70,21 @@ export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
           warn: (detail) => onEvent({ kind: 'problem', detail }),
         })
       : { name: init.name, release: async () => undefined }
+  const loginFiles = new LoginFiles(loginFolderOf(key.path, name), secret)
+  // A watcher that ran without them would ask everybody to connect again, and so replace the files.
+  if (loginFiles.needsOtherKey()) {
+    await release()
+    const problem =
+      secret === undefined ? 'are encrypted' : `are encrypted with another key than that in ${init.loginsKey}`
+    throw new UsageError(
+      `the logins in ${loginFiles.folder} ${problem}; nothing was changed. Pass the file of their key with --logins-key. If it is lost, delete that folder, and everybody connects again.`,
+    )
+  }
   const watcher = new Watcher({
     ...init,
     teams: await checkedTeams(init),
     identity: { seed: key.seed, name, developer },
-    loginFolder: loginFolderOf(key.path, name),
+    loginFiles,
     onCount: (source, count) => onCount?.(name, source, count),
   })
   const ended = watcher.ended.finally(release)

@@ -49,6 +49,8 @@ export interface Target {
   /** What the command gets beside the environment of the watcher, and where it runs. */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
   readonly cwd?: string | undefined
+  /** False: of the environment of the watcher, the command gets only what programs need to run. */
+  readonly inheritsEnv?: boolean | undefined
   /** Texts that are taken out of all that the server says about itself. */
   readonly secrets?: readonly string[] | undefined
   /** Who may call which of its tools through this watcher. */

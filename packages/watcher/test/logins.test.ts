@@ -7,6 +7,7 @@ import { errorOfAnswer, systemClock } from '@rollcall/client'
 import { ManualClock } from '@rollcall/testkit'
 import { WHOAMI } from '../../calls/test/nodes/support/guarded.ts'
 import { Access } from '../../serving/src/logins/access.ts'
+import { LoginFiles } from '../../serving/src/logins/files.ts'
 import { ServerLogins } from '../../serving/src/logins/server-logins.ts'
 import { LoginStore } from '../../serving/src/logins/store.ts'
 import { SessionPool } from '../../serving/src/sessions/pool.ts'
@@ -38,7 +39,7 @@ const saved = (who, more) => ({
   ...{ endedAtMs: 0, connectedAtMs: 0, usedAtMs: Date.now(), key: `key of ${who}`, ...more },
 })
 const callersIn = (folder) =>
-  new LoginStore(folder, assert.fail)
+  new LoginStore(new LoginFiles(folder), assert.fail)
     .all()
     .map(({ saved }) => saved.caller)
     .sort()
@@ -105,7 +106,7 @@ test('the sessions of a caller end when its teams change, and those of others go
 
 test('a credential is deleted after 30 days without use, and when its person was ended later than it was given', async (t) => {
   const folder = folderFor(t)
-  const store = new LoginStore(folder, assert.fail)
+  const store = new LoginStore(new LoginFiles(folder), assert.fail)
   await store.add(saved('idle', { usedAtMs: Date.now() - UNUSED_MS - 60_000 }))
   await store.add(saved('rare', { usedAtMs: Date.now() - UNUSED_MS + 3_600_000 }))
   await store.add(saved('ended', { endedAtMs: 5 }))
@@ -124,7 +125,13 @@ test('a credential is deleted after 30 days without use, and when its person was
   }
   await cleanUpLogins(
     store,
-    { clock: systemClock, registry: { ask }, teams: { tokens: ['revoked', 'valid'] }, emit: assert.fail },
+    {
+      clock: systemClock,
+      registry: { ask },
+      tunnels: { pools: [] },
+      teams: { tokens: ['revoked', 'valid'] },
+      emit: assert.fail,
+    },
     round.signal,
   )
   assert.deepEqual(callersIn(folder), ['back', 'rare'])
@@ -133,7 +140,7 @@ test('a credential is deleted after 30 days without use, and when its person was
 
 test('a server that takes the greeting and refuses the list is not read again and again', async (t) => {
   const target = read({ headers: { 'X-Key': caller('secret') } })
-  const [store, onReaderChange] = [new LoginStore(folderFor(t), assert.fail), t.mock.fn()]
+  const [store, onReaderChange] = [new LoginStore(new LoginFiles(folderFor(t)), assert.fail), t.mock.fn()]
   const logins = new ServerLogins({ store, target: () => target, onReaderChange })
   await store.add(saved('guest', logins.hashes))
   assert.equal(logins.reader(), undefined, 'only the login of a member is used for reading')
@@ -150,7 +157,7 @@ test('a server that takes the greeting and refuses the list is not read again an
 
 test('a key that a local server repeats stays hidden, also if it is replaced during the reading or before the next', async (t) => {
   const target = read({ ...WHOAMI, env: { KEY: caller('secret') } })
-  const store = new LoginStore(folderFor(t), assert.fail)
+  const store = new LoginStore(new LoginFiles(folderFor(t)), assert.fail)
   const logins = new ServerLogins({ store, target: () => target, onReaderChange: () => undefined })
   const enter = (key) => store.add(saved('ann', { ...logins.hashes, isOfMember: true, key }))
   const server = new StdioServer(target.command, { callers: 'each', isSilent: true })
@@ -171,7 +178,7 @@ test('a key that a local server repeats stays hidden, also if it is replaced dur
 
 test('a renewal that ends after its person has disconnected does not bring the credential back', async (t) => {
   const folder = folderFor(t)
-  const store = new LoginStore(folder, assert.fail)
+  const store = new LoginStore(new LoginFiles(folder), assert.fail)
   await store.add(saved('ann'))
   const [credential] = store.all()
   await Promise.all([
@@ -185,7 +192,7 @@ test('a renewal that ends after its person has disconnected does not bring the c
 test('a damaged file costs only its own login, and a change that could not be written is written later', async (t) => {
   const folder = join(folderFor(t), 'logins')
   const problems = []
-  const store = new LoginStore(folder, (problem) => problems.push(problem))
+  const store = new LoginStore(new LoginFiles(folder), (problem) => problems.push(problem))
   await store.add(saved('ann'))
   rmSync(folder, { recursive: true })
   writeFileSync(folder, '')
@@ -195,7 +202,7 @@ test('a damaged file costs only its own login, and a change that could not be wr
   await store.settle()
   writeFileSync(join(folder, 'other.json'), '{"format":1,"key":"cut of')
   assert.deepEqual(
-    new LoginStore(folder, (problem) => problems.push(problem)).all().map(({ saved }) => saved.key),
+    new LoginStore(new LoginFiles(folder), (problem) => problems.push(problem)).all().map(({ saved }) => saved.key),
     ['renewed'],
   )
   assert.match(problems.join(), /other\.json is damaged/)

@@ -15,12 +15,12 @@ import {
 type Headers = CallEnvelope['headers']
 
 export interface Rejection {
-  readonly status: number
+  readonly statusCode: number
   readonly body: string
 }
 
-const rejection = (status: number, ...error: Parameters<typeof errorTo>): Rejection => ({
-  status,
+const rejection = (statusCode: number, ...error: Parameters<typeof errorTo>): Rejection => ({
+  statusCode,
   body: errorTo(...error),
 })
 

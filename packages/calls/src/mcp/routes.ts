@@ -102,7 +102,7 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<u
   const tag = value && allows(caller, 'call') ? followCancellation(call, value, tools) : undefined
   const message = value && mcpMessageOf(value, asOneLine(body))
   const rejection = mcp.rejectionOf(message, carriedRequestHeaders(request.headers))
-  if (rejection !== undefined) return jsonAnswer(reply.code(rejection.status), rejection.body)
+  if (rejection !== undefined) return jsonAnswer(reply.code(rejection.statusCode), rejection.body)
   if (message === undefined || !isRequest(message)) return jsonAnswer(reply.code(202), '', 'text/plain; charset=utf-8')
   const leaving = new AbortController()
   // The first request waits for the library to load, and its client can leave meanwhile.

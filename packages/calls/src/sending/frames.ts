@@ -28,11 +28,12 @@ export type FrameFormat = (line: WrittenObject, body: Buffer | undefined) => Nod
 const PART_BYTES_MAX = 3 * CALL_LIMITS.resultBytesMax + 64 * 1024
 /** Of all frames that are arriving. */
 const HELD_BYTES_MAX = 256 * 1024 * 1024
+const HOLDER_CHARS_MAX = 64
 const LINE_FEED = 10
 
 export const frameIn: FrameFormat = ({ value }, body) => {
   const { statusCode, headers, session } = objectAt(value, 'head')
-  const { meta, links, isUsual, notes } = objectAt(value, 'facts')
+  const { meta, links, isUsual, notes, holder } = objectAt(value, 'facts')
   const head = typeof statusCode === 'number' && {
     statusCode,
     headers: carriedAnswerHeaders(objectAt(headers)),
@@ -43,6 +44,7 @@ export const frameIn: FrameFormat = ({ value }, body) => {
     links: textsIn(links).slice(0, RESULT_LINKS_MAX),
     isUsual: isUsual === true,
     notes: objectAt(notes),
+    holder: typeof holder === 'string' && holder.length <= HOLDER_CHARS_MAX ? holder : undefined,
   }
   const outcome = CALL_OUTCOMES.find((known) => known === value.outcome)
   return {

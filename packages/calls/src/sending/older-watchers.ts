@@ -23,7 +23,9 @@ const ofOwnAddress: FrameFormat = (line) =>
 
 const ofCallTool: FrameFormat = ({ text, value: { result, ...notes } }) => {
   if (!isJsonObject(result)) return { progress: progressIn(notes) }
-  const frame = resultFrame({ text: asOneLine(textAt(text, 'result') ?? ''), value: result, notes })
+  // Such a watcher does not compare holders, but the one that replaces it does.
+  const holder = notes.new_session === true ? 'older' : undefined
+  const frame = resultFrame({ text: asOneLine(textAt(text, 'result') ?? ''), value: result, notes }, holder)
   return { ...frame, body: Buffer.from(frame.body) }
 }
 

@@ -34,7 +34,7 @@ const OPTION_GROUPS = {
   'Its command:': ['--drain', '--foreground', '--keep-daemons'],
   'A watcher of a file:': ['--file', '--start'],
   'A watcher of Docker or Kubernetes:': ['--docker', '--kubernetes', '--team', '--callable-in', '--logins-in'],
-  'Any watcher:': ['--watcher'],
+  'Any watcher:': ['--watcher', '--logins-key'],
   'In the terms of the API:': ['--set', '--type', '--developer-key', '--index'],
   'Options:': ['--token', '--refresh', '--timeout'],
 }

@@ -21,7 +21,7 @@ import type { ClusterStatus } from '../remote/cluster-health.ts'
 import { rulesOf } from '../remote/rules.ts'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
 import { checkCluster, LIVENESS_WARNINGS, withMissing, withWarnings } from './cluster.ts'
-import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'
+import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, exposuresOf, ofError } from './entity.ts'
 import { checkBeat, checkHello } from './heartbeat.ts'
 import { checkClock, checkHealth, type DateHeader } from './http.ts'
 import { checkCertificate, checkName, checkPort, endpointOf } from './reach.ts'
@@ -171,7 +171,8 @@ export class Doctor {
       const name = entity.service_id ?? `${entity.developer_id}/${entity.name}`
       const client = this.#context.clientOf([this.#target.registry])
       const service = await client.service(String(name), { limit: 1 })
-      return checkCalls(service, entity, await rulesOf(client, service.service_id))
+      const id = service.service_id
+      return checkCalls(service, entity, await rulesOf(client, id), await exposuresOf(client, id))
     } catch (error) {
       if (error instanceof RollcallError) return unlessPrivate(error)
       throw error

@@ -2,7 +2,7 @@
 
 import type { ServiceRulesJson } from '@rollcall/answers'
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError, type Service } from '@rollcall/client'
-import { type EntityId, formatKey, type Health } from '@rollcall/protocol'
+import { type EntityId, formatKey, type Health, textsIn } from '@rollcall/protocol'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { ruleCaveats } from '../output/rules.ts'
 import { ago } from '../output/time.ts'
@@ -66,12 +66,23 @@ export const checkCalls = (
   { calls }: Service,
   { status }: Entity,
   rules: ServiceRulesJson | undefined,
+  exposures: readonly string[] = [],
 ): Finding | undefined => {
   if (calls === undefined) return undefined
   const passes = status === 'active' ? 'calls through a node can pass' : 'another instance takes the calls'
-  const caveats = [calls.warning ?? [], ruleCaveats(rules)].flat()
+  const caveats = [calls.warning ?? [], ruleCaveats(rules), exposures].flat()
   if (calls.callable) return passed(caveats.length === 0 ? passes : `${passes}, but ${caveats.join('; ')}`)
   return failed(`not callable: ${calls.cause}`, calls.remedy ?? '', EXIT.failed)
+}
+
+/** Only the team of a service and admins get an answer, and only from a watcher that is connected. */
+export const exposuresOf = async (client: RollcallClient, service: string): Promise<readonly string[]> => {
+  try {
+    return textsIn((await client.read(`/v1/calls/exposures?${new URLSearchParams({ service })}`)).exposures)
+  } catch (error) {
+    if (error instanceof RollcallError) return []
+    throw error
+  }
 }
 
 /** Waits until any other node shows the entity as active. */

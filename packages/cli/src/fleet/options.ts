@@ -14,6 +14,7 @@ export interface FleetOptions {
   readonly team?: Readonly<Record<string, readonly string[]>>
   readonly callableIn?: readonly string[]
   readonly loginsIn?: readonly string[]
+  readonly loginsKey?: string
 }
 
 export const withFleetOptions = (command: Command): Command =>
@@ -44,6 +45,7 @@ export const withFleetOptions = (command: Command): Command =>
       "compose projects or namespaces whose labels may ask for people's logins and keys; comma-separated, or * for all; repeatable",
       collect,
     )
+    .option('--logins-key <file>', 'encrypt the saved logins and keys of people with the random key in this file')
 
 const places = (text: string, before: NonNullable<FleetOptions['team']> = {}): NonNullable<FleetOptions['team']> => {
   const [name = '', list = '', ...rest] = text.split('=')
@@ -61,6 +63,7 @@ export const isFleet = ({
   team,
   callableIn,
   loginsIn,
+  loginsKey,
   start,
 }: FleetOptions): boolean =>
-  (file ?? docker ?? kubernetes ?? watcher ?? team ?? callableIn ?? loginsIn ?? start) !== undefined
+  (file ?? docker ?? kubernetes ?? watcher ?? team ?? callableIn ?? loginsIn ?? loginsKey ?? start) !== undefined

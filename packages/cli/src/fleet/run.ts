@@ -38,6 +38,7 @@ const OWN_OPTIONS: readonly string[] = [
   'team',
   'callableIn',
   'loginsIn',
+  'loginsKey',
   'token',
   'developerKey',
   'refresh',
@@ -70,6 +71,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
     places: options.team,
     callableIn: options.callableIn?.flatMap(commaWords),
     loginsIn: options.loginsIn?.flatMap(commaWords),
+    loginsKey: options.loginsKey === undefined ? undefined : context.path(options.loginsKey, '--logins-key'),
     sources,
     key: { path: context.keyPath, seed: pair.seed },
     name,
@@ -107,7 +109,10 @@ const checkOptions = (words: readonly string[], options: Options): void => {
   if (options.loginsIn !== undefined && options.callableIn === undefined)
     throw new UsageError('--logins-in needs --callable-in, and --docker or --kubernetes. In a file, `login` suffices.')
   if (options.start && options.file === undefined) throw new UsageError('--start needs --file.')
-  if (source === undefined) throw new UsageError('--watcher needs --file, --docker or --kubernetes.')
+  if (source === undefined)
+    throw new UsageError(
+      `${options.watcher === undefined ? '--logins-key' : '--watcher'} needs --file, --docker or --kubernetes.`,
+    )
   if (words.length > 0) throw new UsageError(`--${source} runs no command.`)
   // `--no-detect` makes `detect` true by default.
   const [other] =

@@ -58,6 +58,7 @@ import { serviceEnable } from '../commands/service-enable.ts'
 import { serviceInfo } from '../commands/service-info.ts'
 import { serviceList } from '../commands/service-list.ts'
 import { serviceRemove } from '../commands/service-remove.ts'
+import { serviceRestart } from '../commands/service-restart.ts'
 import { serviceRotate } from '../commands/service-rotate.ts'
 import { serviceUpdate } from '../commands/service-update.ts'
 import { serviceWatchers } from '../commands/service-watchers.ts'
@@ -123,11 +124,12 @@ export const COMMANDS: Commands = {
       verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
     },
     service: {
-      about: 'say who may call a service, approve its tools, create and remove it',
+      about: 'say who may call a service, approve its tools, restart, create and remove it',
       verbs: {
         allow: serviceAllow,
         disable: serviceDisable,
         enable: serviceEnable,
+        restart: serviceRestart,
         watchers: serviceWatchers,
         approval: serviceApproval,
         approve: serviceApprove,

@@ -23,6 +23,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "rollcall service allow 'payments/ledger:get_*' support",
   ],
   'service disable': ['rollcall service disable payments/ledger:delete_account --reason "incident 12"'],
+  'service restart': ['rollcall service restart payments/ledger'],
   'service watchers': ['rollcall service watchers payments/ledger host-a host-b'],
   'service approve': ['rollcall service approve payments/ledger'],
   'service create': ['rollcall service create checkout'],

@@ -17,8 +17,12 @@ const commandsFor = async ([first, second]: readonly string[]): Promise<Commands
 export const main = async (args: readonly string[]): Promise<number> => {
   keepTicksFast()
   const { stdout, stderr, env: environment } = process
-  // The reader may close the pipe early, as in `rollcall search | head`.
+  const names = Object.values(await commandsFor(args)).flatMap(Object.keys)
+  const name = args.find((arg) => names.includes(arg))
   stdout.on('error', (error: NodeJS.ErrnoException) => {
+    // Others depend on these, and their output is only a log. No supervisor would restart one that exits with 0.
+    if (name === 'run' || (name === 'node' && args.includes('start'))) return
+    // The reader may close the pipe early, as in `rollcall search | head`.
     if (error.code === 'EPIPE') process.exit(0)
     throw error
   })
@@ -26,8 +30,7 @@ export const main = async (args: readonly string[]): Promise<number> => {
   stderr.on('error', () => undefined)
   const exit = await runCommand(args, { stdout, stderr, environment })
   // An aborted connect to a registry that drops packets would keep the wrapper alive for seconds.
-  const names = Object.values(await commandsFor(args)).flatMap(Object.keys)
-  if (args.find((arg) => names.includes(arg)) === 'run') setTimeout(() => process.exit(exit), LINGER_MS).unref()
+  if (name === 'run') setTimeout(() => process.exit(exit), LINGER_MS).unref()
   return exit
 }
 

@@ -7,7 +7,7 @@ import { Connecting } from '../logins/connecting.ts'
 import type { Saved } from '../logins/credential.ts'
 import type { ServerLogins } from '../logins/server-logins.ts'
 import type { LoginStore } from '../logins/store.ts'
-import { releasedWithin, type SessionPool } from '../sessions/pool.ts'
+import { allReleased, atMost, type SessionPool } from '../sessions/pool.ts'
 import type { Session } from '../sessions/session.ts'
 import type { SessionEvent } from '../sessions/state.ts'
 
@@ -33,7 +33,7 @@ export class Accounts {
   constructor(init: AccountsInit) {
     this.#init = init
     this.#stopListening = init.store?.beforeEnd(init.logins.hashes.service, async ({ saved }) => {
-      await releasedWithin(this.#tell(saved, { kind: 'login_ended' }), init.clock, GOODBYE_MS)
+      await atMost(init.clock, GOODBYE_MS, allReleased(this.#tell(saved, { kind: 'login_ended' })))
       // The reading begins after the store has deleted it.
       if (saved.isOfMember) setImmediate(init.onReaderChange)
     })

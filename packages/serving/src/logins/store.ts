@@ -1,16 +1,10 @@
-/**
- * The credentials that one watcher holds, each in a private file of its own. Memory says what is true, and the files follow it.
- * A file is replaced whole, so a crash leaves the old or the new one.
- */
+/** The credentials that one watcher holds. Memory says what is true, and the files follow it. */
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { reasonOf } from '@rollcall/client'
-import { writeSecretFile } from '@rollcall/identity/node'
-import { isJsonObject, parseJsonObject } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { Credential, type Saved } from './credential.ts'
+import type { LoginFiles } from './files.ts'
 
 /** Whose credential it is. Empty for the one that all callers share. */
 type Holder = string
@@ -28,7 +22,7 @@ const holderOf = ({ isShared, caller }: Saved): Holder => (isShared ? '' : calle
 const fileOf = (saved: Saved): string => `${hashOf(saved.service, holderOf(saved))}.json`
 
 export class LoginStore {
-  readonly #folder: string
+  readonly #files: LoginFiles
   readonly #warn: (problem: string) => void
   readonly #byService = new Map<string, Map<Holder, Credential>>()
   readonly #writes = new Map<string, Promise<unknown>>()
@@ -38,13 +32,14 @@ export class LoginStore {
   readonly #causes = new LruMap<string, string>(CAUSES_MAX)
   readonly #listeners = new Map<string, (credential: Credential) => Promise<void>>()
 
-  constructor(folder: string, warn: (problem: string) => void) {
-    this.#folder = folder
+  constructor(files: LoginFiles, warn: (problem: string) => void) {
+    this.#files = files
     this.#warn = warn
     try {
-      for (const file of existsSync(folder) ? readdirSync(folder) : []) this.#load(file)
+      for (const file of files.list()) this.#load(file)
+      void this.settle()
     } catch (error) {
-      warn(`cannot read the logins in ${folder}: ${reasonOf(error)}; their people are asked to connect again`)
+      warn(`cannot read the logins in ${files.folder}: ${reasonOf(error)}; their people are asked to connect again`)
     }
   }
 
@@ -58,9 +53,9 @@ export class LoginStore {
 
   /** For a service that asks for logins, and whose tools an earlier run has registered. */
   warnIfMissing(): void {
-    if (existsSync(this.#folder)) return
+    if (this.#files.exists) return
     this.#warn(
-      `found no logins in ${this.#folder}; if the key file was moved, move this folder with it and restart, or people must connect again`,
+      `found no logins in ${this.#files.folder}; if the key file was moved, move this folder with it and restart, or people must connect again`,
     )
   }
 
@@ -68,7 +63,7 @@ export class LoginStore {
   warnOfCopy(): void {
     if (!this.all().some(({ saved }) => saved.grant?.refreshToken !== undefined)) return
     this.#warn(
-      `another watcher has taken over; if it has a copy of ${this.#folder}, stop one of the two, because many providers end a login whose refresh token they see twice`,
+      `another watcher has taken over; if it has a copy of ${this.#files.folder}, stop one of the two, because many providers end a login whose refresh token they see twice`,
     )
   }
 
@@ -86,7 +81,9 @@ export class LoginStore {
       await this.#write(saved)
     } catch (error) {
       if (this.#has(credential)) this.#set(saved, before)
-      this.#warn(`cannot save a login in ${this.#folder}: ${reasonOf(error)}; nobody can connect until that works`)
+      this.#warn(
+        `cannot save a login in ${this.#files.folder}: ${reasonOf(error)}; nobody can connect until that works`,
+      )
       throw error
     }
   }
@@ -120,7 +117,7 @@ export class LoginStore {
 
   /** Another process of this watcher, with other sources, may have used it since it was loaded. */
   usedAtMs({ saved }: Credential): number {
-    return Math.max(saved.usedAtMs, this.#read(fileOf(saved))?.usedAtMs ?? 0)
+    return Math.max(saved.usedAtMs, this.#files.read(fileOf(saved))?.saved.usedAtMs ?? 0)
   }
 
   /** Makes `settle` wait for a renewal. A stop in the middle of one would lose the only refresh token that works. */
@@ -148,27 +145,12 @@ export class LoginStore {
   }
 
   #load(file: string): void {
-    const path = join(this.#folder, file)
-    // The draft of a write that a crash has cut off.
-    if (file.endsWith('.part')) return rmSync(path, { force: true })
-    const saved = this.#read(file)
-    if (saved !== undefined && fileOf(saved) === file) this.#set(saved, new Credential(saved))
-    else this.#warn(`${path} is damaged, unreadable or of a later release; its person is asked to connect again`)
-  }
-
-  #read(file: string): Saved | undefined {
-    try {
-      const saved = parseJsonObject(readFileSync(join(this.#folder, file), 'utf8')) ?? {}
-      const { format, endedAtMs, usedAtMs, connectedAtMs, key, grant } = saved
-      const isValid =
-        format === 1 &&
-        [endedAtMs, usedAtMs, connectedAtMs].every(Number.isFinite) &&
-        ['service', 'server', 'caller'].every((member) => typeof saved[member] === 'string') &&
-        (typeof key === 'string' || (isJsonObject(grant) && isJsonObject(grant.client)))
-      return isValid ? (saved as unknown as Saved) : undefined
-    } catch {
-      return undefined
-    }
+    const { saved, isOutdated } = this.#files.read(file) ?? {}
+    const path = join(this.#files.folder, file)
+    if (saved === undefined || fileOf(saved) !== file)
+      return this.#warn(`${path} is damaged, unreadable or of a later release; its person is asked to connect again`)
+    this.#set(saved, new Credential(saved))
+    if (isOutdated) this.#unsaved.set(file, saved)
   }
 
   async #writeOrWarn(saved: Saved): Promise<void> {
@@ -177,7 +159,7 @@ export class LoginStore {
     } catch (error) {
       this.#unsaved.set(fileOf(saved), saved)
       this.#warn(
-        `cannot update the logins in ${this.#folder}: ${reasonOf(error)}; retrying, and a restart would lose the change`,
+        `cannot update the logins in ${this.#files.folder}: ${reasonOf(error)}; retrying, and a restart would lose the change`,
       )
     }
   }
@@ -186,12 +168,7 @@ export class LoginStore {
   #write(saved: Saved): Promise<void> {
     const file = fileOf(saved)
     const written = Promise.resolve(this.#writes.get(file)).then(async () => {
-      const [path, current] = [join(this.#folder, file), this.of(saved.service).get(holderOf(saved))]
-      if (current === undefined) await rm(path, { force: true })
-      else {
-        await mkdir(this.#folder, { recursive: true, mode: 0o700 })
-        await writeSecretFile(path, JSON.stringify(current.saved), { overwrite: true, isOnlyWriter: true })
-      }
+      await this.#files.write(file, this.of(saved.service).get(holderOf(saved))?.saved)
       this.#unsaved.delete(file)
     })
     const settled: Promise<unknown> = Promise.allSettled([written]).then(

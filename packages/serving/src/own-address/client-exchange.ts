@@ -92,7 +92,8 @@ export class ClientExchange implements Exchange {
       return session.close('is not needed').then(() => this.refuse(NEEDS_HANDSHAKE, 200))
     // A server that keeps nothing gives no id, and its client then does not notice a restart of the watcher.
     reply.newSession = () => (this.#isGuest || link.channel.isStateful ? this.#newId : undefined)
-    if (message?.method === 'tools/call' && !this.#isPinned) session.on({ kind: 'call_sent' })
+    if (message?.method === 'tools/call' && !this.#isPinned && link.channel.isStateful)
+      session.on({ kind: 'call_sent' })
     const isAsking = message !== undefined && isRequest(message)
     try {
       await this.#pass(session, link, ending)
@@ -136,7 +137,7 @@ export class ClientExchange implements Exchange {
   #streamSoon(): (() => void) | undefined {
     const [message, { envelope, server }] = [this.#message, this.#request]
     if (!message || !isRequest(message) || !envelope.headers.accept?.includes('text/event-stream')) return undefined
-    return server.clock.schedule(CALL_LIMITS.keepAliveMs / 2, () => this.#reply.stream())
+    return server.clock.schedule(CALL_LIMITS.keepAliveMs, () => this.#reply.stream())
   }
 
   #onList(session: Session, isFirstPage: boolean): void {

@@ -42,6 +42,8 @@ export type OpenLink = (signal: AbortSignal) => Promise<Link>
 
 export interface CalledServerInit extends Pick<FetcherOptions, 'transport'> {
   readonly clock: Clock
+  /** Differs once the state of the sessions is lost without their pool knowing. */
+  readonly holder: string
   readonly target: ServedTarget
   pods(): readonly Pod[]
   readonly local: LocalServer | undefined
@@ -69,6 +71,7 @@ interface Common {
 const EVERYBODY = ''
 
 export class CalledServer {
+  readonly holder: string
   readonly target: ServedTarget
   readonly local: LocalServer | undefined
   readonly agent: CalledAgent | undefined
@@ -81,6 +84,7 @@ export class CalledServer {
   constructor(init: CalledServerInit) {
     this.#init = init
     this.target = init.target
+    this.holder = init.holder
     this.clock = init.clock
     this.local = init.local
     this.agent = init.agent

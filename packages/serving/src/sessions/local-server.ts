@@ -11,6 +11,8 @@ export interface Opening {
 
 export interface LocalServer {
   readonly needsHandshake: boolean
+  /** Has its tools read from a new process. Returns the cause if that fails. @param drained the end of the present sessions. */
+  restart(drained: Promise<unknown>, readAgain: () => void): Promise<string | undefined>
   /**
    * Returns the session that callers share. If its process has exited, waits for the reading that starts the next.
    * @throws Error, also during the pause of a server that keeps exiting, so that the caller can try another instance.

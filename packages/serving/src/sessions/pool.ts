@@ -30,6 +30,10 @@ export class SessionPool {
     return [...this.#unreleased].filter(({ state }) => state.phase !== 'ended')
   }
 
+  get callers(): readonly string[] {
+    return this.#live.map(({ state }) => state.caller)
+  }
+
   /** First ends the sessions of this caller that were made of something else. */
   find(key: string, { caller, callerValues, credential }: SessionBasis): Session | undefined {
     const found = this.#byKey.get(key)
@@ -107,12 +111,11 @@ export class SessionPool {
   }
 }
 
-/** Returns false if one of the sessions is still there after this time. */
-export const releasedWithin = (sessions: readonly Session[], clock: Clock, limitMs: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const cancel = clock.schedule(limitMs, () => resolve(false))
-    void Promise.all(sessions.map(({ released }) => released)).then(() => {
-      cancel()
-      resolve(true)
-    })
+export const allReleased = (sessions: readonly Session[]): Promise<unknown> =>
+  Promise.all(sessions.map(({ released }) => released))
+
+/** Resolves with undefined if the work takes longer. */
+export const atMost = <T>(clock: Clock, limitMs: number, work: Promise<T>): Promise<T | undefined> =>
+  new Promise((resolve, reject) => {
+    void work.then(resolve, reject).then(clock.schedule(limitMs, () => resolve(undefined)))
   })

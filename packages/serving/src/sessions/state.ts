@@ -34,6 +34,7 @@ export interface SessionState extends SessionBasis {
   readonly hasListened: boolean
   /** Until a call has run, nothing is lost with the session. */
   readonly hasRun: boolean
+  readonly beganMs: number
   readonly usedMs: number
   /** Present once it is no longer open. */
   readonly end: SessionEnd | undefined
@@ -41,14 +42,24 @@ export interface SessionState extends SessionBasis {
 
 export type SessionEvent =
   | { readonly kind: 'request_began' | 'request_ended'; readonly isStream: boolean }
-  | { readonly kind: 'call_sent' | 'time_passed' | 'login_ended' | 'server_changed' | 'server_failed' }
+  | { readonly kind: 'call_sent' | 'time_passed' | 'login_ended' | 'server_changed' | 'server_failed' | 'restarted' }
+  | { readonly kind: 'caller_ended'; readonly agoMs: number }
   | { readonly kind: 'caller_seen'; readonly callerValues: string | undefined }
   | { readonly kind: 'credential_seen'; readonly credential: number | undefined }
   | { readonly kind: 'server_ended' | 'closed'; readonly cause: string }
 
 export const newSession = (basis: SessionBasis, usedMs: number): SessionState => ({
   ...basis,
-  ...{ phase: 'open', calls: 0, streams: 0, hasListened: false, hasRun: false, usedMs, end: undefined },
+  ...{
+    phase: 'open',
+    calls: 0,
+    streams: 0,
+    hasListened: false,
+    hasRun: false,
+    beganMs: usedMs,
+    usedMs,
+    end: undefined,
+  },
 })
 
 export const stepSession = (state: SessionState, event: SessionEvent, nowMs: number): SessionState => {
@@ -71,6 +82,11 @@ const afterEvent = (state: SessionState, event: SessionEvent, nowMs: number): Se
     case 'caller_seen':
       if (event.callerValues === state.callerValues) return state
       return leave(state, 'ended', 'was ended, because your teams or your name have changed')
+    case 'caller_ended':
+      // A person can log in again.
+      return state.beganMs > nowMs - event.agoMs
+        ? state
+        : leave(state, 'ended', 'was ended with your login to rollcall')
     case 'credential_seen':
       if (event.credential === state.credential) return state
       return leave(state, 'draining', 'was ended with its login', 'nobody')
@@ -78,6 +94,8 @@ const afterEvent = (state: SessionState, event: SessionEvent, nowMs: number): Se
       return leave(state, 'ended', 'was ended with its login', 'nobody')
     case 'server_changed':
       return leave(state, 'draining', 'was ended, because its owner has changed the server')
+    case 'restarted':
+      return leave(state, 'draining', 'was ended, because its team has restarted the service', 'models')
     case 'server_failed':
       return leave(state, 'draining', 'no longer works', 'nobody')
     case 'server_ended':

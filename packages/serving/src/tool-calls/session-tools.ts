@@ -44,9 +44,7 @@ export class SessionTools {
     this.#server = server
     this.#secrets = offer().secrets
     ofClient.set(client, this)
-    client.listeners.add((message) => {
-      if (isToolsChange(message)) this.#list = undefined
-    })
+    client.listeners.add((message) => isToolsChange(message) && this.forget())
   }
 
   /** Reads the list again before it reports a tool as missing, or with none of the expected fingerprints. @throws Error */
@@ -60,6 +58,10 @@ export class SessionTools {
     const list = kept === undefined || kept.read !== undefined ? this.#newList() : kept
     await untilAborted(signal, list.reading)
     return this.#findIn(list, name)
+  }
+
+  forget(): void {
+    this.#list = undefined
   }
 
   #findIn({ read, known }: List, name: string): SessionTool | undefined {

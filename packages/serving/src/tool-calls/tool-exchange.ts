@@ -25,7 +25,6 @@ import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
 import { type SessionTool, SessionTools } from './session-tools.ts'
 
-const NO_TOOL = fail('tool_not_found', 'the server does not list this tool')
 const ASKS_FOR_INPUT: readonly unknown[] = [RPC_CODE.missingCapability, RPC_CODE.urlElicitation]
 /** Libraries refuse to send a question to a client that has not offered to answer, so that only their error tells of it. */
 const CANNOT_ASK = /(?:elicitation|sampling)\b.{0,40}\bnot supported|not support\b.{0,40}\b(?:elicitation|sampling)/i
@@ -55,7 +54,7 @@ export class ToolExchange implements Exchange {
   shortcut(session: Session | undefined): Served | undefined {
     const isUnregistered = this.#window.definition === '' && calledTool(this.#message) !== undefined
     // A watcher at which no member of the team has logged in registers no tools, but serves those who have.
-    return isUnregistered && !session && !this.#request.server.target.callable?.login ? NO_TOOL : undefined
+    return isUnregistered && !session && !this.#request.server.target.callable?.login ? this.#noTool() : undefined
   }
 
   open(signal: AbortSignal): Promise<Link> {
@@ -67,7 +66,9 @@ export class ToolExchange implements Exchange {
     const { server, envelope } = this.#request
     const [name = '', { definition }] = [calledTool(this.#message), this.#window]
     const expected = envelope.permit?.approved ?? [definition, session.shown?.get(name)]
-    this.#tool = await SessionTools.of(client as McpClient, this.#request).find(name, expected, signal)
+    const tools = SessionTools.of(client as McpClient, this.#request)
+    const isComplete = (tool: SessionTool | undefined): boolean => tool !== undefined || definition === ''
+    this.#tool = await client?.whileSettling(() => tools.find(name, expected, signal), isComplete, signal)
     if (definition !== '' && !expected.includes(this.#tool?.fingerprint ?? '')) server.onToolsChanged()
     return this.#tool?.fingerprint
   }
@@ -78,23 +79,35 @@ export class ToolExchange implements Exchange {
     const refusal = name === undefined ? undefined : this.#refusalOf(session, name)
     if (refusal !== undefined) return refusal
     const { refusals } = client
-    session.on({ kind: 'call_sent' })
-    const response = await client.ask(this.#message, {
-      signal,
-      headers: envelope.headers,
-      inputSchema: this.#tool?.live.inputSchema,
-      callerHeaders: server.target.isShared === true ? access?.callerHeaders : undefined,
-      onNotification: ({ method, params }) =>
-        method === 'notifications/progress' ? write({ progress: progressIn(params) ?? { progress: 0 } }) : undefined,
-    })
+    if (client.channel.isStateful) session.on({ kind: 'call_sent' })
+    const response = await client
+      .askInRounds(this.#message, {
+        signal,
+        headers: envelope.headers,
+        inputSchema: this.#tool?.live.inputSchema,
+        callerHeaders: server.target.isShared === true ? access?.callerHeaders : undefined,
+        onNotification: ({ method, params }) =>
+          method === 'notifications/progress' ? write({ progress: progressIn(params) ?? { progress: 0 } }) : undefined,
+      })
+      .catch((error: unknown) => {
+        // The next call then begins with a listing, which shows without harm whether the session still works.
+        if (!signal.aborted) SessionTools.of(client, this.#request).forget()
+        throw error
+      })
     return this.#answer(client, response, client.refusals > refusals)
+  }
+
+  /** For a process, the node adds how to restart it. */
+  #noTool(): Failure {
+    const details = this.#request.server.local && { is_process: true }
+    if (this.#window.definition === '') return fail('tool_not_found', 'the server does not list this tool', details)
+    return fail('tool_changed', 'the server no longer lists this tool, so it was not called', details)
   }
 
   /** A call runs if its caller knows the session's definition of the tool, and has given what that requires. */
   #refusalOf(session: Session, name: string): Failure | undefined {
     const [tool, { definition, onlyReads }] = [this.#tool, this.#window]
-    if (tool === undefined)
-      return definition ? fail('tool_changed', 'the server no longer lists this tool, so it was not called') : NO_TOOL
+    if (tool === undefined) return this.#noTool()
     session.shown ??= new Map()
     const shown = session.shown.get(name)
     const mayDiffer = onlyReads !== undefined || isReadOnly(tool.live)
@@ -102,7 +115,9 @@ export class ToolExchange implements Exchange {
     if ((definition || shown) && ![definition, shown].includes(tool.fingerprint)) return changed(tool.shown, mayDiffer)
     if (onlyReads === true && !isReadOnly(tool.live)) return MAY_WRITE
     const [schema, given] = [objectAt(tool.live, 'inputSchema'), objectAt(this.#message.params, 'arguments')]
-    const missing = textsIn(schema.required).filter((member) => !Object.hasOwn(given, member))
+    // Zod calls an argument required even if it has a default, which the server then fills in.
+    const hasDefault = (member: string): boolean => objectAt(schema, 'properties', member).default !== undefined
+    const missing = textsIn(schema.required).filter((member) => !Object.hasOwn(given, member) && !hasDefault(member))
     if (missing.length === 0) return undefined
     const message = `invalid arguments, so the tool was not called: missing ${missing.map((one) => quoteText(one)).join(', ')}`
     return fail('validation_failed', message, { input_schema: tool.shown.inputSchema })
@@ -134,7 +149,7 @@ export class ToolExchange implements Exchange {
     const text = textAt(response.text, 'result') ?? '{}'
     // A character takes at most three bytes.
     if (3 * text.length > MESSAGE_BYTES_MAX && Buffer.byteLength(text) > MESSAGE_BYTES_MAX) return RESULT_TOO_LARGE
-    void write(resultFrame({ text, value, notes }))
+    void write(resultFrame({ text, value, notes }, client.channel.isStateful ? server.holder : undefined))
     return 'answered'
   }
 }

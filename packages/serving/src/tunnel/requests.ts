@@ -9,8 +9,13 @@ import {
   fail,
   failureLine,
   isListening,
+  type JsonObject,
   LOGIN_PATH,
-  parseLoginRequest,
+  loginRequestIn,
+  OWNER_PATHS,
+  ok,
+  parseJsonObject,
+  type Result,
   splitEnvelope,
 } from '@rollcall/protocol'
 import type { Incoming } from '../exchange.ts'
@@ -40,17 +45,31 @@ const CURRENT: WireFormat = {
 
 const NOT_OFFERED = fail('agent_offline', 'its watcher no longer offers the instance')
 
+type Control = (instance: ServedInstance, fields: JsonObject) => Promise<Result<JsonObject>>
+
+const logIn: Control = async (instance, fields) => {
+  const request = loginRequestIn(fields)
+  return request === undefined ? fail('malformed', 'invalid step of a login') : instance.logIn(request)
+}
+
+/** The requests that are for the watcher itself, by path. */
+const CONTROLS = new Map<string | undefined, Control>([
+  [LOGIN_PATH, logIn],
+  [OWNER_PATHS.restart, async (instance) => ok(await instance.restart())],
+  [OWNER_PATHS.exposures, async ({ exposures }) => ok({ exposures })],
+])
+
 /** @throws Error for an invalid request. */
 export const serveRequest = async (
   { path, text, stream }: TunnelRequest,
   instanceOf: (id: string) => ServedInstance | undefined,
   clock: Clock,
 ): Promise<void> => {
-  if (path === LOGIN_PATH) {
-    const request = parseLoginRequest(text)
-    if (request === undefined) throw new Error('invalid step of a login')
-    const answer = new Answer(stream, clock)
-    const result = (await instanceOf(request.instance)?.logIn(request)) ?? NOT_OFFERED
+  const control = CONTROLS.get(path)
+  if (control !== undefined) {
+    const [answer, fields] = [new Answer(stream, clock), parseJsonObject(text) ?? {}]
+    const instance = instanceOf(String(fields.instance))
+    const result = instance === undefined ? NOT_OFFERED : await control(instance, fields)
     return answer.end(result.ok ? `${JSON.stringify({ result: result.value })}\n` : failureLine(result))
   }
   const format = path === ENVELOPE_PATH ? CURRENT : formatOfOlderNode(path)

@@ -5,6 +5,7 @@ import { systemClock } from '@rollcall/client'
 import { KeptTunnel } from '@rollcall/client/node'
 import { CALL_LIMITS, type DeveloperId, type EntityId, type Signer } from '@rollcall/protocol'
 import type { ServedInstance } from '../instance.ts'
+import type { SessionPool } from '../sessions/pool.ts'
 import { serveRequest } from './requests.ts'
 
 /** The entity that signs for a tunnel: the watcher, or an instance that reports on itself. */
@@ -31,6 +32,10 @@ export class CallTunnels {
 
   constructor(init: TunnelsInit) {
     this.#init = init
+  }
+
+  get pools(): readonly SessionPool[] {
+    return [...this.#offers.values()].map(({ sessions }) => sessions)
   }
 
   /** Passes the calls of an instance to `callee`. Returns the function that ends this. */

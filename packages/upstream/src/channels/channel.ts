@@ -52,6 +52,9 @@ export class Unreachable extends NotSent {}
 /** The process has ended by itself. */
 export class Exited extends EndpointFault {}
 
+/** Its last output shows an error in its source or its installation, so neither a lock nor a caller's key is to blame. */
+export class BrokenSource extends Exited {}
+
 export class TooMuch extends EndpointFault {}
 
 /** The channel itself knows what to tell the caller. */

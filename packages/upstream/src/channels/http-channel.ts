@@ -1,7 +1,7 @@
 /** A session at a server that speaks Streamable HTTP. */
 import { setMaxListeners } from 'node:events'
 import { asksForLogin, EndpointFault, endMcpSession, type Fetch } from '@rollcall/client'
-import { carriedAnswerHeaders, isEventStream, type McpMessage, parseMcpMessage } from '@rollcall/protocol'
+import { carriedAnswerHeaders, isEventStream, itemsIn, type McpMessage, parseMcpMessage } from '@rollcall/protocol'
 import type { How } from '../http/fetcher.ts'
 import type { PlainRequest, PlainResponse } from '../http/plain-fetch.ts'
 import { networkReason } from '../http/request.ts'
@@ -96,22 +96,29 @@ export class HttpChannel implements Channel {
       },
       body: message?.text,
     }
+    const onUnauthorized = async (response: HttpAnswer): Promise<void> => {
+      if (this.isStateful && NO_SUCH_SESSION.test(await wholeText(response, MESSAGE_BYTES_MAX)))
+        throw message === undefined ? new NotSent(FORGOTTEN) : this.#forgotten()
+    }
+    const how = { callerHeaders, onUnauthorized }
     await following([signal, this.ended], async (ending) => {
       const { url, messageBytesMax = MESSAGE_BYTES_MAX } = this.#fetcher
-      const response = await sendOnce(this.#fetcher, url, { ...init, signal: ending.signal }, { callerHeaders })
+      const response = await sendOnce(this.#fetcher, url, { ...init, signal: ending.signal }, how)
       if (message?.method === 'initialize' && response.ok)
         this.#session ??= response.fields['mcp-session-id']?.toString()
       const head = carriedAnswerHeaders(response.fields)
       const hasLines = message?.method === 'subscriptions/listen' && response.ok && !isEventStream(head)
       if (!isEventStream(head) && !hasLines) {
         const text = await wholeText(response, messageBytesMax)
-        const answer = parseMcpMessage(text)
+        // Revision 2025-03-26 lets a server answer with a batch.
+        const answer =
+          parseMcpMessage(text) ??
+          itemsIn(text)
+            .map(parseMcpMessage)
+            .find((one) => one?.value.jsonrpc && !one.method)
         const isOwnResponse = message?.value.id !== undefined && answer?.value.id === message.value.id
-        if (message !== undefined && this.isStateful && saysUnknownSession(response.status, text, isOwnResponse)) {
-          // Other requests of this session may have run, so only this one is told that it has not.
-          this.#end.abort(new EndpointFault(FORGOTTEN))
-          throw new NotSent(FORGOTTEN)
-        }
+        if (message !== undefined && this.isStateful && saysUnknownSession(response.status, text, isOwnResponse))
+          throw this.#forgotten()
         receiver.onHead?.(response.status, head)
         return receiver.onPart(answer === undefined ? { rest: text } : { message: answer })
       }
@@ -125,6 +132,12 @@ export class HttpChannel implements Channel {
     })
   }
 
+  /** Other requests of this session may have run, so only the one that gets this error is told that it has not. */
+  #forgotten(): Error {
+    this.#end.abort(new EndpointFault(FORGOTTEN))
+    return new NotSent(FORGOTTEN)
+  }
+
   close(): Promise<void> {
     this.#end.abort(new EndpointFault('was disconnected by its watcher'))
     const fetcher = this.#fetcher
@@ -136,6 +149,8 @@ export class HttpChannel implements Channel {
 
 const FORGOTTEN = 'has forgotten the session'
 
+/** With the status 401, "session expired" is more likely about a login, perhaps at an API behind a tool that has begun its work. */
+const NO_SUCH_SESSION = /(?:no valid|unknown) session|invalid (?:or missing )?session id|session (?:id )?not found/i
 const ABOUT_SESSION =
   /(?:no valid|invalid|unknown|expired) session|session (?:id )?(?:not found|(?:has )?expired)|server not initialized/i
 

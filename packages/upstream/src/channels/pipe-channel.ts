@@ -103,6 +103,8 @@ export class PipeChannel implements Channel {
   #askerOf(response: McpMessage): Waiting | undefined {
     const { id } = response.value
     const isEqual = (request: McpMessage | undefined): boolean => request !== undefined && request.value.id === id
+    // Some servers return a number as a text, which the official client takes.
+    if (typeof id === 'string') return this.#find(isEqual) ?? this.#find((request) => request?.value.id === Number(id))
     if (typeof id !== 'number' || Number.isSafeInteger(id)) return this.#find(isEqual)
     const digits = textAt(response.text, 'id')
     return (

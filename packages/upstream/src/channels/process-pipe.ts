@@ -2,23 +2,21 @@
 import type { ChildProcess } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { EndpointFault, pause, systemClock } from '@rollcall/client'
 import { Lines, parseMcpMessage } from '@rollcall/protocol'
 import spawn from 'cross-spawn'
-import { Descendants, RUN_VARIABLE, sendSignal } from '../process/descendants.ts'
+import { type GuardedContainer, guardContainer } from '../process/container.ts'
+import { Descendants, sendSignal } from '../process/descendants.ts'
+import { type EnvironmentOptions, environmentOf } from '../process/environment.ts'
 import { forgetReaping, reapLater } from '../process/reaper.ts'
 import { throttle } from '../process/throttle.ts'
 import { namedSecrets } from '../secrets.ts'
-import type { Environment } from '../types.ts'
-import { Exited, MESSAGE_BYTES_MAX, NotSent, tooMuch } from './channel.ts'
+import { BrokenSource, Exited, MESSAGE_BYTES_MAX, NotSent, tooMuch } from './channel.ts'
 import type { Pipe, PipeListener } from './pipe-channel.ts'
 import { passToLog } from './server-log.ts'
 
-export interface ProcessOptions {
-  /** Default: that of this process. The server gets none of rollcall's own variables, which hold secrets. */
-  readonly env?: Environment | undefined
-  /** Set by the owner, on top of `env`. */
-  readonly ownEnv?: Environment | undefined
+export interface ProcessOptions extends EnvironmentOptions {
   readonly secrets?: readonly string[] | undefined
   readonly cwd?: string | undefined
   /** Of the service, if other servers share the log. */
@@ -31,31 +29,41 @@ export interface ProcessOptions {
 const END_STEP_MS = 2_000
 /** A child of the server may keep its output open, so that it does not close when the server exits. */
 const LAST_OUTPUT_MS = 200
+const LAST_OUTPUT_CHARS = 4_096
+/** How interpreters say that they cannot load a program. */
+const SOURCE_ERROR =
+  /\b(?:Syntax|Indentation|Tab|Name|Import|ModuleNotFound|Reference|Transform)Error\b|[Ss]yntax error|Cannot find (?:module|package)|can't open file/
 /** Of what a server has not read yet. */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024
 
 export class ProcessPipe implements Pipe {
   readonly #runId = randomUUID()
   readonly #child: ChildProcess
+  readonly #container: GuardedContainer | undefined
   readonly #exited = new AbortController()
 
   /** @throws EndpointFault */
   constructor(command: readonly string[], options: ProcessOptions, listener: PipeListener) {
     const { cwd = process.cwd(), ownEnv = {}, secrets: likely, name, isSilent } = options
     if (!existsSync(cwd)) throw new EndpointFault('cannot be started: its cwd does not exist')
-    const secrets = likely === undefined ? [] : [...likely, ...namedSecrets(command, ownEnv)]
-    const [program = '', ...args] = command
+    // The owner needs the paths in a stack trace.
+    const unlikePaths = likely?.filter((text) => !existsSync(resolve(cwd, text)))
+    const secrets = unlikePaths === undefined ? [] : [...unlikePaths, ...namedSecrets(command, ownEnv)]
+    const place = { cwd, env: environmentOf(options, this.#runId) }
+    this.#container = guardContainer(command, this.#runId, place)
+    const [program = '', ...args] = this.#container?.command ?? command
     // Unlike that of Node, this `spawn` finds `npx.cmd` on Windows.
     const child = spawn(program, args, {
-      cwd,
-      env: environmentOf(options, this.#runId),
-      stdio: ['pipe', 'pipe', isSilent ? 'ignore' : secrets.length > 0 || name !== undefined ? 'pipe' : 'inherit'],
+      ...place,
+      stdio: ['pipe', 'pipe', isSilent ? 'ignore' : 'pipe'],
       windowsHide: true,
     })
     this.#child = child
     reapLater(this.#runId, child.pid)
     child.stdin?.on('error', () => undefined)
     if (child.stderr !== null) passToLog(child.stderr, name, secrets)
+    let lastOutput = ''
+    child.stderr?.on('data', (piece: string) => (lastOutput = (lastOutput + piece).slice(-LAST_OUTPUT_CHARS)))
     const collected = new Lines(MESSAGE_BYTES_MAX)
     child.stdout?.setEncoding('utf8').on('data', (piece: string) => {
       const lines = collected.push(piece)
@@ -75,12 +83,13 @@ export class ProcessPipe implements Pipe {
       this.#exited.abort()
       reapLater(this.#runId)
       // What it printed is not published, because it may contain anything.
-      const cause = new Exited(signal === null ? `has exited with code ${code}` : `was ended by ${signal}`)
-      const timer = setTimeout(() => listener.onEnd(cause), LAST_OUTPUT_MS)
-      child.once('close', () => {
+      const cause = signal === null ? `has exited with code ${code}` : `was ended by ${signal}`
+      const end = (): void => {
         clearTimeout(timer)
-        listener.onEnd(cause)
-      })
+        listener.onEnd(SOURCE_ERROR.test(lastOutput) ? new BrokenSource(cause) : new Exited(cause))
+      }
+      const timer = setTimeout(end, LAST_OUTPUT_MS)
+      child.once('close', end)
     })
   }
 
@@ -101,16 +110,6 @@ export class ProcessPipe implements Pipe {
     // A launcher such as `npx` leaves the real server behind if that hangs. No process has the id -1.
     for (const pid of new Descendants(-1, this.#runId).find() ?? []) sendSignal(pid, 'SIGKILL')
     forgetReaping(this.#runId)
+    await this.#container?.remove()
   }
-}
-
-/** An editor gives these to every server, whatever else its file says. */
-const INHERITED = ['HOME', 'LOGNAME', 'PATH', 'SHELL', 'TERM', 'USER']
-
-const environmentOf = ({ env = process.env, ownEnv = {} }: ProcessOptions, runId: string): NodeJS.ProcessEnv => {
-  const inherited = INHERITED.map((name) => [name, process.env[name]])
-  const given = Object.entries(env).filter(([name, value]) => value !== undefined && !name.startsWith('ROLLCALL_'))
-  const runIds = [process.env[RUN_VARIABLE] ?? [], runId].flat().join(',')
-  // The process gets no variable that is undefined.
-  return { ...Object.fromEntries([...inherited, ...given]), ...ownEnv, [RUN_VARIABLE]: runIds }
 }

@@ -23,10 +23,11 @@ import {
   responseTo,
   textAt,
 } from '@rollcall/protocol'
-import { type Channel, following, IGNORE, LOST_ANSWER, type Receiver } from '../channels/channel.ts'
+import { type Channel, following, IGNORE, LOST_ANSWER, NotSent, type Receiver, Refused } from '../channels/channel.ts'
 import type { HeaderMap } from '../types.ts'
 import { type Greeting, type GreetingOptions, greet, statelessMeta } from './greeting.ts'
 import { paramHeaders } from './param-headers.ts'
+import { nextRound } from './rounds.ts'
 import { AnswerStream, holdStream, type StreamListener } from './streams.ts'
 
 export interface ClientOptions {
@@ -59,6 +60,10 @@ const RESUMES_MAX = 3
 /** Time for a server to ask for the roots and to apply them. Nothing tells when it has. */
 const ROOTS_MS = 300
 const NOTICE_MS = 10_000
+/** Time after the handshake in which a server may still be collecting its tools, as a gateway does. */
+export const SETTLE_MS = 10_000
+const ROUNDS_MAX = 10
+const ROUND_MS = 250
 
 export class McpClient {
   readonly channel: Channel
@@ -73,6 +78,8 @@ export class McpClient {
   readonly #roots: readonly string[] | undefined
   readonly #clock: Clock
   #greeting: Greeting | undefined
+  #settledAtMs = 0
+  #toolChanges = 0
   #lastId = 0
   #isListening = false
 
@@ -88,6 +95,7 @@ export class McpClient {
         const message = mcpMessageOf({ jsonrpc: '2.0', method: 'notifications/initialized' })
         await channel.send({ message, headers: client.#headersFor(message), signal }, IGNORE)
       }
+      if (channel.isStateful && client.announces('tools')) client.#settledAtMs = client.#clock.monotonicMs() + SETTLE_MS
       if (channel.isPipe) client.listen()
       if (roots !== undefined) await pause(client.#clock, ROOTS_MS, signal)
       return client
@@ -107,6 +115,27 @@ export class McpClient {
   get greeting(): Greeting {
     if (this.#greeting === undefined) throw new Error('the server has not been greeted')
     return this.#greeting
+  }
+
+  /** Time for which tools that are missing may only be late. */
+  get settlesInMs(): number {
+    return Math.max(0, this.#settledAtMs - this.#clock.monotonicMs())
+  }
+
+  /** Repeats a reading of the tools after each announcement, until it is complete or the server has settled. */
+  async whileSettling<T>(read: () => Promise<T>, isComplete: (read: T) => boolean, stop: AbortSignal): Promise<T> {
+    for (;;) {
+      const [changes, result] = [this.#toolChanges, await read()]
+      if (isComplete(result) || this.settlesInMs === 0) return result
+      await following([stop, this.channel.ended], async (ending) => {
+        const onChange = (): void => void (changes < this.#toolChanges && ending.abort())
+        this.listeners.add(onChange)
+        onChange()
+        await pause(this.#clock, this.settlesInMs, ending.signal)
+        this.listeners.delete(onChange)
+      })
+      if (changes === this.#toolChanges) return result
+    }
   }
 
   announces(list: string): boolean {
@@ -151,11 +180,28 @@ export class McpClient {
     }
   }
 
+  /** Like `ask`. Without a handshake, a server can want the request again with roots or a state, for which no person is needed. */
+  async askInRounds(request: McpMessage, options: AskOptions): Promise<McpMessage> {
+    let response = await this.ask(request, options)
+    for (let round = 1; round < ROUNDS_MAX; round++) {
+      const next = nextRound(request, response, this.#roots)
+      if (next === undefined) break
+      if (next.params.inputResponses === undefined) await pause(this.#clock, ROUND_MS, options.signal)
+      response = await this.ask(next, options).catch((error: unknown) => {
+        // The first round has run.
+        throw error instanceof NotSent || error instanceof Refused ? new EndpointFault(error.message) : error
+      })
+    }
+    return response
+  }
+
   #withOwnIds(request: McpMessage): McpMessage {
     const id = ++this.#lastId
     const added = {
       ...(objectAt(request.params, '_meta').progressToken !== undefined && { progressToken: id }),
-      ...(this.#greeting?.isStateless === true && !isStateless(request) && statelessMeta({})),
+      ...(this.#greeting?.isStateless === true &&
+        !isStateless(request) &&
+        statelessMeta(this.#roots ? { roots: {} } : {})),
     }
     const message = changedMessage(request, ['id'], String(id))
     if (Object.keys(added).length === 0) return message
@@ -222,6 +268,7 @@ export class McpClient {
   }
 
   readonly #announce = (message: McpMessage): undefined => {
+    if (isToolsChange(message)) this.#toolChanges++
     if (isAnnouncement(message)) for (const listener of this.listeners) listener(message)
   }
 

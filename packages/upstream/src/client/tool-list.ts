@@ -54,7 +54,7 @@ export const listedPart = (tool: JsonObject): JsonObject => ({
 })
 
 const readPages = async (client: McpClient, signal: AbortSignal, onTools: OnTools | undefined) => {
-  const tools: JsonObject[] = []
+  const [tools, seen]: [JsonObject[], Set<string>] = [[], new Set()]
   let [bytes, isPrivate, params] = [0, false, {}]
   for (let pages = 1; pages <= PAGES_MAX; pages++) {
     const response = await client.ask(mcpRequest('tools/list', params), { signal })
@@ -62,13 +62,17 @@ const readPages = async (client: McpClient, signal: AbortSignal, onTools: OnTool
     if (error !== undefined) throw new Error(error.message)
     if (pages === 1) onTools?.(page.tools)
     if (!Array.isArray(page.tools)) throw new EndpointFault('answered tools/list without a list')
+    // Some servers ignore the cursor, and put one on their only page. A stateful cursor may stay the same while the tools go on.
+    const names = JSON.stringify(page.tools.map((tool) => objectAt(tool).name))
+    const isStuck = page.tools.length === 0 && 'cursor' in params && params.cursor === page.nextCursor
+    if (isStuck || (page.tools.length > 0 && seen.has(names))) return { tools, pages: pages - 1, isPrivate }
+    seen.add(names)
     bytes += response.text.length
     if (bytes > MESSAGE_BYTES_MAX) throw tooMuch()
     for (const tool of page.tools) if (isJsonObject(tool)) tools.push(listedPart(tool))
     isPrivate ||= page.cacheScope === 'private'
     // An empty text is a cursor, too.
     if ((page.nextCursor ?? null) === null) return { tools, pages, isPrivate }
-    if ('cursor' in params && params.cursor === page.nextCursor && page.tools.length === 0) break
     params = { cursor: page.nextCursor }
   }
   throw new EndpointFault('lists its tools in pages without end')

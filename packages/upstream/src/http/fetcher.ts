@@ -47,6 +47,8 @@ export interface How {
   readonly staysWithinSite?: boolean
   /** Called when a request may have reached a server. */
   readonly onConnect?: () => void
+  /** Gets an answer with the status 401, and throws if that is not about the credential. */
+  readonly onUnauthorized?: (response: PlainResponse) => Promise<void>
   /** Say who calls, in a session that all callers share. */
   readonly callerHeaders?: HeaderMap | undefined
 }
@@ -105,6 +107,7 @@ export class Fetcher {
         await this.route(at),
         how.onConnect,
       )
+      if (response.status === 401) await how.onUnauthorized?.(response)
       const next = redirectOf(response, at)
       if (next === undefined || (how.staysWithinSite && !isSameSite(start, next))) return response
       response.discard()

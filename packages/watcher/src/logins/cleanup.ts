@@ -1,4 +1,4 @@
-/** Deletes the credentials of people whose tokens have ended, and those that nobody has used for a month. */
+/** Ends the sessions and deletes the credentials of people whose tokens have ended, and deletes credentials that nobody has used for a month. */
 import { pause, RollcallError } from '@rollcall/client'
 import { type JsonObject, LOGIN_LIMITS } from '@rollcall/protocol'
 import type { LoginStore } from '@rollcall/serving'
@@ -11,32 +11,36 @@ const ASK_MS = 5_000
 
 /** Runs until the signal aborts. */
 export const cleanUpLogins = async (
-  store: LoginStore,
-  shared: Pick<Shared, 'clock' | 'registry' | 'teams' | 'emit'>,
+  store: LoginStore | undefined,
+  shared: Pick<Shared, 'clock' | 'registry' | 'teams' | 'tunnels' | 'emit'>,
   signal: AbortSignal,
 ): Promise<void> => {
-  const { clock, emit } = shared
+  const { clock, tunnels, emit } = shared
   while (!signal.aborted) {
     const sinceMs = clock.wallMs() - UNUSED_MS
-    for (const one of store.all())
-      if (one.saved.usedAtMs < sinceMs && store.usedAtMs(one) < sinceMs)
+    for (const one of store?.all() ?? [])
+      if (store && one.saved.usedAtMs < sinceMs && store.usedAtMs(one) < sinceMs)
         await store.end(one, `it was deleted after ${UNUSED_DAYS} days without a call`)
-    const callers = [...new Set(store.all().map(({ saved }) => saved.caller))]
+    const connected = store?.all().map(({ saved }) => saved.caller) ?? []
+    const callers = [...new Set([...connected, ...tunnels.pools.flatMap((pool) => pool.callers)])]
     try {
       for (let at = 0; at < callers.length; at += LOGIN_LIMITS.callersMax) {
         const some = callers.slice(at, at + LOGIN_LIMITS.callersMax)
         const ended = await endsOf(shared, some, signal)
-        for (const one of store.all())
+        for (const one of store?.all() ?? [])
           if (Number(ended[one.saved.caller]) > one.saved.endedAtMs)
-            await store.end(one, 'the person who connected it has lost their access to rollcall')
+            await store?.end(one, 'the person who connected it has lost their access to rollcall')
+        for (const [caller, atMs] of Object.entries(ended))
+          for (const pool of tunnels.pools)
+            pool.tell({ kind: 'caller_ended', agoMs: clock.wallMs() - Number(atMs) }, caller)
       }
     } catch (error) {
       if (!(error instanceof RollcallError) && !signal.aborted) throw error
-      // Other parts of the watcher report that no node answers.
-      if (error instanceof RollcallError && !error.retryable)
+      // Other parts of the watcher report that no node answers. A session that nobody can use ends as idle anyway.
+      if (error instanceof RollcallError && !error.retryable && connected.length > 0)
         emit({ kind: 'problem', detail: `cannot learn whose logins to delete: ${error.message}` })
     }
-    await store.settle()
+    await store?.settle()
     // With thousands of people, it still asks the nodes no more than twice a second.
     await pause(clock, Math.max(ASK_MS, (500 * callers.length) / LOGIN_LIMITS.callersMax), signal)
   }

@@ -267,6 +267,7 @@ export class Entry {
           call,
         ),
       isOffered: () => !(this.#description.agent && obstacleOfAgent(this.#target, this.#description.agent)),
+      exposures: () => this.#shared.exposures.of(this.#target),
       trouble: () => (this.#isUp === false ? this.#cause : undefined),
       hasPrivateTools: () => hasLogin(this.#target) && !this.#target.publishesPrivateTools && this.#hasPrivateTools,
     })

@@ -39,6 +39,7 @@ export const observedPart = (target: Target): string => {
     command,
     target.internalHost,
     target.env,
+    target.inheritsEnv,
     target.cwd,
     isSecretUrl,
     protocol,
@@ -148,6 +149,7 @@ export class Observer {
         name: self === undefined ? [target.name, target.id].join(' ').trim() : undefined,
         callers: callersOf(target),
         ownEnv: target.env,
+        inheritsEnv: target.inheritsEnv,
         cwd: target.cwd,
         secrets: target.secrets,
       })

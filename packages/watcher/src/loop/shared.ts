@@ -2,6 +2,7 @@
 import type { Clock } from '@rollcall/client'
 import type { CallTunnels, LoginStore } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
+import type { Exposures } from '../offers/exposures.ts'
 import type { Gate } from './gate.ts'
 import type { Registry } from './registry.ts'
 import type { Sessions } from './sessions.ts'
@@ -10,6 +11,9 @@ import type { Teams } from './teams.ts'
 export interface Shared {
   /** Times visits, retries and calls. Checks and heartbeats use the clock of the system. */
   readonly clock: Clock
+  /** Differs at each start. */
+  readonly runId: string
+  readonly exposures: Exposures
   readonly registry: Registry
   readonly teams: Teams
   readonly sessions: Sessions

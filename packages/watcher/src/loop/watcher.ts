@@ -4,11 +4,13 @@
  *     source ─► fleet ─► entry ─┬─ observer ─► probe ─► endpoint
  *                               └─ publisher ─► record and heartbeats ─► registry
  */
+import { randomUUID } from 'node:crypto'
 import { type Clock, systemClock, watchToken } from '@rollcall/client'
 import type { GoodbyeReason } from '@rollcall/protocol'
-import { CallTunnels, LoginStore } from '@rollcall/serving'
+import { CallTunnels, type LoginFiles, LoginStore } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
 import { cleanUpLogins } from '../logins/cleanup.ts'
+import { Exposures } from '../offers/exposures.ts'
 import type { Source } from '../target.ts'
 import { Fleet } from './fleet.ts'
 import { type FleetIdentity, FleetKeys } from './fleet-keys.ts'
@@ -33,7 +35,9 @@ export interface WatcherInit extends TeamsInit {
   readonly callableIn?: Shared['callableIn'] | undefined
   readonly loginsIn?: Shared['loginsIn'] | undefined
   /** Where the logins and keys of callers are kept. */
-  readonly loginFolder?: string
+  readonly loginFiles?: LoginFiles
+  /** Path of the file with the key that encrypts them. */
+  readonly loginsKey?: string | undefined
   readonly onEvent: (event: WatcherEvent) => void
   /** Called when the number of targets of a source changes. */
   readonly onCount?: (source: string, count: number) => void
@@ -76,6 +80,13 @@ export class Watcher {
     const size = (): number => this.#fleets.reduce((sum, fleet) => sum + fleet.size, 0)
     this.#shared = {
       clock: init.clock ?? systemClock,
+      runId: randomUUID(),
+      exposures: new Exposures({
+        environment: process.env,
+        loginFolder: init.loginFiles?.folder,
+        loginKeyFile: init.loginsKey,
+        warn: this.#warn,
+      }),
       registry,
       teams,
       sessions: new Sessions({
@@ -95,7 +106,7 @@ export class Watcher {
       }),
       callableIn: init.callableIn ?? [],
       loginsIn: init.loginsIn ?? [],
-      logins: init.loginFolder === undefined ? undefined : new LoginStore(init.loginFolder, this.#warn),
+      logins: init.loginFiles && new LoginStore(init.loginFiles, this.#warn),
       readings: new Gate(READINGS_MAX, PATIENCE_MS),
       checks: new Gate(CHECKS_MAX, PATIENCE_MS),
       takeStream: () => this.#takeStream(),
@@ -132,7 +143,7 @@ export class Watcher {
         watchToken({ registries: registry.registries, token, warn: this.#warn, signal }),
       ),
       ...sources.map((source) => this.#follow(source, keys)),
-      this.#shared.logins && cleanUpLogins(this.#shared.logins, this.#shared, signal),
+      cleanUpLogins(this.#shared.logins, this.#shared, signal),
     ]
     try {
       await Promise.race([stopped, Promise.all([stopped, ...tasks])])

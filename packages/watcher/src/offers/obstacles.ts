@@ -2,16 +2,18 @@
 import type { CallObstacle } from '@rollcall/protocol'
 import type { ServerLogins } from '@rollcall/serving'
 import { hasLogin } from '../loop/advice.ts'
-import { type CheckResult, isAlive } from '../probes/types.ts'
+import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 
 /** One reading can fail during a restart of the server. */
 const FAILURES_MAX = 2
 
 export class Obstacles {
   #needsLogin = false
+  #failsToStart = false
   #failedReadings = 0
 
-  onReading(result: CheckResult): void {
+  onReading(result: Detection): void {
+    this.#failsToStart = result.failsToStart === true
     this.#failedReadings = isAlive(result) ? 0 : this.#failedReadings + 1
     this.onCheck(result)
   }
@@ -25,6 +27,7 @@ export class Obstacles {
   of(logins: ServerLogins, hasPrivateTools: boolean | undefined, hasTools: boolean): CallObstacle | undefined {
     const { target, kind } = logins
     if (target.callable === undefined) return undefined
+    if (this.#failsToStart) return 'no_start'
     // Without a check of the owner, such a server is down.
     if (target.check !== undefined && this.#failedReadings >= FAILURES_MAX) return 'no_answer'
     if (kind === 'shared' && logins.reader() === undefined) return 'login_awaited'

@@ -9,9 +9,11 @@ import { createHash } from 'node:crypto'
 import { EventEmitter, once } from 'node:events'
 import { basename } from 'node:path'
 import { backoffCeilingMs, EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
-import { CALL_LIMITS, type Json, mcpRequest } from '@rollcall/protocol'
+import type { Json, McpMessage } from '@rollcall/protocol'
 import type { LocalServer, Opening } from '@rollcall/serving'
+import type { Listed } from '@rollcall/upstream'
 import {
+  BrokenSource,
   type Channel,
   following,
   GreetedTwice,
@@ -23,11 +25,14 @@ import {
   PipeChannel,
   type ProcessOptions,
   ProcessPipe,
+  untilAborted,
   withoutSecrets,
 } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
 import { describeServer } from './fields.ts'
+import { LateTools } from './late-tools.ts'
 import { ANSWERS, failed, probe } from './requests.ts'
+import { isBusy, provesLife } from './stdio-life.ts'
 import {
   type CheckResult,
   type Detection,
@@ -51,8 +56,6 @@ const STABLE_MS = 60_000
 const RESTART = { baseMs: 2_000, capMs: 60_000 }
 /** A server that nobody uses is started at each reading of its tools, and at least this often. */
 const UNUSED_MS = 600_000
-/** After this time without an answer to a ping, the check asks for the tools too. */
-const PING_MS = 1_000
 const LISTS_MAX = 64
 /** Some servers compute a default at each start, so that every process has another list. Within this time, the refresh finds it. */
 const OTHER_LIST_MS = 300_000
@@ -66,11 +69,16 @@ export class StdioServer implements Probe, LocalServer {
   readonly #ending = new Set<Promise<void>>()
   /** Hashes of the first lists that processes have given. Another one means that the server may have changed on disk. */
   readonly #lists = new LruMap<string, true>(LISTS_MAX)
-  readonly #events = new EventEmitter<{ read: [] }>().setMaxListeners(0)
+  readonly #events = new EventEmitter<{ read: [PromiseSettledResult<Detection>] }>().setMaxListeners(0)
+  readonly #lateTools = new LateTools(() => void this.close())
   #checked: McpClient | undefined
   #reading: Promise<unknown> | undefined
   /** The latest reading, while it stands in for a running process. */
   #found: { readonly detection: Detection; readonly atMs: number } | undefined
+  /** The latest process has failed to load its source, so those that still run prove nothing. */
+  #isBroken = false
+  /** The shared process is to end after its running calls. */
+  #restarting: Promise<unknown> | undefined
   #hasOtherList = false
   #otherListAtMs = Number.NEGATIVE_INFINITY
   #callers = 0
@@ -102,13 +110,13 @@ export class StdioServer implements Probe, LocalServer {
 
   async read(stop?: AbortSignal, identity?: Identity): Promise<Detection> {
     const reading = this.#options.callers === 'each' ? this.#readBriefly(stop, identity) : this.#read(stop, identity)
-    this.#reading = Promise.allSettled([reading]).then(() => this.#events.emit('read'))
+    this.#reading = Promise.allSettled([reading]).then(([read]) => this.#events.emit('read', read))
     return reading
   }
 
   async check(stop?: AbortSignal): Promise<CheckResult> {
     const [session, found] = [this.running, this.#found]
-    if (this.#options.callers === 'each' && found !== undefined)
+    if (this.#options.callers === 'each' && found !== undefined && !this.#isBroken)
       if (this.#callers > 0 || performance.now() - found.atMs < UNUSED_MS) return ANSWERS
     // This outcome leads to a reading, which starts the server.
     if (session === undefined)
@@ -128,7 +136,21 @@ export class StdioServer implements Probe, LocalServer {
     await checked?.channel.close()
   }
 
+  async restart(drained: Promise<unknown>, readAgain: () => void): Promise<string | undefined> {
+    const isShared = this.#options.callers === 'shared'
+    // Calls that take long need not delay the new list, unless they use the very process that is read.
+    const free = isShared ? drained : Promise.race([drained, pause(systemClock, RESTART.baseMs)])
+    this.#restarting = free.then(() => this.#reading).then(() => this.close())
+    await this.#restarting
+    this.#hasOtherList = true
+    this.#notBeforeMs = 0
+    readAgain()
+    const [{ value }] = (await once(this.#events, 'read')) as [{ value?: Detection }]
+    return value && !isAlive(value) ? value.cause : this.#isBroken ? `${this.#program} exits at its start` : undefined
+  }
+
   async shared(signal: AbortSignal): Promise<McpClient> {
+    if (this.#restarting !== undefined) await untilAborted(signal, this.#restarting)
     if (this.running === undefined) {
       this.#options.listener?.onChange()
       await following([signal, AbortSignal.timeout(this.#startMs)], (ending) =>
@@ -140,9 +162,14 @@ export class StdioServer implements Probe, LocalServer {
   }
 
   async connect(identity?: Identity): Promise<Channel> {
-    this.#callers++
+    const isFirst = this.#callers++ === 0
     try {
-      await Promise.all([this.#reading, ...this.#ending])
+      await this.#reading
+      if (isFirst && this.#lateTools.isKeeping) {
+        this.#lateTools.wasCutShort = true
+        void this.close()
+      }
+      await Promise.all(this.#ending)
       const channel = this.#spawn(identity)
       channel.ended.addEventListener('abort', () => this.#callers--)
       return channel
@@ -165,13 +192,16 @@ export class StdioServer implements Probe, LocalServer {
   }
 
   onFailedStart(): void {
-    if (this.#callers > 0) return
-    this.#found = undefined
+    if (this.#callers > 0 && !this.#isBroken) return
+    if (this.#callers === 0) this.#found = undefined
     this.#options.listener?.onLoss(false)
   }
 
   onFirstList(tools: Json | undefined): void {
-    if (!this.#isNewList(tools)) return
+    if (this.#isNewList(tools)) this.#onOtherList()
+  }
+
+  #onOtherList(): void {
     this.#hasOtherList = true
     if (performance.now() < this.#otherListAtMs + OTHER_LIST_MS) return
     this.#otherListAtMs = performance.now()
@@ -190,11 +220,14 @@ export class StdioServer implements Probe, LocalServer {
   /** A caller's list can depend on its client, so only a process of the watcher tells what the registry shows. */
   async #readBriefly(stop: AbortSignal | undefined, identity: Identity | undefined): Promise<Detection> {
     const known = this.#callers > 0 ? this.#found?.detection : undefined
-    if (known !== undefined && !this.#hasOtherList) return known
+    if (known !== undefined && !this.#hasOtherList && !this.#isBroken && !this.#lateTools.isKeeping) return known
     this.#hasOtherList = false
+    const isNews = this.#lateTools.takeNews(identity)
+    if (!isNews) await this.close()
     const detection = await this.#read(stop, identity)
-    await this.close()
-    if (known !== undefined && !isAlive(detection)) return known
+    if (this.running && detection.tools) this.#lateTools.onRead(this.running, detection.tools, isNews)
+    if (!this.#lateTools.isKeeping) await this.close()
+    if (known !== undefined && !isAlive(detection)) return { ...known, failsToStart: this.#isBroken }
     this.#found = isAlive(detection) ? { detection, atMs: performance.now() } : undefined
     return detection
   }
@@ -205,7 +238,8 @@ export class StdioServer implements Probe, LocalServer {
     const result = await this.#ask(running ? this.#options.timeoutMs : this.#startMs, stop, async (signal) => {
       if (running !== undefined && known !== undefined && isBusy(running)) return known
       const session = running ?? (await this.#start(signal, identity))
-      const { isPrivate: _, ...listed } = await listTools(session, signal, (tools) => this.#isNewList(tools))
+      const list = (): Promise<Listed> => listTools(session, signal, (tools) => this.#isNewList(tools))
+      const { isPrivate: _, ...listed } = await session.whileSettling(list, this.#lateTools.isComplete, signal)
       return { ...ANSWERS, ...describeServer(session.greeting.info), ...listed }
     })
     if (known !== undefined && running !== undefined && !isAlive(result) && isBusy(running)) return known
@@ -244,6 +278,7 @@ export class StdioServer implements Probe, LocalServer {
       throw error
     })
     this.#checked = session
+    if (callers === 'each') this.#lateTools.follow(session, identity, () => listener?.onChange())
     if (listener === undefined || callers === 'each') return session
     const startedMs = performance.now()
     session.channel.ended.addEventListener('abort', () => {
@@ -284,34 +319,27 @@ export class StdioServer implements Probe, LocalServer {
   #spawn(identity: Identity | undefined): Channel {
     const { ownEnv, secrets = [] } = this.#options
     const own = identity && { ownEnv: { ...ownEnv, ...identity.env }, secrets: [...secrets, ...identity.secrets] }
-    const channel = new PipeChannel(
-      (listener) => new ProcessPipe(this.#command, { ...this.#options, ...own }, listener),
-    )
+    let hasAnswered = false
+    const channel = new PipeChannel((listener) => {
+      const onMessage = (message: McpMessage): void => {
+        if (!hasAnswered && this.#isBroken) {
+          this.#isBroken = false
+          this.#options.listener?.onChange()
+        }
+        hasAnswered = true
+        if (this.#lateTools.wasCutShort && isToolsChange(message)) this.#onOtherList()
+        listener.onMessage(message)
+      }
+      return new ProcessPipe(this.#command, { ...this.#options, ...own }, { ...listener, onMessage })
+    })
     channel.ended.addEventListener('abort', () => {
+      if (!hasAnswered) this.#isBroken = channel.ended.reason instanceof BrokenSource
       const closed = channel.close().finally(() => this.#ending.delete(closed))
       this.#ending.add(closed)
     })
     return channel
   }
 }
-
-/** Many servers answer nothing else while a tool runs. One that says nothing for longer than a call may take is not excused. */
-const isBusy = ({ working, heardMs }: McpClient): boolean =>
-  working > 0 && performance.now() - heardMs < CALL_LIMITS.durationMsMax
-
-/** Any answer counts, also an error. A hand-written server may ignore all that an editor does not need. */
-const provesLife = (session: McpClient, stop: AbortSignal): Promise<CheckResult> =>
-  following([stop], async (ending) => {
-    const ask = (method: string): Promise<unknown> => session.ask(mcpRequest(method, {}), { signal: ending.signal })
-    const pinged = ask(session.greeting.isStateless ? 'server/discover' : 'ping')
-    try {
-      if (await Promise.race([pinged, pause(systemClock, PING_MS, ending.signal)])) return ANSWERS
-      await Promise.race([pinged, ask('tools/list')])
-      return ANSWERS
-    } finally {
-      ending.abort()
-    }
-  })
 
 /** Starts a local MCP server, reads it and ends it. */
 export const detectStdio = async (command: readonly string[], options: StdioOptions = {}): Promise<Detection> => {

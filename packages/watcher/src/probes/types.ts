@@ -63,6 +63,8 @@ export interface Detection extends CheckResult {
   readonly hasPrivateTools?: boolean | undefined
   /** What a living endpoint did not tell, and why. For the log and the health data. */
   readonly problem?: string | undefined
+  /** Earlier processes of a local server still serve their callers, but no new one starts. */
+  readonly failsToStart?: boolean | undefined
   /** The URL itself answers 404, and this path below it stands in for it. */
   readonly guessedPath?: '/mcp' | '/health' | undefined
 }

@@ -4,6 +4,7 @@ import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import { likelySecrets } from '@rollcall/upstream'
 import type { Environment } from '../input.ts'
 import type { Target } from '../target.ts'
+import { Members } from './members.ts'
 import { IN_FILE, parseService, ServiceError } from './service.ts'
 
 export interface FilePlace {
@@ -14,13 +15,13 @@ export interface FilePlace {
   readonly mayStart: boolean
 }
 
-const MEMBERS = ['command', 'args', 'env', 'cwd']
+const MEMBERS = ['command', 'args', 'env', 'inherit_env', 'cwd']
 const spelling = { ...IN_FILE, others: MEMBERS }
 const VARIABLE = /(\$?)\$\{(\w+)(?::-([^}]*))?\}/g
 
 /** Like `parseService`, with the members of a program. @throws ServiceError */
 export const parseFileService = (written: JsonObject, own: JsonObject, place: FilePlace): Target => {
-  const { command = null, args: _args, env: _env, cwd: _cwd, ...rest } = written
+  const { command = null, args: _args, env: _env, inherit_env: _inherits, cwd: _cwd, ...rest } = written
   const { environment, mayStart } = place
   if (command === null) {
     const idle = MEMBERS.find((member) => own[member] !== undefined)
@@ -59,6 +60,7 @@ const programOf = (written: JsonObject, { folder, environment }: FilePlace): Par
   return {
     command,
     env: variables,
+    inheritsEnv: new Members(written, undefined, '').choice('inherit_env', ['true', 'false']) !== 'false',
     cwd: resolve(folder, expand('cwd', written.cwd ?? '')),
     secrets: likelySecrets(command, variables),
     down: unset[0] && `it is not started, because the environment variable ${unset[0]} is not set`,

@@ -22,6 +22,9 @@ export const byHand = (env, send, seen = []) => {
   const more = {
     about: { description },
     typed: { inputSchema: TYPED },
+    link: env.HAS_DEFAULT && {
+      inputSchema: { type: 'object', required: ['scale'], properties: { scale: { default: 'css' } } },
+    },
     widget: { _meta: { ui: { visibility: ['app'] } }, description: 'Refreshes the widget.' },
     empty: env.STAMPS && { inputSchema: { type: 'object', properties: { stamp: { default: `${process.pid}` } } } },
   }
@@ -54,15 +57,23 @@ export const byHand = (env, send, seen = []) => {
       return text('done')
     },
   }
+  if (env.TELLS_ENV) tools.env = () => text(JSON.stringify(env))
+  if (env.LATE_MS) setTimeout(tools.load_stock_tools, Number(env.LATE_MS)).unref()
   const results = {
     initialize: (params) => {
       capabilities = params.capabilities
-      return '{"protocolVersion":"2025-11-25","serverInfo":{"name":"by-hand","version":"1"},"instructions":"Select first.","capabilities":{"tools":{},"resources":{},"prompts":{}}}'
+      return JSON.stringify({
+        protocolVersion: '2025-11-25',
+        serverInfo: { name: 'by-hand', version: '1' },
+        instructions: env.INSTRUCTIONS ?? 'Select first.',
+        capabilities: { tools: { listChanged: env.LATE_MS && true }, resources: {}, prompts: {} },
+      })
     },
     ...(!env.IGNORES_OTHERS && { ping: () => '{}' }),
     'tools/list': () =>
       JSON.stringify({
         tools: Object.keys(tools).map((name) => ({ name, inputSchema: { type: 'object' }, ...more[name] })),
+        nextCursor: env.CURSOR,
       }),
     'tools/call': (params, line) => tools[params.name](params.arguments, line),
     'resources/read': ({ uri }) => JSON.stringify({ contents: [{ uri, text: 'high water' }] }),

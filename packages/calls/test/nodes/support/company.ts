@@ -27,6 +27,12 @@ export const company = async (settings = ['access.read=token']) => {
     )
   return {
     ...{ cluster, a, b, mint, payments, support, listed },
+    /** Resolves when the node of the callers has the tool, and the tunnel of its watcher. */
+    callable: (id) =>
+      eventually(id, async () => {
+        const headers = { authorization: `Bearer ${support}` }
+        return (await (await fetch(`${b.url}/v1/tools/definition?id=${id}`, { headers })).json()).callable
+      }),
     atEnd: (end) => ends.push(end),
     server: async (options) => {
       const server = await httpWorkshop(options)

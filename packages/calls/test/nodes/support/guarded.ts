@@ -76,7 +76,8 @@ export const startGuarded = async ({ tokenSeconds = 3_600, registers = true, isO
     const session = method === 'initialize' ? randomUUID() : headers['mcp-session-id']
     if (method === state.refusedMethod) return [401, {}]
     if (method === 'initialize') state.sessions.set(session, user)
-    if (state.sessions.get(session) !== user) return [session ? 404 : 400, { error: 'no valid session' }]
+    const isKnown = state.trustsHandshake ? state.sessions.has(session) : state.sessions.get(session) === user
+    if (!isKnown) return (session && state.forUnknownSession) || [session ? 404 : 400, { error: 'no valid session' }]
     if (params?.name === 'purge' && !grant?.scope.includes('purge'))
       return [403, {}, { 'www-authenticate': `Bearer error="insufficient_scope", scope="purge", ${metadata}` }]
     state.seen.push({ method, user, headers, scope: grant?.scope })
@@ -89,7 +90,7 @@ export const startGuarded = async ({ tokenSeconds = 3_600, registers = true, isO
         serverInfo: { name: 'guarded', version: '1' },
       },
       'tools/list': { tools: TOOLS, ...(!isOpen && { cacheScope: 'private' }) },
-      'tools/call': { content: [{ type: 'text', text: user }] },
+      'tools/call': { content: [{ type: 'text', text: state.sessions.get(session) }] },
     }[method]
     const error = { code: -32603, message: `the API has refused ${headers.authorization ?? headers['x-key']}` }
     return [

@@ -13,7 +13,7 @@ export const WORKSHOP = [process.execPath, fileURLToPath(new URL('./workshop.mjs
 
 export const BY_HAND = { command: process.execPath, args: [fileURLToPath(new URL('./by-hand.mjs', import.meta.url))] }
 
-/** The server without a library over HTTP, with sessions. Setting `refusal` makes it answer every request with that, and `intercept` can answer single ones. */
+/** The server without a library over HTTP, with sessions. Setting `refusal` makes it answer every request with that, and `intercept` can answer single ones. `onStream` takes a GET. */
 export const httpByHand = async (env = {}, host = '127.0.0.1') => {
   const state = { sessions: new Map(), seen: [], headers: [], refusal: undefined }
   const http = createServer(async (request, response) => {
@@ -30,6 +30,8 @@ export const httpByHand = async (env = {}, host = '127.0.0.1') => {
       )
     if (!state.sessions.has(id)) return response.writeHead(404).end('unknown session')
     if (request.method === 'DELETE') state.sessions.delete(id)
+    if (request.method === 'GET' && state.onStream)
+      return state.onStream(response.writeHead(200, { 'content-type': 'text/event-stream' }), id)
     if (request.method !== 'POST') return response.writeHead(request.method === 'GET' ? 405 : 200).end()
     const answer = await state.sessions.get(id)(body)
     const headers = {

@@ -1,0 +1,115 @@
+/** What the team of a callable service asks its watchers (R16). */
+import { type RestartJson, RestartSchema } from '@rollcall/answers'
+import { ANONYMOUS, allows, type EntityView, healthIn, isRouted, titleOf, writesFor } from '@rollcall/core'
+import { field, inBody, inQuery, loggedCaller, scopeDenial } from '@rollcall/http'
+import { type Call, type Route, route } from '@rollcall/module'
+import { cutText, fail, type JsonObject, OWNER_PATHS, ok, type Result, textsIn } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
+import { watcherNameOf } from '../logins/links.ts'
+import { isOffered } from '../refusals.ts'
+import type { Dispatcher } from '../sending/dispatch.ts'
+import { ID_CHARS_MAX } from '../tool-id.ts'
+
+const RULES = { access: 'everyone', served: 'forwarded', needsReady: true } as const
+const SERVICE = field.text(ID_CHARS_MAX, { description: 'Id, NAME or TEAM/NAME of a callable service.' })
+const OF_OWNER = 'Requires a token or login of its team, or of an admin.'
+/** A watcher answers a restart after at most 10 s, and an edge node waits for 15 s. */
+const LIMIT_MS = { restart: 13_000, exposures: 3_000 }
+const TEXT_CHARS_MAX = 1_000
+const EXPOSURES_MAX = 100
+const TOO_OLD = fail('feature_unavailable', 'its watcher is older than release 0.5; restart that watcher instead')
+
+interface Told {
+  readonly entity: EntityView
+  readonly answer: Result<JsonObject>
+}
+
+const askWatchers = async (
+  dispatcher: Dispatcher,
+  { context: { registry }, request: { principal } }: Pick<Call, 'context' | 'request'>,
+  name: string,
+  what: keyof typeof OWNER_PATHS,
+): Promise<Result<{ readonly service: string; readonly told: readonly Told[] }>> => {
+  if (principal.id === ANONYMOUS.id) return scopeDenial(principal, 'register', 'only the team of a service may do this')
+  const found = registry.catalog.find(name.trim())
+  if (!found.ok) return found
+  const service = titleOf(found.value)
+  if (!allows(principal, 'admin') && !writesFor(principal, found.value.developerId))
+    return fail(
+      'forbidden',
+      `this needs a token of the team of ${service} with the scope register, or that of an admin`,
+    )
+  const offered = registry.catalog.entities(found.value.id).filter((entity) => isOffered(registry, entity))
+  if (offered.length === 0)
+    return fail(
+      'validation_failed',
+      `${service} is not callable, so no watcher holds sessions of it or takes requests for it`,
+    )
+  // An instance whose server fails can be restarted too, but not one that has gone with its watcher.
+  const present = offered.filter(
+    (one) => isRouted(one) || (healthIn(one).is !== 'stopped' && dispatcher.isConnected(one)),
+  )
+  if (present.length === 0) return fail('agent_offline', `no watcher of ${service} is connected`)
+  const ask = async (entity: EntityView): Promise<Told> => ({
+    entity,
+    answer: entity.record.profile.callable?.envelope
+      ? await dispatcher.askWatcher(entity, OWNER_PATHS[what], { caller: principal.subject }, LIMIT_MS[what])
+      : TOO_OLD,
+  })
+  return ok({ service, told: await Promise.all(present.map(ask)) })
+}
+
+const restartJson = ({ entity, answer }: Told): RestartJson['instances'][number] => {
+  const silence = answer === TOO_OLD ? answer.message : 'its watcher has not answered'
+  const told: JsonObject = answer.ok ? answer.value : { cause: silence }
+  return {
+    entity_id: entity.id,
+    watcher: watcherNameOf(entity),
+    state: told.state === 'restarted' || told.state === 'restarting' ? told.state : 'failed',
+    ...(typeof told.cause === 'string' && { cause: cutText(told.cause, TEXT_CHARS_MAX) }),
+    sessions: Number(told.sessions) || 0,
+    running_calls: Number(told.running_calls) || 0,
+  }
+}
+
+export const ownerRoutes = (dispatcher: Dispatcher): readonly Route[] => [
+  route({
+    ...RULES,
+    id: 'restartService',
+    endpoint: 'POST /v1/calls/restart',
+    cost: 'write',
+    body: inBody({ service: SERVICE }),
+    docs: {
+      summary: 'End the sessions and processes of a service, after their running calls',
+      description: OF_OWNER,
+      tag: 'search',
+      responses: { 200: RestartSchema },
+    },
+    handler: async (call) => {
+      const asked = await askWatchers(dispatcher, call, call.body.service, 'restart')
+      if (!asked.ok) return asked
+      const { service, told } = asked.value
+      call.context.log.info('service restart requested', { ...loggedCaller(call.request), service })
+      return ok({ service, instances: told.map(restartJson) })
+    },
+  }),
+  route({
+    ...RULES,
+    id: 'listExposures',
+    endpoint: 'GET /v1/calls/exposures',
+    cost: 'read',
+    query: inQuery({ service: SERVICE }),
+    docs: {
+      summary: 'List the secrets that a service can read at its watchers, or that others there can read of it',
+      description: OF_OWNER,
+      tag: 'search',
+      responses: { 200: Type.Object({ exposures: Type.Array(Type.String()) }) },
+    },
+    handler: async (call) => {
+      const asked = await askWatchers(dispatcher, call, call.query.service, 'exposures')
+      if (!asked.ok) return asked
+      const texts = asked.value.told.flatMap(({ answer }) => (answer.ok ? textsIn(answer.value.exposures) : []))
+      return ok({ exposures: [...new Set(texts)].slice(0, EXPOSURES_MAX).map((text) => cutText(text, TEXT_CHARS_MAX)) })
+    },
+  }),
+]

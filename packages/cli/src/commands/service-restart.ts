@@ -1,0 +1,30 @@
+import type { RestartJson } from '@rollcall/answers'
+import type { Command } from 'commander'
+import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+
+/** `rollcall service restart`: ends the sessions and processes of one service. Fails if an instance does not restart. */
+export const serviceRestart = (command: Command) => {
+  withTokenOption(
+    command.description('end the sessions and processes of a callable service, after their running calls'),
+  ).argument('<service>', 'TEAM/NAME')
+  return async (context: Context, service: string): Promise<number> => {
+    const token = await adminToken(context, 'Restarting a service', 'the token of its team or an admin token')
+    const answer = await context.progress('restarting', adminClient(context, token).restartService(service, token))
+    context.result({
+      json: answer,
+      quiet: answer.instances.map(({ state }) => state),
+      human: answer.instances.map((one) => `${answer.service} at ${one.watcher} ${inWords(one)}`),
+    })
+    return answer.instances.some(({ state }) => state === 'failed') ? EXIT.failed : EXIT.ok
+  }
+}
+
+const inWords = ({ state, cause, sessions, running_calls: calls }: RestartJson['instances'][number]): string => {
+  const ended = `${sessions} session${sessions === 1 ? '' : 's'} ended`
+  if (state === 'failed') return `has not restarted: ${cause}`
+  if (state === 'restarted') return `has restarted; ${ended}`
+  if (calls === 0) return `is still starting; ${ended}`
+  return `finishes its restart after ${calls === 1 ? '1 call that still runs' : `${calls} calls that still run`}`
+}

@@ -1,0 +1,41 @@
+/** The environment variables of a local server. */
+import type { Environment } from '../types.ts'
+import { RUN_VARIABLE } from './descendants.ts'
+
+export interface EnvironmentOptions {
+  /** Default: that of this process. The server gets none of rollcall's own variables, which hold secrets. */
+  readonly env?: Environment | undefined
+  /** Set by the owner, on top of `env`. */
+  readonly ownEnv?: Environment | undefined
+  /** False: of `env`, the server gets only what programs need to run. */
+  readonly inheritsEnv?: boolean | undefined
+}
+
+const NEEDED = [
+  'HOME|LOGNAME|PATH|PWD|SHELL|TERM|USER|LANG|LANGUAGE|LC_[A-Z]+|TZ|TMPDIR|TMP|TEMP|XDG_[A-Z]+_(?:HOME|DIRS?)',
+  // The way out of a company's network.
+  '(?:HTTPS?|ALL|NO)_PROXY|NODE_USE_ENV_PROXY|SSL_CERT_(?:FILE|DIR)|NODE_EXTRA_CA_CERTS|(?:REQUESTS|CURL)_CA_BUNDLE',
+  // Where interpreters find their libraries, and Docker its engine.
+  'LD_LIBRARY_PATH|NODE_PATH|PYTHON(?:PATH|HOME)|VIRTUAL_ENV|CONDA_PREFIX|(?:JAVA|VOLTA)_HOME|(?:PYENV|DOTNET)_ROOT',
+  'DOCKER_(?:HOST|CONTEXT|CONFIG|CERT_PATH|TLS_VERIFY)',
+  // Windows.
+  '(?:LOCAL)?APPDATA|COMSPEC|HOME(?:DRIVE|PATH)|PATHEXT|PROCESSOR_ARCHITECTURE|PROGRAM(?:DATA|FILES(?:\\(X86\\))?)',
+  'SYSTEM(?:DRIVE|ROOT)|USER(?:NAME|PROFILE)|WINDIR',
+]
+const IS_NEEDED = new RegExp(`^(?:${NEEDED.join('|')})$`, 'i')
+
+/** Returns true if a server gets this variable of the watcher. */
+export const isInherited = (name: string, inheritsEnv = true): boolean =>
+  inheritsEnv ? !name.startsWith('ROLLCALL_') : IS_NEEDED.test(name)
+
+/** An editor gives these to every server, whatever else its file says. */
+const INHERITED = ['HOME', 'LOGNAME', 'PATH', 'SHELL', 'TERM', 'USER']
+
+export const environmentOf = (options: EnvironmentOptions, runId: string): NodeJS.ProcessEnv => {
+  const { env = process.env, ownEnv = {}, inheritsEnv } = options
+  const inherited = INHERITED.map((name) => [name, process.env[name]])
+  const given = Object.entries(env).filter(([name, value]) => value !== undefined && isInherited(name, inheritsEnv))
+  const runIds = [process.env[RUN_VARIABLE] ?? [], runId].flat().join(',')
+  // The process gets no variable that is undefined.
+  return { ...Object.fromEntries([...inherited, ...given]), ...ownEnv, [RUN_VARIABLE]: runIds }
+}
