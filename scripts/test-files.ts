@@ -3,10 +3,10 @@
 /** Folders whose tests drive whole nodes or real processes, and mostly wait for them. */
 const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/test\/nodes)\//
 /** Tests that only compute, so that a lack of CPU time cannot fail them. */
-const PURE_TESTS = /^packages\/(core|protocol|runtime|search|simulator)\//
+const PURE_TESTS = /^packages\/((core|protocol|runtime|search|simulator)\/|calls\/test\/histories)/
 
 /** Tests that run clusters on a manual clock, and so create millions of promises. */
-const SIMULATED_TESTS = /^packages\/(alerts|core|discovery|runtime|search|simulator)\//
+const SIMULATED_TESTS = /^packages\/((alerts|core|discovery|runtime|search|simulator)\/|calls\/test\/histories)/
 
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
@@ -77,6 +77,7 @@ const SLOW = [
   'packages/alerts/test/delivery.test.ts',
   'packages/alerts/test/events.test.ts',
   'packages/alerts/test/incidents.test.ts',
+  'packages/calls/test/histories.test.ts',
   'packages/client/test/outage.test.ts',
   'packages/core/test/clocks.test.ts',
   'packages/core/test/convergence.test.ts',
@@ -183,7 +184,7 @@ export function partOf(path: string): 'quick' | 'main' | 'oldest' | 'seeds' | 'f
   if (isQuick(path)) return 'quick'
   if (LONG_RUN.includes(path)) return 'faults'
   if (ON_OLDEST_NODE.includes(path)) return 'oldest'
-  return /^packages\/(search|simulator)\//.test(path) ? 'seeds' : 'main'
+  return isPure(path) ? 'seeds' : 'main'
 }
 
 export const isDelicate = (path: string): boolean => DELICATE_TESTS.test(path)

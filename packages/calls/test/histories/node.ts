@@ -1,0 +1,83 @@
+/** The real calls of a node, above a registry that only holds the instances and the rules. The simulator tests the real one. */
+import { fail, ok } from '@rollcall/protocol'
+import { Calls } from '../../src/calls.ts'
+import { tunnelOf } from '../../src/offer.ts'
+import { answerPeer } from '../../src/peers.ts'
+import { Dispatcher } from '../../src/sending/dispatch.ts'
+import { ToolCalls } from '../../src/tool-calls.ts'
+import { TEAM } from './watcher.ts'
+
+export const serviceOf = (name) => ({ id: name, name, developerId: TEAM, developerHandle: TEAM })
+
+/** @param rule `disabled` is a tool, or empty for the whole service. `only` is the one team that may call. */
+const storedAs = ({ disabled, only } = {}) =>
+  [
+    disabled !== undefined && { kind: 'disable', item: disabled },
+    only && { kind: 'limit', item: 'allow' },
+    only && { kind: 'allow', item: `${only} *` },
+  ].flatMap((rule) => (rule ? { isOn: true, isOfAdmin: false, note: '', timeMs: 0, ...rule } : []))
+
+export class Node {
+  /** The rule of each service, as this node knows it. */
+  #known = new Map()
+  #world
+  #registry
+  #run
+
+  constructor(world) {
+    const entities = world.watchers.flatMap((watcher) => watcher.entities)
+    this.#world = world
+    this.#registry = {
+      cluster: { teams: { get: (name) => ({ name }), list: () => [] } },
+      rules: { size: 1, version: 0, get: () => undefined, of: ({ service }) => storedAs(this.#known.get(service)) },
+      catalog: {
+        find: (title) => ok(serviceOf(title.split('/').at(-1))),
+        of: (id) => serviceOf(entities.find((entity) => entity.id === id).service),
+        entities: (id) => entities.filter(({ service }) => service === id),
+      },
+    }
+    this.restart()
+  }
+
+  learn(service, rule) {
+    this.#known.set(service, rule)
+    this.#registry.rules.version++
+  }
+
+  /** Gives the work to the present process. If that is killed, the connection of the client breaks. */
+  ask(work) {
+    return Promise.race([work(this.#run), this.#run.killed])
+  }
+
+  restart() {
+    const world = this.#world
+    this.#run?.kill(fail('call_interrupted', 'the node was killed'))
+    for (const watcher of world.watchers) watcher.breakRequests(this)
+    const run = {}
+    const watcherOf = (tunnel) => world.watchers.find(({ entities }) => entities.map(tunnelOf).includes(tunnel))
+    const has = (tunnel) => this.#run === run && watcherOf(tunnel).isConnected
+    const send = async (tunnel, request) => {
+      if (!has(tunnel)) return fail('agent_offline', 'no tunnel')
+      world.claims.onSent(/call-\d+/.exec(request.text)?.[0], this.#known)
+      return ok(watcherOf(tunnel).take(this, request))
+    }
+    const host = {
+      clock: world.clock,
+      registry: this.#registry,
+      info: { url: 'http://node' },
+      config: { http: {} },
+      metrics: { gauge: () => undefined },
+      authenticator: { watchRevocation: () => () => undefined },
+      peers: {
+        connected: () => world.nodes.filter((node) => node !== this),
+        request: (peer, body) =>
+          world.pause(20).then(() => peer.ask(({ calls }) => answerPeer(body, undefined, calls))),
+      },
+    }
+    run.killed = new Promise((kill) => Object.assign(run, { kill }))
+    run.dispatcher = new Dispatcher(world.clock, { has, send })
+    run.calls = new Calls(host, run.dispatcher, { begin: () => ({ id: 'logged', end: () => undefined }) })
+    run.tools = new ToolCalls(host, run.calls)
+    this.#run = run
+  }
+}
