@@ -10,7 +10,7 @@ import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 const { cluster, a, b, payments, support, callable, byHand } = await company(['limits.reads_per_address_per_minute=0'])
 const [owner, sam] = [accountAt(b.url, payments), accountAt(b.url, support)]
 const doctor = async (name, token = payments) =>
-  (await cluster.command(`doctor payments/${name}`, { ROLLCALL_TOKEN: token })).stdout
+  (await cluster.command(`doctor payments/${name}`, { ROLLCALL_TOKEN: token })).stderr
 const keyed = (name) => ({ name, ...WHOAMI, env: { KEY: `\${caller.secret}` } })
 
 const start = (desk, services, { env, words = [], defaults } = {}) => {
@@ -59,9 +59,13 @@ test("the watcher and doctor warn of a server whose arguments cover the token's 
     )
     assert.deepEqual(
       warned,
-      ['dot', 'home', 'linked'].flatMap((name) => [`${name}: the token's file`, `${name}: the saved logins`]),
+      ['dot', 'home', 'linked'].flatMap((name) => [
+        `${name}: the token's file`,
+        `${name}: the saved logins`,
+        `${name}: the watcher's key`,
+      ]),
     )
-    assert.match(await doctor('dot'), /the token's file.*the saved logins/)
+    assert.match(await doctor('dot'), /the token's file.*the saved logins/s)
   }))
 
 test('a key converts the saved logins, and a wrong or missing one changes nothing', () =>

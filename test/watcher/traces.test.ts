@@ -40,8 +40,8 @@ const watched = async (t, service) => {
   await shown(service.name, (entity) => isActive(entity) && entity.tools_count === 1)
   const pass = async (ms) => {
     for (const endMs = clock.monotonicMs() + ms; clock.monotonicMs() < endMs; ) {
-      // One timer is that of the sweep. The other is set when a visit has ended.
-      while (clock.pending < 2) await new Promise(setImmediate)
+      // The sweep and the cleanup of logins have a timer each. The third is set when a visit has ended.
+      while (clock.pending < 3) await new Promise(setImmediate)
       clock.runNext(INTERVAL_MS)
     }
     assert.deepEqual(events, ['registered'])

@@ -8,7 +8,7 @@ import { findDown, findToolless } from './find-down.ts'
 import { isTextShown, mayKnow, type Viewer } from './refusals.ts'
 import { inOrderFor } from './route-call.ts'
 import { signatureOf } from './signature.ts'
-import { idOfTool, toolsOf } from './tool-id.ts'
+import { idOfTool, prefixOf, toolsOf } from './tool-id.ts'
 import type { FoundTool, FoundTools, ToolQuery } from './tools.ts'
 
 const SUMMARY_CHARS_MAX = 100
@@ -155,5 +155,5 @@ const shownTool = (callability: Callability, viewer: Viewer, candidate: Candidat
   }
   const { instructions: text = '' } = entity.record.profile
   const isShown = json.callable && text !== '' && isTextShown(registry, viewer, entity, text)
-  return { json, service: titleOf(candidate.service), instructions: isShown ? text : '' }
+  return { json, service: prefixOf(registry, candidate.service), instructions: isShown ? text : '' }
 }

@@ -37,13 +37,12 @@ export const failedStart = ({ local, target }: CalledServer, hasOthers: boolean,
   local.onFailedStart()
   if (!(error instanceof Exited)) return failure
   const message = `its server fails to start: ${sentenceOf(error)}, and its output is in the log of its watcher`
-  if (error instanceof BrokenSource) return fail(failure.code, message)
   if (target.callable?.login === 'key')
     return fail(
       'login_required',
       `${sentenceOf(error)} at its start, perhaps because your key is wrong or has expired. If it is right, its team can find the cause in the log of its watcher`,
     )
-  return hasOthers
+  return hasOthers && !(error instanceof BrokenSource)
     ? fail(failure.code, `${message}. ${RUNS_ALREADY}`, { runs_already: true })
     : fail(failure.code, message)
 }

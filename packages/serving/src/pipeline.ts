@@ -85,7 +85,10 @@ export class Pipeline {
     if (end && (end.refuses === 'everybody' || session.kind === 'client' || session.isModel))
       return lostSession(request.server, end.cause)
     if (session.kind === 'window' && (session.holder ?? request.server.holder) !== request.server.holder)
-      return lostSession(request.server, 'was at a watcher that has restarted or cannot be reached')
+      return lostSession(
+        request.server,
+        'was at a watcher that has restarted, or at an instance that no longer gets your calls',
+      )
     return exchange.shortcut(found)
   }
 
@@ -119,7 +122,9 @@ export class Pipeline {
         const fingerprint = tool === undefined ? tool : await exchange.fingerprintIn(session, link, ending.signal)
         // The node has checked the definition in the registry. That of this session can differ.
         const verdict = (tool !== undefined && request.offer().permit?.verdict(tool, () => fingerprint)) || 'passes'
-        if (verdict !== 'passes' && (verdict !== 'not_approved' || fingerprint !== undefined)) return NOT_APPROVED
+        // Without a fingerprint, a window is about to be told that there is no such tool, and a client has not listed the tools.
+        const isMoot = fingerprint === undefined && (envelope.session.kind === 'window' || verdict === 'not_approved')
+        if (verdict !== 'passes' && !isMoot) return NOT_APPROVED
         isSent = true
         return exchange.send(session, link, ending)
       })

@@ -1,4 +1,5 @@
 /** Starts a watcher of many targets under a name that outlives the host name. */
+import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { RollcallClient } from '@rollcall/client'
 import { readTextFile } from '@rollcall/identity/node'
@@ -11,7 +12,7 @@ import { messageOf } from './loop/shared.ts'
 import { checkPlaces, type TeamAccess } from './loop/teams.ts'
 import { Watcher, type WatcherInit } from './loop/watcher.ts'
 
-export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount' | 'loginFiles'> {
+export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount' | 'loginFiles' | 'keyFile'> {
   readonly key: { readonly path: string; readonly seed: Uint8Array }
   /** The name that the owner has chosen. */
   readonly name: string | undefined
@@ -45,12 +46,16 @@ const KEY_CHARS_MIN = 32
 
 /** White space and the encoding do not count, so that an editor or a secret store cannot change the key. @throws UsageError */
 const readLoginsKey = (path: string): string => {
-  const advice = `expected at least ${KEY_CHARS_MIN} random characters, as \`openssl rand -base64 32\` prints them`
+  const advice = `its file must have at least ${KEY_CHARS_MIN} random characters, as \`openssl rand -base64 32\` prints them`
   let secret: string
   try {
     secret = readTextFile(path).replace(/\s/g, '')
   } catch (error) {
-    throw new UsageError(`cannot read the key of the logins: ${messageOf(error)}; ${advice}`)
+    // The path may be the key itself, which must not be printed.
+    const cause = existsSync(path)
+      ? messageOf(error)
+      : '--logins-key takes the path of a file, and there is no such file'
+    throw new UsageError(`cannot read the key of the logins: ${cause}; ${advice}`)
   }
   if (secret.length < KEY_CHARS_MIN) throw new UsageError(`the key of the logins in ${path} is too short; ${advice}`)
   return secret
@@ -85,6 +90,7 @@ export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
     teams: await checkedTeams(init),
     identity: { seed: key.seed, name, developer },
     loginFiles,
+    keyFile: key.path,
     onCount: (source, count) => onCount?.(name, source, count),
   })
   const ended = watcher.ended.finally(release)

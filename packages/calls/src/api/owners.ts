@@ -19,6 +19,13 @@ const TEXT_CHARS_MAX = 1_000
 const EXPOSURES_MAX = 100
 const TOO_OLD = fail('feature_unavailable', 'its watcher is older than release 0.5; restart that watcher instead')
 
+const MAY_HAVE = 'its watcher has not answered, but may have begun the restart'
+const SILENCES: Readonly<Record<string, string>> = {
+  agent_offline: 'its watcher is not connected',
+  call_interrupted: MAY_HAVE,
+  timeout: MAY_HAVE,
+}
+
 interface Told {
   readonly entity: EntityView
   readonly answer: Result<JsonObject>
@@ -60,8 +67,7 @@ const askWatchers = async (
 }
 
 const restartJson = ({ entity, answer }: Told): RestartJson['instances'][number] => {
-  const silence = answer === TOO_OLD ? answer.message : 'its watcher has not answered'
-  const told: JsonObject = answer.ok ? answer.value : { cause: silence }
+  const told: JsonObject = answer.ok ? answer.value : { cause: SILENCES[answer.code] ?? answer.message }
   return {
     entity_id: entity.id,
     watcher: watcherNameOf(entity),

@@ -40,11 +40,17 @@ const findWithOverview = async (tools: Tools, asked: Asked, viewer: Viewer): Pro
   if (Object.keys(callable).length === 0 && others === undefined) return found
   if (asked.limit !== undefined)
     return ok({ ...overview.value, ...found.value, note: `${note} ${found.value.note ?? ''}`.trim() })
-  const { tools: first } = found.value
+  const { tools: first, instructions = {} } = found.value
+  const instructionsFor = (count: number): FoundTools['instructions'] => {
+    const ids = first.slice(0, count).map(({ id }) => id)
+    const kept = Object.entries(instructions).filter(([service]) => ids.some((id) => id.startsWith(`${service}:`)))
+    return kept.length === 0 ? undefined : Object.fromEntries(kept)
+  }
   const withTools = (count: number): FoundTools => ({
     ...found.value,
     ...overview.value,
     tools: first.slice(0, count),
+    instructions: instructionsFor(count),
     ...(count < first.length && { next_offset: count }),
   })
   const shortened = first.map((_, at) => withTools(first.length - at))

@@ -43,7 +43,7 @@ export const writeAnswer = (
       const event = [EVENT_START, ...pieces, '\n\n']
       if (stream === undefined && isStateless(message))
         return resolve(jsonAnswer(reply.code(error?.code === RPC_CODE.methodNotFound ? 404 : 200), joined(pieces)))
-      if (stream === undefined && pieces.every((piece) => typeof piece === 'string' || piece.length <= WHOLE_BYTES_MAX))
+      if (stream === undefined && pieces.every((piece) => piece.length <= WHOLE_BYTES_MAX))
         return resolve(jsonAnswer(reply, event.join(''), EVENTS))
       event.forEach(write)
       stream?.end()

@@ -65,7 +65,7 @@ describe('a server', { concurrency: 2 }, () => {
       if (isCall(body)) called.add(session)
       if (body.includes('"alive"') && JSON.parse(body).result) answered.push(session)
     }
-    await model.call('pinging:select', { name: 'staging' })
+    assert.equal(await model.text('pinging:select', { name: 'staging' }), 'staging')
     await eventually('two answers', () => answered.filter((session) => called.has(session)).length >= 2)
     server.onStream = undefined
     assert.equal(await model.text('pinging:empty'), 'emptied staging')
@@ -93,6 +93,27 @@ describe('a server', { concurrency: 2 }, () => {
     for (const answer of [(id) => [resultTo(id, 'done')], (id) => resultTo(String(id), 'done')]) {
       server.intercept = (body) => isCall(body) && [200, JSON.stringify(answer(JSON.parse(body).id))]
       assert.equal(await model.text('loose:about'), 'done')
+    }
+  })
+
+  test('whose tool passes on a 401 about a session of its own API is not called twice', async () => {
+    const server = await offered('passing')
+    let runs = 0
+    await model.call('passing:about')
+    server.intercept = (body) => isCall(body) && ++runs && [401, '{"error":"Session not found"}']
+    assert.match(await model.text('passing:about'), /^call_interrupted/)
+    assert.equal(runs, 1)
+  })
+
+  test('that reports a lost session in words of its own fails at most one call', async () => {
+    const server = await offered('terse')
+    const error = '{"jsonrpc":"2.0","id":null,"error":{"code":-32000,"message":"Not on this replica"}}'
+    for (const status of [400, 503]) {
+      await model.call('terse:about')
+      const lost = new Set(server.sessions.keys())
+      server.intercept = (_, session) => lost.has(session) && [status, error]
+      await model.call('terse:about')
+      assert.equal(await model.text('terse:empty'), 'emptied live')
     }
   })
 

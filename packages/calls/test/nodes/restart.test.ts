@@ -1,5 +1,6 @@
 /** What owners and callers see when the source of a local server changes, and when it or its watcher restarts. */
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -11,6 +12,7 @@ const { cluster, b, payments, support, callable, editor, watch } = await company
   'limits.reads_per_address_per_minute=0',
 ])
 const SOURCE = readFileSync(BY_HAND.args[0], 'utf8')
+const WITH_NEW_TOOL = SOURCE.replace('const tools = {', "$& added: () => text('new'),")
 const [model, script] = [await editor(support), accountAt(b.url, support)]
 const command = (line, token = payments) => cluster.command(line, { ROLLCALL_TOKEN: token })
 
@@ -28,7 +30,7 @@ for (const shared of [false, true]) {
   test(`R16: a tool that was added to the source runs after the restart that its error names, with shared: ${shared}`, async () => {
     const { file } = await offered(name, { shared })
     const pid = Number(await model.text(`${name}:about`))
-    writeFileSync(file, SOURCE.replace('const tools = {', "$& added: () => text('new'),"))
+    writeFileSync(file, WITH_NEW_TOOL)
     const refusal = await model.text(`${name}:added`)
     assert.match(refusal, /process of the server is older than that change/)
     const [, line] = /`rollcall (.*)`/.exec(refusal)
@@ -45,16 +47,29 @@ for (const shared of [false, true]) {
     const [until, idle] = [join(cluster.folder, `${name}-released`), await editor(support)]
     await idle.call(`${name}:about`)
     const pid = Number(await model.text(`${name}:about`))
-    const running = model.text(`${name}:block`, { until })
+    const running = model.text(`${name}:block`, { until, answersOthers: true })
     await eventually('the call', () => existsSync(`${until}.began`))
     const restart = command(`service restart payments/${name}`)
-    // The blocked process need not answer this.
     await eventually('the restart', async () => /restarted the service/.test(await idle.text(`${name}:typed`, {})))
     writeFileSync(until, '')
     assert.deepEqual([await running, (await restart).code], ['done', 0])
     await eventually('the end of the process', () => !isRunning(pid))
   })
 }
+
+test('R16: a server with a lock has its new tools read once its running call has ended', async () => {
+  const [until, starts] = ['unlocked', 'starts'].map((name) => join(cluster.folder, name))
+  const { file } = await offered('locked', { env: { LOCK: randomUUID(), STARTS_FILE: starts } })
+  const pids = () => readFileSync(starts, 'utf8').trim().split('\n').map(Number)
+  const running = model.text('locked:block', { until })
+  await eventually('the call', () => existsSync(`${until}.began`))
+  writeFileSync(file, WITH_NEW_TOOL)
+  const [before, restart] = [pids().length, command('service restart payments/locked')]
+  await eventually('a start that meets the lock', () => pids().length > before && !isRunning(pids().at(-1)))
+  writeFileSync(until, '')
+  assert.deepEqual([await running, (await restart).code], ['done', 0])
+  await callable('locked:added')
+})
 
 test('R13: callers, doctor and restart say that a server with a syntax error fails to start', async () => {
   const { file } = await offered('broken')
@@ -71,7 +86,7 @@ test('R13: callers, doctor and restart say that a server with a syntax error fai
   assert.equal(await model.text('broken:empty'), 'emptied staging')
   const failed = await command('service restart payments/broken')
   assert.equal(failed.code, 1)
-  assert.match(failed.stdout, /has not restarted: its server fails to start/)
+  assert.match(failed.stdout, /has failed to restart: its server fails to start/)
   writeFileSync(file, SOURCE)
   assert.equal((await command('service restart payments/broken')).code, 0)
   await callable('broken:about')

@@ -119,6 +119,8 @@ const ROUTES = {
   finishConnection: 'none',
   endConnection: 'none',
   findEndedCallers: 'none',
+  restartService: 'none',
+  listExposures: 'none',
 }
 
 const walk = async (node, token) => {

@@ -81,6 +81,7 @@ test('a rule about watchers holds on to the key, so a copy with the same name ge
   assert.match(await member.text('books:get_balance'), /limits it to other watchers/)
   assert.match(await done(payments, 'info books'), /not callable: a rule limits it to other watchers/)
   await done(payments, 'service watchers payments/books --open')
+  assert.match(await member.text('books:get_balance'), /^session_ended/)
   assert.equal(await member.text('books:get_balance'), 'done')
 })
 

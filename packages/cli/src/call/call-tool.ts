@@ -1,7 +1,7 @@
 /** Calls a tool at the MCP server itself. */
 import { asksForLogin, EndpointFault, openMcp, RollcallError, reasonOf } from '@rollcall/client'
 import { errorIn, type McpMessage, objectAt, progressIn, textAt, toolRequest, withTextAt } from '@rollcall/protocol'
-import { clientAfter, LoginRefused, listTools } from '@rollcall/upstream'
+import { clientAfter, type Listed, LoginRefused, listTools } from '@rollcall/upstream'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { McpExchange } from './mcp-exchange.ts'
 import { type Call, interrupted, refused } from './send.ts'
@@ -40,7 +40,9 @@ const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Prom
   try {
     exchange.stage = 'listing'
     client.listen()
-    const { tools, problem } = await listTools(client, signal)
+    const isComplete = ({ tools }: Listed): boolean =>
+      !registered || !tools || tools.some(({ name }) => name === tool.name)
+    const { tools, problem } = await client.whileSettling(() => listTools(client, signal), isComplete, signal)
     if (tools === undefined) throw new EndpointFault(`cannot be checked: ${problem}`)
     const live = tools.find(({ name }) => name === tool.name)
     if (registered !== undefined) requireSame(target, registered, live)

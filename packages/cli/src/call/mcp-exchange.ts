@@ -39,14 +39,15 @@ export class McpExchange {
     const { target } = this.#call
     const { method = 'GET', signal } = init
     const body = typeof init.body === 'string' ? init.body : undefined
-    const isCall = this.stage === 'calling' && method === 'POST'
+    // A server may send the GET for its stream to a page for people.
+    const mayMove = this.stage === 'greeting' || (this.stage === 'listing' && method === 'POST')
     const url = this.#moved.get(asked) ?? this.#inside(asked)
     const sent = { url, method, body, signal, headers: Object.fromEntries(new Headers(init.headers)) }
     const answer = await send(this.#call, sent)
     const { statusCode: status, headers } = answer
     if (status >= 300 && status < 400) {
       await answer.body.dump()
-      if (isCall || typeof headers.location !== 'string' || redirects >= REDIRECTS_MAX) throw refused(target, status)
+      if (!mayMove || typeof headers.location !== 'string' || redirects >= REDIRECTS_MAX) throw refused(target, status)
       this.#moved.set(asked, this.#inside(new URL(headers.location, url).href))
       return this.#fetch(asked, init, redirects + 1)
     }

@@ -15,7 +15,8 @@ const printable = (text = ''): unknown => (INEXACT.test(text) ? new WrittenJson(
 
 /** @param text the result in JSON. @throws CommandError after the output, if the tool reports an error. */
 export const showResult = async (context: Context, tool: string, text: string): Promise<void> => {
-  const whole = textAt(text, 'content') === undefined ? withTextAt(text, ['content'], '[]') : text
+  // Go writes an empty list as null.
+  const whole = (textAt(text, 'content') ?? 'null') === 'null' ? withTextAt(text, ['content'], '[]') : text
   const result: CallToolResult = JSON.parse(whole)
   await print(context, result, whole)
   if (result.isError !== true) return

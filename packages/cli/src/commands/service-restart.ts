@@ -23,8 +23,8 @@ export const serviceRestart = (command: Command) => {
 
 const inWords = ({ state, cause, sessions, running_calls: calls }: RestartJson['instances'][number]): string => {
   const ended = `${sessions} session${sessions === 1 ? '' : 's'} ended`
-  if (state === 'failed') return `has not restarted: ${cause}`
+  if (state === 'failed') return `has failed to restart: ${cause}`
   if (state === 'restarted') return `has restarted; ${ended}`
   if (calls === 0) return `is still starting; ${ended}`
-  return `finishes its restart after ${calls === 1 ? '1 call that still runs' : `${calls} calls that still run`}`
+  return `finishes its restart after ${calls === 1 ? '1 call that still runs' : `${calls} calls that still run`}; check it then with \`rollcall info\``
 }

@@ -46,6 +46,8 @@ export interface Target {
 }
 
 export class Doctor {
+  /** About secrets that callers could read. They fail no check, because the service works. */
+  warnings: readonly string[] = []
   readonly #context: Context
   readonly #target: Target
   #date: DateHeader | undefined
@@ -171,8 +173,8 @@ export class Doctor {
       const name = entity.service_id ?? `${entity.developer_id}/${entity.name}`
       const client = this.#context.clientOf([this.#target.registry])
       const service = await client.service(String(name), { limit: 1 })
-      const id = service.service_id
-      return checkCalls(service, entity, await rulesOf(client, id), await exposuresOf(client, id))
+      this.warnings = await exposuresOf(client, service.service_id)
+      return checkCalls(service, entity, await rulesOf(client, service.service_id))
     } catch (error) {
       if (error instanceof RollcallError) return unlessPrivate(error)
       throw error

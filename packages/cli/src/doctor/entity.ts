@@ -66,11 +66,10 @@ export const checkCalls = (
   { calls }: Service,
   { status }: Entity,
   rules: ServiceRulesJson | undefined,
-  exposures: readonly string[] = [],
 ): Finding | undefined => {
   if (calls === undefined) return undefined
   const passes = status === 'active' ? 'calls through a node can pass' : 'another instance takes the calls'
-  const caveats = [calls.warning ?? [], ruleCaveats(rules), exposures].flat()
+  const caveats = [calls.warning ?? [], ruleCaveats(rules)].flat()
   if (calls.callable) return passed(caveats.length === 0 ? passes : `${passes}, but ${caveats.join('; ')}`)
   return failed(`not callable: ${calls.cause}`, calls.remedy ?? '', EXIT.failed)
 }

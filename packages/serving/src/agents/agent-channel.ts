@@ -22,8 +22,8 @@ import {
   traceIn,
 } from '@rollcall/protocol'
 import { acceptsStream, type Channel, following, type Outgoing, type Receiver } from '@rollcall/upstream'
-import { forEditors } from '../agents/agent.ts'
-import type { CalledAgent } from '../agents/called-agent.ts'
+import { forEditors } from './agent.ts'
+import type { CalledAgent } from './called-agent.ts'
 
 const PROGRESS_CHARS_MAX = 2_000
 const CAPABILITIES = { tools: {} }

@@ -33,7 +33,7 @@ export class Access implements Identity {
   readonly #sent = new Set<Credential>()
   readonly #first: Credential | undefined
 
-  /** @param followsLogins uses the caller's latest credential, and not the present one. The task of an agent outlives a login. */
+  /** @param followsLogins also uses a credential that the caller connects later, because the task of an agent outlives a login. */
   constructor(logins: ServerLogins, caller: Caller, followsLogins = false) {
     this.#first = followsLogins ? undefined : logins.usableFor(caller.caller)
     this.logins = logins

@@ -80,8 +80,8 @@ export class ClientExchange implements Exchange {
       : server.connect(visitor)
   }
 
-  async fingerprintIn({ shown }: Session): Promise<string | undefined> {
-    return shown?.get(calledTool(this.#message) ?? '')
+  async fingerprintIn({ listed }: Session): Promise<string | undefined> {
+    return listed?.get(calledTool(this.#message) ?? '')
   }
 
   async send(session: Session, link: Link, ending: AbortController): Promise<Served> {
@@ -137,21 +137,23 @@ export class ClientExchange implements Exchange {
   #streamSoon(): (() => void) | undefined {
     const [message, { envelope, server }] = [this.#message, this.#request]
     if (!message || !isRequest(message) || !envelope.headers.accept?.includes('text/event-stream')) return undefined
-    return server.clock.schedule(CALL_LIMITS.keepAliveMs, () => this.#reply.stream())
+    // A server over HTTP gets more time, because it may still send a status and headers of its own.
+    const delayMs = CALL_LIMITS.keepAliveMs / (server.isPipe || this.#isGuest ? 2 : 1)
+    return server.clock.schedule(delayMs, () => this.#reply.stream())
   }
 
   #onList(session: Session, isFirstPage: boolean): void {
     const { server, envelope } = this.#request
     const { tools } = objectAt(this.#reply.response?.value, 'result')
-    if (isFirstPage && !session.shown && server.target.isShared !== true) server.local?.onFirstList(tools)
-    session.shown ??= new Map()
+    if (isFirstPage && !session.listed && server.target.isShared !== true) server.local?.onFirstList(tools)
+    session.listed ??= new Map()
     if (envelope.permit?.approved === undefined || server.agent !== undefined || !Array.isArray(tools)) return
-    if (isFirstPage) session.shown.clear()
-    for (const tool of tools.filter(isTool).slice(0, LIMITS.toolsMax - session.shown.size))
-      session.shown.set(tool.name, fingerprintOf(tool, server.target.secrets))
+    if (isFirstPage) session.listed.clear()
+    for (const tool of tools.filter(isTool).slice(0, LIMITS.toolsMax - session.listed.size))
+      session.listed.set(tool.name, fingerprintOf(tool, server.target.secrets))
     // An admin can only approve what the registry has.
     const approved = new Set(envelope.permit.approved)
-    if ([...session.shown.values()].some((one) => !approved.has(one))) server.onToolsChanged()
+    if ([...session.listed.values()].some((one) => !approved.has(one))) server.onToolsChanged()
   }
 }
 

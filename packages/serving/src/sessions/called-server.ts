@@ -42,7 +42,7 @@ export type OpenLink = (signal: AbortSignal) => Promise<Link>
 
 export interface CalledServerInit extends Pick<FetcherOptions, 'transport'> {
   readonly clock: Clock
-  /** Differs once the state of the sessions is lost without their pool knowing. */
+  /** Names this run of the watcher or instance. A node that remembers another name knows of a session that is lost. */
   readonly holder: string
   readonly target: ServedTarget
   pods(): readonly Pod[]

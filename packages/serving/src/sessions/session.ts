@@ -11,8 +11,10 @@ export class Session {
   link: Link | undefined
   /** Resolves when it has ended, and nothing of it is left at the server. */
   readonly released: Promise<unknown>
-  /** Fingerprints of the definitions that its caller has been given, by tool. Undefined before the first. */
+  /** Fingerprints of the definitions that a window has called or was told of, by tool. */
   shown: Map<string, string> | undefined
+  /** The same for the list that a client has read. Undefined before the first. */
+  listed: Map<string, string> | undefined
   /** Open requests that a client can cancel, by their ids. */
   readonly requests = new Map<string, AbortController>()
   readonly #ending = new AbortController()

@@ -50,16 +50,14 @@ export type SessionEvent =
 
 export const newSession = (basis: SessionBasis, usedMs: number): SessionState => ({
   ...basis,
-  ...{
-    phase: 'open',
-    calls: 0,
-    streams: 0,
-    hasListened: false,
-    hasRun: false,
-    beganMs: usedMs,
-    usedMs,
-    end: undefined,
-  },
+  phase: 'open',
+  calls: 0,
+  streams: 0,
+  hasListened: false,
+  hasRun: false,
+  beganMs: usedMs,
+  usedMs,
+  end: undefined,
 })
 
 export const stepSession = (state: SessionState, event: SessionEvent, nowMs: number): SessionState => {

@@ -94,6 +94,8 @@ export class ToolExchange implements Exchange {
         if (!signal.aborted) SessionTools.of(client, this.#request).forget()
         throw error
       })
+    // Servers have many words for a session that they have lost.
+    if (!client.channel.isPipe && errorIn(response)) SessionTools.of(client, this.#request).forget()
     return this.#answer(client, response, client.refusals > refusals)
   }
 

@@ -5,6 +5,7 @@ import { carriedAnswerHeaders, isEventStream, itemsIn, type McpMessage, parseMcp
 import type { How } from '../http/fetcher.ts'
 import type { PlainRequest, PlainResponse } from '../http/plain-fetch.ts'
 import { networkReason } from '../http/request.ts'
+import { UnknownSession } from '../http/unknown-session.ts'
 import {
   type Channel,
   following,
@@ -96,14 +97,9 @@ export class HttpChannel implements Channel {
       },
       body: message?.text,
     }
-    const onUnauthorized = async (response: HttpAnswer): Promise<void> => {
-      if (this.isStateful && NO_SUCH_SESSION.test(await wholeText(response, MESSAGE_BYTES_MAX)))
-        throw message === undefined ? new NotSent(FORGOTTEN) : this.#forgotten()
-    }
-    const how = { callerHeaders, onUnauthorized }
     await following([signal, this.ended], async (ending) => {
-      const { url, messageBytesMax = MESSAGE_BYTES_MAX } = this.#fetcher
-      const response = await sendOnce(this.#fetcher, url, { ...init, signal: ending.signal }, how)
+      const { messageBytesMax = MESSAGE_BYTES_MAX } = this.#fetcher
+      const response = await this.#ask({ ...init, signal: ending.signal }, { callerHeaders })
       if (message?.method === 'initialize' && response.ok)
         this.#session ??= response.fields['mcp-session-id']?.toString()
       const head = carriedAnswerHeaders(response.fields)
@@ -132,6 +128,23 @@ export class HttpChannel implements Channel {
     })
   }
 
+  async #ask(init: PlainRequest, how: How): Promise<HttpAnswer> {
+    try {
+      return await sendOnce(this.#fetcher, this.#fetcher.url, init, how)
+    } catch (error) {
+      if (!(error instanceof UnknownSession)) throw error
+      if (init.body === undefined) throw new NotSent(FORGOTTEN)
+      // A tool may have passed on these words of an API behind it, after part of its work. The session then still takes a ping.
+      const [ping] = await Promise.allSettled([
+        sendOnce(this.#fetcher, this.#fetcher.url, { ...init, body: PING }, how),
+      ])
+      if ('value' in ping) ping.value.discard()
+      throw 'reason' in ping && ping.reason instanceof UnknownSession
+        ? this.#forgotten()
+        : new EndpointFault('answered 401')
+    }
+  }
+
   /** Other requests of this session may have run, so only the one that gets this error is told that it has not. */
   #forgotten(): Error {
     this.#end.abort(new EndpointFault(FORGOTTEN))
@@ -148,9 +161,8 @@ export class HttpChannel implements Channel {
 }
 
 const FORGOTTEN = 'has forgotten the session'
+const PING = '{"jsonrpc":"2.0","id":"rollcall-ping","method":"ping"}'
 
-/** With the status 401, "session expired" is more likely about a login, perhaps at an API behind a tool that has begun its work. */
-const NO_SUCH_SESSION = /(?:no valid|unknown) session|invalid (?:or missing )?session id|session (?:id )?not found/i
 const ABOUT_SESSION =
   /(?:no valid|invalid|unknown|expired) session|session (?:id )?(?:not found|(?:has )?expired)|server not initialized/i
 

@@ -33,6 +33,8 @@ const LAST_OUTPUT_CHARS = 4_096
 /** How interpreters say that they cannot load a program. */
 const SOURCE_ERROR =
   /\b(?:Syntax|Indentation|Tab|Name|Import|ModuleNotFound|Reference|Transform)Error\b|[Ss]yntax error|Cannot find (?:module|package)|can't open file/
+/** Such a server may only have warned of an optional module before. */
+const HELD_BY_OTHER = /EADDRINUSE|already (?:in use|running)|\slock(?:ed)?\b/i
 /** Of what a server has not read yet. */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024
 
@@ -86,7 +88,8 @@ export class ProcessPipe implements Pipe {
       const cause = signal === null ? `has exited with code ${code}` : `was ended by ${signal}`
       const end = (): void => {
         clearTimeout(timer)
-        listener.onEnd(SOURCE_ERROR.test(lastOutput) ? new BrokenSource(cause) : new Exited(cause))
+        const isBroken = SOURCE_ERROR.test(lastOutput) && !HELD_BY_OTHER.test(lastOutput)
+        listener.onEnd(isBroken ? new BrokenSource(cause) : new Exited(cause))
       }
       const timer = setTimeout(end, LAST_OUTPUT_MS)
       child.once('close', end)

@@ -134,6 +134,7 @@ export class McpClient {
         await pause(this.#clock, this.settlesInMs, ending.signal)
         this.listeners.delete(onChange)
       })
+      for (const signal of [stop, this.channel.ended]) signal.throwIfAborted()
       if (changes === this.#toolChanges) return result
     }
   }

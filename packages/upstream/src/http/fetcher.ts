@@ -1,14 +1,16 @@
 /** Sends requests to one endpoint: with the owner's headers, through the proxy, and along its redirects. */
 import { EndpointFault } from '@rollcall/client'
-import { DIRECT, type Route, routeTo } from '../http/route.ts'
 import type { HeaderMap, RequestOptions, ResponseHead } from '../types.ts'
 import { RedirectCookies } from './cookies.ts'
 import { type PlainRequest, type PlainResponse, plainFetch, plainRequestOf } from './plain-fetch.ts'
+import { DIRECT, type Route, routeTo } from './route.ts'
+import { throwIfAboutSession, UnknownSession } from './unknown-session.ts'
 
 /** The default for each answer of a server. */
 export const TIMEOUT_MS = 20_000
 const REDIRECTS = new Set([301, 302, 303, 307, 308])
 const REDIRECTS_MAX = 5
+const NO_SESSION = { jsonrpc: '2.0', id: null, error: { code: -32001, message: 'Session not found' } }
 
 /** Returns where a response redirects to. */
 export const redirectOf = (response: ResponseHead, from: URL | string): URL | undefined => {
@@ -47,8 +49,6 @@ export interface How {
   readonly staysWithinSite?: boolean
   /** Called when a request may have reached a server. */
   readonly onConnect?: () => void
-  /** Gets an answer with the status 401, and throws if that is not about the credential. */
-  readonly onUnauthorized?: (response: PlainResponse) => Promise<void>
   /** Say who calls, in a session that all callers share. */
   readonly callerHeaders?: HeaderMap | undefined
 }
@@ -74,9 +74,14 @@ export class Fetcher {
     return chosen
   }
 
-  readonly send = async (url: string, init: RequestInit, how: How = {}): Promise<Response> =>
-    (await this.sendPlain(url, plainRequestOf(init), how)).toResponse()
+  readonly send = (url: string, init: RequestInit, how: How = {}): Promise<Response> =>
+    this.sendPlain(url, plainRequestOf(init), how).then(
+      (response) => response.toResponse(),
+      (error: unknown) =>
+        error instanceof UnknownSession ? Response.json(NO_SESSION, { status: 404 }) : Promise.reject(error),
+    )
 
+  /** @throws UnknownSession, or what the network or the identity throws. */
   async sendPlain(url: string, init: PlainRequest, how: How): Promise<PlainResponse> {
     const { headers, identity } = this.#options
     if (identity === undefined) return this.#follow(url, init, how, headers)
@@ -107,7 +112,7 @@ export class Fetcher {
         await this.route(at),
         how.onConnect,
       )
-      if (response.status === 401) await how.onUnauthorized?.(response)
+      if (response.status === 401 && headers['mcp-session-id']) await throwIfAboutSession(response)
       const next = redirectOf(response, at)
       if (next === undefined || (how.staysWithinSite && !isSameSite(start, next))) return response
       response.discard()

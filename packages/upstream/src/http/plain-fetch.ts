@@ -6,8 +6,8 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { pipeline, type Readable, type Transform } from 'node:stream'
 import { createBrotliDecompress, createUnzip } from 'node:zlib'
 import { CLIENT_VERSION, EndpointFault } from '@rollcall/client'
-import { type HttpRequest, sendRequest } from '../http/request.ts'
-import type { Route } from '../http/route.ts'
+import { type HttpRequest, sendRequest } from './request.ts'
+import type { Route } from './route.ts'
 
 const DECODERS = new Map<string | undefined, () => Transform>([
   ['gzip', createUnzip],

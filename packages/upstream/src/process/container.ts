@@ -20,11 +20,13 @@ const REMOVE_MS = 5_000
 
 /** Returns undefined for any other command. */
 export const guardContainer = (
-  [program = '', verb, ...args]: readonly string[],
+  [program = '', ...words]: readonly string[],
   runId: string,
   { cwd, env }: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
 ): GuardedContainer | undefined => {
-  if (!/^(?:docker|podman)$/.test(basename(program)) || verb !== 'run' || !args.includes('--rm')) return undefined
+  const [verb, ...args] = words[0] === 'container' ? words.slice(1) : words
+  const removes = args.includes('--rm') || args.includes('--rm=true')
+  if (!/^(?:docker|podman)$/.test(basename(program)) || verb !== 'run' || !removes) return undefined
   const label = `rollcall-run=${runId}`
   // With the mark of the server, the shell would be killed with it.
   const options = { cwd, env: { ...env, [RUN_VARIABLE]: undefined }, detached: true }

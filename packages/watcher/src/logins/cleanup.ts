@@ -2,12 +2,14 @@
 import { pause, RollcallError } from '@rollcall/client'
 import { type JsonObject, LOGIN_LIMITS } from '@rollcall/protocol'
 import type { LoginStore } from '@rollcall/serving'
+import { LruMap } from '@rollcall/utils'
 import type { Shared } from '../loop/shared.ts'
 
 const UNUSED_DAYS = 30
 export const UNUSED_MS = UNUSED_DAYS * 86_400_000
 /** The watcher asks, and is not told, so that it also learns what was revoked while it was cut off or not running. */
 const ASK_MS = 5_000
+const HANDLED_MAX = 10_000
 
 /** Runs until the signal aborts. */
 export const cleanUpLogins = async (
@@ -16,6 +18,8 @@ export const cleanUpLogins = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { clock, tunnels, emit } = shared
+  // Each end counts once. A watcher whose clock is behind would otherwise keep ending the sessions of a new login.
+  const handled = new LruMap<string, unknown>(HANDLED_MAX)
   while (!signal.aborted) {
     const sinceMs = clock.wallMs() - UNUSED_MS
     for (const one of store?.all() ?? [])
@@ -30,9 +34,12 @@ export const cleanUpLogins = async (
         for (const one of store?.all() ?? [])
           if (Number(ended[one.saved.caller]) > one.saved.endedAtMs)
             await store?.end(one, 'the person who connected it has lost their access to rollcall')
-        for (const [caller, atMs] of Object.entries(ended))
+        for (const [caller, atMs] of Object.entries(ended)) {
+          if (handled.get(caller) === atMs) continue
+          handled.set(caller, atMs)
           for (const pool of tunnels.pools)
             pool.tell({ kind: 'caller_ended', agoMs: clock.wallMs() - Number(atMs) }, caller)
+        }
       }
     } catch (error) {
       if (!(error instanceof RollcallError) && !signal.aborted) throw error

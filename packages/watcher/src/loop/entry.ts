@@ -39,8 +39,9 @@ export class Entry {
   readonly #startMs: number
   readonly #rules: RecordRules
   readonly #logins: ServerLogins
-  /** Present once the registry has it as callable. */
+  /** Takes it out of its tunnel. Present once it was offered, or has turned out to have no tunnel. */
   #withdraw: (() => void) | undefined
+  /** Present once the registry has it as callable. */
   #calls: ServedInstance | undefined
   #hasPrivateTools: boolean | undefined
   /** The record has tools. */

@@ -34,6 +34,8 @@ export interface WatcherInit extends TeamsInit {
   readonly drainMs?: number | undefined
   readonly callableIn?: Shared['callableIn'] | undefined
   readonly loginsIn?: Shared['loginsIn'] | undefined
+  /** Only for warnings. A watcher of a single server gives none. */
+  readonly keyFile?: string
   /** Where the logins and keys of callers are kept. */
   readonly loginFiles?: LoginFiles
   /** Path of the file with the key that encrypts them. */
@@ -83,6 +85,7 @@ export class Watcher {
       runId: randomUUID(),
       exposures: new Exposures({
         environment: process.env,
+        keyFile: init.keyFile,
         loginFolder: init.loginFiles?.folder,
         loginKeyFile: init.loginsKey,
         warn: this.#warn,

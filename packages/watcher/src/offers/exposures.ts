@@ -7,6 +7,7 @@ import type { Target } from '../target.ts'
 
 export interface ExposuresInit {
   readonly environment: Environment
+  readonly keyFile: string | undefined
   readonly loginFolder: string | undefined
   readonly loginKeyFile: string | undefined
   readonly warn: (problem: string) => void
@@ -16,10 +17,13 @@ interface Exposure {
   readonly text: string
   /** The server, and those whose secrets it can read. */
   readonly concerns: readonly Target[]
+  /** Leaves out the secrets of third services, which can be of another team. */
+  readonly textFor?: (target: Target) => string
 }
 
 /** A shorter value may be in another entry by chance. */
 const VALUE_CHARS_MIN = 8
+const URL_WITH_PASSWORD = /^[\w+]+:\/\/[^\s/:@]*:[^\s/@]+@/
 const NAMES_MAX = 20
 const PATH_CHARS_MAX = 4_096
 
@@ -43,18 +47,19 @@ export class Exposures {
   }
 
   of(target: Target): readonly string[] {
-    return this.#found.filter(({ concerns }) => concerns.includes(target)).map(({ text }) => text)
+    return this.#found
+      .filter(({ concerns }) => concerns.includes(target))
+      .map(({ text, textFor }) => textFor?.(target) ?? text)
   }
 
   #ofVariables(servers: readonly Target[], targets: readonly Target[]): readonly Exposure[] {
     const written = targets.map((target) => ({ target, secrets: secretsOf(target), all: valuesOf(target) }))
-    const heirs = targets.filter(({ command, inheritsEnv }) => command !== undefined && inheritsEnv !== false)
     const secrets = Object.entries(this.#init.environment).flatMap(([name, given = '']) => {
-      const [value, isNamed] = [given.trim(), isSecretName(name)]
+      const [value, isNamed] = [given.trim(), isSecretName(name) || URL_WITH_PASSWORD.test(given)]
       if (!isInherited(name) || isInherited(name, false) || value.length < (isNamed ? 1 : VALUE_CHARS_MIN)) return []
       const users = written.filter((one) => (isNamed ? one.all : one.secrets).includes(value)).map((one) => one.target)
-      // A secret that no entry names may be meant for a server that inherits it, but hardly for several.
-      return users.length > 0 || (isNamed && heirs.length > 1) ? { name, users } : []
+      // With `run --stdio`, the environment is meant for that one server.
+      return users.length > 0 || (isNamed && this.#init.keyFile !== undefined) ? { name, users } : []
     })
     return servers.flatMap((server) => {
       const seen = secrets.filter(
@@ -64,14 +69,15 @@ export class Exposures {
       const names = seen
         .sort((a, b) => b.users.length - a.users.length)
         .map(({ name, users: [user] }) => (user ? `${name} of ${user.name}` : name))
-      const listed = names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ' and more' : '')
-      const text = `the callable server ${server.name} inherits ${listed} from its watcher, and could show that to its callers; give it \`inherit_env: false\`, and put what it needs into its \`env\``
-      return { text, concerns: [server, ...seen.flatMap(({ users }) => users)] }
+      const ownOf = (user: Target): readonly string[] =>
+        seen.flatMap(({ name, users }) => (users.includes(user) ? `${name} of ${user.name}` : []))
+      const textFor = (target: Target): string => inheritance(server, target === server ? names : ownOf(target))
+      return { text: textFor(server), textFor, concerns: [server, ...seen.flatMap(({ users }) => users)] }
     })
   }
 
   #ofFiles(servers: readonly Target[], targets: readonly Target[]): readonly Exposure[] {
-    const { environment, loginFolder = '', loginKeyFile } = this.#init
+    const { environment, keyFile, loginFolder = '', loginKeyFile } = this.#init
     const withLogins = targets.filter(({ callable }) => callable?.login !== undefined)
     const files = [
       { what: "the token's file", path: environment.ROLLCALL_TOKEN_FILE?.trim(), users: [] },
@@ -80,6 +86,7 @@ export class Exposures {
         path: (withLogins.length > 0 || existsSync(loginFolder)) && loginFolder,
         users: withLogins,
       },
+      { what: "the watcher's key", path: keyFile, users: [] },
       { what: 'the key of the saved logins', path: loginKeyFile, users: withLogins },
     ].flatMap(({ path, ...file }) => (path ? { ...file, path: realPathOf('.', path) } : []))
     return servers.flatMap((server) => {
@@ -92,6 +99,11 @@ export class Exposures {
       })
     })
   }
+}
+
+const inheritance = (server: Target, names: readonly string[]): string => {
+  const listed = names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ' and more' : '')
+  return `the callable server ${server.name} inherits ${listed} from its watcher, and could show that to its callers; give it \`inherit_env: false\`, and put what it needs into its \`env\``
 }
 
 /** Where an entry has a secret, whatever the name of its variable. */

@@ -10,7 +10,7 @@ import { EventEmitter, once } from 'node:events'
 import { basename } from 'node:path'
 import { backoffCeilingMs, EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
 import type { Json, McpMessage } from '@rollcall/protocol'
-import type { LocalServer, Opening } from '@rollcall/serving'
+import { atMost, type LocalServer, type Opening } from '@rollcall/serving'
 import type { Listed } from '@rollcall/upstream'
 import {
   BrokenSource,
@@ -56,6 +56,8 @@ const STABLE_MS = 60_000
 const RESTART = { baseMs: 2_000, capMs: 60_000 }
 /** A server that nobody uses is started at each reading of its tools, and at least this often. */
 const UNUSED_MS = 600_000
+/** A new call waits this long for the restart of a shared process, and can then go to another instance. */
+const RESTARTING_MS = 10_000
 const LISTS_MAX = 64
 /** Some servers compute a default at each start, so that every process has another list. Within this time, the refresh finds it. */
 const OTHER_LIST_MS = 300_000
@@ -79,6 +81,8 @@ export class StdioServer implements Probe, LocalServer {
   #isBroken = false
   /** The shared process is to end after its running calls. */
   #restarting: Promise<unknown> | undefined
+  /** The latest reading has failed while processes of callers ran, so the one before it still counts. */
+  #hasFailedBesideOthers = false
   #hasOtherList = false
   #otherListAtMs = Number.NEGATIVE_INFINITY
   #callers = 0
@@ -142,15 +146,22 @@ export class StdioServer implements Probe, LocalServer {
     const free = isShared ? drained : Promise.race([drained, pause(systemClock, RESTART.baseMs)])
     this.#restarting = free.then(() => this.#reading).then(() => this.close())
     await this.#restarting
-    this.#hasOtherList = true
-    this.#notBeforeMs = 0
-    readAgain()
-    const [{ value }] = (await once(this.#events, 'read')) as [{ value?: Detection }]
-    return value && !isAlive(value) ? value.cause : this.#isBroken ? `${this.#program} exits at its start` : undefined
+    const read = async (): Promise<Detection | undefined> => {
+      this.#hasOtherList = true
+      this.#notBeforeMs = 0
+      readAgain()
+      return (await once(this.#events, 'read'))[0].value
+    }
+    const early = await read()
+    // A process that still runs a call may hold what the new one needs.
+    const found = this.#hasFailedBesideOthers ? await drained.then(read) : early
+    return found && !isAlive(found) ? found.cause : this.#isBroken ? `${this.#program} exits at its start` : undefined
   }
 
   async shared(signal: AbortSignal): Promise<McpClient> {
-    if (this.#restarting !== undefined) await untilAborted(signal, this.#restarting)
+    const restarted = this.#restarting?.then(() => true)
+    if (restarted && !(await untilAborted(signal, atMost(systemClock, RESTARTING_MS, restarted))))
+      throw new EndpointFault('is restarting, and waits for calls that still run')
     if (this.running === undefined) {
       this.#options.listener?.onChange()
       await following([signal, AbortSignal.timeout(this.#startMs)], (ending) =>
@@ -227,6 +238,7 @@ export class StdioServer implements Probe, LocalServer {
     const detection = await this.#read(stop, identity)
     if (this.running && detection.tools) this.#lateTools.onRead(this.running, detection.tools, isNews)
     if (!this.#lateTools.isKeeping) await this.close()
+    this.#hasFailedBesideOthers = known !== undefined && !isAlive(detection)
     if (known !== undefined && !isAlive(detection)) return { ...known, failsToStart: this.#isBroken }
     this.#found = isAlive(detection) ? { detection, atMs: performance.now() } : undefined
     return detection
@@ -333,7 +345,8 @@ export class StdioServer implements Probe, LocalServer {
       return new ProcessPipe(this.#command, { ...this.#options, ...own }, { ...listener, onMessage })
     })
     channel.ended.addEventListener('abort', () => {
-      if (!hasAnswered) this.#isBroken = channel.ended.reason instanceof BrokenSource
+      // The key of one person can cause a syntax error too, if the server parses it.
+      if (!hasAnswered && !identity?.secrets.length) this.#isBroken = channel.ended.reason instanceof BrokenSource
       const closed = channel.close().finally(() => this.#ending.delete(closed))
       this.#ending.add(closed)
     })

@@ -51,8 +51,9 @@ export const byHand = (env, send, seen = []) => {
         onRoots = (answer) => resolve(text(JSON.stringify({ capabilities, roots: answer.result?.roots })))
         send('{"jsonrpc":"2.0","id":"r","method":"roots/list"}')
       }),
-    block: ({ until }) => {
+    block: async ({ until, answersOthers }) => {
       appendFileSync(`${until}.began`, '')
+      while (answersOthers && !existsSync(until)) await new Promise((resolve) => setTimeout(resolve, 20))
       while (!existsSync(until)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
       return text('done')
     },

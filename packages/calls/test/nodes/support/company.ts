@@ -12,6 +12,7 @@ export const eventually = async (what, check) => (await until(60_000, what, asyn
 export const company = async (settings = ['access.read=token']) => {
   const cluster = new LocalCluster()
   const ends = [() => cluster.clear()]
+  let watchers = 0
   after(async () => {
     for (const end of ends.reverse()) await end()
   })
@@ -74,7 +75,7 @@ export const company = async (settings = ['access.read=token']) => {
         registries: [a.url],
         token: payments,
         key: join(cluster.folder, 'watcher.json'),
-        name: `watcher-${ends.length}`,
+        name: `watcher-${++watchers}`,
         sources: [source],
         onEvent: ({ kind, detail }) => kind === 'problem' && problems.push(detail),
         ...options,
