@@ -1,6 +1,7 @@
 import { agents } from './calls/agents.ts'
 import { callers } from './calls/callers.ts'
 import { conformance } from './calls/conformance.ts'
+import { cost } from './calls/cost.ts'
 import { gateways } from './calls/gateways.ts'
 import { greeting } from './calls/greeting.ts'
 import { kills } from './calls/kills.ts'
@@ -15,6 +16,12 @@ import { editors } from './editors/editors.ts'
 export const calls = [
   { name: 'calls', what: 'calls of a tool through two nodes and a watcher, beside direct ones', run: speed },
   { name: 'gateways', what: 'calls through one node, beside direct ones and those through mcpproxy-go', run: gateways },
+  {
+    name: 'call-cost',
+    argument: 'VERSION',
+    what: 'CPU time of node and watcher for small and large results, beside a release; above 1, the checkout takes less',
+    run: cost,
+  },
   {
     name: 'watcher-memory',
     argument: 'VERSION',

@@ -14,9 +14,12 @@ const GROWTH_PERCENT = 30
  */
 export const paceGarbageCollection = (): (() => void) => {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
+  // With so little room, V8 would begin the next full collection at each large result of a call.
+  setFlagsFromString('--incremental-marking-soft-trigger=95')
   const timer = setInterval(() => {
     if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES) return
     setFlagsFromString('--heap-growing-percent=0')
+    setFlagsFromString('--incremental-marking-soft-trigger=0')
     // V8 otherwise tries to mark in half a second, and takes over the main thread. Later versions do so even with this flag.
     if (process.versions.node.startsWith('20.')) setFlagsFromString('--no-incremental-marking-task')
     clearInterval(timer)

@@ -33,10 +33,10 @@ export interface ResultFacts {
 }
 
 /** A client gets a head and then bodies; a window gets progress and then a result. An empty frame keeps the connection alive. */
-export interface Frame<Body = string> {
+export interface Frame<Body = string | readonly string[]> {
   readonly head?: AnswerHead | undefined
   readonly progress?: CallProgress | undefined
-  /** Whole events of a stream, the whole body of an answer, or a result. */
+  /** Whole events of a stream, the whole body of an answer, or a result. A watcher may give it in pieces. */
   readonly body?: Body | undefined
   readonly facts?: ResultFacts | undefined
   /** Only the last frame has it. */
@@ -47,7 +47,10 @@ export interface Frame<Body = string> {
 export const RESULT_LINKS_MAX = 1_000
 
 /** Leaves out what describes the connection to the server, because the caller has another one. */
-export const resultFrame = ({ text, value, notes }: CallResult, holder?: string): Frame & { readonly body: string } => {
+export const resultFrame = (
+  { text, value, notes }: CallResult,
+  holder?: string,
+): Frame<string> & { readonly body: string } => {
   const { content, structuredContent = {}, resultType, _meta, isError } = value
   const members = resultType === undefined && _meta === undefined && text[0] === '{' ? undefined : membersIn(text)
   const meta = membersIn(new Map(members).get('_meta')).filter(([name]) => !name.startsWith(MCP_META))

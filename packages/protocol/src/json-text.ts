@@ -6,11 +6,13 @@
 /** A name, and the JSON text of its value. */
 export type Member = readonly [name: string, text: string]
 
+const BACKSLASH = 92
+
 /** Returns the position after the string whose opening quote is at `start`. */
 const endOfString = (text: string, start: number): number => {
   for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {
     let slashes = 0
-    while (text[at - slashes - 1] === '\\') slashes++
+    while (text.charCodeAt(at - slashes - 1) === BACKSLASH) slashes++
     if (slashes % 2 === 0) return at + 1
   }
   return text.length

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { eventsIn, eventText, messagesIn } from '../src/channels/events.ts'
+import { eventsIn, messagesIn } from '../src/channels/events.ts'
 
 const textsOf = async (parts) => {
   const texts = []
-  for await (const part of parts) texts.push(eventText(part))
+  for await (const part of parts) texts.push(eventPieces(part).join(''))
   return texts
 }
 

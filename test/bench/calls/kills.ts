@@ -12,7 +12,11 @@ export const outcomeOf = async (model, text) => {
   try {
     const answer = await model.text('ledger:echo', { text }, { timeout: SILENCE_MS })
     if (answer === text) return 'answered'
-    return /^agent_offline/.test(answer) ? 'not sent' : /may have run/.test(answer) ? 'may have run' : answer
+    return /^(?:agent_offline|session_ended)/.test(answer)
+      ? 'not sent'
+      : /may have run/.test(answer)
+        ? 'may have run'
+        : answer
   } catch (error) {
     return /timed out/.test(error.message) ? 'silent' : 'entry node away'
   }

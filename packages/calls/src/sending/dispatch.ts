@@ -1,5 +1,5 @@
 /** Sends one request, at most once. It goes to another instance only if the last one provably did not run it (R10). */
-import type { Readable } from 'node:stream'
+import { Readable } from 'node:stream'
 import { type CatalogService, type Clock, type EntityView, healthIn, isRouted } from '@rollcall/core'
 import type { EntityId, Failure, Result } from '@rollcall/protocol'
 import { type JsonObject, ok, readCallAnswer } from '@rollcall/protocol'
@@ -100,7 +100,9 @@ export class Dispatcher {
     const cancel = this.#clock.schedule(limitMs, () => late.abort())
     const text = JSON.stringify({ ...fields, instance: entity.id })
     const answer = await this.ask(entity, { path, caller: String(fields.caller), text, signal: late.signal })
-    const result = answer.ok ? await readCallAnswer(answer.value.setEncoding('utf8')) : answer
+    const result = answer.ok
+      ? await readCallAnswer(Readable.from(answer.value, { objectMode: false, encoding: 'utf8' }))
+      : answer
     cancel()
     return result.ok ? ok(result.value.value) : result
   }

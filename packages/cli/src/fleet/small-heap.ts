@@ -7,6 +7,8 @@ import { setFlagsFromString } from 'node:v8'
 export const keepHeapSmall = (): void => {
   setFlagsFromString('--semi-space-growth-factor=1')
   setFlagsFromString('--heap-growing-percent=25')
+  // With so little room, V8 would begin the next full collection at each large result (decision 014).
+  setFlagsFromString('--incremental-marking-soft-trigger=95')
   // Optimizing the HTTP parser of `fetch` takes tens of megabytes that the process does not give back.
   setFlagsFromString('--liftoff-only')
 }

@@ -12,7 +12,7 @@ import {
   RPC_CODE,
 } from '@rollcall/protocol'
 import type { HeaderMap, Part, Receiver } from '@rollcall/upstream'
-import { eventText, fieldOf } from '@rollcall/upstream'
+import { eventPieces, fieldOf } from '@rollcall/upstream'
 import type { Incoming } from '../exchange.ts'
 import { cleanText, type Offer, toClient } from './offered.ts'
 
@@ -33,7 +33,7 @@ const outcomeOf = (response: McpMessage): CallOutcome => {
 }
 
 export class Reply implements Receiver {
-  /** The answer to the request, as the server wrote it. */
+  /** The answer to the request, as the server wrote it. Nobody needs that to a call, which could keep megabytes alive. */
   response: McpMessage | undefined
   /** Returns the id of the session that this answer begins. */
   newSession: () => string | undefined = () => undefined
@@ -70,7 +70,7 @@ export class Reply implements Receiver {
     const asked = this.#asked
     const message = sent && toClient(sent, this.#offer())
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined
-    if (isFinal) this.response = sent
+    if (isFinal && asked.method !== 'tools/call') this.response = sent
     if (this.#head !== undefined && this.#state === 'streaming') {
       // The server was slow, so its JSON becomes the last event of our stream. There, only a response to the request ends the wait.
       if (!isFinal || message.value.id !== asked.value.id) throw new EndpointFault(`answered ${this.#head.statusCode}`)
@@ -87,7 +87,7 @@ export class Reply implements Receiver {
     this.stream()
     this.#isResumable ||= Boolean(fieldOf({ rest: rest ?? '' }, 'id'))
     if (isFinal) this.#state = 'over'
-    const body = eventText({ message, ...(rest !== undefined && { rest }) })
+    const body = eventPieces({ message, ...(rest !== undefined && { rest }) })
     return this.#write({ body, outcome: isFinal ? outcomeOf(message) : undefined })
   }
 

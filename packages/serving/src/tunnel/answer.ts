@@ -42,10 +42,11 @@ export class Answer {
   /** Returns a promise while the caller does not read. */
   write(line: string): Promise<void> | undefined {
     const stream = this.#stream
-    if (this.#held !== undefined) {
+    if (this.#held !== undefined && this.#held.length + line.length <= HELD_CHARS_MAX) {
       this.#held += line
-      return this.#held.length > HELD_CHARS_MAX ? this.#beginStream() : undefined
+      return undefined
     }
+    if (this.#held !== undefined) void this.#beginStream()
     if (stream.writableLength > UNREAD_BYTES_MAX) stream.destroy(new Error('the caller does not read'))
     if (!stream.writable || stream.write(line)) return undefined
     this.#drained ??= new Promise((resolve) => {

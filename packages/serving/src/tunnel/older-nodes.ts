@@ -15,12 +15,14 @@ import {
 } from '@rollcall/protocol'
 import type { WireFormat } from './requests.ts'
 
+const joined = (body: string | readonly string[]): string => [body].flat().join('')
+
 const OF_OWN_ADDRESS: WireFormat = {
   read: (text) => {
     const [fields, message] = splitEnvelope(text)
     return envelopeOf({ ...fields, session: { kind: 'client', id: fields.session } }, message)
   },
-  write: ({ head, body, outcome }) => `${JSON.stringify({ head, text: body, outcome })}\n`,
+  write: ({ head, body, outcome }) => [`${JSON.stringify({ head, text: body && joined(body), outcome })}\n`],
 }
 
 const OF_CALL_TOOL: WireFormat = {
@@ -37,9 +39,9 @@ const OF_CALL_TOOL: WireFormat = {
     return envelopeOf({ ...fields, session, permit, verb: 'POST', headers: trace }, message)
   },
   write: ({ progress, body = '{}', facts }) => {
-    if (facts === undefined) return `${JSON.stringify(progress)}\n`
-    const result = facts.meta === undefined ? body : withTextAt(body, ['_meta'], facts.meta)
-    return `${objectText([['result', result], ...membersIn(JSON.stringify(facts.notes))])}\n`
+    if (facts === undefined) return [`${JSON.stringify(progress)}\n`]
+    const result = facts.meta === undefined ? joined(body) : withTextAt(joined(body), ['_meta'], facts.meta)
+    return [`${objectText([['result', result], ...membersIn(JSON.stringify(facts.notes))])}\n`]
   },
 }
 

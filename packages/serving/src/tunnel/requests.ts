@@ -34,13 +34,17 @@ export interface TunnelRequest {
 export interface WireFormat {
   /** Returns undefined for an invalid request. */
   read(text: string): CallEnvelope | undefined
-  write(frame: Frame): string
+  /** Returns the texts to send. A large body is not joined to its line, which would copy it. */
+  write(frame: Frame): readonly string[]
 }
 
 const CURRENT: WireFormat = {
   read: (text) => envelopeOf(...splitEnvelope(text)),
-  write: ({ body, ...fields }) =>
-    `${JSON.stringify({ ...fields, length: Buffer.byteLength(body ?? '') })}\n${body ?? ''}`,
+  write: ({ body = [], ...fields }) => {
+    const pieces = typeof body === 'string' ? [body] : body
+    const length = pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0)
+    return [`${JSON.stringify({ ...fields, length })}\n`, ...pieces]
+  },
 }
 
 const NOT_OFFERED = fail('agent_offline', 'its watcher no longer offers the instance')
@@ -77,8 +81,12 @@ export const serveRequest = async (
   if (envelope === undefined) throw new Error('invalid request')
   const [answer, instance] = [new Answer(stream, clock, isListening(envelope)), instanceOf(envelope.instance)]
   if (instance === undefined) return answer.end(failureLine(pinnedId(envelope) ? NO_SESSION : NOT_OFFERED))
-  const write: Incoming['write'] = (frame) =>
-    frame.progress ? answer.writeUnlessBehind(format.write(frame)) : answer.write(format.write(frame))
+  const write: Incoming['write'] = (frame) => {
+    const pieces = format.write(frame)
+    return frame.progress
+      ? answer.writeUnlessBehind(pieces.join(''))
+      : pieces.map((piece) => answer.write(piece)).at(-1)
+  }
   const failure = await instance.serve({ envelope, signal: answer.signal, write })
   answer.end(failure && failureLine(failure))
 }

@@ -49,5 +49,6 @@ const partOf = (lines: readonly string[]): Part => {
 export const fieldOf = ({ rest = '' }: Part, name: string): string | undefined =>
   rest.includes(name) ? new RegExp(`^${name}: ?(.*)$`, 'm').exec(rest)?.[1] : undefined
 
-export const eventText = ({ message, rest = 'event: message\n' }: Part): string =>
-  `${rest}${message === undefined ? '' : `data: ${message.text}\n`}\n`
+/** Joining them would copy a large message. */
+export const eventPieces = ({ message, rest = 'event: message\n' }: Part): readonly string[] =>
+  message === undefined ? [`${rest}\n`] : [`${rest}data: `, message.text, '\n\n']

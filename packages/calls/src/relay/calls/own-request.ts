@@ -13,7 +13,8 @@ export interface OwnRequest extends Omit<Dispatch, 'downstream'> {
 /** Releases the shares at the end. */
 export const sendOwn = (calls: Calls, { text, signal, ...dispatch }: OwnRequest): Promise<Result<RelayedAnswer>> =>
   new Promise((resolve) => {
-    const body = new PassThrough()
+    // The reader of a watcher's answer joins the chunks itself. A stream of bytes would join them too, at each read.
+    const body = new PassThrough({ readableObjectMode: text !== undefined })
     const abort = (): void => void body.destroy(new Error('the request was canceled', { cause: signal.reason }))
     if (signal.aborted) abort()
     signal.addEventListener('abort', abort)
