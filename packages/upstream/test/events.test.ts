@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { eventsIn, messagesIn } from '../src/channels/events.ts'
+import { eventPieces, eventsIn, messagesIn } from '../src/channels/events.ts'
 
 const textsOf = async (parts) => {
   const texts = []
