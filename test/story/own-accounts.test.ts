@@ -244,8 +244,10 @@ test(
       )
       await allAre(undefined)
       assert.deepEqual(await (await callsOf(ann))('a2'), ['ann: a1 a2', 'ann', 'ann'])
-      assert.deepEqual(await ofBob('b2'), ['bob: b1 b2', 'bob', 'bob'])
-      assert.deepEqual(await ofCyd('c2'), ['cyd: c1 c2', 'cyd', 'cyd'])
+      // Their editors have stayed connected, and learn once that their processes are gone.
+      assert.match((await ofBob('b2')).join(), /^bob: b1 b2,bob,session_ended/)
+      assert.match((await ofCyd('c2')).join(), /^cyd: c1 c2,cyd,session_ended/)
+      assert.deepEqual(await ofBob('b3'), ['bob: b1 b2 b3', 'bob', 'bob'])
 
       const folder = desk.path('.rollcall', 'key.json.logins')
       const files = () => readdirSync(folder, { recursive: true }).filter((file) => file.endsWith('.json'))
