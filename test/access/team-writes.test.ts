@@ -17,7 +17,8 @@ const idOf = (signer) => entityIdOf('agent', signer.publicKey)
 /** Routes with another method than GET that change nothing, or that no key of a team can use. */
 const NOT_OF_A_TEAM = {
   search: /^(?:POST \/v1\/search|POST \/ard\/\w+|(?:POST|DELETE) \/mcp(?:\/:team\/:name)?|POST \/v1\/links\/search)$/,
-  byTokenAlone: /^(?:POST \/v1\/(?:calls|rules|approvals|login\/refusals)|PUT \/v1\/approvals\/required)$/,
+  byTokenAlone:
+    /^(?:POST \/v1\/(?:calls(?:\/restart)?|rules|approvals|login\/refusals)|PUT \/v1\/approvals\/required)$/,
   connections: /^(?:POST|DELETE) \/v1\/connections/,
   operator: /\/v1\/(?:admin\/|cluster\/|network\/peers|alerts\/test)/,
   unsupported: /^(?:POST \/v1\/handles\/:handle\/verify|PUT \/v1\/(?:agent|catalog)\/\*)$/,

@@ -48,7 +48,7 @@ const routes: Record<string, Route> = {
   '/endless': (_, response) => response.writeHead(200, { 'content-type': 'text/event-stream' }).write(': more\n\n'),
   '/huge': (_, response) => flood(response, 'application/json'),
   '/huge-list': listingWith((_, response) => flood(response, 'text/event-stream')),
-  '/forever': listingWith(() => ({ tools: [], nextCursor: 'again' })),
+  '/forever': listingWith(() => ({ tools: [], nextCursor: String(Math.random()) })),
 }
 const server = await serve(routes)
 const cluster = await Cluster.start(1)
