@@ -1,7 +1,9 @@
 /** A watcher keeps its entries under any host name, and they can be removed when it is gone for good. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
+import { createServer, request } from 'node:http'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { ManualClock } from '@rollcall/testkit'
@@ -137,6 +139,29 @@ describe('the identity of a watcher', { concurrency: true }, () => {
       'deregistered 1 instance of the watcher leaving\n',
     )
     await counted('retired', 0)
+  })
+
+  test('its key also deregisters its entries if it was stopped before its first heartbeat', async (t) => {
+    const withoutSockets = createServer((asked, answer) => {
+      const { url, method, headers } = asked
+      const passed = request(node.url + url, { method, headers }, (got) =>
+        got.pipe(answer.writeHead(got.statusCode, got.headers)),
+      )
+      asked.pipe(passed.on('error', () => answer.destroy()))
+    }).on('upgrade', (_, socket) => socket.destroy())
+    await once(withoutSockets.listen(0, '127.0.0.1'), 'listening')
+    t.after(() => withoutSockets.close().closeAllConnections())
+    const { desk, start } = await fleetOf('brief')
+    const watcher = start('hasty', '--registry', `http://127.0.0.1:${withoutSockets.address().port}`)
+    await counted('brief', 1)
+    await until(
+      60_000,
+      'the watcher',
+      async () => (await (await fetch(`${node.url}/v1/watchers?name=hasty`)).json()).total > 0,
+    )
+    await end(watcher, 'SIGTERM')
+    const { stdout, stderr } = await desk.call(['deregister', '--watcher'])
+    assert.equal(stdout + stderr, 'deregistered 1 instance of the watcher hasty\n')
   })
 
   test('the operator removes its entries when its machine and its key are gone', async () => {

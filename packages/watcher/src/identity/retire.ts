@@ -7,6 +7,8 @@ import { Registry, type RegistryOptions } from '../loop/registry.ts'
 import { type TeamAccess, Teams } from '../loop/teams.ts'
 import { objectsIn } from '../sources/keys.ts'
 
+const FIRST_BEAT_MS = 3_000
+
 /** Returns the ids that it deregistered. @throws UsageError if the watcher still runs; RollcallError */
 export const retire = async (
   options: RegistryOptions,
@@ -19,9 +21,18 @@ export const retire = async (
     new FleetKeys(identity),
   ]
   const listed = await keys.listed(registry, undefined)
-  const watchers = await ownWatchers(registry, keys)
+  let watchers = await ownWatchers(registry, keys)
+  // Nodes show a watcher without any heartbeat as present. It is either starting, or was stopped before it could send one.
+  if (watchers.some(({ hasBeaten }) => !hasBeaten)) {
+    await pause(systemClock, FIRST_BEAT_MS)
+    watchers = await ownWatchers(registry, keys)
+  }
   // Only a watcher of release 0.2 has no entity of its own.
-  if (watchers.length > 0 ? watchers.some(({ isPresent }) => isPresent) : listed.some(({ isActive }) => isActive))
+  if (
+    watchers.length > 0
+      ? watchers.some((one) => one.isPresent && one.hasBeaten)
+      : listed.some(({ isActive }) => isActive)
+  )
     throw new UsageError(
       `the watcher ${identity.name} still sends heartbeats and would register its entries again; stop it first.`,
     )
@@ -40,15 +51,17 @@ export const retire = async (
 const ownWatchers = async (
   registry: Registry,
   keys: FleetKeys,
-): Promise<readonly { signer: Signer; isPresent: boolean }[]> => {
+): Promise<readonly { signer: Signer; isPresent: boolean; hasBeaten: boolean }[]> => {
   const answer = await registry
     .ask(undefined, (client) => client.read(`/v1/watchers?name=${encodeURIComponent(keys.name)}`))
     .catch((error: unknown) =>
       error instanceof RollcallError && error.http === 404 ? undefined : Promise.reject(error),
     )
-  return objectsIn(answer?.watchers).flatMap(({ mark, entity_id: id, present }) => {
+  return objectsIn(answer?.watchers).flatMap(({ mark, entity_id: id, present, last_heartbeat: beat }) => {
     const signer = keys.watcherOf(String(mark))
-    return entityIdOf('agent', signer.publicKey) === id ? { signer, isPresent: present === true } : []
+    return entityIdOf('agent', signer.publicKey) === id
+      ? { signer, isPresent: present === true, hasBeaten: beat !== undefined }
+      : []
   })
 }
 
