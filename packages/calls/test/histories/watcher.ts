@@ -64,7 +64,7 @@ export class Watcher {
     for (const [cut, node] of [...this.#open]) if (node === (ofNode ?? node)) cut()
   }
 
-  /** Returns the answer, whose bytes arrive late and in pieces. Half of the requests still arrive after their tunnel has broken. */
+  /** Returns the answer, whose bytes arrive late and in pieces. A request can still arrive after its tunnel has broken. */
   take(node, { path, text, signal }) {
     const [world, run, answer] = [this.#world, this.#run, new PassThrough().on('error', () => undefined)]
     const write = (chunk, _, done) => {

@@ -16,7 +16,7 @@ const WITH_NEW_TOOL = SOURCE.replace('const tools = {', "$& added: () => text('n
 const [model, script] = [await editor(support), accountAt(b.url, support)]
 const command = (line, token = payments) => cluster.command(line, { ROLLCALL_TOKEN: token })
 
-/** Returns the file of the server. */
+/** Offers a copy of the server, which a test can then edit. */
 const offered = async (name, more, options) => {
   const file = join(cluster.folder, `${name}.mjs`)
   writeFileSync(file, SOURCE)
