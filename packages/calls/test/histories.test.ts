@@ -10,7 +10,7 @@ import { runHistory } from './histories/history.ts'
 
 const [first, last = first] = (process.env.ROLLCALL_CALL_SEEDS ?? '1-200').split('-').map(Number)
 
-test('R9a, R10, R15: no call runs twice, as another account or against a rule that its node knew, and each gets an answer', async () => {
+test('R9a, R10, R15, R15a: no call runs twice, as another account or against a rule that its node knew, and each gets an answer', async () => {
   for (let seed = first; seed <= last; seed++)
     assert.deepEqual((await runHistory(seed)).violations, [], `ROLLCALL_CALL_SEEDS=${seed}`)
 })

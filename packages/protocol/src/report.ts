@@ -17,6 +17,7 @@ export const FEATURES = {
   tokens: 'tokens of the cluster',
   teams: 'managed teams',
   rules: 'rules about calls',
+  records: 'records that all nodes share',
 } as const
 export type Feature = keyof typeof FEATURES
 export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]

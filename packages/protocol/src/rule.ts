@@ -28,15 +28,21 @@ export const STRICTER = {
   approved: 'off',
   /** `item` is the subject of logins. Those that began up to `timeMs` are refused. */
   logout: 'on',
+  /** `item` is a hash of a service and a caller. `values` has the instance at which their credential counts, if any (R15a). */
+  account: 'on',
 } as const
 export type RuleKind = keyof typeof STRICTER
 const KINDS = Object.keys(STRICTER) as readonly RuleKind[]
+
+/** Nodes keep these for themselves. They travel as rules, need the feature `records`, and have limits of their own. */
+export const isBookkeeping = ({ kind }: Pick<RuleKey, 'kind'>): boolean => kind === 'account'
 
 export const RULE_LIMITS = {
   /** Of the cluster, with those that were taken back. */
   rulesMax: 50_000,
   /** Room beyond that, so that an admin can still stop things. */
   reserve: 10_000,
+  accountsMax: 100_000,
   ofTeamMax: 20_000,
   ofServiceMax: 1_000,
   valuesMax: 4_000,

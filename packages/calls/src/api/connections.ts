@@ -9,6 +9,7 @@ import {
   invalidField,
   mapResult,
   readDenial,
+  requestContext,
   SUBJECT_CHARS_MAX,
   scopeDenial,
 } from '@rollcall/http'
@@ -87,10 +88,8 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
       tag: 'search',
       responses: { 200: ConnectingSchema },
     },
-    handler: async (call) => {
-      const { service, instance, key } = call.body
-      return denialOf(call.request.principal) ?? connections.connect(viewerOf(call), service, instance, key)
-    },
+    handler: async (call) =>
+      denialOf(call.request.principal) ?? connections.connect(viewerOf(call), call.body, requestContext(call.request)),
   }),
   route({
     ...RULES,
@@ -109,7 +108,8 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
       tag: 'search',
       responses: { 200: ConnectionSchema },
     },
-    handler: async ({ request: { principal }, body }) => denialOf(principal) ?? connections.finish(principal, body),
+    handler: async ({ request, body }) =>
+      denialOf(request.principal) ?? connections.finish(request.principal, body, requestContext(request)),
   }),
   route({
     ...RULES,
@@ -123,7 +123,9 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
       tag: 'search',
       responses: { 200: ConnectionSchema },
     },
-    handler: async (call) => denialOf(call.request.principal) ?? connections.end(viewerOf(call), call.query.service),
+    handler: async (call) =>
+      denialOf(call.request.principal) ??
+      connections.end(viewerOf(call), call.query.service, requestContext(call.request)),
   }),
   route({
     id: 'findEndedCallers',

@@ -6,7 +6,7 @@ import {
   type ServiceRulesJson,
   ServiceRulesSchema,
 } from '@rollcall/answers'
-import type { Registry, RulePlan } from '@rollcall/core'
+import type { Deed, Registry } from '@rollcall/core'
 import { type Field, field, inBody, inQuery, invalidField, isoTime, mapResult, warn } from '@rollcall/http'
 import { changeRules, type Route, route } from '@rollcall/module'
 import {
@@ -112,7 +112,7 @@ export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
   }),
 ]
 
-const deedOf = ({ cluster }: Registry, { action, target, names, reason }: Asked): RulePlan['deed'] => ({
+const deedOf = ({ cluster }: Registry, { action, target, names, reason }: Asked): Deed => ({
   action,
   subject: target.found?.id ?? titleOfTarget({ ...target, tools: '' }),
   team: cluster.teams.list().find(({ name }) => name === target.team)?.id,

@@ -1,6 +1,13 @@
-/** Passes the steps of a login to the watchers of a service. The node keeps nothing, so each step can come to another (R15). */
+/** Passes the steps of a login to the watchers of a service. The node keeps nothing of them, so each step can come to another (R15). */
 import type { ConnectingJson, ConnectionJson } from '@rollcall/answers'
-import { type CatalogService, type EntityView, isRouted, type Principal, titleOf } from '@rollcall/core'
+import {
+  type CatalogService,
+  type EntityView,
+  isRouted,
+  type Principal,
+  type RequestContext,
+  titleOf,
+} from '@rollcall/core'
 import {
   CLUSTER_TOKEN_PREFIX,
   compareText,
@@ -24,12 +31,21 @@ import { isOfOtherWatcher, policyAt } from '../rules/verdict.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
 import { logoutMsOf } from './ended.ts'
 import { asksForLogin, loginLinkOf, redirectUriOf, watcherNameOf } from './links.ts'
+import { type Account, isPersonal, isReplacedAt, noteHolder } from './replaced.ts'
 
 /** What one instance has said. */
 interface Seen {
   readonly entity: EntityView
   /** Undefined if its watcher has not answered. */
   readonly told: JsonObject | undefined
+}
+
+interface Wanted {
+  readonly service: string
+  /** The one that the person was shown. Empty leaves the choice to the node. */
+  readonly instance: string
+  /** Empty begins a login by OAuth. */
+  readonly key: string
 }
 
 /** A watcher that hangs must not hold up the list. The other steps wait for a provider. */
@@ -79,8 +95,11 @@ export class Connections {
     return found.ok ? ok(this.#json(viewer.caller, found.value.service, found.value.seen)) : found
   }
 
-  /** @param instance the one that the person was shown. Empty leaves the choice to the node. */
-  async connect(viewer: Viewer, name: string, instance: string, key: string): Promise<Result<ConnectingJson>> {
+  async connect(
+    viewer: Viewer,
+    { service: name, instance, key }: Wanted,
+    context: RequestContext,
+  ): Promise<Result<ConnectingJson>> {
     const { caller } = viewer
     if (key.startsWith(CLUSTER_TOKEN_PREFIX)) return OWN_TOKEN
     const found = await this.#find(viewer, name)
@@ -94,7 +113,7 @@ export class Connections {
     const told = await this.#change(caller, service, chosen.entity, step)
     if (!told.ok) return told
     const { authorization_url: url } = told.value
-    if (key !== '') return ok(this.#json(caller, service, [{ ...chosen, told: told.value }]))
+    if (key !== '') return this.#replaceOthers({ caller, service }, { ...chosen, told: told.value }, context)
     // The dashboard sends the browser there, and must not run a script that a watcher has written.
     if (typeof url !== 'string' || !/^https?:\/\//.test(url))
       return fail('agent_error', 'its watcher names no page for the login')
@@ -102,19 +121,19 @@ export class Connections {
   }
 
   /** The state names the instance at which the login has begun. */
-  async finish(caller: Principal, answer: ProviderAnswer): Promise<Result<ConnectionJson>> {
+  async finish(caller: Principal, answer: ProviderAnswer, context: RequestContext): Promise<Result<ConnectionJson>> {
     const digits = /^([0-9a-f]{32})\./.exec(answer.state)?.[1]
     for (const { service, entities } of digits === undefined ? [] : this.#offers.all()) {
       const entity = entities.find((one) => one.id.endsWith(digits ?? '') && asksForLogin(one))
       if (entity === undefined) continue
       const told = await this.#change(caller, service, entity, { step: 'finish', ...answer })
-      return told.ok ? ok(this.#json(caller, service, [{ entity, told: told.value }])) : told
+      return told.ok ? this.#replaceOthers({ caller, service }, { entity, told: told.value }, context) : told
     }
     return NOT_BEGUN
   }
 
-  /** Ends the caller's credential at every watcher that answers. */
-  async end(viewer: Viewer, name: string): Promise<Result<ConnectionJson>> {
+  /** Deletes the caller's credential at every watcher that answers, and keeps calls away from the others. */
+  async end(viewer: Viewer, name: string, context: RequestContext): Promise<Result<ConnectionJson>> {
     const { caller } = viewer
     const found = await this.#find(viewer, name)
     if (!found.ok) return found
@@ -122,8 +141,21 @@ export class Connections {
     if (seen.every(({ entity }) => isShared(entity) && !isMember(caller, entity))) return onlyMembers(service)
     const after = await this.#askAll(caller, service, 'end')
     const connection = this.#json(caller, service, after)
-    if (connection.state !== 'unknown') return ok(connection)
-    return fail('agent_offline', `no watcher of ${titleOf(service)} answers, so nothing was deleted`)
+    if (connection.state === 'unknown')
+      return fail('agent_offline', `no watcher of ${titleOf(service)} answers, so nothing was deleted`)
+    if (!after.some(({ entity }) => isPersonal(entity))) return ok(connection)
+    return (await noteHolder(this.#host, { caller, service }, undefined, context)) ?? ok(connection)
+  }
+
+  /** A person has one account at a service, so a new one ends those at the other instances. */
+  async #replaceOthers(account: Account, connected: Seen, context: RequestContext): Promise<Result<ConnectionJson>> {
+    const [{ caller, service }, { entity }] = [account, connected]
+    if (isPersonal(entity)) {
+      const failure = await noteHolder(this.#host, account, entity, context)
+      if (failure !== undefined) return failure
+      await this.#askAll(caller, service, 'end', (one) => one.id !== entity.id && isPersonal(one))
+    }
+    return ok(this.#json(caller, service, [connected]))
   }
 
   /** A caller who may not read learns nothing of a service that does not concern it. */
@@ -198,11 +230,14 @@ export class Connections {
   }
 
   /** Returns the instances in the order in which the caller's calls try them. */
-  #askAll(caller: Principal, service: CatalogService, step: 'show' | 'end'): Promise<readonly Seen[]> {
+  #askAll(
+    caller: Principal,
+    service: CatalogService,
+    step: 'show' | 'end',
+    isAsked = asksForLogin,
+  ): Promise<readonly Seen[]> {
     const { registry } = this.#host
-    const entities = registry.catalog
-      .entities(service.id)
-      .filter((one) => asksForLogin(one) && isOffered(registry, one))
+    const entities = registry.catalog.entities(service.id).filter((one) => isAsked(one) && isOffered(registry, one))
     const ranked = byRankFor(
       caller,
       entities.map((entity) => ({ entity })),
@@ -210,7 +245,8 @@ export class Connections {
     return Promise.all(
       ranked.map(async ({ entity }) => {
         const told = await this.#ask(caller, entity, { step }, SHOW_MS)
-        return { entity, told: told.ok ? told.value : undefined }
+        if (!told.ok) return { entity, told: undefined }
+        return { entity, told: isReplacedAt(registry, { caller, service }, entity) ? { state: 'none' } : told.value }
       }),
     )
   }

@@ -3,6 +3,7 @@ import { Readable } from 'node:stream'
 import { type CatalogService, type Clock, type EntityView, healthIn, isRouted } from '@rollcall/core'
 import type { EntityId, Failure, Result } from '@rollcall/protocol'
 import { type JsonObject, ok, readCallAnswer } from '@rollcall/protocol'
+import { REPLACED } from '../logins/replaced.ts'
 import { tunnelOf } from '../offer.ts'
 import { offline } from '../refusals.ts'
 import { NOT_CONNECTED } from '../relay/calls/call.ts'
@@ -82,7 +83,7 @@ export class Dispatcher {
       // A full instance is asked once more, as the last one. It then makes room if it can.
       tried.set(next.entity.id, why === 'full' && other === undefined ? 'not_sent' : why)
       // An instance that has the caller's login and fails says more than those without it.
-      if (why === 'no_login') refusal ??= result
+      if (why === 'no_login') refusal = refusal === undefined || refusal === REPLACED ? result : refusal
       else refusal = result.code === 'agent_offline' ? offline(service, next.entity, result.message) : result
     }
     return signal.reason

@@ -16,6 +16,7 @@ import {
 } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { withLoginLink } from '../logins/links.ts'
+import { isReplacedAt, REPLACED } from '../logins/replaced.ts'
 import { standIn } from '../logins/stand-in.ts'
 import { callerFields } from '../refusals.ts'
 import { isFree, permitAt } from '../rules/verdict.ts'
@@ -30,6 +31,7 @@ import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
 /** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
 const SESSION = /^([0-9a-f]{32})\.([\w-]{1,64})$/
 const GONE = fail('session_ended', 'the instance that held this session is gone; begin a new one')
+const OTHER_ACCOUNT = 'you have replaced or ended the login with which this began; begin again'
 
 export class CallSender {
   readonly #host: CallsHost
@@ -57,7 +59,10 @@ export class CallSender {
         const holder = pin && holderOf(registry, service, pin)
         return pin !== undefined && holder === undefined ? pin.gone : choicesFor(registry, call, service, holder)
       },
-      send: (choice, hasOthers) => this.#sendTo(choice, call, hasOthers),
+      send: (choice, hasOthers) =>
+        isReplacedAt(registry, { caller, service }, choice.entity)
+          ? Promise.resolve(pin ? fail(pin.gone.code, OTHER_ACCOUNT) : REPLACED)
+          : this.#sendTo(choice, call, hasOthers),
     })
     if (result.ok || result.code !== 'login_required')
       return unlessGone(registry, this.#dispatcher, { service, pin }, result)

@@ -1,5 +1,5 @@
 /** One seeded history: three people call two services through two nodes and two watchers, while all of these fail. */
-import { LOGIN_PATH, OWNER_PATHS, parseMcpMessage } from '@rollcall/protocol'
+import { OWNER_PATHS, parseMcpMessage } from '@rollcall/protocol'
 import { ManualClock, SeededRandom } from '@rollcall/testkit'
 import { Claims } from './claims.ts'
 import { Node, serviceOf } from './node.ts'
@@ -21,7 +21,15 @@ const GREETING = { protocolVersion: '2025-11-25', capabilities: {}, clientInfo: 
 const worldOf = (seed) => {
   const [clock, random] = [new ManualClock(), new SeededRandom(seed)]
   const world = {
-    ...{ clock, random, claims: new Claims(), editors: new Map(), counter: 0 },
+    ...{
+      clock,
+      random,
+      claims: new Claims(),
+      editors: new Map(),
+      accounts: new Map(),
+      accountRules: new Map(),
+      counter: 0,
+    },
     pick: (items) => items[random.below(items.length)],
     pause: (msMax) => new Promise((resolve) => clock.schedule(random.below(msMax), resolve)),
   }
@@ -93,15 +101,33 @@ const call = async (world) => {
   }
 }
 
-const tell = (world, entity, path, { subject, teams }, fields) =>
-  world
+const restart = (world) => {
+  const [entity, fields] = [anyEntity(world), { caller: CALLERS[0].subject }]
+  return world
     .pick(world.nodes)
-    .ask(({ dispatcher }) => dispatcher.askWatcher(entity, path, { caller: subject, teams, ...fields }, 13_000))
+    .ask(({ dispatcher }) => dispatcher.askWatcher(entity, OWNER_PATHS.restart, fields, 13_000))
+}
 
 const anyEntity = ({ pick, watchers }) => pick(pick(watchers).entities)
 
+/** A person makes one change at a time. Once it has succeeded, the keys of their earlier successes count as replaced. */
+const changeAccount = async (world, { service, id: instance }, caller, key) => {
+  const [name, viewer] = [`${caller.subject} ${service}`, { caller, sees: 'all' }]
+  const before = world.accounts.get(name)
+  if (before?.isChanging) return
+  world.accounts.set(name, { isChanging: true })
+  const wanted = { service: `${TEAM}/${service}`, instance, key }
+  const result = await world
+    .pick(world.nodes)
+    .ask((run) =>
+      key ? run.connections.connect(viewer, wanted, { run }) : run.connections.end(viewer, wanted.service, { run }),
+    )
+  if (result.ok) world.claims.onReplaced(before?.key)
+  world.accounts.set(name, result.ok ? { key } : before)
+}
+
 const connect = (world, entity = anyEntity(world), caller = world.pick(CALLERS)) =>
-  tell(world, entity, LOGIN_PATH, caller, { step: 'key', key: `${caller.subject}-key${world.counter++}` })
+  changeAccount(world, entity, caller, `${caller.subject}-key${world.counter++}`)
 
 const changeRule = ({ pick, nodes, pause }) => {
   const [service, rule] = [pick(SERVICES), pick(RULES)]
@@ -112,8 +138,8 @@ const EVENTS = [
   [30, call],
   [5, connect],
   [3, changeRule],
-  [1, (world) => tell(world, anyEntity(world), LOGIN_PATH, world.pick(CALLERS), { step: 'end' })],
-  [1, (world) => tell(world, anyEntity(world), OWNER_PATHS.restart, CALLERS[0])],
+  [1, (world) => changeAccount(world, anyEntity(world), world.pick(CALLERS))],
+  [1, restart],
   [2, ({ pick, watchers, random }) => pick(watchers).cutTunnel(random.below(4_000))],
   [1, ({ pick, watchers, random }) => pick(watchers).kill(random.below(4_000))],
   [1, ({ pick, watchers }) => pick(watchers).killProcesses()],
@@ -125,8 +151,8 @@ const EVENTS = [
 export const runHistory = async (seed) => {
   const world = worldOf(seed)
   const { clock, random, claims } = world
-  for (const entity of world.watchers.flatMap(({ entities }) => entities))
-    for (const caller of CALLERS) void connect(world, entity, caller)
+  for (const caller of CALLERS)
+    for (const entity of world.pick(world.watchers).entities) void connect(world, entity, caller)
   for (let step = 0; step < STEPS; step++) {
     // After a long pause, the sessions have ended as idle.
     await clock.advanceAsync(random.below(100) === 0 ? 660_000 : random.below(world.pick([20, 600])))

@@ -1,6 +1,7 @@
 /** The real calls of a node, above a registry that only holds the instances and the rules. The simulator tests the real one. */
 import { fail, ok } from '@rollcall/protocol'
 import { Calls } from '../../src/calls.ts'
+import { Connections } from '../../src/logins/connections.ts'
 import { tunnelOf } from '../../src/offer.ts'
 import { answerPeer } from '../../src/peers.ts'
 import { Dispatcher } from '../../src/sending/dispatch.ts'
@@ -29,7 +30,16 @@ export class Node {
     this.#world = world
     this.#registry = {
       cluster: { teams: { get: (name) => ({ name }), list: () => [] } },
-      rules: { size: 1, version: 0, get: () => undefined, of: ({ service }) => storedAs(this.#known.get(service)) },
+      rules: {
+        size: 1,
+        version: 0,
+        of: ({ service }) => storedAs(this.#known.get(service)),
+        get: ({ item }) => world.accountRules.get(item),
+        change: async (plan, { run }) => {
+          if (run === this.#run) for (const rule of plan().value.drafts) world.accountRules.set(rule.item, rule)
+          return ok({})
+        },
+      },
       catalog: {
         find: (title) => ok(serviceOf(title.split('/').at(-1))),
         of: (id) => serviceOf(entities.find((entity) => entity.id === id).service),
@@ -77,6 +87,7 @@ export class Node {
     run.killed = new Promise((kill) => Object.assign(run, { kill }))
     run.dispatcher = new Dispatcher(world.clock, { has, send })
     run.calls = new Calls(host, run.dispatcher, { begin: () => ({ id: 'logged', end: () => undefined }) })
+    run.connections = new Connections(host, run.dispatcher)
     run.tools = new ToolCalls(host, run.calls)
     this.#run = run
   }

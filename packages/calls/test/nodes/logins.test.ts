@@ -354,7 +354,7 @@ test('a local server gets the key and the values of each caller in its own proce
   await reaches('local', undefined)
 })
 
-test('with two watchers, calls find the one that has the login, and its loss asks for another and says why', async () => {
+test('R15a: with two watchers, calls find the one that has the login, and never use one that was replaced while its watcher was away', async () => {
   const { server, service, watcher: first } = await offered('twice')
   const people = [await stranger(), await stranger(), await stranger(), await stranger()]
   for (const [at, person] of people.entries()) await person.logIn('twice', server, `person-${at}`)
@@ -370,13 +370,29 @@ test('with two watchers, calls find the one that has the login, and its loss ask
   assert.equal(await sam.call('twice:whoami'), 'sam', 'although that watcher has registered no tools')
   for (const [at, person] of people.entries()) assert.equal(await person.call('twice:whoami'), `person-${at}`)
 
+  await people[1].logIn('twice', server, 'moved', { instance })
+  assert.equal(await people[1].call('twice:whoami'), 'moved')
+  assert.equal(filesOf(first).length, 4, 'the owner and three people are left')
+
   await first.stop()
   const [person] = people
   const lost = new RegExp(`^login_required: .*one at ${first.name} cannot be reached`)
   await eventually('the refusal', async () => lost.test(await person.call('twice:whoami')))
-  assert.equal(filesOf(second).length, 1, 'no token was copied')
-  assert.equal((await person.logIn('twice', server, 'person-0')).watcher, second.name)
-  assert.equal(await person.call('twice:whoami'), 'person-0')
+  assert.equal(filesOf(second).length, 2, 'no token was copied')
+  assert.equal((await person.logIn('twice', server, 'test-account')).watcher, second.name)
+  assert.equal(await person.call('twice:whoami'), 'test-account')
+  assert.deepEqual((await people[2].end('twice')).unreachable, [first.name])
+
+  // The first watcher returns with two logins that their people have given up.
+  await second.stop()
+  await watch([service], { name: first.name })
+  await eventually('the first watcher', async () => (await people[3].call('twice:whoami')) === 'person-3')
+  for (const one of [person, people[2], accountAt(a.url, person.token)]) {
+    assert.match(await one.call('twice:whoami'), /^login_required: .*at a watcher that answers/)
+    assert.equal((await one.show('twice')).state, 'none')
+  }
+  await person.logIn('twice', server, 'third-account')
+  assert.equal(await person.call('twice:whoami'), 'third-account')
 })
 
 test('rules hold for connecting and for what an editor is shown before it, and a caller who may not read can connect', async () => {

@@ -8,7 +8,7 @@ import { company, eventually } from './support/company.ts'
 import { accountAt } from './support/guarded.ts'
 import { BY_HAND, isRunning } from './support/servers.ts'
 
-const { cluster, b, payments, support, callable, editor, watch } = await company([
+const { cluster, b, mint, payments, support, callable, editor, watch } = await company([
   'limits.reads_per_address_per_minute=0',
 ])
 const SOURCE = readFileSync(BY_HAND.args[0], 'utf8')
@@ -107,4 +107,16 @@ test('after a restart of the watcher, only a connection that had a session there
   assert.equal(await unused.text('kept:empty'), 'emptied live')
   assert.match(await model.text('kept:empty'), /watcher that has restarted.*its state is lost/)
   assert.equal(await model.text('kept:empty'), 'emptied live')
+})
+
+test("a caller's process ends with their token, and that of another caller stays", async () => {
+  await offered('leaving')
+  const token = await mint.support()
+  const [own, other] = [await accountAt(b.url, token).call('leaving:about'), await script.call('leaving:about')].map(
+    Number,
+  )
+  assert.ok(isRunning(own))
+  await cluster.command(`token revoke ${token}`)
+  await eventually('the end of the process', () => !isRunning(own))
+  assert.ok(isRunning(other))
 })

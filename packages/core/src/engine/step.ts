@@ -10,7 +10,14 @@
  * 2. An entity becomes active only by a beat that it signed (I3).
  * 3. All changes of entries, including local ones, go through `merge` (M8).
  */
-import { carriesUnknownFields, type Delta, type EntryDelta, type NodeId, type Status } from '@rollcall/protocol'
+import {
+  carriesUnknownFields,
+  type Delta,
+  type EntryDelta,
+  isBookkeeping,
+  type NodeId,
+  type Status,
+} from '@rollcall/protocol'
 import { rejectionOf } from '../admission/rejection.ts'
 import { forgetNode, queueRemovals } from '../admission/removal.ts'
 import { keepUntil, noteUse } from '../admission/unused.ts'
@@ -148,6 +155,7 @@ const addRules = (context: StepContext, { rules, change }: Input<'rules'>): void
     if (replaced === undefined) continue
     context.store.push(putRule(rule), ...replaced.map(delRule))
     useFeature(context, 'rules')
+    if (isBookkeeping(rule)) useFeature(context, 'records')
     context.durable = true
   }
   context.record(change, rules.at(-1)?.timeMs)

@@ -5,9 +5,11 @@
 import {
   compareText,
   type EntityId,
+  isBookkeeping,
   RULE_LIMITS,
   type Rule,
   type RuleKey,
+  type RuleKind,
   type RuleScope,
   type SignedRule,
   STRICTER,
@@ -26,28 +28,31 @@ const slotKey = ({ kind, isOfAdmin, item }: RuleKey): string => `${kind}/${Numbe
 export class Rules {
   /** The changes in the order of a sync. */
   readonly items: ItemSet<SignedRule> = new ItemSet<SignedRule>()
-  /** Grows with each change. */
+  /** Grows with each change. Like `size`, `of` and `all`, it leaves out the bookkeeping of nodes. */
   version = 0
   /** Number of rules, with those that are off. */
   size = 0
   readonly #byId = new Map<EntityId, SignedRule>()
   readonly #scopes = new Map<string, Map<string, Slot>>()
+  readonly #bookkeeping = new Map<string, Map<string, Slot>>()
   readonly #ofTeam = new Map<string, number>()
 
   /** Returns the changes that this one has replaced, or undefined if it is known or was itself replaced. */
   add(change: SignedRule): readonly SignedRule[] | undefined {
-    const slots = this.#scopes.get(scopeKey(change)) ?? new Map<string, Slot>()
+    const [groups, group] = this.#placeOf(change)
+    const slots = groups.get(group) ?? new Map<string, Slot>()
     const held = slots.get(slotKey(change))?.changes ?? []
     if (held.some(({ id, replaces }) => id === change.id || replaces.includes(change.id))) return undefined
     const replaced = held.filter(({ id }) => change.replaces.includes(id))
     const changes = [change, ...held.filter((one) => !replaced.includes(one))]
-    this.#scopes.set(scopeKey(change), slots.set(slotKey(change), { changes, rule: strictestOf(change, changes) }))
+    groups.set(group, slots.set(slotKey(change), { changes, rule: strictestOf(change, changes) }))
     for (const one of replaced) {
       this.items.remove(one)
       this.#byId.delete(one.id)
     }
     this.items.insert(change)
     this.#byId.set(change.id, change)
+    if (isBookkeeping(change)) return replaced
     this.version++
     if (held.length === 0) {
       this.size++
@@ -73,6 +78,11 @@ export class Rules {
     return this.#ofTeam.get(team) ?? 0
   }
 
+  /** For a kind of bookkeeping. */
+  countOfKind(kind: RuleKind): number {
+    return this.#bookkeeping.get(kind)?.size ?? 0
+  }
+
   change(id: EntityId): SignedRule | undefined {
     return this.#byId.get(id)
   }
@@ -86,7 +96,12 @@ export class Rules {
   }
 
   #slot(key: RuleKey): Slot | undefined {
-    return this.#scopes.get(scopeKey(key))?.get(slotKey(key))
+    const [groups, group] = this.#placeOf(key)
+    return groups.get(group)?.get(slotKey(key))
+  }
+
+  #placeOf(key: RuleKey): readonly [groups: Map<string, Map<string, Slot>>, group: string] {
+    return isBookkeeping(key) ? [this.#bookkeeping, key.kind] : [this.#scopes, scopeKey(key)]
   }
 }
 

@@ -1,7 +1,6 @@
 /** Signs and stores the changes of rules that this node accepts. */
 import {
   type Clock,
-  type Deed,
   featureProblem,
   nodeName,
   type Random,
@@ -15,6 +14,7 @@ import {
   decodeRule,
   type Failure,
   fail,
+  isBookkeeping,
   type MemberSigner,
   ok,
   type Result,
@@ -94,17 +94,17 @@ export class RuleService implements RuleBook {
     if (!stored.ok) return stored
     const confirmed = stored.value ? await sync.spread() : undefined
     const others = [...state.members.all()].filter(({ id }) => confirmed?.includes(id) === false)
-    return ok({ deed: stored.value, unconfirmed: others.map((member) => nodeName(member.id, member)) })
+    return ok({ deed: stored.value?.deed, unconfirmed: others.map((member) => nodeName(member.id, member)) })
   }
 
   /** Resolves with undefined if there was nothing to change. */
-  async #store(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<Deed | undefined>> {
+  async #store(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<RulePlan | undefined>> {
     const { state, loop, readiness, random } = this.#init
     const planned = state.isEdge() ? AT_EDGE : (readiness.rejectsWrites() ?? plan())
     if (!planned.ok) return planned
     const { drafts, deed } = planned.value
     if (drafts.length === 0) return ok(undefined)
-    const problem = featureProblem(state, 'rules') ?? this.#excess(drafts)
+    const problem = featureProblem(state, drafts.some(isBookkeeping) ? 'records' : 'rules') ?? this.#excess(drafts)
     if (problem !== undefined) return problem
     const rules: SignedRule[] = []
     for (const draft of drafts) {
@@ -112,9 +112,9 @@ export class RuleService implements RuleBook {
       if (!signed.ok) return fail('payload_too_large', `the rule is too large: ${signed.message}`)
       rules.push(signed.value)
     }
-    if (!loop.submit({ type: 'rules', rules, change: changeOf(deed, context, random) }))
+    if (!loop.submit({ type: 'rules', rules, change: deed && changeOf(deed, context, random) }))
       return fail('rate_limited', 'queue full; the request was not applied, retry later')
-    return (await loop.unlessFailing(loop.settled('clients').then(() => ok(deed)))) ?? readiness.unfinishedWrite()
+    return (await loop.unlessFailing(loop.settled('clients').then(() => planned))) ?? readiness.unfinishedWrite()
   }
 
   #sign(draft: RuleDraft, beforeMs: number): Result<SignedRule> {
@@ -126,12 +126,14 @@ export class RuleService implements RuleBook {
 
   #excess(drafts: readonly RuleDraft[]): Failure | undefined {
     const { rules } = this.#init.state
-    const { rulesMax, reserve, ofTeamMax, ofServiceMax } = RULE_LIMITS
+    const { rulesMax, reserve, ofTeamMax, ofServiceMax, accountsMax } = RULE_LIMITS
     const added = drafts.filter((draft) => rules.get(draft) === undefined)
     const [first] = added
     if (first === undefined) return undefined
     const full = (who: string, max: number): Failure =>
       fail('registry_full', `${who} would have more than ${max} rules, with those that were taken back`)
+    if (first.kind === 'account')
+      return rules.countOfKind('account') < accountsMax ? undefined : full('the accounts of callers', accountsMax)
     const stops = added.every(({ kind, isOfAdmin }) => isOfAdmin && STRICTER[kind] === 'on')
     if (rules.size + added.length > rulesMax + (stops ? reserve : 0)) return full('the cluster', rulesMax)
     if (stops || first.kind === 'approved') return undefined

@@ -52,12 +52,12 @@ const CONFIRM_MS = 2_000
 const ANSWER_BYTES = 256 * 1024
 const ANSWER_BYTES_MAX: number = ANSWER_BYTES + LIMITS.gossipBytesMax + 1024
 /** Both sides of a partition can reach the limit, so a node takes more from peers than from callers. */
-const CHANGES_MAX: number = 4 * (RULE_LIMITS.rulesMax + RULE_LIMITS.reserve)
+const CHANGES_MAX: number = 4 * (RULE_LIMITS.rulesMax + RULE_LIMITS.reserve + RULE_LIMITS.accountsMax)
 const ROUNDS_MAX = 2_000
 
 /** Empty without rules, so that it equals that of a node which knows none. */
 export const digestOfRules = ({ rules }: RegistryState): Uint8Array =>
-  rules.size === 0 ? new Uint8Array() : rules.items.fingerprint()
+  rules.items.count === 0 ? new Uint8Array() : rules.items.fingerprint()
 
 export class RuleSync {
   readonly #init: RuleSyncInit

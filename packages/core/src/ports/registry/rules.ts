@@ -22,8 +22,8 @@ export interface RuleBook extends Pick<Rules, 'get' | 'of' | 'all'> {
 export interface RulePlan {
   /** Peers that catch up apply them in this order. */
   readonly drafts: readonly RuleDraft[]
-  /** For the audit log. */
-  readonly deed: Deed
+  /** For the audit log. The bookkeeping of nodes has none. */
+  readonly deed?: Deed
 }
 
 export interface RuleOutcome {

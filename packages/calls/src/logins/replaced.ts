@@ -1,0 +1,51 @@
+/**
+ * Keeps calls away from a credential that its person has replaced while its watcher was away (R15a). Only the nodes can remember that,
+ * so they keep a rule which names the one instance whose credential counts.
+ */
+import { createHash } from 'node:crypto'
+import type { CatalogService, EntityView, Principal, Registry, RequestContext, RulePlan } from '@rollcall/core'
+import { type Failure, fail, ok, type Result, type RuleKey } from '@rollcall/protocol'
+import type { CallsHost } from '../host.ts'
+
+export interface Account {
+  readonly caller: Principal
+  readonly service: CatalogService
+}
+
+export const REPLACED = fail('login_required', 'you have not connected your account at a watcher that answers')
+
+const keyOf = ({ caller, service }: Account): RuleKey => ({
+  kind: 'account',
+  team: '',
+  service: '',
+  isOfAdmin: false,
+  item: createHash('sha256').update(`${service.id} ${caller.subject}`).digest('hex').slice(0, 32),
+})
+
+export const isPersonal = ({ record }: EntityView): boolean => (record.profile.callable?.login ?? 'shared') !== 'shared'
+
+export const isReplacedAt = ({ rules }: Registry, account: Account, entity: EntityView): boolean =>
+  isPersonal(entity) && rules.get(keyOf(account))?.values.includes(entity.id) === false
+
+/** @param holder undefined after a disconnection. */
+export const noteHolder = async (
+  { registry: { rules }, log }: CallsHost,
+  account: Account,
+  holder: EntityView | undefined,
+  context: RequestContext,
+): Promise<Failure | undefined> => {
+  const plan = (): Result<RulePlan> =>
+    ok({ drafts: [{ ...keyOf(account), isOn: true, values: holder ? [holder.id] : [] }] })
+  const stored = await rules.change(plan, context)
+  // People can still connect during an upgrade, and beyond the limit. In both cases they have no such rule yet.
+  if (stored.ok || stored.code === 'feature_unavailable') return undefined
+  if (stored.code !== 'registry_full')
+    return fail(
+      stored.code,
+      `the watcher has made the change, but the node could not note it, so repeat it: ${stored.message}`,
+    )
+  log.warn('cannot note which watcher has an account; one that is away may return with an earlier login', {
+    reason: stored.message,
+  })
+  return undefined
+}
